@@ -352,6 +352,22 @@ tests:
         exp_samples:
           - { labels: '{alertname="ConclaveInstancesUnhealthy", job="conclave"}', value: 1 }
 
+  - name: a scheduled job is overdue
+    interval: 1m
+    input_series:
+      - series: 'conclave_center_scheduled_jobs{job="conclave", instance="a", state="overdue", production="true"}'
+        values: 0x69 1x70
+      - series: 'conclave_center_scheduled_jobs{job="conclave", instance="b", state="overdue", production="true"}'
+        values: 0x69 1x70
+      - series: 'conclave_center_scheduled_jobs{job="conclave", instance="a", state="ok", production="true"}'
+        values: 9x140
+    promql_expr_test:
+      - { expr: *firing, eval_time: 69m, exp_samples: [] }
+      - expr: *firing
+        eval_time: 71m
+        exp_samples:
+          - { labels: '{alertname="ConclaveScheduledJobUnhealthy", job="conclave"}', value: 1 }
+
   - name: an instance stopped reporting without a clean shutdown
     interval: 1m
     input_series:

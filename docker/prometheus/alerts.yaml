@@ -189,3 +189,8 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Instances in {{ $labels.job }} stopped reporting. Find them in the console, and check their logs.'
+      - alert: ConclaveScheduledJobUnhealthy
+        expr: max by (job, production, state) (conclave_center_scheduled_jobs{job=~".*conclave.*", state!~"ok|unreadable"}) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: 'Scheduled jobs in {{ $labels.job }} need attention ({{ $labels.state }}). Find them with `conclave jobs list --problems`.'

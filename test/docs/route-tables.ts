@@ -15,6 +15,7 @@ const sections: Readonly<Record<string, readonly string[]>> = {
   Instances: ['instances'],
   Secrets: ['secrets'],
   'Locks, elections and services': ['coordination'],
+  'Scheduled jobs': ['scheduled-jobs'],
   'Tokens and users': ['securing', 'users'],
   'Sessions and sign-in': ['session', 'sign-in'],
   Webhooks: ['webhooks'],

@@ -7,6 +7,7 @@ import {
   instanceKey,
   publicationRows,
 } from '@conclave/config-model';
+import { jobRecord, jobRun } from '../../apps/center/src/testing/job-records.js';
 import { type Activity } from './example.js';
 import { common } from './world.js';
 
@@ -76,6 +77,17 @@ export const declareKeys: Activity = {
     ]);
     const row = encodeDeclared({ reportedAt: Math.floor(fake.clock.wall()), namespaces });
     await store.kv.put(declaredRowKey(env, app, `${name}-build`), row);
+  },
+};
+
+/** Any application can write its own records, and name another app in them. */
+export const recordJobs: Activity = {
+  title: 'record two scheduled jobs, of which one has failed',
+  run: async ({ store, fake }, { name, env, scope }, other) => {
+    const now = fake.clock.wall();
+    const failed = { env, app: other.app, entries: [jobRun('failed', now, { instance: `${name}-pod` })] };
+    await store.kv.put(`${scope}schedules/${name}-report/record`, jobRecord(now, failed));
+    await store.kv.put(`${scope}schedules/${name}-retired/record`, jobRecord(now));
   },
 };
 

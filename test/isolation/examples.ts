@@ -1,5 +1,11 @@
 import { type DraftDocument, type NamespaceState, type Queue, type Trial } from '@conclave/center-api';
-import { holdLocks, reportForeignNamespace, startInstance, writePrivateLink } from './activities.js';
+import {
+  holdLocks,
+  recordJobs,
+  reportForeignNamespace,
+  startInstance,
+  writePrivateLink,
+} from './activities.js';
 import {
   type Activity,
   type Example,
@@ -122,6 +128,13 @@ const coordination = [
   })),
 ];
 
+const scheduledJobs = [
+  recordJobs,
+  example('POST /scheduled-jobs/runs', (t) => ({ body: { id: `${t.scope}schedules/${t.name}-report` } })),
+  example('GET /scheduled-jobs/runs', (t) => ({ query: { id: `${t.scope}schedules/${t.name}-report` } })),
+  example('DELETE /scheduled-jobs', (t) => ({ body: { id: `${t.scope}schedules/${t.name}-retired` } })),
+];
+
 const seen = (t: Team): string => t.last<NamespaceState>(`GET ${ns}`)?.draft?.revision ?? '0';
 const open = (t: Team): Record<string, string> => ({ app: t.app, namespace: `${t.name}-open` });
 
@@ -221,6 +234,8 @@ const reads = [
   example('GET /locks/long-held', inEnv),
   example('GET /elections', inEnv),
   example('GET /services', inEnv),
+  example('GET /scheduled-jobs', (t) => ({ query: { env: t.env, limit: 1 } })),
+  example('GET /scheduled-jobs', (t) => ({ query: { env: t.env, problems: 'true' } })),
   example('GET /key-prefixes', none, root),
   example('GET /cluster', none, { ...general, isMeasured: true }),
   example('GET /cluster/metrics', none, { ...general, isMeasured: true }),
@@ -282,6 +297,7 @@ export const story: readonly (Example | Activity)[] = [
   ...secrets,
   ...approvals,
   ...coordination,
+  ...scheduledJobs,
   ...mistakes,
   holdLocks,
   ...reads,

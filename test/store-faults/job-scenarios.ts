@@ -16,6 +16,7 @@ import { RolloutEndings } from '../../apps/center/src/release/rollout/rollout-en
 import { RolloutRows } from '../../apps/center/src/release/rollout/rollout-rows.js';
 import {
   declareKeys,
+  recordJobs,
   startInstance,
   startWebhookReceiver,
   writePrivateLink,
@@ -213,6 +214,9 @@ const writing = {
   ],
   'release-failures': [
     { title: 'audit a failed release', before: released, trigger: [failInstance], seconds: 0.5 },
+  ],
+  'scheduled-jobs': [
+    { title: 'audit a failed job', before: [createApp], trigger: [recordJobs], seconds: 16 },
   ],
 } satisfies Partial<Record<JobName, readonly JobScenario[]>>;
 

@@ -6,7 +6,7 @@ export const exitCodes = {
   usage: 2,
   /** Another user has changed the data in the meantime. Look at the change, then try again. */
   conflict: 3,
-  /** The release is in force, but not all instances have applied it in time. */
+  /** The release is in force, but not all instances have applied it in time. Or a job is still running. */
   notApplied: 4,
   /** A check blocked the release, or it awaits approval. Nothing was released. */
   blocked: 5,

@@ -16,7 +16,7 @@ import { processTerminal } from './process-terminal.js';
 export async function runClientCommand(words: readonly string[]): Promise<void> {
   if (words[0] === 'help') return processTerminal.printDocument(helpTopic(words[1] ?? ''));
   if (/^(login|logout|context)$/.test(words[0] ?? '')) return runLoginCommand(words);
-  if (/^(config|locks|elections|services|tokens)$/.test(words[0] ?? '')) return runConfigCommand(words);
+  if (/^(config|locks|elections|jobs|services|tokens)$/.test(words[0] ?? '')) return runConfigCommand(words);
   const { runOperatorCommand } = await import('./operator/program.js');
   process.exitCode = await runOperatorCommand(words, processTerminal);
 }

@@ -136,6 +136,12 @@ const elections = createRoute({
   validateSearch: namesSearch,
   component: lazyRouteComponent(() => import('./coordination/queues-page.js'), 'ElectionsPage'),
 });
+const jobs = createRoute({
+  getParentRoute: () => env,
+  path: '/-/jobs',
+  validateSearch: namesSearch,
+  component: lazyRouteComponent(() => import('./scheduled-jobs/jobs-page.js'), 'JobsPage'),
+});
 const services = createRoute({
   getParentRoute: () => env,
   path: '/-/services',
@@ -182,6 +188,12 @@ const appTabs = [
     path: '/-/elections',
     validateSearch: namesSearch,
     component: lazyRouteComponent(() => import('./coordination/queues-page.js'), 'ElectionsPage'),
+  }),
+  createRoute({
+    getParentRoute: () => app,
+    path: '/-/jobs',
+    validateSearch: namesSearch,
+    component: lazyRouteComponent(() => import('./scheduled-jobs/jobs-page.js'), 'JobsPage'),
   }),
   createRoute({
     getParentRoute: () => app,
@@ -249,6 +261,7 @@ export const router = createRouter({
           review,
           locks,
           elections,
+          jobs,
           services,
           audit,
           app.addChildren(appTabs),

@@ -36,7 +36,7 @@ export interface ActivityEntry {
   /** For a trial: the instance of `app`, and the tried drafts as `app/namespace`. */
   readonly instance?: string;
   readonly drafts?: readonly string[];
-  /** The reason why a trial ended: `taken-back`, `replaced`, `released`, `time-over`, `lost`. */
+  /** The reason why a trial ended: `taken-back`, `replaced`, `released`, `time-over`, `lost`. Or a job's problem. */
   readonly reason?: string;
   /** The user, token or lock that the action was about. */
   readonly subject?: string;

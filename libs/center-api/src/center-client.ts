@@ -15,6 +15,7 @@ import {
 } from './catalogue.js';
 import { type ClusterMetrics, type ClusterStatus } from './cluster.js';
 import { CoordinationClient } from './coordination.js';
+import { ScheduledJobClient } from './scheduled-jobs.js';
 import { type DeclaredKeys } from './declared.js';
 import { IncidentClient } from './incident-client.js';
 import { type Instance, type Progress } from './instance.js';
@@ -95,6 +96,8 @@ export class CenterClient {
   readonly sessions = new SessionsClient({ get: this.get.bind(this), send: this.send.bind(this) });
   /** Locks, elections and services. */
   readonly coordination = new CoordinationClient({ get: this.get.bind(this), send: this.send.bind(this) });
+  /** The scheduled jobs of applications. */
+  readonly scheduledJobs = new ScheduledJobClient({ get: this.get.bind(this), send: this.send.bind(this) });
 
   /** Protected environments and approval requests. */
   readonly approvals = new ApprovalClient({ get: this.get.bind(this), send: this.send.bind(this) });

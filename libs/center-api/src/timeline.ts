@@ -4,6 +4,7 @@ import { type FleetEvent } from './fleet.js';
 import { type NumberedRelease } from './instance.js';
 import { type EffectiveChange, type Int64 } from './namespace.js';
 import { type Rollout } from './rollout.js';
+import { type JobEvent } from './scheduled-jobs.js';
 import { type EffectiveConfig } from './sharing.js';
 
 /** Times are milliseconds since the Unix epoch. */
@@ -81,8 +82,14 @@ export interface TimelineFleet extends TimelinePosition {
   readonly event: FleetEvent;
 }
 
+/** Jobs in the app's own scope. */
+export interface TimelineJobs extends TimelinePosition {
+  readonly kind: 'jobs';
+  readonly event: JobEvent;
+}
+
 /** Later versions may add kinds. */
-export type TimelineRow = TimelineRelease | TimelineRollout | TimelineRequest | TimelineFleet;
+export type TimelineRow = TimelineRelease | TimelineRollout | TimelineRequest | TimelineFleet | TimelineJobs;
 
 export interface Timeline {
   /** Newest first. */

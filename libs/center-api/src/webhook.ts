@@ -11,6 +11,8 @@ export const webhookEvents = [
   'approval.granted',
   'approval.rejected',
   'approval.withdrawn',
+  'job.unhealthy',
+  'job.recovered',
 ] as const;
 
 export type WebhookEvent = (typeof webhookEvents)[number];
@@ -143,7 +145,7 @@ export interface WebhookPayload {
   readonly timestamp: string;
   readonly data: {
     readonly by: Actor;
-    /** Absent in a test. */
+    /** Absent in a test, and for a job in the global scope. */
     readonly env?: string;
     /** Only those of the webhook's apps. `release` is set for releases and rollbacks. */
     readonly namespaces: readonly {
@@ -154,9 +156,11 @@ export interface WebhookPayload {
     /** For releases and rollbacks: the other namespaces of the webhook's apps whose inherited values change. */
     readonly affected?: readonly { readonly app: string; readonly namespace: string }[];
     readonly rolloutId?: string;
-    /** The reason code of an aborted rollout. */
+    /** The reason code of an aborted rollout, or the problem of an unhealthy job. */
     readonly reason?: string;
     readonly approvalId?: string;
+    /** The first of `count` scheduled jobs with this event. `app` is absent for a wider scope. */
+    readonly job?: { readonly name: string; readonly app?: string; readonly count: number };
   };
 }
 

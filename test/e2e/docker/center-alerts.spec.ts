@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { CenterClient } from '@conclave/center-api';
 import { decodeMasterRow, encodeMasterRow, masterRowKey } from '@conclave/config-model';
 import { expect, it, onTestFinished } from 'vitest';
+import { jobRecord } from '../../../apps/center/src/testing/job-records.js';
 import { WebhookReceiver } from '../../../apps/center/src/testing/webhook-receiver.js';
 import { freePorts, hasProgram } from '../../members/member-process.js';
 import { CenterProcess } from '../center/center-process.js';
@@ -98,6 +99,10 @@ async function causeFaults(cluster: ClusterFixture): Promise<void> {
   const report = (await kv.get('/conclave/instances/prod/private-rejecting/private-pod'))!;
   const lease = await leases.grantOnce('3s');
   await kv.put(report.key.replace('private-pod', 'private-crashed'), report.text, { lease });
+  await kv.put(
+    '/conclave/scopes/prod/private-worker/schedules/private-job/record',
+    jobRecord(Date.now() - 7_200_000),
+  );
   // A journal row of a later version.
   await kv.put('/conclave/fleet/prod/private-unhealthy/_state', '{"version":99}');
   // An interrupted rewrap whose former key is in no keyring.
@@ -124,7 +129,7 @@ it.skipIf(!canRun)('a real Prometheus fires every config center alert', { timeou
     );
 
   await expect.poll(() => query('count_over_time(conclave_center_up[1m]) > 1'), patience).toHaveLength(4);
-  await expect.poll(() => query('conclave_center_collector_up == 1'), patience).toHaveLength(4);
+  await expect.poll(() => query('conclave_center_collector_up == 1'), patience).toHaveLength(5);
   await expect.poll(() => query('ALERTS'), patience).toEqual([]);
 
   // A file in place of its folder keeps this member's center from starting.
@@ -140,6 +145,7 @@ it.skipIf(!canRun)('a real Prometheus fires every config center alert', { timeou
     'InstancesRejecting',
     'InstancesUnhealthy',
     'InstancesMissing',
+    'ScheduledJobUnhealthy',
   ];
   const expected = [
     ...clusterWide.map((name) => `Conclave${name} conclave`),

@@ -136,6 +136,7 @@ const elsewhere: Readonly<Record<string, readonly string[]>> = {
     'conclave_center_instances',
   ],
   'apps/center/src/application/metrics/state-samples.spec.ts': ['conclave_center_instance_outcomes'],
+  'apps/center/src/fleet/scheduled-jobs/scheduled-jobs.spec.ts': ['conclave_center_scheduled_jobs'],
   'test/security/certificate-renewal.spec.ts': ['conclave_certificate_expiry_timestamp_seconds'],
   'test/e2e/server/scheduled-backups.spec.ts': [
     ...['conclave_backup_enabled', 'conclave_backup_failures_total'],

@@ -170,6 +170,10 @@ describe('the HTTP API', () => {
       spied.coordination.stepDown({ id: '', token: '', reason: '' }),
       spied.coordination.services({ env: '' }),
       spied.coordination.keyPrefixes(),
+      spied.scheduledJobs.list({ env: '' }),
+      spied.scheduledJobs.job(''),
+      spied.scheduledJobs.run(''),
+      spied.scheduledJobs.remove(''),
       spied.coordination.addKeyPrefix(''),
       spied.coordination.removeKeyPrefix(''),
     ]);
@@ -179,6 +183,7 @@ describe('the HTTP API', () => {
       spied.signIn,
       spied.sessions,
       spied.coordination,
+      spied.scheduledJobs,
       spied.webhooks,
       spied.incidents,
     ]

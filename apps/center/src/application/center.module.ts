@@ -11,6 +11,7 @@ import { LifecycleModule } from '../editing/lifecycle/lifecycle.module.js';
 import { SecretModule } from '../editing/secret/secret.module.js';
 import { ClusterModule } from '../fleet/cluster/cluster.module.js';
 import { CoordinationModule } from '../fleet/coordination/coordination.module.js';
+import { ScheduledJobModule } from '../fleet/scheduled-jobs/scheduled-job.module.js';
 import { DeclaredModule } from '../fleet/declared/declared.module.js';
 import { InstanceModule } from '../fleet/instance/instance.module.js';
 import { LiveModule } from '../fleet/live/live.module.js';
@@ -40,6 +41,7 @@ const features: readonly Type[] = [
   CatalogueModule,
   ClusterModule,
   CoordinationModule,
+  ScheduledJobModule,
   DeclaredModule,
   DeliveryModule,
   DraftModule,

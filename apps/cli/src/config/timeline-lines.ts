@@ -37,6 +37,8 @@ function rowText(row: TimelineRow, clock: WallClock): RowText {
       return requestText(row.request);
     case 'fleet':
       return fleetText(row.event, clock);
+    case 'jobs':
+      return { label: 'job', summary: `${row.event.kind}: ${namesText(row.event.names, row.event.count)}` };
     default:
       return { label, summary: 'upgrade the CLI to see this row, or pass --output json' };
   }

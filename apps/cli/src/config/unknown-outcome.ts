@@ -63,6 +63,7 @@ function checkOf(command: Command): readonly string[] | undefined {
     [/^tokens /, ['tokens', 'list']],
     [/^locks .*-prefix$/, ['locks', 'prefixes']],
     [/^locks /, ['locks', 'list', first, ...inEnv]],
+    [/^jobs /, ['jobs', 'list', first, ...inEnv]],
     [/^elections /, ['elections', 'list', first, ...inEnv]],
     [/^(release|rollback)$/, ['config', ...(isRollout ? ['rollout', 'list'] : ['history', first]), ...inEnv]],
     [/^restore$/, ['config', 'timeline', first, ...inEnv]],

@@ -2,6 +2,7 @@ import { Command, Option } from 'commander';
 import { centerCommands, type MakeCommand } from '../config/config-command.js';
 import { parseList } from '../operator/arguments.js';
 import { type InteractiveTerminal } from '../terminal.js';
+import { listJobs, removeJob, runJob, showJob } from './job-commands.js';
 import { addPrefix, listPrefixes, removePrefix } from './prefix-commands.js';
 import {
   forceRelease,
@@ -16,11 +17,12 @@ import { createToken, deleteToken, listTokens, upgradeToken } from './token-comm
 const groups: Readonly<Record<string, readonly [string, (make: MakeCommand) => void]>> = {
   locks: ['inspect locks and force release a stuck holder', addLockCommands],
   elections: ['inspect elections and force a leader to step down', addElectionCommands],
+  jobs: ['inspect scheduled jobs and run one now', addJobCommands],
   services: ['list registered service instances', addServiceCommands],
   tokens: ['create, list, upgrade and delete app tokens', addTokenCommands],
 };
 
-/** `conclave locks`, `elections`, `services` or `tokens`; undefined for any other name. */
+/** `conclave locks`, `elections`, `jobs`, `services` or `tokens`; undefined for any other name. */
 export function coordinationCommand(
   name: string,
   terminal: InteractiveTerminal,
@@ -48,7 +50,7 @@ function addLockCommands(make: MakeCommand): void {
   );
   make('prefixes', 'list the key prefixes that are searched for global names', listPrefixes);
   const prefix = ['<prefix>', "a client's keyPrefix, such as shop/"] as const;
-  make('add-prefix', 'list the locks, elections and services under a key prefix', addPrefix).argument(
+  make('add-prefix', 'list the locks, elections, jobs and services under a key prefix', addPrefix).argument(
     ...prefix,
   );
   make('remove-prefix', 'stop listing a key prefix; its keys stay', removePrefix).argument(...prefix);
@@ -61,6 +63,18 @@ function addElectionCommands(make: MakeCommand): void {
   );
   naming(make('show', 'print the leader, candidates and recent leaders of an election', showElection));
   forcing(make('step-down', 'remove the leader of an election; it may still be running', stepDown));
+}
+
+function addJobCommands(make: MakeCommand): void {
+  listing(make('list', 'list scheduled jobs with their next time and last outcome', listJobs)).option(
+    '--problems',
+    'list only jobs that need attention',
+  );
+  naming(make('show', 'print the schedule and the recent runs of a job', showJob));
+  naming(
+    make('run', 'run a job now and wait; exit with 1 unless it succeeds, or 4 after --timeout', runJob),
+  ).option('--timeout <duration>', 'how long to wait for the result; the run continues afterwards', '10m');
+  naming(make('remove', 'delete the record of a job that no instance has any more', removeJob));
 }
 
 function addServiceCommands(make: MakeCommand): void {

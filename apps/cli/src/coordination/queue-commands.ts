@@ -18,13 +18,13 @@ const pageMax = 100;
 /** Keeps the tables narrow. `--json` has all names. */
 const namesShown = 3;
 
-interface ListFlags {
+export interface ListFlags {
   readonly app?: string;
   readonly limit: string;
   readonly contended?: boolean;
 }
 
-interface NameFlags {
+export interface NameFlags {
   readonly app?: string;
   readonly scope?: 'env' | 'global';
   readonly keyPrefix?: string;
@@ -109,7 +109,7 @@ async function removeHolder(
   ]);
 }
 
-async function readPages<Item>(
+export async function readPages<Item>(
   session: ConfigSession,
   text: string | undefined,
   { app, limit }: ListFlags,
@@ -142,7 +142,7 @@ function lockFolder({ rwlock }: NameFlags): ScopeFolder {
   return rwlock === true ? 'rwlocks' : 'locks';
 }
 
-function idOf({ env }: ConfigSession, folder: ScopeFolder, name: string, flags: NameFlags): string {
+export function idOf({ env }: ConfigSession, folder: ScopeFolder, name: string, flags: NameFlags): string {
   if (name === '') throw new UsageError('the name is empty; pass a name from the list');
   return scopedNamePrefix({ scope: scopeOf(env, flags), folder, name }).slice(0, -1);
 }
@@ -200,7 +200,7 @@ function namesText(names: readonly string[]): string {
   return [...names.slice(0, namesShown), ...(more > 0 ? [`${more} more`] : [])].join(' + ');
 }
 
-function scopeText({ kind, app, keyPrefix }: NameScope): string {
+export function scopeText({ kind, app, keyPrefix }: NameScope): string {
   return `${kind} ${app ?? keyPrefix ?? ''}`.trim();
 }
 

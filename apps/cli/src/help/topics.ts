@@ -9,8 +9,9 @@ const precedence = `After \`conclave login\`, commands use the current context. 
 CONCLAVE_ENDPOINTS, CONCLAVE_CENTER_URL and CONCLAVE_URL disable all of it.
 Without a context, the default address is 127.0.0.1:2379.
 
-A session works only for config, locks, elections, services and tokens. The other
-commands connect to the store, and need a password, app token or certificate.`;
+A session works only for config, locks, elections, jobs, services and tokens.
+The other commands connect to the store, and need a password, app token or
+certificate.`;
 
 const aliases = `These forms also work. The help lists only those on the right.
 
@@ -19,7 +20,8 @@ const aliases = `These forms also work. The help lists only those on the right.
   compaction             compact
   config diff --with     config compare --with
   -w, --write-out        --output
-  --json                 --output json, in locks, elections, services and tokens
+  --json                 --output json, in locks, elections, jobs, services
+                         and tokens
   -V, --version          version`;
 
 /** The text of `conclave help connection` or `conclave help aliases`. */

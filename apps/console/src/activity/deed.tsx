@@ -5,6 +5,7 @@ import { type ReactNode } from 'react';
 import { ApprovalAction, isApprovalAction } from '../approval/approval-links.js';
 import { isLifecycleAction, LifecycleAction } from '../lifecycle/lifecycle-action.js';
 import { isRolloutAction, RolloutAction } from '../rollout/rollout-links.js';
+import { isJobAction, JobAction } from '../scheduled-jobs/job-links.js';
 import { isSharingAction, sharingSentence } from '../sharing/sharing-sentence.js';
 import { isSecretAction, SecretAuditLine } from '../secrets/secret-audit-line.js';
 import { CoordinationAction, isCoordinationAction } from '../coordination/coordination-action.js';
@@ -42,6 +43,7 @@ export function Deed({ env, entry }: { readonly env: string; readonly entry: Act
   if (isRolloutAction(action)) return <RolloutAction env={env} entry={entry} />;
   if (isAccessAction(action)) return <AccessActionLine action={action} entry={entry} />;
   if (isCoordinationAction(action)) return <CoordinationAction env={env} action={action} entry={entry} />;
+  if (isJobAction(action)) return <JobAction env={env} action={action} entry={entry} />;
   if (isWebhookAction(action)) return <WebhookAction action={action} entry={entry} />;
   if (isSharingAction(action)) return linked(sharingSentence(say, action, entry));
   if (action === 'trial-started' || action === 'trial-ended') return linked(<TrialDeed entry={entry} />);

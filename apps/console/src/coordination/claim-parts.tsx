@@ -1,6 +1,7 @@
 import { type Claim, type NameScope, type Queue, type Since } from '@conclave/center-api';
 import { Link } from '@tanstack/react-router';
 import { type ReactElement, useEffect, useState } from 'react';
+import { type Needs } from '../parts/write-button.js';
 import { type Language, type Say, useTexts } from '../texts/texts.js';
 import { ago, clock } from '../texts/time.js';
 
@@ -8,6 +9,11 @@ export function scopeText({ kind, app = '', keyPrefix }: NameScope, say: Say): s
   if (kind === 'app') return app;
   if (kind === 'env') return say('scopeEnv');
   return keyPrefix === undefined ? say('scopeGlobal') : `${say('scopeGlobal')} ${keyPrefix}`;
+}
+
+/** Who may act on a name in this scope. */
+export function needsOf({ kind, env = '*', app = '*' }: NameScope): Needs {
+  return kind === 'app' ? { role: 'releaser', scope: { env, app, namespace: '*' } } : 'root';
 }
 
 export function sinceText({ at, isStartObserved }: Since, say: Say, language: Language): string {

@@ -3,6 +3,8 @@ import {
   type NamePage,
   type NameQuery,
   type Queue,
+  type ScheduledJob,
+  type ScheduledJobDetail,
   type ServiceEndpoint,
 } from '@conclave/center-api';
 import { keepPreviousData, useQuery, type UseQueryResult } from '@tanstack/react-query';
@@ -59,6 +61,33 @@ export function useServices(scope: Scope, search: NamesSearch): UseQueryResult<N
     queryFn,
     placeholderData: keepPreviousData,
     ...polled,
+  });
+}
+
+export function useJobs(scope: Scope, search: NamesSearch): UseQueryResult<NamePage<ScheduledJob>> {
+  const query = { ...queryOf(scope, search), problems: search.problems === true };
+  const queryFn = (): Promise<NamePage<ScheduledJob>> => center().scheduledJobs.list(query);
+  return useQuery({
+    queryKey: ['coordination', 'jobs', query],
+    queryFn,
+    placeholderData: keepPreviousData,
+    ...polled,
+  });
+}
+
+export function useJob(id: string): UseQueryResult<ScheduledJobDetail> {
+  const queryFn = (): Promise<ScheduledJobDetail> => center().scheduledJobs.job(id);
+  return useQuery({ queryKey: ['coordination', 'jobs', id], queryFn, ...polled });
+}
+
+export function useJobProblems(env: string): UseQueryResult<NamePage<ScheduledJob>> {
+  const queryFn = (): Promise<NamePage<ScheduledJob>> =>
+    center().scheduledJobs.list({ env, problems: true, limit: 5 });
+  return useQuery({
+    queryKey: ['coordination', 'job-problems', env],
+    queryFn,
+    ...polled,
+    refetchInterval: 15_000,
   });
 }
 

@@ -10,7 +10,7 @@ import { type QueuePage, usePageScope } from './coordination-queries.js';
 import { KeyPrefixDialog } from './key-prefix-dialog.js';
 import { useNamesSearch } from './names-search.js';
 
-type Page = QueuePage | 'services';
+type Page = QueuePage | 'jobs' | 'services';
 
 interface Props {
   readonly page: Page;
@@ -20,7 +20,7 @@ interface Props {
   readonly children: ReactNode;
 }
 
-/** The title, filters, empty state and pager that the three pages share. */
+/** The title, filters, empty state and pager that the four pages share. */
 export function NamesFrame({ page, result, panel, children }: Props): ReactElement {
   const { say } = useTexts();
   const [isEditingPrefixes, setIsEditingPrefixes] = useState(false);
@@ -73,7 +73,7 @@ function AppPages({
   const { say } = useTexts();
   return (
     <nav className="row names-tools" aria-label={say('coordination')}>
-      {(['locks', 'elections', 'services'] as const).map((each) => (
+      {(['locks', 'elections', 'jobs', 'services'] as const).map((each) => (
         <Link
           key={each}
           className={each === page ? 'button' : 'button quiet'}
@@ -94,6 +94,7 @@ function AppPages({
 function Filters({ page }: { readonly page: Page }): ReactElement {
   const { say } = useTexts();
   const { search, go } = useNamesSearch();
+  const flag = page === 'jobs' ? 'problems' : 'contended';
   return (
     <div className="row names-tools">
       <input
@@ -105,15 +106,15 @@ function Filters({ page }: { readonly page: Page }): ReactElement {
         onChange={({ target }) => go({ filter: target.value, after: undefined })}
       />
       {page !== 'services' &&
-        [undefined, true as const].map((contended) => (
+        [undefined, true as const].map((value) => (
           <button
-            key={String(contended)}
+            key={String(value)}
             type="button"
             className="chip"
-            aria-pressed={search.contended === contended}
-            onClick={() => go({ contended, after: undefined })}
+            aria-pressed={search[flag] === value}
+            onClick={() => go({ [flag]: value, after: undefined })}
           >
-            {say(contended === undefined ? 'all' : `${page}Contended`)}
+            {say(value === undefined ? 'all' : page === 'jobs' ? 'jobsWithProblems' : `${page}Contended`)}
           </button>
         ))}
     </div>
@@ -122,9 +123,9 @@ function Filters({ page }: { readonly page: Page }): ReactElement {
 
 function Empty({ page }: { readonly page: Page }): ReactElement {
   const { say } = useTexts();
-  const { filter, contended, after } = useNamesSearch().search;
+  const { filter, contended, problems, after } = useNamesSearch().search;
   const empty = usePageScope().app === undefined ? (`${page}Empty` as const) : 'homeScopeEmpty';
-  const isFiltered = (filter ?? contended ?? after) !== undefined;
+  const isFiltered = (filter ?? contended ?? problems ?? after) !== undefined;
   return (
     <div className="sheet empty grow names-empty">
       <p>{say(isFiltered ? 'namesNoMatch' : empty)}</p>

@@ -1,19 +1,27 @@
 import { useNavigate, useSearch } from '@tanstack/react-router';
 
-/** The query parameters of the Locks, Elections and Services pages. */
+/** The query parameters of the Locks, Elections, Jobs and Services pages. */
 export interface NamesSearch {
   readonly filter?: string;
   readonly contended?: true;
+  readonly problems?: true;
   /** The cursor of the page. */
   readonly after?: string;
-  /** The ID of the lock or election whose details are open. */
+  /** The ID of the lock, election or job whose details are open. */
   readonly open?: string;
 }
 
-export function namesSearch({ filter, contended, after, open }: Record<string, unknown>): NamesSearch {
+export function namesSearch({
+  filter,
+  contended,
+  problems,
+  after,
+  open,
+}: Record<string, unknown>): NamesSearch {
   return {
     ...(filter === undefined || filter === '' ? {} : { filter: String(filter as string) }),
     ...(contended === true ? { contended } : {}),
+    ...(problems === true ? { problems } : {}),
     ...(typeof after === 'string' ? { after } : {}),
     ...(typeof open === 'string' ? { open } : {}),
   };

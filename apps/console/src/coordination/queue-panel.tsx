@@ -1,12 +1,12 @@
-import { type Claim, type NameScope, type Queue } from '@conclave/center-api';
+import { type Claim, type Queue } from '@conclave/center-api';
 import { escapeScopedName } from '@conclave/config-model';
 import { Link } from '@tanstack/react-router';
 import { Fragment, type ReactElement, useState } from 'react';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { SidePanel, type Step } from '../parts/side-panel.js';
-import { type Needs, WriteButton } from '../parts/write-button.js';
+import { WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
-import { blockedText, Claimant, LeaseCountdown, scopeText, SinceTime } from './claim-parts.js';
+import { blockedText, Claimant, LeaseCountdown, needsOf, scopeText, SinceTime } from './claim-parts.js';
 import { type QueuePage, useQueue } from './coordination-queries.js';
 import { ForceReleaseDialog, type Removal } from './force-release-dialog.js';
 import { FormerLeaders } from './former-leaders.js';
@@ -56,10 +56,6 @@ export function QueuePanel({ page, id, step, close }: Props): ReactElement {
       )}
     </SidePanel>
   );
-}
-
-function needsOf({ kind, env = '*', app = '*' }: NameScope): Needs {
-  return kind === 'app' ? { role: 'releaser', scope: { env, app, namespace: '*' } } : 'root';
 }
 
 function Name({ queue: { scope, kind, id, limits, holderCount } }: { readonly queue: Queue }): ReactElement {

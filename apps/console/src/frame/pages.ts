@@ -19,6 +19,7 @@ export const pages = [
   { name: 'approvals', section: 'releases', to: '/$env/-/approvals', letter: 'p' },
   { name: 'locks', section: 'coordination', to: '/$env/-/locks', letter: 'l' },
   { name: 'elections', section: 'coordination', to: '/$env/-/elections', letter: 'e' },
+  { name: 'jobs', section: 'coordination', to: '/$env/-/jobs', letter: 'b' },
   { name: 'services', section: 'coordination', to: '/$env/-/services', letter: 'v' },
   { name: 'audit', section: 'audit', to: '/$env/-/audit', letter: 'a' },
 ] as const;

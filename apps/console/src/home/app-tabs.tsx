@@ -8,7 +8,7 @@ const tabs = [
   { name: 'timeline', to: '/$env/$app', routes: /\$app\/?$/ },
   { name: 'config', to: '/$env/$app/-/config', routes: /(config|\$namespace)$/ },
   { name: 'instances', to: '/$env/$app/-/instances', routes: /instances$/ },
-  { name: 'coordination', to: '/$env/$app/-/locks', routes: /(locks|elections|services)$/ },
+  { name: 'coordination', to: '/$env/$app/-/locks', routes: /(locks|elections|jobs|services)$/ },
   { name: 'access', to: '/$env/$app/-/access', routes: /access$/ },
 ] as const;
 

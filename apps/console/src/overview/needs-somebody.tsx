@@ -14,8 +14,9 @@ import { SuspendedPurges, useSuspendedPurges } from '../lifecycle/suspended-purg
 import { useRolloutsToWatch } from '../rollout/rollout-links.js';
 import { rolloutsQuery } from '../rollout/rollout-queries.js';
 import { LinkLines, useLinksQuery, useOpenLinks } from '../sharing/private-links.js';
-import { useLongHeldLocks } from '../coordination/coordination-queries.js';
+import { useJobProblems, useLongHeldLocks } from '../coordination/coordination-queries.js';
 import { LongHeldLocks } from '../coordination/long-held-locks.js';
+import { JobProblems } from '../scheduled-jobs/job-links.js';
 import { useTexts } from '../texts/texts.js';
 import { ago } from '../texts/time.js';
 import { FailingWebhooks, useFailingWebhooks, useWebhooks } from '../webhooks/webhook-links.js';
@@ -37,6 +38,7 @@ export function NeedsSomebody({ env }: { readonly env: string }) {
   const problems = cluster.data?.problems ?? [];
   const failingJobs = summarizeJobs(cluster.data?.jobs).filter(isFailing);
   const locks = useLongHeldLocks(env);
+  const jobs = useJobProblems(env);
   const fleet = useFleet(env, undefined, { problems: true });
   const logins = useRejectedLogins(env);
   const hasLogins = useQuery(read.session()).data?.user !== undefined;
@@ -48,16 +50,25 @@ export function NeedsSomebody({ env }: { readonly env: string }) {
     rollouts,
     needs: useNeeds(progress.data ?? [], namespaces.data ?? []),
   });
-  const lists = [links, suspended, issues, webhooks, failingJobs, problems, locks.data ?? []];
+  const lists = [
+    links,
+    suspended,
+    issues,
+    webhooks,
+    failingJobs,
+    problems,
+    locks.data ?? [],
+    jobs.data?.items ?? [],
+  ];
   const isEmpty = approvals.count === 0 && lists.every(({ length }) => length === 0);
   return (
     <section className="panel" aria-label={say('needsSomebody')}>
       <h2>{say('needsSomebody')}</h2>
       <div className="list">
         {hasFailed && <div className="dim">{say('notKnown')}</div>}
-        {isEmpty && !hasFailed && !cluster.isError && !locks.isError && (
+        {isEmpty && !hasFailed && !cluster.isError && !locks.isError && !jobs.isError && (
           <div className="dim">
-            {say(isKnown && cluster.isSuccess && locks.isSuccess ? 'allGood' : 'loading')}
+            {say(isKnown && cluster.isSuccess && locks.isSuccess && jobs.isSuccess ? 'allGood' : 'loading')}
           </div>
         )}
         {cluster.isError && !hasFailed && <div className="dim">{say('clusterNotKnown')}</div>}
@@ -78,6 +89,8 @@ export function NeedsSomebody({ env }: { readonly env: string }) {
         <LinkLines links={links} />
         {locks.isError && !hasFailed && <div className="dim">{say('longHeldNotKnown')}</div>}
         <LongHeldLocks env={env} locks={locks.data ?? []} />
+        {jobs.isError && !hasFailed && <div className="dim">{say('jobsNotKnown')}</div>}
+        {jobs.data && <JobProblems env={env} jobs={jobs.data} />}
         <FailingWebhooks webhooks={webhooks} />
         <AppIssues env={env} issues={issues} />
         {hasLogins && logins.data?.isRecorded === false && (

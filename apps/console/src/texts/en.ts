@@ -6,6 +6,7 @@ import { changesEn } from './changes.js';
 import { clusterEn } from './cluster.js';
 import { compareEn } from './compare.js';
 import { coordinationEn } from './coordination.js';
+import { scheduledJobsEn } from './scheduled-jobs.js';
 import { findingEn } from './finding.js';
 import { homeEn } from './home.js';
 import { appRestoreEn } from './app-restore.js';
@@ -210,6 +211,7 @@ export const en = {
   ...restoreEn,
   ...sharingEn,
   ...coordinationEn,
+  ...scheduledJobsEn,
   ...homeEn,
   ...appRestoreEn,
   ...importEn,

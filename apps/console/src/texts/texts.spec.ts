@@ -19,6 +19,7 @@ import { lifecycleEn } from './lifecycle.js';
 import { preflightEn } from './preflight.js';
 import { restoreEn } from './restore.js';
 import { rolloutsEn } from './rollouts.js';
+import { scheduledJobsEn } from './scheduled-jobs.js';
 import { secretsEn } from './secrets.js';
 import { sharingEn } from './sharing.js';
 import { signInEn } from './sign-in.js';
@@ -49,6 +50,7 @@ it('no text takes the place of another one', () => {
     preflightEn,
     restoreEn,
     rolloutsEn,
+    scheduledJobsEn,
     secretsEn,
     sharingEn,
     signInEn,

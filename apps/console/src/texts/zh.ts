@@ -7,6 +7,7 @@ import { clusterZh } from './cluster.js';
 import { compareZh } from './compare.js';
 import { type Texts } from './en.js';
 import { coordinationZh } from './coordination.js';
+import { scheduledJobsZh } from './scheduled-jobs.js';
 import { findingZh } from './finding.js';
 import { homeZh } from './home.js';
 import { appRestoreZh } from './app-restore.js';
@@ -196,6 +197,7 @@ export const zh: Texts = {
   ...restoreZh,
   ...sharingZh,
   ...coordinationZh,
+  ...scheduledJobsZh,
   ...homeZh,
   ...appRestoreZh,
   ...importZh,

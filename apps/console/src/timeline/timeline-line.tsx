@@ -1,5 +1,6 @@
 import {
   type FleetEvent,
+  type JobEvent,
   type TimelineRelease,
   type TimelineRequest,
   type TimelineRollout,
@@ -14,6 +15,7 @@ import { Undo } from '../overview/undo.js';
 import { PipelineRun } from '../parts/author.js';
 import { RestoreButton } from '../restore/restore-button.js';
 import { RolloutState } from '../rollout/rollout-state.js';
+import { stateText, toneOf } from '../scheduled-jobs/job-parts.js';
 import { useTexts } from '../texts/texts.js';
 import { clock } from '../texts/time.js';
 import { ReleaseChanges, ReleaseFacts } from './release-parts.js';
@@ -38,6 +40,7 @@ export function TimelineLine({ name, row }: Props<TimelineRow>): ReactElement {
   if (kind === 'rollout') return <Rollout name={name} row={row} />;
   if (kind === 'request') return <Request name={name} row={row} />;
   if (kind === 'fleet' && row.event.kind in eventTones) return <Fleet name={name} row={row.event} />;
+  if (kind === 'jobs') return <Jobs name={name} row={row.event} />;
   // A later center can report other kinds.
   return (
     <Line at={at} tone="wait">
@@ -145,6 +148,18 @@ function Request({ name: { env }, row: { at, request } }: Props<TimelineRequest>
       <Link to="/$env/-/approvals/$id" params={{ env, id }} data-line>
         <RequestTitle request={request} />{' '}
         <span className={`chip ${tones[state]}`}>{say(`approvalState_${state}`)}</span>
+      </Link>
+    </Line>
+  );
+}
+
+function Jobs({ name, row: { at, kind, names, count } }: Props<JobEvent>): ReactElement {
+  const { say } = useTexts();
+  const [first = ''] = names;
+  return (
+    <Line at={at} tone={toneOf(kind)} details={count > 1 && firstNames(say, names, count)}>
+      <Link to="/$env/$app/-/jobs" params={name} search={count > 1 ? {} : { filter: first }} data-line>
+        {say('jobEvent', { count, name: first, state: stateText(kind, say) })}
       </Link>
     </Line>
   );

@@ -1,4 +1,5 @@
 import { type Timer } from '@conclave/client';
+import { scheduleSearch } from './schedule-search.js';
 
 /** A key under one of these prefixes is work that must progress without an HTTP request. */
 export const workPrefixes: readonly string[] = [
@@ -7,8 +8,16 @@ export const workPrefixes: readonly string[] = [
   '/conclave/webhooks/',
 ];
 
-/** Instance reports, and what the center has recorded about them. One center is enough to follow these. */
-const fleetPrefixes: readonly string[] = ['/conclave/instances/', '/conclave/fleet/'];
+/**
+ * Instance reports, what the center has recorded about them, and the places of global jobs, which can become
+ * overdue without any instance. One center is enough to follow these.
+ */
+const fleetPrefixes: readonly string[] = [
+  '/conclave/instances/',
+  '/conclave/fleet/',
+  'schedules/',
+  '/conclave/settings/key-prefixes/',
+];
 
 const checkMs = 1_000;
 /** Followers wait, so that the members do not all start a process at once. They are needed if the leader has no center. */
@@ -27,8 +36,9 @@ export interface WakeUpDependencies {
 export function wakeCenterForWork({ hasKeys, isLeader, after, start }: WakeUpDependencies): Timer {
   let timer = after(0, check);
   let fleetChecks = 0;
+  const findsSchedule = scheduleSearch(hasKeys);
   function check(): void {
-    if (fleetChecks > 0 || fleetPrefixes.some(hasKeys)) fleetChecks += 1;
+    if (fleetChecks > 0 || fleetPrefixes.some(hasKeys) || findsSchedule()) fleetChecks += 1;
     const isFleetDue = fleetChecks > (isLeader() ? 0 : followerChecks);
     if (isFleetDue || workPrefixes.some(hasKeys)) start().catch(() => undefined);
     else timer = after(checkMs, check);

@@ -11,6 +11,8 @@ const titles: Readonly<Record<WebhookPayload['type'], string>> = {
   'approval.granted': 'approval granted',
   'approval.rejected': 'approval rejected',
   'approval.withdrawn': 'approval request withdrawn',
+  'job.unhealthy': 'scheduled job needs attention',
+  'job.recovered': 'scheduled job recovered',
   'webhook.test': 'test message',
 };
 
@@ -32,6 +34,7 @@ export function chatLines({ type, timestamp, data }: WebhookPayload): readonly s
     `Time: ${timestamp.slice(0, 19).replace('T', ' ')} UTC`,
   ];
   const all = [
+    ...(data.job === undefined ? [] : [jobLine(data.job)]),
     ...namespaces.map(namespaceLine),
     ...affected.map((ref) => `${namespaceLine(ref)}, inherited values`),
   ];
@@ -40,6 +43,11 @@ export function chatLines({ type, timestamp, data }: WebhookPayload): readonly s
     listed.pop();
   const omitted = all.length - listed.length;
   return [title, ...listed, ...(omitted === 0 ? [] : [`and ${omitted} more`]), ...footer];
+}
+
+function jobLine({ app, name, count }: NonNullable<WebhookPayload['data']['job']>): string {
+  const others = count > 1 ? ` and ${count - 1} more` : '';
+  return `${app === undefined ? '' : `${plainText(app)}/`}${plainText(name)}${others}`;
 }
 
 function namespaceLine({ app, namespace, release }: WebhookPayload['data']['namespaces'][number]): string {

@@ -20,6 +20,8 @@ const eventOfAction = new Map<string, WebhookEvent>([
   ['approval-granted', 'approval.granted'],
   ['approval-rejected', 'approval.rejected'],
   ['approval-withdrawn', 'approval.withdrawn'],
+  ['job-unhealthy', 'job.unhealthy'],
+  ['job-recovered', 'job.recovered'],
 ]);
 
 /**
@@ -47,6 +49,8 @@ export function payloadOf(entry: string): WebhookPayload | undefined {
 
 function identifiers(type: WebhookEvent, row: AuditRow): Partial<WebhookPayload['data']> {
   if (type.startsWith('rollout.')) return { rolloutId: row.detail, reason: row.reason };
+  if (type.startsWith('job.'))
+    return { job: { name: row.subject ?? '', app: row.app, count: Number(row.detail) }, reason: row.reason };
   return type.startsWith('approval.') ? { approvalId: row.subject } : {};
 }
 
@@ -63,6 +67,7 @@ export async function filtered(
   const { type, data } = payload;
   const { env = '' } = data;
   if (!matches(events, type) || !matches(envs, env)) return undefined;
+  if (data.job !== undefined) return matches(apps, data.job.app ?? '') ? payload : undefined;
   const isWanted = ({ app }: NamespaceRef): boolean => matches(apps, app);
   const released = data.namespaces.map(({ app, namespace }) => ({ env, app, namespace }));
   const affected = type.startsWith('release.') ? (await affectedBy(released)).filter(isWanted) : [];

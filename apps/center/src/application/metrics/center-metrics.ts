@@ -9,7 +9,7 @@ import { type CenterSample, sample } from './metric-catalogue.js';
 import { StateSamples } from './state-samples.js';
 
 const refreshMs = 5_000;
-const subjects = ['rollouts', 'webhooks', 'keyring', 'instances'] as const;
+const subjects = ['rollouts', 'webhooks', 'keyring', 'instances', 'schedules'] as const;
 const statusClasses = [2, 3, 4, 5];
 
 /** The metrics of one center. They are collected in the background, so a scrape never waits for the store. */

@@ -18,6 +18,7 @@ export const centerMetrics = {
     'Application instances in the cluster, by the outcomes of their releases.',
   ],
   conclave_center_instances: ['gauge', 'Application instances in the cluster, by state.'],
+  conclave_center_scheduled_jobs: ['gauge', 'Scheduled jobs of applications in the cluster, by state.'],
 } as const;
 
 export type CenterMetric = keyof typeof centerMetrics;

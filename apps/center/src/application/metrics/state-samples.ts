@@ -8,6 +8,7 @@ import { KeyringService } from '../../editing/secret/keyring.service.js';
 import { type FleetRow, FleetRows } from '../../fleet/instance/fleet-rows.js';
 import { Instances } from '../../fleet/instance/instances.js';
 import { missingForMs } from '../../fleet/instance/missing-report.js';
+import { type JobCondition, JobMonitor } from '../../fleet/scheduled-jobs/job-monitor.js';
 import { Principal } from '../../platform/access/principal.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { LiveRows, ofKind } from '../../platform/store/live-rows.js';
@@ -34,6 +35,15 @@ const noOutcomes: Record<InstanceOutcome['state'], number> = {
   working: 0,
   failed: 0,
   'not-exercised': 0,
+};
+const noJobs: Record<JobCondition, number> = {
+  ok: 0,
+  failed: 0,
+  lost: 0,
+  missed: 0,
+  overdue: 0,
+  'long-running': 0,
+  unreadable: 0,
 };
 
 /** Counts the state of all teams. A method resolves to undefined while its watched rows may be out of date. */
@@ -79,6 +89,23 @@ export class StateSamples {
     return [
       sample('conclave_center_keyring_needed_keys', needed.length),
       sample('conclave_center_keyring_missing_keys', needed.filter((id) => !available.includes(id)).length),
+    ];
+  }
+
+  /** A job counts as production unless its environment is known not to be, so a global one can raise an alert. */
+  async schedules(): Promise<readonly CenterSample[] | undefined> {
+    const envs = ofKind(await this.app.get(LiveRows).read('catalogue'), 'env');
+    const scopes = this.app.get(JobMonitor).conditions();
+    if (scopes === undefined) return undefined;
+    const otherEnvs = new Set(envs.filter(({ row }) => !row.production).map(({ key }) => key.env));
+    const [production, other] = [{ ...noJobs }, { ...noJobs }];
+    for (const { scope, conditions } of scopes) {
+      const counts = scope.kind !== 'global' && otherEnvs.has(scope.env) ? other : production;
+      for (const condition of conditions) counts[condition] += 1;
+    }
+    return [
+      ...byState('conclave_center_scheduled_jobs', production, { production: 'true' }),
+      ...byState('conclave_center_scheduled_jobs', other, { production: 'false' }),
     ];
   }
 

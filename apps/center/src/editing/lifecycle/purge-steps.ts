@@ -11,6 +11,7 @@ import {
   objectKey,
   objectPlace,
   purgedKey,
+  scopesRoot,
   tombstoneKey,
   type TombstoneRow,
   type Usage,
@@ -19,6 +20,8 @@ import { Injectable } from '@nestjs/common';
 import { secretFlagsRoot } from '../../fleet/declared/secret-flags.js';
 import { fleetRoot } from '../../fleet/instance/fleet-rows.js';
 import { fleetEventsRoot } from '../../fleet/journal/fleet-events.js';
+import { episodesRoot } from '../../fleet/scheduled-jobs/episode-rows.js';
+import { recordKeysBelow } from '../../fleet/scheduled-jobs/schedule-scopes.js';
 import { placeOf } from '../../identity/token/token-names.js';
 import { audited, centerActor } from '../../platform/audit-log/audit-entry.js';
 import { StoreUsers } from '../../platform/member/store-users.js';
@@ -34,6 +37,7 @@ import {
   type KeyRange,
   keysIn,
   namespaceRows,
+  only,
   rangesOf,
   releaseRoot,
 } from './object-keys.js';
@@ -120,9 +124,17 @@ export class PurgeSteps {
     }
     for (const root of [instanceRoot, secretFlagsRoot, fleetRoot, fleetEventsRoot])
       ranges.push(...(await rangesOf(this.client, root, object)));
+    if (object.kind !== 'namespace') ranges.push(...(await this.jobRowsOf(object)));
     if (object.kind !== 'app') return ranges;
     const deletedNamespaces = below(`${centerPrefixes.deleted}namespace/${encodeSegment(object.app)}`);
     return [...ranges, namespaceRows(object.app), deletedNamespaces];
+  }
+
+  /** The other keys of a schedule are attached to leases. Deleting a claim could let its time run twice. */
+  private async jobRowsOf(object: CatalogueObject): Promise<readonly KeyRange[]> {
+    const scopes = await rangesOf(this.client, scopesRoot, object);
+    const records = await Promise.all(scopes.map(({ key }) => recordKeysBelow(this.client, key)));
+    return [...records.flat().map(only), ...(await rangesOf(this.client, episodesRoot, object))];
   }
 
   /** @returns false (resolves) when another center has completed the purge. */

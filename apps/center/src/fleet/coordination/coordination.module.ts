@@ -25,5 +25,6 @@ import { RevisionTimes } from './revision-times.js';
     QueueService,
     RevisionTimes,
   ],
+  exports: [ConfiguredPrefixes, NameFinder],
 })
 export class CoordinationModule {}

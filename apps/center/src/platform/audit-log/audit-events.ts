@@ -62,6 +62,13 @@ interface RemovedHolder {
   readonly comment: string;
 }
 
+/** `subject` is the job's name. As for a lock, a wider one has no `app`. */
+interface ScheduledJob {
+  readonly env?: string | undefined;
+  readonly app?: string | undefined;
+  readonly subject: string;
+}
+
 /** The fields of each audited action. Its `env`, `app`, `namespace` and `releases` decide who can read the entry. */
 interface AuditFields extends LifecycleFields {
   // Releases
@@ -121,6 +128,12 @@ interface AuditFields extends LifecycleFields {
   readonly 'leader-stepped-down': RemovedHolder;
   readonly 'key-prefix-added': { readonly subject: string };
   readonly 'key-prefix-removed': { readonly subject: string };
+
+  // Scheduled jobs. `detail` is the ID of the requested run, or the number of jobs of which `subject` is the first.
+  readonly 'job-run-requested': ScheduledJob & { readonly detail: string };
+  readonly 'job-removed': ScheduledJob;
+  readonly 'job-unhealthy': ScheduledJob & { readonly detail: string; readonly reason: string };
+  readonly 'job-recovered': ScheduledJob & { readonly detail: string };
 
   // Tokens. `subject` is the token's name.
   readonly 'token-created': { readonly env: string; readonly app: string; readonly subject: string };

@@ -4,6 +4,7 @@ import { CatalogueModule } from '../../catalogue/catalogue.module.js';
 import { DeclaredModule } from '../../fleet/declared/declared.module.js';
 import { InstanceModule } from '../../fleet/instance/instance.module.js';
 import { JournalModule } from '../../fleet/journal/journal.module.js';
+import { ScheduledJobModule } from '../../fleet/scheduled-jobs/scheduled-job.module.js';
 import { KeysModule } from '../../pipeline/keys/keys.module.js';
 import { StoreModule } from '../../platform/store/store.module.js';
 import { ApprovalModule } from '../approval/approval.module.js';
@@ -22,6 +23,7 @@ import { TimelineService } from './timeline.service.js';
     HistoryModule,
     InstanceModule,
     JournalModule,
+    ScheduledJobModule,
     KeysModule,
     RolloutModule,
     StoreModule,

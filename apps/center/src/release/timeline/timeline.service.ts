@@ -13,6 +13,7 @@ import { Catalogue } from '../../catalogue/catalogue.js';
 import { type AppId } from '../../fleet/declared/declared-builds.js';
 import { InstanceService } from '../../fleet/instance/instance.service.js';
 import { FleetEvents } from '../../fleet/journal/fleet-events.js';
+import { JobEvents } from '../../fleet/scheduled-jobs/job-events.js';
 import { type Principal } from '../../platform/access/principal.js';
 import { LiveRows, ofKind } from '../../platform/store/live-rows.js';
 import { Tombstones } from '../../platform/store/tombstones.js';
@@ -39,6 +40,7 @@ export class TimelineService {
     private readonly approvals: ApprovalService,
     private readonly instances: InstanceService,
     private readonly fleet: FleetEvents,
+    private readonly jobs: JobEvents,
   ) {}
 
   async read(principal: Principal, { env, app }: AppId, query: TimelineQuery = {}): Promise<Timeline> {
@@ -59,6 +61,7 @@ export class TimelineService {
       this.rollouts.addTo(principal, { env, app }, history, releases),
       this.requests(principal, { env, app }),
       this.events({ env, app }, range, limit),
+      this.jobEvents({ env, app }),
     ]);
     const rows = rowsIn(parts.flat(), range);
     const retainedSince = completeSince(history);
@@ -105,6 +108,15 @@ export class TimelineService {
       const { at } = request.requested;
       return { kind: 'request', id: rowId(at, `a-${request.id}`), at, request };
     });
+  }
+
+  private async jobEvents({ env, app }: AppId): Promise<readonly TimelineRow[]> {
+    return (await this.jobs.list({ kind: 'app', env, app })).map((event) => ({
+      kind: 'jobs',
+      id: rowId(event.at, `e-${event.kind}`),
+      at: event.at,
+      event,
+    }));
   }
 
   private async events({ env, app }: AppId, range: IdRange, limit: number): Promise<readonly TimelineRow[]> {
