@@ -5,6 +5,7 @@ import { administrationKinds } from './administration.js';
 import { draftKinds } from './drafts.js';
 import { eventKinds } from './events.js';
 import { incidentKinds } from './incidents.js';
+import { jobKinds } from './jobs.js';
 import { keyKinds } from './keys.js';
 import { type Kinds, type Operation, type Target } from './operation.js';
 import { releaseKinds } from './releases.js';
@@ -28,6 +29,7 @@ export const kinds: Kinds = {
   ...leaderKinds,
   ...variableKinds,
   ...wrapperKinds,
+  ...jobKinds,
 };
 
 /** Before this many operations there is little to restore. */
@@ -58,7 +60,7 @@ export function planOf(seed: number, count: number): readonly Operation[] {
   const routine = routineOf(seed, count);
   const operations = withAccess(withIncidents(routine, fate.draw('incidents')), fate.draw('access'));
   const all = withLeaderChanges(withScenarios(operations, fate.draw('scenarios')), fate.draw('leaders'));
-  return withVariables(all, fate.draw('variables'));
+  return withJob(withVariables(all, fate.draw('variables')), count, fate.draw('jobs'));
 }
 
 /** The usual sequences around a fleet under `conclave run --restart`, with their weights. */
@@ -122,6 +124,13 @@ function withVariables(others: readonly Operation[], draw: Draw): readonly Opera
     if (first < 0 || at < first || candidates === undefined || draw.chance(0.5)) return operation;
     return drawn(draw, draw.pick(candidates), { env, name, serial });
   });
+}
+
+/** It comes last, so that it changes nothing in the sequence before it. The short seeds have none. */
+function withJob(others: readonly Operation[], count: number, draw: Draw): readonly Operation[] {
+  if (count < 100) return others;
+  const { env, name } = others[0];
+  return [...others, drawn(draw, 'failed-job', { env, name, serial: count + 1 })];
 }
 
 /** Half of the seeds change the store's leader. */

@@ -8,8 +8,13 @@ export type RecentChange =
       readonly isSuperseded: boolean;
     };
 
-/** They change no value. An open request is under "Needs attention", and an applied one has the row of its release. */
-const preparations: readonly string[] = ['approval-requested', 'approval-granted'];
+/** They change no value. Open requests and jobs' problems are under "Needs attention". An applied request has its release's row. */
+const nonChanges: readonly string[] = [
+  'approval-requested',
+  'approval-granted',
+  'job-unhealthy',
+  'job-recovered',
+];
 
 /** Both lists are newest first, and so is the result. */
 export function recentChanges(
@@ -21,7 +26,7 @@ export function recentChanges(
     inherited.some(
       (row) => row.at >= at && row.effective.some(({ app }) => releases.some((each) => each.app === app)),
     );
-  const changes = activity.filter(({ action }) => !preparations.includes(action));
+  const changes = activity.filter(({ action }) => !nonChanges.includes(action));
   return [
     ...inherited.map((row) => ({ inherited: row })),
     ...(changes.length > 0 ? changes : activity).map((entry) => ({

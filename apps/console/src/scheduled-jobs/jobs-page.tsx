@@ -51,7 +51,7 @@ function Head({ isNarrow }: { readonly isNarrow: boolean }): ReactElement {
       {!isNarrow && (
         <>
           <th className="claim-detail">{say('jobSchedule')}</th>
-          <th className="wide" style={{ width: 208 }}>
+          <th className="wide" style={{ width: 232 }}>
             {say('jobNext')}
           </th>
         </>

@@ -5,6 +5,7 @@ import { type Browser, type Page } from 'playwright-core';
 import { repositoryRoot } from '../../../members/member-process.js';
 import { browserPath, openBrowser } from '../browser.js';
 import { CenterFixture } from '../center-fixture.js';
+import { fillJobs } from './example-jobs.js';
 import { fillLocks } from './example-locks.js';
 import { fillExample } from './example-store.js';
 import { joinPictures, type Picture } from './joined-picture.js';
@@ -69,6 +70,7 @@ async function makeSheets(
   try {
     await fillExample(fixture);
     await fillLocks(fixture);
+    await fillJobs(fixture);
     for (const view of views.filter(({ name }) => states.includes(name))) {
       process.stdout.write(`${view.name} …\n`);
       await takeView(browser, fixture.url, view, pictures);

@@ -27,6 +27,7 @@ export interface ShownPage {
 
 const billing = '/prod/shop/billing';
 
+const job = `/prod/-/jobs?open=${exampleScope}/schedules/invoices`;
 const lock = `/prod/-/locks?open=${encodeURIComponent(`${exampleScope}/locks/invoice%2F7`)}`;
 
 const withoutApps: Answer = (path, _, answer) => (path === '/apps' ? [] : answer);
@@ -72,6 +73,9 @@ export const pageList: readonly ShownPage[] = [
   { name: 'lock-force-release', path: lock, prepare: (page) => clickIfShown(page, '.queue-part .button') },
   { name: 'key-prefixes', path: '/prod/-/locks', prepare: (page) => clickIfShown(page, '.title .button') },
   { name: 'overview-long-held', path: '/prod', answers: withLongHeldLock },
+  { name: 'jobs', path: '/prod/-/jobs' },
+  { name: 'job', path: job },
+  { name: 'job-run', path: job, prepare: (page) => clickIfShown(page, '.job-summary .button') },
   { name: 'elections', path: '/prod/-/elections' },
   { name: 'election', path: `/prod/-/elections?open=${exampleScope}/elections/scheduler` },
   { name: 'services', path: '/prod/-/services' },

@@ -73,14 +73,15 @@ export class JobReader {
 
   /** One transaction, because a run that ends between two reads would look lost. */
   private async load(names: readonly StoredName[]): Promise<readonly StoredJob[]> {
-    const reads = names.flatMap(({ prefix }) => [
-      op.get(jobRows.record.key(prefix)),
-      op.get(jobRows.request.key(prefix)),
-      op.range(jobRows.active.key(prefix), { prefix: true, keysOnly: true, limit: 1_000 }),
-    ]);
     const { results, revision } = await this.client.kv
       .txn()
-      .do(...reads)
+      .do(
+        ...names.flatMap(({ prefix }) => [
+          op.get(jobRows.record.key(prefix)),
+          op.get(jobRows.request.key(prefix)),
+          op.range(jobRows.active.key(prefix), { prefix: true, keysOnly: true, limit: 1_000 }),
+        ]),
+      )
       .commit();
     const found = results.map((result) => (result.kind === 'range' ? result.entries : []));
     return names.flatMap(({ entries: _, ...place }, at) => {

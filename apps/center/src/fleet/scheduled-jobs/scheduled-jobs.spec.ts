@@ -57,7 +57,7 @@ beforeEach(async () => {
   centers = [];
   await addCenter();
   jobs = centers[0]!.app.get(ScheduledJobService);
-  await centers[0]!.catalogue.createEnv(root, { name: env, production: true });
+  await centers[0]!.catalogue.createEnv(root, { name: env, isProduction: true });
   for (const name of ['shop', 'blog']) await centers[0]!.catalogue.createApp(root, { name });
 });
 afterEach(async () => {
