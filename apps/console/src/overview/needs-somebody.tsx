@@ -1,6 +1,7 @@
-import { type NamespaceSummary, type Progress } from '@conclave/center-api';
+import { type ClusterProblem, type NamespaceSummary, type Progress } from '@conclave/center-api';
 import { useQuery, type UseQueryResult } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
+import { type ReactElement } from 'react';
 import { ApprovalLinks } from '../approval/approval-links.js';
 import { approvalsQuery, useApprovalsToWatch } from '../approval/approval-queries.js';
 import { read } from '../center.js';
@@ -72,12 +73,7 @@ export function NeedsSomebody({ env }: { readonly env: string }) {
           </div>
         )}
         {cluster.isError && !hasFailed && <div className="dim">{say('clusterNotKnown')}</div>}
-        {problems.map((problem) => (
-          <Link key={problemKey(problem)} to="/-/cluster">
-            <span className={`dot ${isOutage(problem) ? 'bad' : 'warn'}`} />
-            <Problem problem={problem} />
-          </Link>
-        ))}
+        <ClusterProblems problems={problems} />
         {failingJobs.length > 0 && (
           <Link to="/-/cluster">
             <span className="dot warn" />
@@ -99,6 +95,15 @@ export function NeedsSomebody({ env }: { readonly env: string }) {
       </div>
     </section>
   );
+}
+
+function ClusterProblems({ problems }: { readonly problems: readonly ClusterProblem[] }): ReactElement[] {
+  return problems.map((problem) => (
+    <Link key={problemKey(problem)} to="/-/cluster">
+      <span className={`dot ${isOutage(problem) ? 'bad' : 'warn'}`} />
+      <Problem problem={problem} />
+    </Link>
+  ));
 }
 
 /** Adds the queries behind the hooks that return plain lists, which are also empty after a failure. */

@@ -6,6 +6,7 @@ import { startReceiver } from '../webhook-receiver.js';
 import { addBilling, type Billing } from './billing.js';
 import { connectionUrlStories } from './connection-url-stories.js';
 import { incidentStories } from './incident-stories.js';
+import { jobStories } from './job-stories.js';
 import { ProductionConsole } from './production-console.js';
 
 describe.skipIf(browserPath === undefined)('administration in the console', () => {
@@ -281,6 +282,8 @@ describe.skipIf(browserPath === undefined)('administration in the console', () =
       expect((await coordination.keyPrefixes()).configured).toEqual([]);
     });
   });
+
+  describe('scheduled jobs', () => jobStories(ui));
 
   describe('lifecycle', () => {
     async function confirmDeletion(name: string, path: string): Promise<void> {

@@ -1,0 +1,39 @@
+import { CronTime } from 'cron';
+import { expect, it } from 'vitest';
+import { obstacles } from '../browser.js';
+import { type ProductionConsole } from './production-console.js';
+
+export function jobStories(ui: ProductionConsole): void {
+  it('runs a scheduled job until it succeeds, and follows its failure from the overview', async () => {
+    const { page, dialog, fixture } = ui;
+    const deployment = await fixture.deploy('dev', 'shop');
+    const worker = fixture.instance(deployment, {
+      config: { instanceId: 'pod-4' },
+      onWarning: () => undefined,
+    });
+    let runs = 0;
+    worker.schedules.job('invoices', { parser: CronTime, expression: '0 0 29 2 *', timeZone: 'UTC' }, () =>
+      (runs += 1) === 1 ? Promise.reject(new RangeError('private')) : Promise.resolve(),
+    );
+    const panel = page.getByRole('complementary', { name: 'invoices' });
+    const runNow = async (state: string): Promise<void> => {
+      await panel.getByRole('button', { name: 'Run now' }).click();
+      await dialog.getByRole('button', { name: 'Run now' }).click();
+      await panel.getByText(`Your run: ${state}`).waitFor();
+    };
+
+    await ui.openAs('shop-releaser', '/dev/-/jobs');
+    await page.getByRole('link', { name: 'invoices' }).click();
+    await runNow('Failed');
+    await panel.getByText('RangeError · Requested by shop-releaser · pod-4').waitFor();
+    expect(await obstacles(page)).toEqual([]);
+    await page.getByRole('link', { name: 'Overview' }).click();
+    await page.getByRole('link', { name: /Job shop \/ invoices: The run of .* failed/ }).click();
+    await runNow('Succeeded');
+    expect(runs).toBe(2);
+    await worker.close();
+    await panel.getByRole('button', { name: 'Remove record' }).click();
+    await ui.deleteWith(dialog.getByRole('button', { name: 'Remove record' }), '/scheduled-jobs');
+    await ui.text('No scheduled jobs are recorded').waitFor();
+  });
+}
