@@ -25,6 +25,10 @@ export class Command {
     onTestFinished(() => this.kill());
   }
 
+  get pid(): number | undefined {
+    return this.child.pid;
+  }
+
   write(text = '\n'): void {
     this.child.stdin.write(text);
   }

@@ -1,4 +1,5 @@
 import { type JobRun } from '@conclave/center-api';
+import { hostname } from 'node:os';
 import { expect } from 'vitest';
 import { type Command } from './command.js';
 import { type ReferenceApp, sample } from './reference-app.js';
@@ -25,7 +26,6 @@ export async function configureJob(app: ReferenceApp): Promise<void> {
     ['ScheduleModule.forRoot(),', 'ScheduleModule.forRoot(), ConclaveModule.forFeature([PurgeConfig]),'],
     ["'MAINTENANCE'", ["'MAINTENANCE'", ...variables.map((name) => `'${name}'`)].join(', ')],
   );
-  app.edit('src/app.module.ts', ['liveVariables:', 'instanceId: process.env.POD, liveVariables:']);
   app.edit('.env.example', ['PORT=', `${variables.join('=\n')}=\nPORT=`]);
   await app.shell('npm run build').exits(0);
 }
@@ -36,9 +36,9 @@ export class PurgeJob {
 
   constructor(private readonly app: ReferenceApp) {}
 
-  async start(name: string): Promise<Command> {
-    const instance = this.app.preloaded('dist/main.js', { PORT: '0', POD: name });
-    this.instances.set(name, instance);
+  async start(): Promise<Command> {
+    const instance = this.app.preloaded('dist/main.js', { PORT: '0' });
+    this.instances.set(`${hostname()}-${instance.pid}`, instance);
     await instance.url();
     return instance;
   }
@@ -50,8 +50,12 @@ export class PurgeJob {
     await instance.ended;
   }
 
+  get names(): readonly string[] {
+    return [...this.instances.keys()];
+  }
+
   async stopAll(): Promise<void> {
-    await Promise.all([...this.instances.keys()].map((name) => this.stop(name, 'SIGTERM')));
+    await Promise.all(this.names.map((name) => this.stop(name, 'SIGTERM')));
   }
 
   /** Oldest first. */

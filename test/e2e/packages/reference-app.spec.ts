@@ -147,10 +147,9 @@ describe.runIf(hasServers)(
       await configureJob(app);
       await app.release({ PURGE_CRON: '*/10 * * * * *' });
       const job = new PurgeJob(app);
-      await Promise.all([job.start('old-1'), job.start('old-2')]);
+      await Promise.all([job.start(), job.start()]);
       const first = await job.has(({ state }) => state === 'succeeded');
-      for (const number of [1, 2])
-        await job.start(`new-${number}`).then(() => job.stop(`old-${number}`, 'SIGTERM'));
+      for (const old of job.names) await job.start().then(() => job.stop(old, 'SIGTERM'));
 
       const unlock = await app.lockTable('note');
       const lockedAt = Date.now();
@@ -161,7 +160,7 @@ describe.runIf(hasServers)(
       const stoppedAt = Date.now();
       await job.has(({ state, id }) => state === 'lost' && id === killed.id);
 
-      const restarted = await job.start('late');
+      const restarted = await job.start();
       const missed = await job.has(
         ({ state, trigger, at }) => at > stoppedAt && (state === 'missed' || trigger === 'catch-up'),
       );
