@@ -16,7 +16,7 @@ export interface JobProblem {
 }
 
 /** One run, or consecutive times that were all skipped, missed or unknown. Times are Unix milliseconds. */
-export interface JobRun {
+export interface RecordedRun {
   readonly state: JobState;
   /** The scheduled time, the first one of several, or the time of a user's request. */
   readonly at: number;
@@ -52,9 +52,9 @@ export interface ScheduledJob {
   /** The first time without a record. It is in the past for an overdue job, and absent for a disabled one. */
   readonly nextAt?: number;
   /** The oldest run in progress, or else the newest entry. */
-  readonly lastRun?: JobRun;
-  readonly lastSuccess?: JobRun;
-  readonly lastFailure?: JobRun;
+  readonly lastRun?: RecordedRun;
+  readonly lastSuccess?: RecordedRun;
+  readonly lastFailure?: RecordedRun;
   readonly problem?: JobProblem;
 }
 
@@ -68,7 +68,7 @@ export interface JobRunRequest {
 
 export interface ScheduledJobDetail extends ScheduledJob {
   /** About the last 20, newest first. */
-  readonly runs: readonly JobRun[];
+  readonly runs: readonly RecordedRun[];
   /** Set until an instance starts the run, or the request expires. */
   readonly request?: JobRunRequest;
 }
@@ -91,7 +91,7 @@ export interface JobEvent {
  * What has become of a request. `absent` means that it expired, unless you have seen its run before: then later
  * runs have displaced that from the record.
  */
-export function requestedRun(job: ScheduledJobDetail, requestId: string): JobRun | 'pending' | 'absent' {
+export function requestedRun(job: ScheduledJobDetail, requestId: string): RecordedRun | 'pending' | 'absent' {
   const run = [...job.runs, job.lastSuccess, job.lastFailure].find((each) => each?.id === requestId);
   return run ?? (job.request?.id === requestId ? 'pending' : 'absent');
 }

@@ -38,9 +38,9 @@ describe.each(quickTargets)('scheduled jobs on %s', (kind) => {
     const config = { app: 'shop', env: 'dev', instanceId: 'pod-1', cache: false, environment: {} } as const;
     const worker = fixture.client({ scope: 'app', config, onWarning: () => undefined });
     let runs = 0;
-    worker.schedules.job('invoices', { parser: CronTime, expression: '0 0 29 2 *', timeZone: 'UTC' }, () =>
-      (runs += 1) === 1 ? Promise.reject(new RangeError('private')) : Promise.resolve(),
-    );
+    const work = () => ((runs += 1) === 1 ? Promise.reject(new RangeError('private')) : Promise.resolve());
+    const schedule = { expression: '0 0 29 2 *', timeZone: 'UTC' };
+    worker.schedules.job('invoices', work, { parser: CronTime, schedule });
     await expect.poll(() => worker.kv.get(`${schedules}invoices/record`), patiently).not.toBeNull();
     expect(await jobs('run invoices')).toMatch(/^1 'invoices' failed on pod-1 after \S+: RangeError;/);
     expect(await jobs('run invoices --json')).toMatch(/^0 \{[^]*"state": "succeeded"/);

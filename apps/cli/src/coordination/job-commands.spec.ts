@@ -1,4 +1,4 @@
-import { type JobRun, type ScheduledJobDetail } from '@conclave/center-api';
+import { type RecordedRun, type ScheduledJobDetail } from '@conclave/center-api';
 import { expect, it } from 'vitest';
 import { type ConfigSession } from '../config/session.js';
 import { runJob } from './job-commands.js';
@@ -7,8 +7,8 @@ type Response = Partial<ScheduledJobDetail> | Error;
 
 const request = { id: 'mine', at: 0, by: 'ann' };
 const pending = { request };
-const entry = (state: JobRun['state']): JobRun => ({ state, at: 0, id: 'mine', instance: 'pod-1' });
-const having = (state: JobRun['state']): Response => ({ runs: [entry(state)] });
+const entry = (state: RecordedRun['state']): RecordedRun => ({ state, at: 0, id: 'mine', instance: 'pod-1' });
+const having = (state: RecordedRun['state']): Response => ({ runs: [entry(state)] });
 const another: Response = { runs: [{ state: 'succeeded', at: 0, id: 'other' }] };
 
 /** The center sends these responses in turn, and then repeats the last one. */

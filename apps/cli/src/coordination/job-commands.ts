@@ -1,6 +1,6 @@
 import {
   type JobProblem,
-  type JobRun,
+  type RecordedRun,
   requestedRun,
   type ScheduledJob,
   type ScheduledJobDetail,
@@ -68,8 +68,8 @@ export async function runJob(
 }
 
 interface Progress {
-  readonly state: JobRun['state'] | 'pending' | 'expired';
-  readonly run?: JobRun;
+  readonly state: RecordedRun['state'] | 'pending' | 'expired';
+  readonly run?: RecordedRun;
 }
 
 /** A failed read must not look like a failed request, which a user would send again. */
@@ -100,7 +100,10 @@ async function follow(
   }
 }
 
-function resultText(state: Progress['state'], { instance, durationMs, error }: Partial<JobRun> = {}): string {
+function resultText(
+  state: Progress['state'],
+  { instance, durationMs, error }: Partial<RecordedRun> = {},
+): string {
   const where = `on ${instance ?? 'an instance'}`;
   const later = 'check it with `conclave jobs show`';
   const texts: Partial<Record<Progress['state'], string>> = {
@@ -135,7 +138,7 @@ function detailLines(job: ScheduledJobDetail): readonly string[] {
   ];
 }
 
-function runCells(run: JobRun): readonly string[] {
+function runCells(run: RecordedRun): readonly string[] {
   const { at, until, count, state, durationMs, instance = '-', releases = [], error, trigger, by } = run;
   const notes = [
     error,
@@ -156,7 +159,7 @@ function nextText({ schedule, nextAt }: ScheduledJob): string {
   return nextAt === undefined ? '-' : utcTime(nextAt);
 }
 
-function outcomeText(run: JobRun | undefined): string {
+function outcomeText(run: RecordedRun | undefined): string {
   return run === undefined ? '-' : `${run.state} ${utcTime(run.until ?? run.at)}`;
 }
 

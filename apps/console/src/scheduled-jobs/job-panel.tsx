@@ -1,4 +1,4 @@
-import { type JobRun, type ScheduledJobDetail } from '@conclave/center-api';
+import { type RecordedRun, type ScheduledJobDetail } from '@conclave/center-api';
 import { type ReactElement } from 'react';
 import { scopeText } from '../coordination/claim-parts.js';
 import { useJob } from '../coordination/coordination-queries.js';
@@ -49,7 +49,7 @@ export function JobPanel({ id, step, close }: Props): ReactElement {
 
 function Facts({ job }: { readonly job: ScheduledJobDetail }): ReactElement {
   const { say, language } = useTexts();
-  const timeOf = (run: JobRun | undefined): string => (run ? clock(run.at, language) : say('jobNone'));
+  const timeOf = (run: RecordedRun | undefined): string => (run ? clock(run.at, language) : say('jobNone'));
   return (
     <>
       {job.problem && <p className="notice bad">{problemText(job.problem, say, language)}</p>}
@@ -73,7 +73,7 @@ function Facts({ job }: { readonly job: ScheduledJobDetail }): ReactElement {
   );
 }
 
-function Run({ run }: { readonly run: JobRun }): ReactElement {
+function Run({ run }: { readonly run: RecordedRun }): ReactElement {
   const { say, language } = useTexts();
   const { state, at, until, count, durationMs, instance, releases = [], error, trigger, by = '' } = run;
   const time = until === undefined ? undefined : clock(until, language);

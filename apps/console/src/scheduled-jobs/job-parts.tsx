@@ -2,14 +2,14 @@ import {
   type JobEvent,
   type JobProblem,
   jobProblemKinds,
-  type JobRun,
+  type RecordedRun,
   type ScheduledJob,
 } from '@conclave/center-api';
 import { type ReactElement } from 'react';
 import { type Language, type Say, useTexts } from '../texts/texts.js';
 import { clock } from '../texts/time.js';
 
-type State = JobRun['state'] | JobEvent['kind'];
+type State = RecordedRun['state'] | JobEvent['kind'];
 
 const tones: Readonly<Record<State, string>> = {
   running: '',

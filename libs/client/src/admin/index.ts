@@ -37,7 +37,7 @@ export {
   type JobProblem,
   type JobProblemKind,
   jobProblemKinds,
-  type JobRun,
+  type RecordedRun,
   type JobRunRequest,
   requestedRun,
   type ScheduledJob,

@@ -12,9 +12,9 @@ export function jobStories(ui: ProductionConsole): void {
       onWarning: () => undefined,
     });
     let runs = 0;
-    worker.schedules.job('invoices', { parser: CronTime, expression: '0 0 29 2 *', timeZone: 'UTC' }, () =>
-      (runs += 1) === 1 ? Promise.reject(new RangeError('private')) : Promise.resolve(),
-    );
+    const work = () => ((runs += 1) === 1 ? Promise.reject(new RangeError('private')) : Promise.resolve());
+    const schedule = { expression: '0 0 29 2 *', timeZone: 'UTC' };
+    worker.schedules.job('invoices', work, { parser: CronTime, schedule });
     const panel = page.getByRole('complementary', { name: 'invoices' });
     const runNow = async (state: string): Promise<void> => {
       await panel.getByRole('button', { name: 'Run now' }).click();

@@ -24,6 +24,8 @@ it.each<[string, Partial<JobRecord>, string]>([
   ['a hung first run', { entries: [running(61)] }, 'long-running'],
   ['a first run that blocks', { entries: [running(2), skipped] }, 'blocking'],
   ['a job that always outlasts its interval', { entries: [success(1.5), running(2), skipped] }, ''],
+  ['a run that blocks without a record of it', { nextAt: ago(2), entries: [running(3)] }, 'blocking'],
+  ['such a run at its usual pace', { nextAt: ago(2), entries: [success(4), running(3)] }, ''],
   ['a skipped request', { entries: [running(2), { ...skipped, trigger: 'request' }] }, ''],
   ['a failure before a run in progress', { entries: [jobRun('failed', ago(9)), running(1)] }, 'failed'],
   ['a displaced failure', { lastFailure: jobRun('failed', ago(9)), entries: [skipped] }, 'failed'],

@@ -38,12 +38,18 @@ export function lastOutcome({ entries, lastSuccess, lastFailure }: JobRecord): J
     .at(-1);
 }
 
-function overdue({ schedule, nextAt, graceMs }: JobRecord, now: number): JobProblem | undefined {
-  if (!schedule.isEnabled || nextAt === undefined) return undefined;
-  return now > nextAt + graceMs + overdueMarginMs ? { kind: 'overdue', at: nextAt } : undefined;
+function isLate({ schedule, nextAt = Infinity, graceMs }: JobRecord, now: number): boolean {
+  return schedule.isEnabled && now > nextAt + graceMs + overdueMarginMs;
 }
 
-function longRun({ entries, lastSuccess }: JobRecord, now: number): JobProblem | undefined {
+/** A scheduler that waits for a run may record the skipped times only afterwards, so that run is checked instead. */
+function overdue(record: JobRecord, now: number): JobProblem | undefined {
+  const isRunning = record.entries.some(({ state }) => state === 'running');
+  return isLate(record, now) && !isRunning ? { kind: 'overdue', at: record.nextAt ?? now } : undefined;
+}
+
+function longRun(record: JobRecord, now: number): JobProblem | undefined {
+  const { entries, lastSuccess } = record;
   const run = entries.find(({ state }) => state === 'running');
   if (run === undefined) return undefined;
   const at = startOf(run);
@@ -55,7 +61,8 @@ function longRun({ entries, lastSuccess }: JobRecord, now: number): JobProblem |
   const hasSkipped = entries.some(
     (entry) => entry.state === 'skipped' && entry.trigger !== 'request' && endOf(entry) > at,
   );
-  if (hasSkipped && exceeds(blocking)) return { kind: 'long-running', at, isBlocking: true };
+  if ((hasSkipped || isLate(record, now)) && exceeds(blocking))
+    return { kind: 'long-running', at, isBlocking: true };
   const isLong = durations.length === 0 ? now - at > firstRunMaxMs : exceeds(long);
   return isLong ? { kind: 'long-running', at } : undefined;
 }

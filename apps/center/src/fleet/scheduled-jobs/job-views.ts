@@ -1,4 +1,4 @@
-import { type JobRun, type ScheduledJob, type ScheduledJobDetail } from '@conclave/center-api';
+import { type RecordedRun, type ScheduledJob, type ScheduledJobDetail } from '@conclave/center-api';
 import { type JobEntry } from '@conclave/config-model';
 import { problemsOf } from './job-problems.js';
 import { type StoredJob } from './job-reader.js';
@@ -29,6 +29,6 @@ export function jobDetail(job: StoredJob, now: number): ScheduledJobDetail {
 }
 
 /** Leaves out the hashes, which would let a viewer of one namespace guess the values of another. */
-function runView({ releases, ...run }: JobEntry): JobRun {
+function runView({ releases, ...run }: JobEntry): RecordedRun {
   return { ...run, ...(releases && { releases: releases.map(({ hash: _, ...release }) => release) }) };
 }
