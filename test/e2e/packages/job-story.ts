@@ -1,4 +1,4 @@
-import { type JobRun } from '@conclave/center-api';
+import { type RecordedRun } from '@conclave/center-api';
 import { hostname } from 'node:os';
 import { expect } from 'vitest';
 import { type Command } from './command.js';
@@ -59,14 +59,14 @@ export class PurgeJob {
   }
 
   /** Oldest first. */
-  async runs(): Promise<readonly JobRun[]> {
+  async runs(): Promise<readonly RecordedRun[]> {
     const id = `/conclave/scopes/dev/${this.app.name}/schedules/purge`;
     return [...(await this.app.conclaveServer.center.scheduledJobs.job(id)).runs].reverse();
   }
 
   /** Waits for an entry. */
-  async has(isWanted: (run: JobRun) => boolean): Promise<JobRun> {
-    let found: JobRun | undefined;
+  async has(isWanted: (run: RecordedRun) => boolean): Promise<RecordedRun> {
+    let found: RecordedRun | undefined;
     await expect
       .poll(async () => (found = (await this.runs()).find(isWanted)), { timeout: 90_000 })
       .toBeDefined();

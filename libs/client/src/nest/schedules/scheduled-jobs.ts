@@ -68,7 +68,7 @@ export class ScheduledJobs {
   async fire(asked: string): Promise<unknown> {
     const job = this.jobs.find(({ name, title }) => name === asked || title === asked);
     if (job === undefined) {
-      const known = this.jobs.map(({ name, title }) => `'${name}'`).join(', ') || 'none';
+      const known = this.jobs.map(({ name }) => `'${name}'`).join(', ') || 'none';
       throw new InvalidArgumentError(
         `there is no @CronOnce or @LeaderCron job '${asked}' (existing: ${known}); check the name, and call init() first`,
       );
