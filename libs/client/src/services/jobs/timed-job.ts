@@ -16,7 +16,7 @@ export interface JobOptions<C = unknown> extends MigrationOptions {
   /** When the job runs. With `config`, a function of its value; a release for which it is invalid is rejected. */
   readonly schedule: CronSchedule | ((config: C) => CronSchedule);
   /** The result of `client.config.ref`. All instances follow the schedule of the current release. Default: none. */
-  readonly config?: { readonly value: C };
+  readonly config?: Readonly<Record<'value', C>>;
   /** A run may begin late by half of it. At least 2 s; default: 1 minute. */
   readonly ttl?: Duration;
   /** Runs the newest missed time once, if it is at most this long ago. Default: none. */
