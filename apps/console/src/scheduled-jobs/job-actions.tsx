@@ -96,8 +96,8 @@ function Confirmation({ name, action, act, onClose }: ConfirmationProps): ReactE
     mutationFn: act,
     onSuccess: () => {
       onClose();
-      // The audit log and the activity are under `config`.
-      for (const kind of ['coordination', 'config']) void queries.invalidateQueries({ queryKey: [kind] });
+      // The audit log and the activity are under `config`. The list of jobs polls.
+      void queries.invalidateQueries({ queryKey: ['config'] });
     },
   });
   return (

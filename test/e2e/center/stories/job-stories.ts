@@ -32,6 +32,8 @@ export function jobStories(ui: ProductionConsole): void {
     await runNow('Succeeded');
     expect(runs).toBe(2);
     await worker.close();
+    // A poll of the open panel can overtake the response to the removal.
+    ui.expectErrors(/404 .*\/scheduled-jobs\/runs/);
     await panel.getByRole('button', { name: 'Remove record' }).click();
     await ui.deleteWith(dialog.getByRole('button', { name: 'Remove record' }), '/scheduled-jobs');
     await ui.text('No scheduled jobs are recorded').waitFor();
