@@ -35,6 +35,7 @@ export interface CronOnceOptions extends CronOptions, MigrationOptions {
   readonly connection?: string;
 }
 
+/** The options of `@CronOnce` with a config class. */
 export interface ConfiguredCronOptions<C> extends Omit<
   CronOnceOptions,
   'timeZone' | 'utcOffset' | 'initialDelay'

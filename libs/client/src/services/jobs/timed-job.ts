@@ -10,6 +10,7 @@ import { type JobRun, JobRunner, type RunnerParts } from './job-runner.js';
 import { type CronSchedule, type ScheduleSource } from './schedule-source.js';
 import { type CronParser } from './timetable.js';
 
+/** The options of `client.schedules.job`. */
 export interface JobOptions<C = unknown> extends MigrationOptions {
   /** `CronTime` of the package cron, which the application installs. */
   readonly parser: CronParser;
