@@ -1,17 +1,11 @@
-import { dateAt } from '../../base/runtime.js';
+import { type CronTimes, nextDue } from './next-due.js';
 
-/** The part of `CronTime`, of the package cron, that the SDK uses. */
-export interface CronTimes {
-  getNextDateFrom(start: Date, timeZone?: string): { toMillis(): number };
-}
+export { type CronTimes };
 
 /**
  * Returns the newest due time of the schedule at or before a moment. Every instance finds the same one,
  * although their timers fire some milliseconds apart and their clocks differ. Undefined when there is none
  * within the last `withinMs`.
- *
- * @param timeZone the zone of the schedule. In the repeated hour at the end of summer time, the due times are
- * those of the package cron.
  */
 export function latestDue(
   times: CronTimes,
@@ -19,7 +13,11 @@ export function latestDue(
   withinMs: number,
   timeZone: string,
 ): number | undefined {
-  const next = (afterMs: number): number => times.getNextDateFrom(dateAt(afterMs), timeZone).toMillis();
+  return latestOf((afterMs) => nextDue(times, afterMs, timeZone), nowMs, withinMs);
+}
+
+/** Like {@link latestDue}, for a function that returns the first due time after a moment. */
+export function latestOf(next: (afterMs: number) => number, nowMs: number, withinMs: number): number | undefined {
   // The package cron only finds later due times. So the search starts a short time back, and doubles the step
   // until it finds one. This keeps the number of due times to walk through small.
   for (let backMs = 1_000; ; backMs *= 2) {

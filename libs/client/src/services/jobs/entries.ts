@@ -1,6 +1,9 @@
 import { type JobEntry, jobEntriesMax, type JobRecord } from '@conclave/config-model';
 import { type Timetable } from './timetable.js';
 
+const longGapsMax = 4;
+const longGapKeptMs = 30 * 86_400_000;
+
 export function lastTimeOf({ at, until }: JobEntry): number {
   return until ?? at;
 }
@@ -22,9 +25,7 @@ export function entryAt({ entries }: JobRecord, dueMs: number): JobEntry | undef
 /** Adds an entry. If its time was recorded as missed, that gap loses it. */
 export function withEntry(record: JobRecord, entry: JobEntry, times: Timetable): JobRecord {
   const gap = isScheduled(entry) ? entryAt(record, entry.at) : undefined;
-  const others = record.entries.flatMap((each) =>
-    each === gap && gap.state === 'missed' ? without(gap, entry.at, times) : each,
-  );
+  const others = gap?.state === 'missed' ? split(record.entries, gap, entry.at, times) : record.entries;
   const through = isScheduled(entry) ? Math.max(record.through, lastTimeOf(entry)) : record.through;
   return withResult({ ...record, through, entries: trimmed(joined(others, entry, times)) }, entry);
 }
@@ -46,9 +47,12 @@ function withResult(record: JobRecord, entry: JobEntry): JobRecord {
   return (record[field]?.startedAt ?? 0) > (entry.startedAt ?? 0) ? record : { ...record, [field]: entry };
 }
 
-function without(gap: JobEntry, dueMs: number, times: Timetable): readonly JobEntry[] {
-  const rest = [times.between(gap.at - 1, dueMs - 1), times.between(dueMs, lastTimeOf(gap))];
-  return rest.flatMap((span) => (span === undefined ? [] : { state: gap.state, ...span }));
+/** Removes a time from a gap. The later part moves to the end, because its times may be yet to come. */
+function split(entries: readonly JobEntry[], gap: JobEntry, dueMs: number, times: Timetable): readonly JobEntry[] {
+  const [earlier = [], later = []] = [times.between(gap.at - 1, dueMs - 1), times.between(dueMs, lastTimeOf(gap))].map(
+    (span): JobEntry[] => (span === undefined ? [] : [{ state: gap.state, ...span }]),
+  );
+  return [...entries.flatMap((each) => (each === gap ? earlier : each)), ...later];
 }
 
 /** Appends the entry, or extends the last gap by it. */
@@ -61,8 +65,18 @@ function joined(entries: readonly JobEntry[], entry: JobEntry, times: Timetable)
   return [...entries.slice(0, -1), { state: entry.state, at: last.at, until: lastTimeOf(entry), count }];
 }
 
-/** A run that hangs must stay visible, however many follow it. */
+/**
+ * A run that hangs must stay visible, however many follow it. A long gap may come from a clock that is ahead, and is
+ * then the only proof that its times can still be run.
+ */
 function trimmed(entries: readonly JobEntry[]): readonly JobEntry[] {
-  const running = entries.slice(0, -jobEntriesMax).filter(({ state }) => state === 'running');
-  return [...running.slice(0, jobEntriesMax), ...entries.slice(-jobEntriesMax)];
+  const [older, recent] = [entries.slice(0, -jobEntriesMax), entries.slice(-jobEntriesMax)];
+  const keptFrom = Math.min(...recent.map(lastTimeOf)) - longGapKeptMs;
+  const gaps = older.filter((entry) => isLongMiss(entry) && lastTimeOf(entry) > keptFrom).slice(-longGapsMax);
+  const running = older.filter(({ state }) => state === 'running').slice(0, jobEntriesMax - gaps.length);
+  return [...older.filter((entry) => gaps.includes(entry) || running.includes(entry)), ...recent];
+}
+
+function isLongMiss({ state, until, count = Infinity }: JobEntry): boolean {
+  return state === 'missed' && until !== undefined && count > jobEntriesMax;
 }

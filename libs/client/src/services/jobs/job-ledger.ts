@@ -68,6 +68,8 @@ export class JobLedger {
   private timer: Timer | undefined;
   private reviews: Promise<void> = Promise.resolve();
   private queued: Promise<void> | undefined;
+  /** A request that could not be claimed. The watch does not deliver it again. */
+  private unclaimed: Occasion | undefined;
   private runs = 0;
   private failures = 0;
   private loggedThrough = 0;
@@ -130,9 +132,11 @@ export class JobLedger {
     const run = this.runOf(occasion);
     const writing = this.writer.write(occasion.trigger === 'request' ? 'request' : run.at, run);
     const result = await explained(writing, context.scopes, location).catch((error: unknown) => {
+      if (occasion.trigger === 'request') this.unclaimed = occasion;
       this.reviewIn(this.retryMs(error));
       throw error;
     });
+    if (result === 'not-claimed' && occasion.trigger === undefined) this.warnIfBehind(run.at);
     return result === 'claimed' ? this.track(run) : undefined;
   }
 
@@ -189,7 +193,7 @@ export class JobLedger {
   }
 
   /** Resolves after a review that began after this call. Never rejects. */
-  private review(): Promise<void> {
+  review(): Promise<void> {
     this.queued ??= this.reviews = this.reviews.then(async () => {
       this.queued = undefined;
       try {
@@ -212,6 +216,14 @@ export class JobLedger {
     const recent = kind === 'once' ? this.times.latest(clock.wall() - graceMs, graceMs) : undefined;
     if ((await this.writer.write(recent)) === 'none') this.warnOfCanary();
     await this.catchUp();
+    this.retryRequest();
+  }
+
+  private retryRequest(): void {
+    const { unclaimed, options } = this;
+    if (unclaimed === undefined || this.unsaved.has(unclaimed.id ?? '')) return;
+    this.unclaimed = undefined;
+    if (options.isActive() && !this.subscriptions.closed) options.onOccasion(unclaimed);
   }
 
   private async idle(): Promise<void> {
@@ -239,7 +251,7 @@ export class JobLedger {
     for (const gap of missed) this.logMiss(gap);
     this.follow(record);
     this.isBlamed = access.configuration.observe(location.name, record.entries);
-    const isWaiting = this.isBlamed || [...this.unsaved.values()].some(({ state }) => state !== 'running');
+    const isWaiting = this.isBlamed || this.unclaimed !== undefined || [...this.unsaved.values()].some(({ state }) => state !== 'running');
     const overdueInMs = (record.nextAt ?? Infinity) + this.options.graceMs - context.clock.wall();
     // The delay keeps a fleet from reviewing at once.
     const delayMs = Math.min(Math.max(overdueInMs, 0), isWaiting ? pollMs : dayMs);
@@ -290,6 +302,15 @@ export class JobLedger {
     const { context, location } = this.parts;
     if (isDenied(error))
       this.warnOnce(`cannot be recorded: ${String(withGrant(error, context.scopes, location))}`);
+  }
+
+  private warnIfBehind(dueMs: number): void {
+    const { record } = this;
+    if (record === undefined || record.through <= dueMs + 2 * this.options.graceMs) return;
+    const through = dateAt(record.through).toISOString();
+    this.warnOnce(
+      `is recorded up to ${through}, so this instance leaves out earlier times that may have run; check the clocks of all instances`,
+    );
   }
 
   private warnOfCanary(): void {

@@ -188,6 +188,71 @@ describe('the record of a job', () => {
   });
 });
 
+describe('wrong clocks', () => {
+  it('do not repeat a time whose entry has left the record', async () => {
+    await start();
+    await pass(150);
+    await start({}, -140 * minute);
+    await pass(10);
+    expect(runs).toEqual([...new Set(runs)]);
+    expect((await history()).filter((entry) => !entry.startsWith('succeeded'))).toEqual([]);
+    expect(warnings()).toContain('check the clocks of all instances');
+  });
+
+  it('do not stop a job after they are corrected, however many runs they began', async () => {
+    await start();
+    zero += 24 * 60 * minute;
+    await pass(150);
+    zero -= 24 * 60 * minute;
+    runs = [];
+    await pass(10);
+    expect([runs, hhmm((await stored()).nextAt!)]).toEqual([['02:35', '02:40'], '02:45']);
+  });
+
+  it('do not stop a job whose record they began', async () => {
+    await (await start({}, 24 * 60 * minute)).client.close();
+    await start();
+    await pass(150);
+    expect(runs).toHaveLength(30);
+  });
+
+  it('record a miss when they jump over a time', async () => {
+    await start({ schedule: { expression: '0 * * * *', timeZone: 'UTC' } });
+    zero += 70 * minute;
+    await pass(1);
+    expect(await history()).toEqual(['missed 01:00']);
+  });
+
+  it('may have fractions of a millisecond', async () => {
+    await start({}, 0.5);
+    await pass(10);
+    expect(await history()).toEqual(['succeeded 00:05', 'succeeded 00:10']);
+  });
+});
+
+describe('the end of daylight saving time', () => {
+  // The parser resolves a repeated hour by the present season, so one of the two zones shows each fault.
+  describe.for([
+    ['Europe/Berlin', '2026-10-25T01:00Z'],
+    ['Australia/Sydney', '2026-04-04T16:00Z'],
+  ] as const)('in %s', ([timeZone, change]) => {
+    it.for([
+      ['*/30 * * * *', [-60, -30, 0, 30, 60, 90]],
+      ['30 2 * * *', [-30]],
+      ['30 3 * * *', [90]],
+    ] as const)('runs %s at the right times, also after a restart', async ([expression, minutes]) => {
+      const options = { schedule: { expression, timeZone }, catchUp: '6h' } as const;
+      zero += Date.parse(change) - 70 * minute - wall();
+      await start(options);
+      await pass(80);
+      await start(options);
+      await pass(90);
+      const times = minutes.map((each) => hhmm(Date.parse(change) + each * minute));
+      expect([runs, await history()]).toEqual([times, times.map((time) => `succeeded ${time}`)]);
+    });
+  });
+});
+
 describe('catchUp', () => {
   const catchUp = '6h';
 
@@ -249,6 +314,19 @@ describe('a job', () => {
     await pass(5);
     expect(await history()).toEqual(['succeeded 00:01 request', 'succeeded 00:05']);
     expect([runs.length, (await stored()).entries[0]]).toMatchObject([2, { id: 'r', by: 'ann' }]);
+  });
+
+  it('runs for a request whose first claim has failed', async () => {
+    await start({ schedule: { expression: '0 * * * *', timeZone: 'UTC' } });
+    const respond = world.store.holdAnswer('txn', (request) => !isWrite(request));
+    world.store.putKey(`${prefix}request`, jobRows.request.encode({ id: 'r', at: wall(), by: 'ann' }));
+    await world.clock.settle();
+    world.store.partition();
+    await pass(1);
+    respond();
+    world.store.heal();
+    await pass(1);
+    expect(await history()).toEqual(['succeeded 00:01 request']);
   });
 
   it('aborts its run at the close of the client, and records the result', async () => {

@@ -1,4 +1,4 @@
-import { type JobEntry, type JobRecord, type JobSchedule, withEndedRuns } from '@conclave/config-model';
+import { type JobEntry, jobEntriesMax, type JobRecord, type JobSchedule, withEndedRuns } from '@conclave/config-model';
 import { entryAt, isSameRun, isScheduled, lastTimeOf, withEntry, withRun } from './entries.js';
 import { type StoredJob } from './job-store.js';
 import { type Timetable } from './timetable.js';
@@ -19,7 +19,8 @@ export interface DraftContext {
 /**
  * The next version of a job's record. It does no I/O.
  *
- * Invariant: `through` advances only over times that get an entry, so no scheduled time is left out.
+ * Invariant: `through` advances only over times that get an entry, so no scheduled time is left out. It never goes
+ * back, whatever the clocks show, so a time whose entry has left the record does not run again.
  */
 export class RecordDraft {
   /** The gaps that this draft has found. */
@@ -45,9 +46,7 @@ export class RecordDraft {
     if (isMoved) this.accountUntil(nowMs);
     if (isMoved && this.record.catchUpSince !== undefined)
       this.record = { ...this.record, catchUpSince: nowMs };
-    // An instance whose clock is ahead must not hide the misses until then.
-    if (known.through > nowMs + 2 * settings.graceMs)
-      this.record = { ...this.record, through: nowMs, since: Math.min(known.since, nowMs) };
+    if (this.isAhead(known.since) && this.hasAllEntries) this.beginEarlier();
   }
 
   get times(): Timetable {
@@ -56,7 +55,10 @@ export class RecordDraft {
 
   /** True unless the time has been run or skipped, or may have been. */
   isFree(dueMs: number): boolean {
-    return (entryAt(this.record, dueMs)?.state ?? 'missed') === 'missed';
+    const { since, through } = this.record;
+    const entry = entryAt(this.record, dueMs);
+    if (entry !== undefined) return entry.state === 'missed';
+    return dueMs > through || !this.times.has(dueMs) || (dueMs <= since && this.hasAllEntries);
   }
 
   /** True for a time of the stored schedule that has come since it was stored, or that the former one had too. */
@@ -107,8 +109,29 @@ export class RecordDraft {
 
   result(): JobRecord {
     const { schedule, through } = this.record;
-    const nextAt = schedule.isEnabled ? this.times.after(through) : undefined;
-    return { ...this.record, nextAt, seenAt: this.context.nowMs };
+    const { nowMs } = this.context;
+    // A clock that was ahead has recorded times as missed that are yet to come.
+    const coming = this.isAhead(through) ? this.times.after(nowMs) : undefined;
+    const nextAt = coming !== undefined && this.isFree(coming) ? coming : this.times.after(through);
+    return { ...this.record, nextAt: schedule.isEnabled ? nextAt : undefined, seenAt: nowMs };
+  }
+
+  /** True while no entry has left the record. Gaps that are joined can shorten a full one by a few. */
+  private get hasAllEntries(): boolean {
+    return this.record.entries.length < jobEntriesMax / 2;
+  }
+
+  private isAhead(timeMs: number): boolean {
+    return timeMs > this.context.nowMs + 2 * this.context.settings.graceMs;
+  }
+
+  /** An instance whose clock is ahead has begun the record, which must not exclude the times until then. */
+  private beginEarlier(): void {
+    const since = this.context.nowMs - this.context.settings.graceMs;
+    const later = this.record.entries.filter((entry) => isScheduled(entry) && lastTimeOf(entry) > since);
+    const span = this.times.between(since, Math.min(this.record.since, ...later.map(({ at }) => at - 1)));
+    if (span !== undefined) this.record = withEntry(this.record, { state: 'missed', ...span }, this.times);
+    this.record = { ...this.record, since };
   }
 
   private addGap(state: 'missed' | 'skipped' | 'unknown', untilMs: number): void {

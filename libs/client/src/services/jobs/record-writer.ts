@@ -34,7 +34,7 @@ interface Attempt {
   /** The run to claim. */
   readonly run: JobEntry | undefined;
   /** Granted when the claim is first sent. */
-  claimLease?: LeaseId;
+  claimLease?: LeaseId | undefined;
   /** True once a transaction with the claim may have been applied. */
   isUncertain?: boolean;
 }
@@ -101,13 +101,19 @@ export class RecordWriter {
         if (result !== undefined) return result;
       } catch (caught) {
         const error = asConclaveError(caught);
-        if (error.code === 'lease-not-found') this.parts.lease.discard();
+        if (error.code === 'lease-not-found') this.discardLeases(attempt);
         else if (error.code !== 'maybe-applied') throw error;
         if ((losses += 1) === lostResponsesMax) throw error;
         await pause(clock, backoff.next(), closing);
       }
     }
     throw new UnavailableError(`other instances changed the record ${conflictsMax} times in a row`);
+  }
+
+  /** The store does not report which of the two is missing. */
+  private discardLeases(attempt: Attempt): void {
+    this.parts.lease.discard();
+    attempt.claimLease = undefined;
   }
 
   /** Undefined after a conflict. */
@@ -134,7 +140,7 @@ export class RecordWriter {
 
   private draftOf(stored: StoredJob, subject: Subject): RecordDraft {
     const { source, settings, busy, context } = this.parts;
-    const nowMs = context.clock.wall();
+    const nowMs = Math.floor(context.clock.wall());
     const first = {
       schedule: source.own().schedule,
       configRevision: source.config?.origin().revision,
@@ -155,7 +161,7 @@ export class RecordWriter {
     const conditions = differs ? await this.currentRelease(stored.record) : undefined;
     const dueMs = run?.trigger === undefined ? run?.at : undefined;
     const draft = this.draftOf(stored, dueMs);
-    const nowMs = Math.min(context.clock.wall(), (dueMs ?? Infinity) - 1);
+    const nowMs = Math.min(Math.floor(context.clock.wall()), (dueMs ?? Infinity) - 1);
     for (const each of unsaved) draft.put(each);
     if (stored.claim === 'foreign' && typeof subject === 'number') draft.putUnknown(subject);
     draft.accountUntil(dueMs === undefined ? nowMs - settings.graceMs : nowMs);
@@ -192,8 +198,8 @@ export class RecordWriter {
     const { store, onRecord } = this.parts;
     const record = draft.result();
     const runs = claimed === undefined ? unsaved : [...unsaved, claimed];
-    const activity = stored.isWritable ? await this.activity(runs) : [];
-    const isChanged = stored.isWritable && (activity.length > 0 || hasChanged(stored.record, record));
+    const activity = stored.isWritable ? await this.activity(runs.filter((run) => !isTaken(record, run))) : [];
+    const isChanged = stored.isWritable && (runs.length > 0 || hasChanged(stored.record, record));
     const operations = [
       ...(isChanged ? [...store.putRecord(record), ...activity] : []),
       ...(claimed === undefined ? [] : await this.claiming(attempt, claimed, stored.isWritable)),
@@ -240,6 +246,11 @@ export class RecordWriter {
 function hasClaim({ claim, record }: StoredJob, run: JobEntry): boolean {
   const isOwn = typeof claim === 'object' && claim.claim === run.id;
   return isOwn || record?.entries.some((entry) => isSameRun(entry, run)) === true;
+}
+
+/** True when another instance has a requested run, whose row has the same key as that of this one. */
+function isTaken({ entries }: JobRecord, run: JobEntry): boolean {
+  return entries.some((entry) => entry.state === 'running' && entry.id === run.id && !isSameRun(entry, run));
 }
 
 /** Time alone causes no write. */

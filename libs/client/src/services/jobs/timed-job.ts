@@ -116,10 +116,13 @@ export class TimedJob implements ScheduledJob {
     if (dueMs === undefined || this.stopping.signal.aborted) return;
     const check = (): void => {
       const nowMs = context.clock.wall();
+      // The clock was set back, so earlier times may be due first.
+      if (nowMs < afterMs) return this.wait(nowMs);
       if (nowMs < dueMs)
         return void (this.timer = context.clock.setTimer(Math.min(dueMs - nowMs, timerMaxMs), check));
       const at = times.latest(nowMs, ttlMs / 2);
-      if (at !== undefined) this.run({ at });
+      if (at === undefined) void this.ledger.review();
+      else this.run({ at });
       this.wait(nowMs);
     };
     check();

@@ -1,6 +1,6 @@
 import { type JobEntry, type JobSchedule } from '@conclave/config-model';
-import { dateAt } from '../../base/runtime.js';
-import { type CronTimes, latestDue } from './due-time.js';
+import { latestOf } from './due-time.js';
+import { type CronTimes, nextDue } from './next-due.js';
 
 /** `CronTime` of the package cron. It throws for an invalid expression or time zone. */
 export type CronParser = new (expression: string, timeZone: string) => CronTimes;
@@ -12,6 +12,9 @@ const countMax = 100;
 
 /** The scheduled times of a job. All are Unix milliseconds. */
 export class Timetable {
+  /** The newest searches. Each write of a record repeats the same few. */
+  private found: readonly { readonly afterMs: number; readonly dueMs: number }[] = [];
+
   /** @param times undefined for a schedule that cannot be parsed, which has no times. */
   constructor(
     readonly schedule: JobSchedule,
@@ -28,16 +31,18 @@ export class Timetable {
 
   /** The first time after `afterMs`, also of a disabled schedule. */
   after(afterMs: number): number | undefined {
-    const next = attempt(() =>
-      this.times?.getNextDateFrom(dateAt(afterMs), this.schedule.timeZone).toMillis(),
-    );
-    return next !== undefined && next > afterMs ? next : undefined;
+    const { times, found } = this;
+    const known = found.find((each) => each.afterMs <= afterMs && afterMs < each.dueMs);
+    if (known !== undefined) return known.dueMs;
+    const dueMs = times && attempt(() => nextDue(times, afterMs, this.schedule.timeZone));
+    if (dueMs === undefined || dueMs <= afterMs) return undefined;
+    this.found = [...found.slice(-3), { afterMs, dueMs }];
+    return dueMs;
   }
 
   /** The newest time up to `nowMs`, if it is less than `withinMs` ago. */
   latest(nowMs: number, withinMs: number): number | undefined {
-    const { times } = this;
-    return times && attempt(() => latestDue(times, nowMs, withinMs, this.schedule.timeZone));
+    return latestOf((afterMs) => this.after(afterMs) ?? Infinity, nowMs, withinMs);
   }
 
   has(dueMs: number): boolean {
