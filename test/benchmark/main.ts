@@ -19,6 +19,7 @@ import { measureLocks } from './center/locks.js';
 import { etcdVersion } from './etcd-version.js';
 import { latencyShapes, measureLatency } from './latency/latency.js';
 import { measureImport } from './import/import-times.js';
+import { measureJobCosts } from './jobs/job-costs.js';
 import { measureMillionKeys } from './million-keys.js';
 import { compareMix, headlineRows, mixSettings } from './mix/mix.js';
 import { compareBuilds } from './other-build.js';
@@ -64,6 +65,7 @@ const usage = `npm run bench -- [options]
   --only=lock-names            a member's heap after 165,000 lock names
   --only=token-restart         the locks that 1,000 clients with their own app tokens lose in a cluster restart
   --only=fleet                 the idle CPU time of 2,000 instances, and the bytes that a rollout sends to each
+  --only=jobs                  the writes, live size and history of 1,000 jobs that run every minute
   --only=incident              the CPU time of the app home and explain with 1,000 apps that share a base, and the
                                writes and timeline rows that flapping health causes
   --only=latency               locks, puts and releases on three members; --shape takes a list of
@@ -77,7 +79,8 @@ const usage = `npm run bench -- [options]
   --all-settings               the mix on one member, as a user, over TLS, on three members and with all three
   --tls                        mix, latency, failover, freeze, fleet, lock-names and token-restart go over TLS
   --user                       those, and profile, start and sizes run as a user with 20 permissions
-  --rounds=N                   alternating rounds per figure, default 5; for latency, freeze and fleet 7
+  --rounds=N                   alternating rounds per figure, default 5; for latency, freeze and fleet 7;
+                               for jobs, the minutes to measure
   --seconds=N                  length of a round, default 5; for latency and --against 1, for headline 0.5
   --keys=N                     keys of the parts keys and start, default 1000000
   --kills=N                    kills of a leader, default 50
@@ -229,6 +232,10 @@ async function capacityFigures(parts: readonly string[]): Promise<void> {
   if (parts.includes('fleet')) {
     const { rounds } = effortOf({ rounds: 7, seconds: 0 });
     process.stdout.write(`${await measureLargeFleet(values.quick ? 50 : 2_000, rounds, setting)}\n\n`);
+  }
+  if (parts.includes('jobs')) {
+    const limits = await measureJobCosts(values.quick ? 60 : 1_000, effortOf().rounds);
+    process.stdout.write(`${limitTable(limits, 'jobs on three instances')}\n\n`);
   }
   if (parts.includes('token-restart'))
     process.stdout.write(

@@ -5,6 +5,7 @@ import { type Auditor } from './clients/auditor.js';
 import { type Connection } from './clients/connection.js';
 import { rangeRequest } from './clients/requests.js';
 import { type WatchClient } from './clients/watch-client.js';
+import { type JobFleet } from './jobs/job-fleet.js';
 import { electionMs } from './world/engine-settings.js';
 import { type Member } from './world/member.js';
 import { type Schedule } from './world/schedule.js';
@@ -20,6 +21,7 @@ export interface FinalParts {
   readonly operator: Connection;
   readonly auditor: Auditor;
   readonly workforce: Workforce | undefined;
+  readonly jobs: JobFleet | undefined;
   /** The longest TTL of a lease. */
   readonly ttlMs: number;
   /** The longest flush of a store. A snapshot for a member has to wait for one. */
@@ -46,6 +48,7 @@ export class FinalChecks {
     await this.within('R11', 'no client waits for an answer', 12_000, () => !this.parts.isWaiting());
     const isRoomy = (): boolean => !log.model.isOutOfSpace;
     await this.within('R11', 'the alarm is disarmed', 20_000, isRoomy);
+    await this.parts.jobs?.end((ms) => this.pause(ms));
     const bound = ttlMs * 1.1 + electionMs + 4_000;
     await this.within(
       'E2',

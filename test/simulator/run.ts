@@ -1,8 +1,9 @@
 import { type FaultCounts } from './world/storage-faults.js';
+import { type JobCounts } from './checks/job-check.js';
 import { type PlantedBug } from './planted/planted-bug.js';
 import { type NetworkCounts } from './network/network-counts.js';
 import { type Profile } from './world/profile.js';
-import { noWork, type WorkerCounts } from './workers/workforce.js';
+import { type WorkerCounts } from './workers/workforce.js';
 import { Violation } from './world/violation.js';
 import { World } from './world.js';
 
@@ -39,6 +40,7 @@ export interface RunResult {
   readonly faults: FaultCounts;
   readonly network: NetworkCounts;
   readonly workers: WorkerCounts;
+  readonly jobs: JobCounts;
   readonly virtualMs: number;
   /** The number of calls that the linearizability checker judged. It knows nothing but these calls. */
   readonly witnessed: number;
@@ -74,7 +76,8 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<R
     effects: sum(members.map(({ points }) => points.effects)),
     faults: counts,
     network: networkCounts,
-    workers: world.workforce?.count() ?? noWork(),
+    workers: world.workforce?.count() ?? world.workerCounts,
+    jobs: world.jobs?.count() ?? {},
     virtualMs: schedule.now,
     witnessed: world.history.length,
     isUndecided: world.isUndecided,

@@ -24,7 +24,8 @@ export async function shrink(
 ): Promise<Scenario> {
   const members = options.members ?? 1;
   const fate = new Fate(seed);
-  let profile = members === 1 ? drawProfile(fate) : drawClusterProfile(fate, members);
+  const drawn = members === 1 ? drawProfile(fate) : drawClusterProfile(fate, members);
+  let profile: Profile = { ...drawn, ...options.profile };
   let runs = 0;
   const run = (candidate: Profile): Promise<RunResult> => {
     runs++;

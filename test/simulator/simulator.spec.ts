@@ -73,6 +73,7 @@ describe('planted mistakes', () => {
     for (let seed = isFull ? 1 : quickFrom; seed <= seedsMax; seed++) {
       const result = await runSeed(seed, { planted, members, profile });
       if (result.violation === undefined) continue;
+      if (planted.violates !== undefined && result.violation.property !== planted.violates) continue;
       // The same world passes without the mistake. So the violation was caused by the mistake.
       await pass(seed, { members, profile });
       expect(reportOf(result, { planted })).toMatch(/See it again: npm run sim/);

@@ -14,12 +14,14 @@ import { WitnessClient } from './clients/witness-client.js';
 import { BehaviorSubject } from 'rxjs';
 import { judgeStore, type StoreCall } from '../linearizability/store-checker.js';
 import { FinalChecks } from './final-checks.js';
+import { JobFleet } from './jobs/job-fleet.js';
+import { drawJobs } from './jobs/job-profile.js';
 import { Network } from './network/network.js';
 import { noNetworkFaults } from './network/network-counts.js';
 import { Trouble } from './network/trouble.js';
 import { type RunOptions } from './run.js';
 import { SdkLeases } from './workers/sdk-leases.js';
-import { noWork, Workforce } from './workers/workforce.js';
+import { noWork, Workforce, type WorkforceParts } from './workers/workforce.js';
 import { electionMs } from './world/engine-settings.js';
 import { Fate } from './world/fate.js';
 import { clientUrlOf, Identities, type Identity } from './world/identity.js';
@@ -49,6 +51,9 @@ export class World {
   readonly book = new LeaseBook();
   readonly watchClients: WatchClient[];
   readonly workforce: Workforce | undefined;
+  readonly jobs: JobFleet | undefined;
+  /** What has happened to workers, with or without jobs. */
+  readonly workerCounts = noWork();
   /** The calls of the witnesses. */
   readonly history: StoreCall[] = [];
   /** True when the checker could not decide within its budget whether these calls are linearizable. */
@@ -113,7 +118,10 @@ export class World {
     this.auditor = new Auditor(parts, profile.auditEveryMs, 33);
     this.rights = new RightsClient(parts, profile.rightsEveryMs, 34);
     this.administrators = this.makeAdministrators(parts);
-    this.workforce = profile.workers.workers > 0 ? this.makeWorkforce(parts) : undefined;
+    const workerParts = this.workerParts(parts);
+    this.workforce = profile.workers.workers > 0 ? new Workforce(workerParts) : undefined;
+    const jobs = profile.hasJobs === true ? drawJobs(fate) : undefined;
+    this.jobs = jobs && new JobFleet({ ...workerParts, profile: jobs.instances }, jobs);
     this.tellEndpoints();
   }
 
@@ -127,6 +135,7 @@ export class World {
     this.raftCheck.onLeader = () => this.leaseCheck.disturbed();
     for (const client of this.clients) client.start();
     this.workforce?.start();
+    this.jobs?.start();
     const machines = new MachineTrouble({ ...this, fate: this.fate, profile, operator: this.operator });
     machines.start();
     const trouble = this.makeTrouble();
@@ -146,6 +155,7 @@ export class World {
     this.leaseCheck.disturbed();
     for (const client of [...this.leaseClients, ...this.watchClients]) client.stop();
     this.workforce?.finish();
+    this.jobs?.finish();
     const ttlMs = profile.leaseTtlSecondsMax * 1000;
     const isWaiting = (): boolean =>
       [
@@ -266,17 +276,17 @@ export class World {
     return all;
   }
 
-  private makeWorkforce(parts: ClientParts): Workforce {
+  private workerParts(parts: ClientParts): WorkforceParts {
     const { profile, book, leaseCheck, endpoints, log, options } = this;
-    return new Workforce({
+    return {
       ...parts,
       profile: profile.workers,
       clockDrift: profile.network.clockDrift,
-      counts: noWork(),
+      counts: this.workerCounts,
       leases: new SdkLeases(book, leaseCheck, log),
       endpoints,
       wrapTransport: (transports, clock) => options.planted?.transports?.(transports, clock) ?? transports,
-    });
+    };
   }
 
   private tellEndpoints(): void {
@@ -314,6 +324,7 @@ export class World {
     for (const client of this.clients) client.broken(member);
     this.operator.broken(member);
     this.workforce?.broken(member);
+    this.jobs?.broken(member);
     this.leaseCheck.disturbed();
   }
 

@@ -18,6 +18,8 @@ export interface PlantedBug {
   readonly members?: number;
   /** The fixed parts of the world's profile. The rest is drawn. */
   readonly profile?: Partial<Profile>;
+  /** The property whose check must find it. Default: any. */
+  readonly violates?: string;
   /** The first seed of the quick search, a little before a seed that shows the mistake. Default 1. */
   readonly quickFrom?: number;
   /** Changes the disk that the engine sees. */

@@ -7,6 +7,7 @@ import {
 } from './client-transports.js';
 import { ForgivingDisk, UnsyncedDisk } from './disk-wrappers.js';
 import { busyQueue, slowWays } from '../workers/worker-profile.js';
+import { jobBugs } from './job-bugs.js';
 import { type PlantedBug } from './planted-bug.js';
 import { compactionForgotten, markAhead, markBehind, revisionOfSurvivors } from './store-restarts.js';
 import { trustTornTail } from './torn-tail.js';
@@ -103,4 +104,5 @@ export const plantedBugs: readonly PlantedBug[] = [
     profile: { workers: { ...busyQueue, workers: 2, callers: 4 } },
     transports: (transports) => leasesCounted(transports),
   },
+  ...jobBugs,
 ];

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
+import { jobsProfile } from '../jobs/job-profile.js';
 import { type PlantedBug } from '../planted/planted-bug.js';
 import { plantedBugs } from '../planted/planted-bugs.js';
 import { parseScenario } from '../scenario.js';
@@ -18,6 +19,7 @@ export const usage = `Runs the member of a seed through simulated faults and che
                                        (${plantedBugs.map(({ name }) => name).join(', ')})
   npm run sim -- --seeds=1..50 --members=3 --mutant=<name>   with an engine that a patch of mutants/ was applied to
   npm run sim -- --seeds=1..100 --members=3 --profile=small   20 s and 1,000 operations each
+  npm run sim -- --seeds=1..100 --members=3 --profile=jobs    scheduled jobs across a daylight saving change
   npm run sim -- --seed=42 --members=3 --shrink   the smallest world in which the same fails, as a scenario
   npm run sim -- --scenario=<file>     runs a scenario; --seeds=1..50 beside it runs its world with other seeds
   npm run sim -- --seeds=1..150 --mutant=all   looks for each of them, and prints a table
@@ -54,6 +56,11 @@ export interface Arguments {
   readonly isWorker: boolean;
 }
 
+const profiles = new Map([
+  ['small', smallProfile],
+  ['jobs', jobsProfile],
+]);
+
 const options = {
   seed: { type: 'string' },
   seeds: { type: 'string' },
@@ -81,8 +88,8 @@ const options = {
 export function readArguments(args: readonly string[]): Arguments | undefined {
   const { values } = parseArgs({ args: [...args], options });
   if (values.help) return undefined;
-  if (values.profile !== undefined && values.profile !== 'small')
-    throw new Error(`there is no profile "${values.profile}"; there is small`);
+  if (values.profile !== undefined && !profiles.has(values.profile))
+    throw new Error(`there is no profile "${values.profile}"; there are small and jobs`);
   const scenario =
     values.scenario === undefined ? undefined : parseScenario(readFileSync(values.scenario, 'utf8'));
   const planted = plantedBugs.find(({ name }) => name === values.planted);
@@ -102,7 +109,7 @@ export function readArguments(args: readonly string[]): Arguments | undefined {
     trace: values.trace,
     planted,
     mutant: values.mutant,
-    profile: scenario?.profile ?? (values.profile === 'small' ? smallProfile : planted?.profile),
+    profile: scenario?.profile ?? profiles.get(values.profile ?? '') ?? planted?.profile,
     profileName: values.scenario ?? values.profile ?? 'as drawn',
     worldArguments:
       (values.profile === undefined ? '' : ` --profile=${values.profile}`) +

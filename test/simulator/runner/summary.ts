@@ -28,6 +28,7 @@ export class Summary {
     this.count('machine', result.faults);
     this.count('cluster', result.network);
     this.count('workers', result.workers);
+    this.count('jobs', result.jobs);
   }
 
   get failures(): number {

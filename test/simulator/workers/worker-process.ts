@@ -34,6 +34,7 @@ export interface WorkerParts extends ClientParts {
   readonly profile: WorkerProfile;
   /** The addresses of all members that have a machine. */
   readonly endpoints: Observable<readonly string[]>;
+  readonly keyPrefix?: string;
   /** Changes the transport between the client and the network. */
   readonly wrapTransport: (transports: TransportFactory, clock: Clock) => TransportFactory;
 }
@@ -69,6 +70,7 @@ export class WorkerProcess {
       onWarning: () => {},
       retry: { base: '50ms', max: '1s' },
       requestTimeout: '3s',
+      ...(parts.keyPrefix === undefined ? {} : { keyPrefix: parts.keyPrefix }),
       ...(parts.profile.deployment === undefined ? {} : { config: workerConfig, keyPrefix: oldKeyPrefix }),
     });
   }

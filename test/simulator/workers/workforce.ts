@@ -1,13 +1,13 @@
 import { ObserverCheck } from '../checks/observer-check.js';
 import { HolderCheck } from '../checks/holder-check.js';
-import { type Draw } from '../world/fate.js';
 import { type Member } from '../world/member.js';
-import { ClientPath, type PathCounts } from './client-path.js';
+import { type PathCounts } from './client-path.js';
 import { completeQueue } from './migration.js';
 import { Observer } from './observer.js';
 import { OverlappingCallers } from './overlapping-callers.js';
 import { guardedKey, Worker } from './worker.js';
 import { type WorkerMachine, type WorkerParts } from './worker-process.js';
+import { machineOf, WorkerTrouble } from './worker-trouble.js';
 
 /** How often each event happened to workers, and what they did. */
 export interface WorkerCounts extends PathCounts {
@@ -47,9 +47,8 @@ export class Workforce {
   readonly observer: Observer;
   private readonly callers: OverlappingCallers;
   private readonly workers: readonly Worker[];
-  private readonly paths: ClientPath[] = [];
-  private isCalm = false;
-  private strokes = 0;
+  private readonly observerMachine: WorkerMachine;
+  private readonly trouble: WorkerTrouble;
 
   constructor(private readonly parts: WorkforceParts) {
     const { log, profile } = parts;
@@ -64,15 +63,17 @@ export class Workforce {
     const { lock, election, callers } = this;
     const numbers = Array.from({ length: profile.workers }, (_, at) => 51 + at);
     this.workers = numbers.map(
-      (number) => new Worker(parts, { profile, lock, election, callers }, this.machine(number)),
+      (number) => new Worker(parts, { profile, lock, election, callers }, machineOf(parts, number)),
     );
-    this.observer = new Observer(parts, this.machine(50), new ObserverCheck(log));
+    this.observerMachine = machineOf(parts, 50);
+    this.observer = new Observer(parts, this.observerMachine, new ObserverCheck(log));
+    this.trouble = new WorkerTrouble(parts, this.workers);
   }
 
   start(): void {
     for (const worker of this.workers) worker.start();
     this.observer.start();
-    if (this.parts.profile.troubleEveryMs > 0) this.strikeLater();
+    this.trouble.start();
   }
 
   broken(member: Member): void {
@@ -103,55 +104,8 @@ export class Workforce {
 
   /** There are no further faults. Every worker takes one more turn. */
   finish(): void {
-    this.isCalm = true;
-    for (const path of this.paths) path.isCalm = true;
-    for (const worker of this.workers) {
-      worker.process?.gate.resume();
-      if (worker.process === undefined) worker.start();
-      worker.finish();
-    }
-  }
-
-  private machine(number: number): WorkerMachine {
-    const { parts } = this;
-    const { fate, profile, clockDrift } = parts;
-    const draw = fate.draw('clock', number);
-    const path = new ClientPath(parts, parts.counts, number, profile.clogChance, profile.clogMs);
-    this.paths.push(path);
-    const clock = { offsetMs: draw.below(1_000_000), rate: 1 + clockDrift * (draw.next() - 0.5) };
-    return { number, path, clock, wallOffsetMs: 0 };
-  }
-
-  private strikeLater(): void {
-    const { fate, schedule, profile } = this.parts;
-    const draw = fate.draw('trouble of workers', 0, ++this.strokes);
-    schedule.after(draw.below(2 * profile.troubleEveryMs), 'trouble for a worker', () => {
-      if (this.isCalm) return;
-      this.strike(draw);
-      this.strikeLater();
-    });
-  }
-
-  private strike(draw: Draw): void {
-    const { schedule, counts } = this.parts;
-    const worker = draw.pick(this.workers);
-    const { process, machine } = worker;
-    if (process === undefined) return;
-    const point = draw.next();
-    if (point < 0.55) {
-      counts.workerPauses++;
-      process.gate.stop();
-      const resume = (): void => process.gate.resume();
-      schedule.after(draw.below(5_000), `worker ${machine.number} goes on`, resume);
-    } else if (point < 0.8) {
-      counts.workerDeaths++;
-      worker.kill();
-      schedule.after(draw.between(5, 1_500), 'a worker may start', () => {
-        if (worker.process === undefined) worker.start();
-      });
-    } else {
-      counts.workerClockJumps++;
-      machine.wallOffsetMs += draw.pick([-3_600_000, -1_500, 700, 3_600_000]);
-    }
+    this.observerMachine.path.isCalm = true;
+    this.trouble.stop();
+    for (const worker of this.workers) worker.finish();
   }
 }

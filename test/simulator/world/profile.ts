@@ -47,6 +47,8 @@ export interface Profile {
   /** The share of these that change several members at once. */
   readonly jointShare: number;
   readonly workers: WorkerProfile;
+  /** True when further workers run scheduled jobs. No drawn world has them. */
+  readonly hasJobs?: boolean;
   /** The mean time between two changes of users and roles; 0 for a world without them. */
   readonly rightsEveryMs: number;
 }

@@ -3,7 +3,7 @@ import { type Gate } from './gate.js';
 import { type Schedule } from './schedule.js';
 
 /** The wall clock starts in 2026, so that a confusion with the monotonic clock is noticed. */
-const epochMs = 1_770_000_000_000;
+export const epochMs = 1_770_000_000_000;
 
 /** How a machine's monotonic clock differs from true time. */
 export interface ClockError {

@@ -1,0 +1,108 @@
+import { timesBetween } from '../jobs/calendar.js';
+import { type JobPlan } from '../jobs/job-profile.js';
+import { type Schedule } from '../world/schedule.js';
+import { Violation } from '../world/violation.js';
+import { type CommittedLog } from './committed-log.js';
+import { JobHistory, type Statement } from './job-history.js';
+
+/** Keeps the rows of jobs out of the ranges of other clients. */
+export const jobKeyPrefix = '/jobs/';
+
+/** How many times had each final state, and how many runs had each trigger. */
+export type JobCounts = Readonly<Record<string, number>>;
+
+/** A call of the job's function. */
+export interface Run {
+  readonly instance: string;
+  /** The store's revision when it began. */
+  readonly revision: number;
+  state: 'running' | 'succeeded' | 'failed';
+}
+
+/** Compares the calls of one job's function with its schedule and with all versions of its record. */
+export class JobCheck {
+  /** The names of the processes that have died. */
+  readonly dead = new Set<string>();
+  readonly counts: Record<string, number> = {};
+  private readonly runs = new Map<number, Run>();
+
+  constructor(
+    readonly plan: JobPlan,
+    private readonly log: CommittedLog,
+    private readonly schedule: Pick<Schedule, 'fail'>,
+  ) {}
+
+  /** Checks J1. The caller sets the state of the result when the run ends. */
+  began(time: number, instance: string): Run {
+    const earlier = this.runs.get(time);
+    if (earlier !== undefined)
+      this.schedule.fail(this.violation('J1', time, `runs on ${instance}, and ran on ${earlier.instance}`));
+    const run: Run = { instance, revision: this.log.model.revision, state: 'running' };
+    this.runs.set(time, run);
+    return run;
+  }
+
+  /**
+   * Checks J2 to J5.
+   *
+   * @param healedAt no fault has an effect on later times.
+   * @param until later times need not have their final entry yet.
+   */
+  end(healedAt: number, until: number): void {
+    const { plan, runs } = this;
+    const { history, revision } = this.log.model;
+    const rows = new JobHistory(history, `${jobKeyPrefix}schedules/${plan.name}/`, plan.schedule, revision);
+    const newest = new Map<number, Statement>();
+    for (const statement of rows.statements()) {
+      this.checkTruth(statement);
+      newest.set(statement.time, statement);
+    }
+    const { since } = rows;
+    if (since === undefined) throw new Violation('J2', `${plan.name} has no record`);
+    for (const time of [...timesBetween(plan.schedule, since + 1, until), ...runs.keys(), ...rows.requests])
+      if (!newest.has(time)) throw this.violation('J2', time, 'has never had an entry');
+    for (const statement of newest.values())
+      if ((statement.entry.startedAt ?? statement.time) <= until || this.dead.has(statement.entry.instance ?? ''))
+        this.checkFinal(statement, rows.isActive(statement.entry));
+    for (const time of timesBetween(plan.schedule, healedAt, until))
+      if ((newest.get(time)?.entry.state ?? 'missed') === 'missed')
+        throw this.violation('J5', time, 'was missed, although all faults had ended');
+  }
+
+  /** No version may contradict what had happened when it was written. */
+  private checkTruth({ time, entry: { state, instance }, revision }: Statement): void {
+    const run = this.runs.get(time);
+    const hadRun = run !== undefined && run.revision < revision;
+    const isTrue = {
+      succeeded: hadRun && run.state === state && run.instance === instance,
+      failed: hadRun && run.state === state && run.instance === instance,
+      running: !hadRun || run.instance === instance,
+      lost: !hadRun || run.instance === instance,
+      missed: !hadRun,
+      skipped: run === undefined && this.plan.waitsForCompletion,
+      // These worlds have neither earlier SDKs nor restores.
+      unknown: false,
+    }[state];
+    if (!isTrue) throw this.violation('J3', time, `is ${state} at revision ${revision}, but ${describe(run)}`);
+  }
+
+  /** After healing, only the death of its instance excuses a missing result. */
+  private checkFinal({ time, entry }: Statement, isActive: boolean): void {
+    const run = this.runs.get(time);
+    const state = entry.state === 'running' && !isActive ? 'lost' : entry.state;
+    const isOpen = state === 'running' || (state === 'lost' && !this.dead.has(entry.instance ?? ''));
+    if (isOpen) throw this.violation('J4', time, `stays ${state} on ${entry.instance}, and ${describe(run)}`);
+    if (state === 'missed' && run !== undefined) throw this.violation('J3', time, `is missed, but ${describe(run)}`);
+    for (const kind of [state, entry.trigger ?? []].flat()) this.counts[kind] = (this.counts[kind] ?? 0) + 1;
+  }
+
+  private violation(property: string, time: number, problem: string): Violation {
+    return new Violation(property, `${this.plan.name}, due ${new Date(time).toISOString()}, ${problem}`);
+  }
+}
+
+function describe(run: Run | undefined): string {
+  return run === undefined
+    ? 'it never ran'
+    : `it began on ${run.instance} at revision ${run.revision} (${run.state})`;
+}
