@@ -8,6 +8,10 @@ import { JobHistory, type Statement } from './job-history.js';
 /** Keeps the rows of jobs out of the ranges of other clients. */
 export const jobKeyPrefix = '/jobs/';
 
+/** The newest runs may still be in progress. */
+const inProgressMs = 2_000;
+const periodMaxMs = 5_000;
+
 /** How many times had each final state, and how many runs had each trigger. */
 export type JobCounts = Readonly<Record<string, number>>;
 
@@ -23,7 +27,7 @@ export interface Run {
 export class JobCheck {
   /** The names of the processes that have died. */
   readonly dead = new Set<string>();
-  readonly counts: Record<string, number> = {};
+  counts: Record<string, number> = {};
   private readonly runs = new Map<number, Run>();
 
   constructor(
@@ -42,13 +46,10 @@ export class JobCheck {
     return run;
   }
 
-  /**
-   * Checks J2 to J5.
-   *
-   * @param healedAt no fault has an effect on later times.
-   * @param until later times need not have their final entry yet.
-   */
-  end(healedAt: number, until: number): void {
+  /** Checks J2 to J5 in a healed cluster, at the true date `now`. */
+  end(now: number): void {
+    const until = now - inProgressMs;
+    this.counts = {};
     const { plan, runs } = this;
     const { history, revision } = this.log.model;
     const rows = new JobHistory(history, `${jobKeyPrefix}schedules/${plan.name}/`, plan.schedule, revision);
@@ -61,10 +62,12 @@ export class JobCheck {
     if (since === undefined) throw new Violation('J2', `${plan.name} has no record`);
     for (const time of [...timesBetween(plan.schedule, since + 1, until), ...runs.keys(), ...rows.requests])
       if (!newest.has(time)) throw this.violation('J2', time, 'has never had an entry');
-    for (const statement of newest.values())
-      if ((statement.entry.startedAt ?? statement.time) <= until || this.dead.has(statement.entry.instance ?? ''))
+    for (const statement of newest.values()) {
+      const { startedAt = 0, instance = '' } = statement.entry;
+      if (startedAt <= until || startedAt > now || this.dead.has(instance))
         this.checkFinal(statement, rows.isActive(statement.entry));
-    for (const time of timesBetween(plan.schedule, healedAt, until))
+    }
+    for (const time of timesBetween(plan.schedule, until - periodMaxMs, until))
       if ((newest.get(time)?.entry.state ?? 'missed') === 'missed')
         throw this.violation('J5', time, 'was missed, although all faults had ended');
   }

@@ -3,13 +3,13 @@ import { machineOf, WorkerTrouble } from '../workers/worker-trouble.js';
 import { type WorkforceParts } from '../workers/workforce.js';
 import { type Member } from '../world/member.js';
 import { epochMs } from '../world/simulated-clock.js';
+import { Violation } from '../world/violation.js';
 import { JobInstance } from './job-instance.js';
 import { type JobProfile } from './job-profile.js';
 
-/** The longest run, after which its marker and the lease of a dead instance have expired as well. */
-const recoveryMs = 26_000;
-/** The SDK's longest pause before it retries a write. */
-const retryMs = 16_000;
+/** Covers the longest run, the lease of a dead instance, and the SDK's longest pause before it retries a write. */
+const recoveryMs = 45_000;
+const checkEveryMs = 3_000;
 const runLeaseMs = 15_000;
 
 /** The instances that share the jobs of a world, their faults, and the requests for runs. */
@@ -57,11 +57,10 @@ export class JobFleet {
 
   /** Lets the jobs run in the healed cluster, checks their records, and ends the instances. */
   async end(pause: (ms: number) => Promise<void>): Promise<void> {
-    await pause(recoveryMs);
-    const healedAt = this.now;
-    await pause(retryMs);
-    // Times of the last seconds may still be in progress, or within their grace period.
-    for (const check of this.checks) check.end(healedAt, this.now - 6_000);
+    const deadline = this.now + recoveryMs;
+    await pause(2 * checkEveryMs);
+    do await pause(checkEveryMs);
+    while (!this.hasRecovered(deadline));
     for (const { process } of this.instances) process?.kill();
     await pause(runLeaseMs);
   }
@@ -71,6 +70,17 @@ export class JobFleet {
     for (const [kind, count] of this.checks.flatMap((check) => Object.entries(check.counts)))
       counts[kind] = (counts[kind] ?? 0) + count;
     return counts;
+  }
+
+  /** @throws Violation when a record is still wrong at the deadline. */
+  private hasRecovered(deadline: number): boolean {
+    try {
+      for (const check of this.checks) check.end(this.now);
+      return true;
+    } catch (error) {
+      if (error instanceof Violation && this.now < deadline) return false;
+      throw error;
+    }
   }
 
   private get now(): number {

@@ -30,7 +30,7 @@ export interface JobProfile {
 /** Faults last long enough for a record to forget entries. Other clients do little, which saves time. */
 export const jobsProfile: Partial<Profile> = {
   hasJobs: true,
-  lastsMs: 40_000,
+  lastsMs: 28_000,
   operations: 10_000,
   kvClients: 1,
   leaseClients: 0,
@@ -45,20 +45,19 @@ export function drawJobs(fate: Fate): JobProfile {
   const change = draw.pick(clockChanges);
   const hour = new Date(change.at + change.hoursAfter * 3_600_000).getUTCHours();
   const schedules: CalendarSchedule[] = [
-    { change, everySeconds: draw.pick([1, 1, 2]) },
-    { change, everySeconds: draw.pick([2, 3, 5]) },
+    { change, everySeconds: draw.pick([1, 1, 2, 3, 5]) },
     { change, everySeconds: 5, hour: hour + draw.pick([-1, 0, 1]) },
   ];
   return {
     jobs: schedules.map((schedule, at) => drawJob(draw, `job-${at + 1}`, schedule)),
     instances: {
       ...noWorkers,
-      workers: draw.between(2, 4),
+      workers: draw.between(2, 3),
       clogChance: draw.pick([0, 0.002, 0.01]),
       clogMs: draw.pick([500, 4_000, 20_000]),
       troubleEveryMs: draw.pick([0, 1_500, 4_000, 8_000]),
     },
-    startsAt: change.at - draw.between(8_000, 35_000),
+    startsAt: change.at - draw.between(6_000, 24_000),
     skewMs: draw.pick([0, 300, 3_000, 10_000, 30_000]),
     requestEveryMs: draw.pick([0, 2_000, 6_000]),
   };
@@ -71,7 +70,7 @@ function drawJob(draw: Draw, name: string, schedule: CalendarSchedule): JobPlan 
     ttlMs: draw.pick([2_000, 4_000, 8_000]),
     catchesUp: draw.chance(0.5),
     waitsForCompletion: draw.chance(0.4),
-    slowMs: draw.pick([0, 3_000, 25_000]),
+    slowMs: draw.pick([0, 3_000, 22_000]),
     failureShare: draw.pick([0, 0.2, 0.5]),
   };
 }

@@ -19,7 +19,7 @@ function changeEntries(change: (entry: JobEntry) => JobEntry | []): PlantedBug['
     );
 }
 
-/** One or two bugs for each rule of scheduled jobs. */
+/** One bug for each rule of scheduled jobs. */
 export const jobBugs: readonly PlantedBug[] = [
   {
     ...world,
@@ -54,11 +54,11 @@ export const jobBugs: readonly PlantedBug[] = [
   },
   {
     ...world,
-    name: 'job-stops-after-a-minute',
+    name: 'job-stops-claiming',
     story: 'an instance stops claiming times, and only records them as missed',
     violates: 'J5',
     transports: (transports, clock) => {
-      const stopsAt = clock.monotonic() + 60_000;
+      const stopsAt = clock.monotonic() + 20_000;
       return changeTransactions(transports, (txn) => {
         const isClaim = txn.success.some(
           ({ request }) => request?.$case === 'request_put' && request.value.key.toString().endsWith('Z'),
