@@ -34,7 +34,13 @@ export async function measureJobCosts(jobs: number, minutes: number): Promise<Li
     return [
       ...writeLimits(recorded, claimed),
       ...sizeLimits(recorded, claimed),
-      { name: 'warnings and failed claims', unit: 'count', value: problems.length, atMost: 0, note: problems[0] ?? '' },
+      {
+        name: 'warnings and failed claims',
+        unit: 'count',
+        value: problems.length,
+        atMost: 0,
+        note: problems[0] ?? '',
+      },
     ];
   } finally {
     for (const target of targets) await target.remove();
@@ -53,7 +59,8 @@ async function samplesOf(target: Target, fleet: JobFleet, first: number, minutes
     const writes = await metric('etcd_server_proposals_committed_total');
     const runs = fleet.runs.length;
     const databaseBytes =
-      (await metric('etcd_mvcc_db_total_size_in_use_in_bytes')) + (await metric('conclave_backend_generation_bytes'));
+      (await metric('etcd_mvcc_db_total_size_in_use_in_bytes')) +
+      (await metric('conclave_backend_generation_bytes'));
     samples.push({ runs, writes, databaseBytes, ...(await fleet.sizes()) });
   }
   return samples;
@@ -92,7 +99,13 @@ function sizeLimits(recorded: readonly Sample[], claimed: readonly Sample[]): Li
       atMost: 1,
       note: `bytes by minute: ${recorded.map(({ live }) => thousands(live)).join('; ')}`,
     },
-    { name: 'a full record', unit: 'bytes', value: recorded[minutes].record, atMost: undefined, note: 'with its key' },
+    {
+      name: 'a full record',
+      unit: 'bytes',
+      value: recorded[minutes].record,
+      atMost: undefined,
+      note: 'with its key',
+    },
     history('schedules.claim', claimed),
     history('schedules.job', recorded),
   ];

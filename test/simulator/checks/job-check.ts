@@ -86,7 +86,8 @@ export class JobCheck {
       // These worlds have neither earlier SDKs nor restores.
       unknown: false,
     }[state];
-    if (!isTrue) throw this.violation('J3', time, `is ${state} at revision ${revision}, but ${describe(run)}`);
+    if (!isTrue)
+      throw this.violation('J3', time, `is ${state} at revision ${revision}, but ${describe(run)}`);
   }
 
   /** After healing, only the death of its instance excuses a missing result. */
@@ -95,7 +96,8 @@ export class JobCheck {
     const state = entry.state === 'running' && !isActive ? 'lost' : entry.state;
     const isOpen = state === 'running' || (state === 'lost' && !this.dead.has(entry.instance ?? ''));
     if (isOpen) throw this.violation('J4', time, `stays ${state} on ${entry.instance}, and ${describe(run)}`);
-    if (state === 'missed' && run !== undefined) throw this.violation('J3', time, `is missed, but ${describe(run)}`);
+    if (state === 'missed' && run !== undefined)
+      throw this.violation('J3', time, `is missed, but ${describe(run)}`);
     for (const kind of [state, entry.trigger ?? []].flat()) this.counts[kind] = (this.counts[kind] ?? 0) + 1;
   }
 

@@ -43,7 +43,8 @@ export class JobHistory {
       const seen = new Set<number>();
       for (const entry of jobRows.record.decode(value).entries) {
         for (const time of this.timesOf(entry, revision)) {
-          if (seen.has(time)) throw this.inexact(revision, `has two entries for ${new Date(time).toISOString()}`);
+          if (seen.has(time))
+            throw this.inexact(revision, `has two entries for ${new Date(time).toISOString()}`);
           seen.add(time);
           yield { time, entry, revision };
         }

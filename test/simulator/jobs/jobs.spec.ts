@@ -18,7 +18,8 @@ describe('scheduled jobs of the production client in the simulator', () => {
       for (let seed = firstSeed, left = seedsPerChange; left > 0; seed++) {
         if (drawJobs(new Fate(seed)).jobs[0].schedule.change !== change) continue;
         const result = await runSeed(seed, options);
-        if (result.violation !== undefined) expect.fail(reportOf(result, { worldArguments: ' --profile=jobs' }));
+        if (result.violation !== undefined)
+          expect.fail(reportOf(result, { worldArguments: ' --profile=jobs' }));
         expect(result.jobs.succeeded).toBeGreaterThan(0);
         results.push(result);
         left--;

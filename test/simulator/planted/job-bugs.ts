@@ -40,7 +40,9 @@ export const jobBugs: readonly PlantedBug[] = [
     name: 'job-failure-as-success',
     story: 'a run whose function rejects is recorded as succeeded',
     violates: 'J3',
-    transports: changeEntries((entry) => (entry.state === 'failed' ? { ...entry, state: 'succeeded' } : entry)),
+    transports: changeEntries((entry) =>
+      entry.state === 'failed' ? { ...entry, state: 'succeeded' } : entry,
+    ),
   },
   {
     ...world,

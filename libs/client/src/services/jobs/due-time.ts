@@ -17,7 +17,11 @@ export function latestDue(
 }
 
 /** Like {@link latestDue}, for a function that returns the first due time after a moment. */
-export function latestOf(next: (afterMs: number) => number, nowMs: number, withinMs: number): number | undefined {
+export function latestOf(
+  next: (afterMs: number) => number,
+  nowMs: number,
+  withinMs: number,
+): number | undefined {
   // The package cron only finds later due times. So the search starts a short time back, and doubles the step
   // until it finds one. This keeps the number of due times to walk through small.
   for (let backMs = 1_000; ; backMs *= 2) {

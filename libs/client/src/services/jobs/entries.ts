@@ -37,7 +37,10 @@ export function withRun(record: JobRecord, run: JobEntry, times: Timetable): Job
   const wasNotRun = run.state === 'skipped' || run.state === 'missed';
   if (index < 0) return wasNotRun ? record : withEntry(record, run, times);
   const entry = wasNotRun && isScheduled(run) ? { state: run.state, at: run.at } : run;
-  const replaced = [...joined(entries.slice(0, index), entry, times), ...entries.slice(index + 1)];
+  const [before, after] = [entries.slice(0, index), entries.slice(index + 1)];
+  // In its old place, the result of a long run would leave the record before anyone has seen it.
+  const isLate = run.state !== 'running' && after.length >= jobEntriesMax / 2;
+  const replaced = isLate ? [...before, ...after, entry] : [...joined(before, entry, times), ...after];
   return withResult({ ...record, entries: trimmed(replaced) }, entry);
 }
 
@@ -48,10 +51,16 @@ function withResult(record: JobRecord, entry: JobEntry): JobRecord {
 }
 
 /** Removes a time from a gap. The later part moves to the end, because its times may be yet to come. */
-function split(entries: readonly JobEntry[], gap: JobEntry, dueMs: number, times: Timetable): readonly JobEntry[] {
-  const [earlier = [], later = []] = [times.between(gap.at - 1, dueMs - 1), times.between(dueMs, lastTimeOf(gap))].map(
-    (span): JobEntry[] => (span === undefined ? [] : [{ state: gap.state, ...span }]),
-  );
+function split(
+  entries: readonly JobEntry[],
+  gap: JobEntry,
+  dueMs: number,
+  times: Timetable,
+): readonly JobEntry[] {
+  const [earlier = [], later = []] = [
+    times.between(gap.at - 1, dueMs - 1),
+    times.between(dueMs, lastTimeOf(gap)),
+  ].map((span): JobEntry[] => (span === undefined ? [] : [{ state: gap.state, ...span }]));
   return [...entries.flatMap((each) => (each === gap ? earlier : each)), ...later];
 }
 

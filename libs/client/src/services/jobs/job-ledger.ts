@@ -251,7 +251,10 @@ export class JobLedger {
     for (const gap of missed) this.logMiss(gap);
     this.follow(record);
     this.isBlamed = access.configuration.observe(location.name, record.entries);
-    const isWaiting = this.isBlamed || this.unclaimed !== undefined || [...this.unsaved.values()].some(({ state }) => state !== 'running');
+    const isWaiting =
+      this.isBlamed ||
+      this.unclaimed !== undefined ||
+      [...this.unsaved.values()].some(({ state }) => state !== 'running');
     const overdueInMs = (record.nextAt ?? Infinity) + this.options.graceMs - context.clock.wall();
     // The delay keeps a fleet from reviewing at once.
     const delayMs = Math.min(Math.max(overdueInMs, 0), isWaiting ? pollMs : dayMs);

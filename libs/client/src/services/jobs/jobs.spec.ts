@@ -131,6 +131,16 @@ describe('the record of a job', () => {
     expect((await history()).slice(0, 2)).toEqual(['running 00:05', 'succeeded 00:55']);
   });
 
+  it('shows the result of a run that ends after 20 later ones', async () => {
+    let end = () => undefined as void;
+    work = () => (runs.length === 1 ? new Promise<void>((resolve) => (end = resolve)) : undefined);
+    await start();
+    await pass(150);
+    end();
+    await pass(1);
+    expect((await history()).slice(-2)).toEqual(['succeeded 02:30', 'succeeded 00:05']);
+  });
+
   it('has one entry for a year without an instance', async () => {
     await (await start()).client.close();
     zero += 365 * 24 * 60 * minute;

@@ -18,7 +18,7 @@ const formats = new Map<string, Intl.DateTimeFormat | undefined>();
  */
 export function nextDue(times: CronTimes, afterMs: number, timeZone: string): number {
   const parsed = (fromMs: number): number => times.getNextDateFrom(dateAt(fromMs), timeZone).toMillis();
-  for (let fromMs = afterMs; ; ) {
+  for (let fromMs = afterMs; ;) {
     const found = parsed(fromMs);
     const dueMs = found > fromMs ? found : found + repeatedBy(fromMs, timeZone);
     const shiftMs = repeatedBy(dueMs, timeZone);
@@ -36,7 +36,8 @@ function repeatedBy(atMs: number, timeZone: string): number {
 }
 
 function offsetAt(atMs: number, timeZone: string): number {
-  const [, sign, hours, minutes] = /GMT([+-])(\d\d):(\d\d)/.exec(formatOf(timeZone)?.format(atMs) ?? '') ?? [];
+  const [, sign, hours, minutes] =
+    /GMT([+-])(\d\d):(\d\d)/.exec(formatOf(timeZone)?.format(atMs) ?? '') ?? [];
   return sign === undefined ? 0 : Number(`${sign}1`) * (Number(hours) * 60 + Number(minutes)) * 60_000;
 }
 

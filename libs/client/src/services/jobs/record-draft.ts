@@ -1,4 +1,10 @@
-import { type JobEntry, jobEntriesMax, type JobRecord, type JobSchedule, withEndedRuns } from '@conclave/config-model';
+import {
+  type JobEntry,
+  jobEntriesMax,
+  type JobRecord,
+  type JobSchedule,
+  withEndedRuns,
+} from '@conclave/config-model';
 import { entryAt, isSameRun, isScheduled, lastTimeOf, withEntry, withRun } from './entries.js';
 import { type StoredJob } from './job-store.js';
 import { type Timetable } from './timetable.js';

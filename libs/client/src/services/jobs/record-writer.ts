@@ -198,7 +198,9 @@ export class RecordWriter {
     const { store, onRecord } = this.parts;
     const record = draft.result();
     const runs = claimed === undefined ? unsaved : [...unsaved, claimed];
-    const activity = stored.isWritable ? await this.activity(runs.filter((run) => !isTaken(record, run))) : [];
+    const activity = stored.isWritable
+      ? await this.activity(runs.filter((run) => !isTaken(record, run)))
+      : [];
     const isChanged = stored.isWritable && (runs.length > 0 || hasChanged(stored.record, record));
     const operations = [
       ...(isChanged ? [...store.putRecord(record), ...activity] : []),
