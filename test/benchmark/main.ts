@@ -85,6 +85,7 @@ const usage = `npm run bench -- [options]
   --keys=N                     keys of the parts keys and start, default 1000000
   --kills=N                    kills of a leader, default 50
   --tokens=N                   lock holders of token-restart, default 1000
+  --jobs=N                     jobs of the part jobs, default 1000
   --quick                      one short round of everything, to see that it works`;
 
 const { values } = parseArgs({
@@ -102,6 +103,7 @@ const { values } = parseArgs({
     seconds: { type: 'string' },
     keys: { type: 'string', default: '1000000' },
     tokens: { type: 'string', default: '1000' },
+    jobs: { type: 'string', default: '1000' },
     kills: { type: 'string', default: '50' },
     quick: { type: 'boolean', default: false },
     help: { type: 'boolean', default: false },
@@ -234,7 +236,7 @@ async function capacityFigures(parts: readonly string[]): Promise<void> {
     process.stdout.write(`${await measureLargeFleet(values.quick ? 50 : 2_000, rounds, setting)}\n\n`);
   }
   if (parts.includes('jobs')) {
-    const limits = await measureJobCosts(values.quick ? 60 : 1_000, effortOf().rounds);
+    const limits = await measureJobCosts(values.quick ? 60 : Number(values.jobs), effortOf().rounds);
     process.stdout.write(`${limitTable(limits, 'jobs on three instances')}\n\n`);
   }
   if (parts.includes('token-restart'))

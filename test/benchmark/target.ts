@@ -47,7 +47,8 @@ export class Target {
 
   /** Value of one metric without labels, or undefined. */
   async metric(name: string): Promise<number | undefined> {
-    const text = await (await fetch(`${this.url}/metrics`)).text();
+    // A busy process can reuse a connection that the member has just closed as idle.
+    const text = await (await fetch(`${this.url}/metrics`, { headers: { connection: 'close' } })).text();
     const line = text.split('\n').find((candidate) => candidate.startsWith(`${name} `));
     return line === undefined ? undefined : Number(line.slice(name.length + 1));
   }

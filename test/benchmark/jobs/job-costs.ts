@@ -18,13 +18,14 @@ const warmUpMs = minuteMs + 5_000;
 
 /** What the records of jobs cost the store, next to claims alone. Each mechanism has its own member. */
 export async function measureJobCosts(jobs: number, minutes: number): Promise<Limit[]> {
+  if (!Number.isInteger(jobs) || jobs < 1) throw new Error('--jobs: pass a positive integer');
   const targets = [await Target.create('conclave'), await Target.create('conclave')];
   try {
     for (const target of targets) await target.start();
     await using recording = new JobFleet(targets[0].url, jobs);
     await using claiming = new JobFleet(targets[1].url, jobs);
-    claiming.claim();
     await recording.record();
+    claiming.claim();
     // Late in a second, most of its runs have ended.
     const first = Math.ceil((Date.now() + warmUpMs) / 1_000) * 1_000 + 800;
     const [recorded, claimed] = await Promise.all(

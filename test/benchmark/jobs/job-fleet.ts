@@ -29,6 +29,8 @@ export class JobFleet implements AsyncDisposable {
       createClient({
         endpoints: [url],
         scope: 'global',
+        // The benchmark counts writes, so a busy machine should only delay them.
+        requestTimeout: '30s',
         config: { app: 'billing', env: 'prod', instanceId, cache: false, report: false, environment: {} },
         onWarning: ({ message }) => void this.problems.push(message),
       }),
@@ -39,9 +41,11 @@ export class JobFleet implements AsyncDisposable {
   async record(): Promise<void> {
     const [{ kv }] = this.clients;
     const { clusterId } = await kv.txn().commit();
+    const keyOf = (job: number): string => jobRows.record.key(`schedules/${nameOf(job)}/`);
+    await Promise.all(
+      this.jobs.map((job) => kv.put(keyOf(job), jobRows.record.encode(fullRecord(job, clusterId)))),
+    );
     for (const job of this.jobs) {
-      const key = jobRows.record.key(`schedules/${nameOf(job)}/`);
-      await kv.put(key, jobRows.record.encode(fullRecord(job, clusterId)));
       for (const { schedules } of this.clients)
         schedules.job(nameOf(job), ({ dueAt }) => this.runs.push(dueAt.getTime()), {
           parser: CronTime,

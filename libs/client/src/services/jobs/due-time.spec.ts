@@ -2,19 +2,29 @@ import { CronTime } from 'cron';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { zoneOf } from '../../nest/schedules/cron-options.js';
 import { latestDue } from './due-time.js';
+import { nextDue } from './next-due.js';
 
-/** The next due times from a moment on, as the package cron computes them. */
+/** The next due times from a moment on. */
 function dues(times: CronTime, zone: string, from: string, count: number): number[] {
   const all: number[] = [];
   let at = Date.parse(from);
   while (all.length < count) {
-    at = times.getNextDateFrom(new Date(at), zone).toMillis();
+    at = nextDue(times, at, zone);
     all.push(at);
   }
   return all;
 }
 
 const hour = 3_600_000;
+
+describe('nextDue', () => {
+  it('has a daily time once when the clocks go back by half an hour', () => {
+    const zone = 'Australia/Lord_Howe';
+    expect(dues(new CronTime('15 2 * * *', zone), zone, '2026-04-04T00:00:00Z', 2)).toEqual(
+      ['2026-04-04T15:45:00Z', '2026-04-05T15:45:00Z'].map(Date.parse),
+    );
+  });
+});
 
 describe('latestDue', () => {
   it.each([
