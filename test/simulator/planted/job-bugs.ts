@@ -26,6 +26,7 @@ export const jobBugs: readonly PlantedBug[] = [
     name: 'job-claim-without-comparison',
     story: 'an instance claims a time that it has read as free, without comparing the revisions',
     violates: 'J1',
+    quickFrom: 2,
     transports: (transports) => changeTransactions(transports, (txn) => ({ ...txn, compare: [] })),
   },
   {
@@ -33,6 +34,7 @@ export const jobBugs: readonly PlantedBug[] = [
     name: 'job-miss-not-recorded',
     story: 'the record passes over the times that no instance ran',
     violates: 'J2',
+    quickFrom: 2,
     transports: changeEntries((entry) => (entry.state === 'missed' ? [] : entry)),
   },
   {
@@ -40,6 +42,7 @@ export const jobBugs: readonly PlantedBug[] = [
     name: 'job-failure-as-success',
     story: 'a run whose function rejects is recorded as succeeded',
     violates: 'J3',
+    quickFrom: 3,
     transports: changeEntries((entry) =>
       entry.state === 'failed' ? { ...entry, state: 'succeeded' } : entry,
     ),
@@ -49,6 +52,7 @@ export const jobBugs: readonly PlantedBug[] = [
     name: 'job-run-without-lease',
     story: 'the row that shows a run as alive has no lease, so it outlives its instance',
     violates: 'J4',
+    quickFrom: 7,
     transports: (transports) =>
       changeTransactions(transports, (txn) =>
         withPuts(txn, (put) => (put.key.includes('/active/') ? { ...put, lease: 0n } : put)),
@@ -59,6 +63,7 @@ export const jobBugs: readonly PlantedBug[] = [
     name: 'job-stops-claiming',
     story: 'an instance stops claiming times, and only records them as missed',
     violates: 'J5',
+    quickFrom: 3,
     transports: (transports, clock) => {
       const stopsAt = clock.monotonic() + 20_000;
       return changeTransactions(transports, (txn) => {
