@@ -48,8 +48,9 @@ describe.each(quickTargets)('Nest applications in processes of their own, on %s'
     const fixture = await start(kind);
     const client = fixture.client();
     const claims: string[] = [];
+    // A claim's key begins with its year.
     const watch = client.watch
-      .events('schedules/cron-once/', { prefix: true })
+      .events('schedules/cron-once/2', { prefix: true })
       .subscribe(({ changes }) => claims.push(...changes.map(({ key }) => key)));
     await client.kv.get('x'); // the watch begins before the workers do
     const pair = [work(fixture), work(fixture)] as const;
@@ -57,7 +58,7 @@ describe.each(quickTargets)('Nest applications in processes of their own, on %s'
     const runs = (): number => pair[0].count('cron-once') + pair[1].count('cron-once');
     await Promise.race(pair.map((worker) => worker.until('cron-once', 3)));
     await Promise.all(pair.map((worker) => worker.end('SIGTERM')));
-    const stored = (await client.kv.range('schedules/cron-once/', { prefix: true })).entries;
+    const stored = (await client.kv.range('schedules/cron-once/2', { prefix: true })).entries;
     watch.unsubscribe();
     expect(runs()).toBeGreaterThanOrEqual(3);
     expect(runs()).toBe(stored.length);

@@ -129,7 +129,7 @@ const calls: Readonly<Record<string, Wait>> = {
   'Schedules.markRunning': call(async ({ client, mark }) =>
     (await client.schedules.markRunning(mark))?.revoke(),
   ),
-  'Schedules.job': call(async ({ client, mark }) => {
+  'ScheduledJob.stop': call(async ({ client, mark }) => {
     let job: { stop(): Promise<void> } | undefined;
     const options = { parser: CronTime, schedule: { expression: '* * * * * *' } };
     await new Promise((resolve) => (job = client.schedules.job(mark, resolve, options)));

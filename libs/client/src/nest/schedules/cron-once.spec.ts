@@ -357,12 +357,8 @@ describe('@CronOnce in a zone with summer time', () => {
   }
 
   it.each([
-    // 1:30 occurs twice, at 5:30 and 6:30 UTC. The package cron takes both for due, and each of them runs
-    // once.
-    [
-      '2026-11-01T00:00:00Z',
-      ['11-01T05:30:00', '11-01T06:30:00', '11-01T07:30:00', '11-02T06:30:00', '11-02T07:30:00'],
-    ],
+    // 1:30 occurs twice, and the job runs at the first one.
+    ['2026-11-01T00:00:00Z', ['11-01T05:30:00', '11-01T07:30:00', '11-02T06:30:00', '11-02T07:30:00']],
     // 2:30 does not occur. The job runs when the clocks change, at 7:00 UTC.
     ['2026-03-08T00:00:00Z', ['03-08T06:30:00', '03-08T07:00:00', '03-09T05:30:00', '03-09T06:30:00']],
   ])('from %s on', async (from, expected) => {

@@ -48,6 +48,7 @@ export interface LedgerParts {
 }
 
 const pollMs = 10_000;
+const jitterMs = 1_000;
 const deniedRetryMs = 600_000;
 const dayMs = 86_400_000;
 
@@ -66,6 +67,8 @@ export class JobLedger {
   private followed: Timetable | undefined;
   private busy: DraftContext['busy'] = [];
   private timer: Timer | undefined;
+  /** When the timer fires, on the monotonic clock. */
+  private reviewAt = Infinity;
   private reviews: Promise<void> = Promise.resolve();
   private queued: Promise<void> | undefined;
   /** A request that could not be claimed. The watch does not deliver it again. */
@@ -76,7 +79,7 @@ export class JobLedger {
   /** Until when the application had stopped the job. Earlier times are not caught up. */
   private pausedUntil = 0;
   private isBlamed = false;
-  private hasWarned = false;
+  private readonly warned = new Set<string>();
 
   constructor(
     private readonly parts: LedgerParts,
@@ -123,7 +126,7 @@ export class JobLedger {
   /** Runs in progress can still store their results. */
   stop(): void {
     this.subscriptions.unsubscribe();
-    if (this.unsaved.size === 0) this.timer?.cancel();
+    if (this.unsaved.size === 0) this.reviewIn(Infinity);
   }
 
   /** Undefined when the run is not for this instance. @throws any ConclaveError of the store (rejects). */
@@ -184,11 +187,12 @@ export class JobLedger {
     };
   }
 
-  /** While writes fail, only as many results wait as a record would keep. */
+  /** While writes fail, only as many results wait as a record would keep, and those that it shows as running. */
   private keep(ended: JobEntry): void {
     this.unsaved.set(ended.id ?? '', ended);
     this.results = [...this.results, ended].slice(-jobEntriesMax);
-    const waiting = [...this.unsaved].filter(([, { state }]) => state !== 'running');
+    const shown = new Set(this.record?.entries.flatMap(({ state, id }) => (state === 'running' ? id : [])));
+    const waiting = [...this.unsaved].filter(([id, { state }]) => state !== 'running' && !shown.has(id));
     for (const [id] of waiting.slice(0, -jobEntriesMax)) this.unsaved.delete(id);
   }
 
@@ -255,10 +259,12 @@ export class JobLedger {
       this.isBlamed ||
       this.unclaimed !== undefined ||
       [...this.unsaved.values()].some(({ state }) => state !== 'running');
+    // Otherwise the ticks of a frequent job would postpone the retry for ever.
+    if (isWaiting && this.reviewAt <= context.clock.monotonic() + pollMs + jitterMs) return;
     const overdueInMs = (record.nextAt ?? Infinity) + this.options.graceMs - context.clock.wall();
     // The delay keeps a fleet from reviewing at once.
     const delayMs = Math.min(Math.max(overdueInMs, 0), isWaiting ? pollMs : dayMs);
-    this.reviewIn(delayMs + 100 + 900 * context.random());
+    this.reviewIn(delayMs + jitterMs * (0.1 + 0.9 * context.random()));
   }
 
   private follow({ schedule }: JobRecord): void {
@@ -276,8 +282,13 @@ export class JobLedger {
   private reviewIn(delayMs: number): void {
     const { clock, closing } = this.parts.context;
     this.timer?.cancel();
+    this.reviewAt = Infinity;
     if (closing.aborted || (this.subscriptions.closed && this.unsaved.size === 0)) return;
-    this.timer = clock.setTimer(delayMs, () => void (closing.aborted || this.review()));
+    this.reviewAt = clock.monotonic() + delayMs;
+    this.timer = clock.setTimer(delayMs, () => {
+      this.reviewAt = Infinity;
+      if (!closing.aborted) void this.review();
+    });
   }
 
   private retryMs(error: unknown): number {
@@ -303,8 +314,9 @@ export class JobLedger {
 
   private warnIfDenied(error: unknown): void {
     const { context, location } = this.parts;
+    const verbs = this.options.kind === 'leader' ? 'recorded' : 'recorded or run';
     if (isDenied(error))
-      this.warnOnce(`cannot be recorded: ${String(withGrant(error, context.scopes, location))}`);
+      this.warnOnce('denied', `cannot be ${verbs}: ${String(withGrant(error, context.scopes, location))}`);
   }
 
   private warnIfBehind(dueMs: number): void {
@@ -312,18 +324,22 @@ export class JobLedger {
     if (record === undefined || record.through <= dueMs + 2 * this.options.graceMs) return;
     const through = dateAt(record.through).toISOString();
     this.warnOnce(
+      'behind',
       `is recorded up to ${through}, so this instance leaves out earlier times that may have run; check the clocks of all instances`,
     );
   }
 
   private warnOfCanary(): void {
-    this.warnOnce('has no stored schedule, and a canary may not set it; finish the rollout or trial');
+    this.warnOnce(
+      'canary',
+      'has no stored schedule, and a canary may not set it; finish the rollout or trial',
+    );
     this.reviewIn(pollMs);
   }
 
-  private warnOnce(problem: string): void {
-    if (!this.hasWarned) this.options.log('warn', `the job '${this.parts.location.name}' ${problem}`);
-    this.hasWarned = true;
+  private warnOnce(kind: string, problem: string): void {
+    if (!this.warned.has(kind)) this.options.log('warn', `the job '${this.parts.location.name}' ${problem}`);
+    this.warned.add(kind);
   }
 }
 

@@ -117,6 +117,18 @@ describe('the record of a job', () => {
     expect(await history()).toEqual(['succeeded 00:05']);
   });
 
+  it('gets a delayed result from an instance that loses every later claim', async () => {
+    const schedule = { expression: '* * * * * *' };
+    work = () => runs.length === 1 && world.store.refuse('txn');
+    await start({ schedule });
+    await world.clock.advance(1_000);
+    await start({ schedule }, 900);
+    await world.clock.advance(15_000);
+    expect((await stored()).entries.filter(({ instance }) => instance === 'host:1')).toMatchObject([
+      { state: 'succeeded' },
+    ]);
+  });
+
   it('has one entry for all times that a hung run blocks', async () => {
     work = hang;
     await Promise.all([start({ waitForCompletion: true }), start({ waitForCompletion: true })]);
