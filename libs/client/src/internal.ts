@@ -13,3 +13,4 @@ export { filesIn } from './process/application-files.js';
 export { InstanceChannel, instanceVariable, type SharedInstance } from './process/instance-channel.js';
 export { planOf as processPlanOf, type ProcessPlan, variablesToSet } from './process/process-plan.js';
 export { thisProcess } from './process/this-process.js';
+export { fromUrl } from './remote/remote-network.js';

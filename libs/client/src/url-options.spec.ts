@@ -6,6 +6,7 @@ import { ConclaveModule } from './nest/module/conclave.module.js';
 import { Connections } from './nest/module/connections.js';
 import { clientOptionsOf } from './nest/module/started-client.js';
 import { TestConclaveModule } from './testing/nest/test-conclave.module.js';
+import { fromUrl } from './remote/remote-network.js';
 import { resolveOptions } from './url-options.js';
 
 const appKey = `ak-1:${'SECRET'.padEnd(43, 'k')}`;
@@ -18,6 +19,7 @@ describe('CONCLAVE_URL', () => {
   it("supplies every option, whatever the CLI's variables say", () => {
     vi.stubEnv('CONCLAVE_ENDPOINTS', '127.0.0.1:3').stubEnv('CONCLAVE_ENV', 'dev');
     expect(resolveOptions({})).toEqual({
+      [fromUrl]: true,
       endpoints: ['http://127.0.0.1:1', 'http://127.0.0.1:2'],
       auth: { username: 'shop', password: 'SECRET' },
       scope: 'app',
@@ -34,7 +36,7 @@ describe('CONCLAVE_URL', () => {
 
   it('is overridden by each other option', () => {
     const given = { auth: 'none', scope: 'env', config: { app: 'pay', env: 'dev', cache: false } } as const;
-    expect(resolveOptions(given)).toEqual({ ...given, endpoints: expect.any(Array) });
+    expect(resolveOptions(given)).toEqual({ ...given, [fromUrl]: true, endpoints: expect.any(Array) });
     expect(resolveOptions({ config: { appKey: '' } }).config).toEqual({
       app: 'shop',
       env: 'prod',

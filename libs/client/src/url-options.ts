@@ -4,7 +4,7 @@ import { type ConfigOptions, internal, type InternalConfigOptions } from './conf
 import { currentPreloaded } from './config/model/preloaded.js';
 import { urlOf, whyNoUrl } from './process/process-url.js';
 import { credentialsIn, environment } from './remote/auth/credentials.js';
-import { type NetworkOptions, type RemoteOptions } from './remote/remote-network.js';
+import { fromUrl, type NetworkOptions, type RemoteOptions } from './remote/remote-network.js';
 
 /** The options that `CONCLAVE_URL` supplies, or that decide whether it does. */
 interface GivenOptions extends Pick<NetworkOptions, 'endpoints' | 'auth'> {
@@ -13,7 +13,7 @@ interface GivenOptions extends Pick<NetworkOptions, 'endpoints' | 'auth'> {
   readonly config?: Partial<ConfigOptions>;
 }
 
-interface ResolvedOptions extends Pick<RemoteOptions, 'endpoints' | 'auth' | 'defaultCa'> {
+interface ResolvedOptions extends Pick<RemoteOptions, 'endpoints' | 'auth' | 'defaultCa' | typeof fromUrl> {
   readonly scope?: ScopeKind;
   readonly config: ConfigOptions | undefined;
 }
@@ -46,6 +46,7 @@ export function resolveOptions(given: GivenOptions): ResolvedOptions {
   const auth = given.auth ?? (url?.token === undefined ? undefined : credentialsIn(url.token));
   return {
     endpoints,
+    ...(url === undefined ? {} : { [fromUrl]: true }),
     ...(auth === undefined ? {} : { auth }),
     defaultCa: url?.ca?.join('\n'),
     ...scopeOptionOf(given, url),

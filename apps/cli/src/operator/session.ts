@@ -81,8 +81,11 @@ export class OperatorSession {
     const user = await readCredentials(flags, terminal, url?.token);
     // Help and usage errors do not wait for the SDK to load.
     const { createClient, grpcTransport } = await import('@conclave/client');
+    const origin =
+      endpoints === url?.endpoints ? { [(await import('@conclave/client/internal')).fromUrl]: true } : {};
     const client = createClient({
       ...options,
+      ...origin,
       endpoints,
       requestTimeout: flags.commandTimeout ?? requestTimeoutMs,
       auth: user === undefined ? 'none' : { username: user.name, password: user.password },

@@ -8,6 +8,9 @@ import { type MemberAddress, parseMembers, urlOf } from './member-address.js';
 import { usesSystemd } from './member-files.js';
 import { type MemberFolders, type RemovedMember } from './member-list.js';
 
+const newUrls =
+  'Then deploy new connection URLs, because an app that starts knows only the members in its URL.';
+
 export function afterCreate(setup: Setup): string {
   const { folder, manifest } = setup;
   return `Wrote ${folder.root}. Keep it private and back it up: it contains the CA, root's certificate and the keyring.
@@ -46,6 +49,8 @@ Copy the folder to its machine. Add the member as a learner, start it, and promo
 ${startLine(setup, member)}
   conclave ${connection} member promote ${member.name}
 
+${newUrls}
+
 ${copyAgain(setup)}`;
 }
 
@@ -61,6 +66,8 @@ export function afterRemove(folders: MemberFolders, removed: readonly RemovedMem
 The cluster has not changed. Remove each member that \`conclave member list\` still shows:
 
 ${commands.join('\n')}
+
+${newUrls}
 
 ${copyAgain(folders)}`;
 }

@@ -53,7 +53,8 @@ export interface NetworkOptions {
   readonly tls?: TlsOptions | TlsFiles;
   /**
    * Follows the cluster's member list, with `endpoints` as the fallback. Leave it off behind a proxy or port
-   * mapping, where advertised addresses are unreachable. Default: off.
+   * mapping, where advertised addresses are unreachable. Default: off; with `CONCLAVE_URL`, the members are
+   * the fallback.
    */
   readonly discovery?: {
     /** The refresh interval, with ±20% jitter. Default: 30 s. */
@@ -68,11 +69,15 @@ export interface NetworkOptions {
   readonly retryBudget?: number;
 }
 
+/** Marks endpoints that come from a connection URL, which may be older than the cluster's member list. */
+export const fromUrl: unique symbol = Symbol.for('conclave.endpointsFromUrl');
+
 /** The network options of a client, and the transport. */
 export interface RemoteOptions extends NetworkOptions {
   readonly endpoints: NonNullable<NetworkOptions['endpoints']>;
   /** The CA certificates (PEM) to trust unless `tls` names others. */
   readonly defaultCa?: string | undefined;
+  readonly [fromUrl]?: boolean;
   readonly transport?: TransportFactory;
   readonly config?: ReadsConfiguration | undefined;
 }
@@ -148,8 +153,13 @@ export function remoteNetwork(
   return { store: new RemoteKvStore(connection, caller, tokens, { requireLeader, clock }), network };
 }
 
-function keepaliveOf({ keepalive, endpoints, discovery }: RemoteOptions): TransportOptions['keepalive'] {
-  const canFailOver = discovery !== undefined || isObservable(endpoints) || endpoints.length > 1;
+function discovers(options: RemoteOptions): boolean {
+  return options.discovery !== undefined || options[fromUrl] === true;
+}
+
+function keepaliveOf(options: RemoteOptions): TransportOptions['keepalive'] {
+  const { keepalive, endpoints } = options;
+  const canFailOver = discovers(options) || isObservable(endpoints) || endpoints.length > 1;
   return {
     timeMs: positive(keepalive?.time ?? '10s', 'keepalive.time'),
     timeoutMs: positive(keepalive?.timeout ?? '3s', 'keepalive.timeout'),
@@ -158,18 +168,20 @@ function keepaliveOf({ keepalive, endpoints, discovery }: RemoteOptions): Transp
 }
 
 function discoveryOf(
-  options: NetworkOptions,
+  options: RemoteOptions,
   runtime: Runtime,
   connection: ClusterConnection,
   cluster: RemoteCluster,
 ): Discovery | undefined {
-  if (options.discovery === undefined) return undefined;
+  if (!discovers(options)) return undefined;
+  const { discovery } = options;
   return new Discovery({
     cluster,
     connection$: connection.state$,
     runtime,
-    everyMs: positive(options.discovery.every ?? '30s', 'discovery.every'),
-    found: (members) => connection.discover(members),
+    everyMs: positive(discovery?.every ?? '30s', 'discovery.every'),
+    found: (members) =>
+      discovery === undefined ? connection.fallBackTo(members) : connection.discover(members),
   });
 }
 

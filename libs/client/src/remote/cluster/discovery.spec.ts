@@ -1,6 +1,6 @@
 import { etcdserverpb as pb } from '@conclave/protocol';
 import { BehaviorSubject } from 'rxjs';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type ClientOptions, createClient } from '../../client.js';
 import { FakeNetwork } from '../../testing/fake-transport.js';
 import { outcomeOf } from '../../testing/outcome.js';
@@ -33,7 +33,7 @@ function world(list: Listed[], options: Partial<ClientOptions> = {}) {
     }));
     return Promise.resolve(pb.MemberListResponse.encode({ header, members }).finish());
   };
-  for (const name of ['seed', 'a', 'b', 'c']) network.add(name, { answer });
+  for (const name of ['seed', 'a', 'b', 'c', ...list.map(({ url }) => url)]) network.add(name, { answer });
   const client = createClient({
     endpoints: ['seed'],
     clock,
@@ -48,7 +48,7 @@ function world(list: Listed[], options: Partial<ClientOptions> = {}) {
   });
   const endpoints: (readonly string[])[] = [];
   client.cluster.endpoints$.subscribe((urls) => endpoints.push(urls));
-  return { clock, network, client, states, endpoints, lists, refuse: () => (isRefused = true) };
+  return { clock, network, answer, client, states, endpoints, lists, refuse: () => (isRefused = true) };
 }
 
 const listed = (...urls: readonly string[]): Listed[] => urls.map((url, at) => ({ ID: BigInt(at + 1), url }));
@@ -138,6 +138,75 @@ describe('discovery', () => {
     expect(endpoints.at(-1)).toEqual(['c']);
     await clock.advance(40_000);
     expect(endpoints.at(-1)).toEqual(['a', 'b']);
+  });
+});
+
+describe('a client with a connection URL', () => {
+  const [a, b, c] = ['https://a:1', 'https://b:1', 'https://c:1'] as const;
+
+  async function connected(list: Listed[]) {
+    vi.stubEnv('CONCLAVE_URL', 'conclaves://a:1');
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const dialed: string[] = [];
+    const transport: ClientOptions['transport'] = (endpoint, options) => {
+      dialed.push(endpoint);
+      return made.network.factory(endpoint, options);
+    };
+    const made = world(list, { endpoints: undefined as never, discovery: undefined as never, transport });
+    await made.client.ready();
+    await made.clock.settle();
+    return { ...made, dialed };
+  }
+
+  it('uses a member that was added later, but only after the given one has failed', async () => {
+    const list = listed(a);
+    const { clock, network, answer, states, dialed } = await connected(list);
+    list.push({ ID: 2n, url: b, isLearner: true });
+    network.add(b, { answer });
+    await clock.advance(40_000);
+    expect(dialed).toEqual([a]);
+    network.crash(a);
+    await clock.advance(1_000);
+    expect([dialed, states]).toEqual([
+      [a, a, b],
+      [a, b],
+    ]);
+    await clock.advance(100_000);
+    expect(states).toEqual([a, b]);
+  });
+
+  it.each([b, c])('reaches the last member if %s is down too', async (down) => {
+    const { clock, network, states } = await connected(listed(a, b, c));
+    for (const endpoint of [down, a]) network.crash(endpoint);
+    await clock.advance(1_000);
+    expect(states).toEqual([a, down === b ? c : b]);
+  });
+
+  it('dials neither an address without TLS nor one of its own machine', async () => {
+    const others = ['http://b:1', 'c:1', 'https://localhost:1', 'https://0.0.0.0:1'];
+    const { clock, network, dialed } = await connected(listed(a, ...others));
+    network.crash(a);
+    await clock.advance(60_000);
+    expect(new Set(dialed)).toEqual(new Set([a]));
+  });
+
+  it('does not move to another cluster at an advertised address', async () => {
+    const { clock, network, states, dialed } = await connected(listed(a, b));
+    network.add(b, { clusterId: 2n });
+    network.crash(a);
+    await clock.advance(60_000);
+    expect(dialed).toContain(b);
+    expect([states, network.connections]).toEqual([[a], []]);
+  });
+
+  it('returns to a proxy after one dial timeout, however many members are unreachable', async () => {
+    const { clock, network, answer, states } = await connected(listed(a, b, c, 'https://d:1'));
+    for (const member of network.members.values()) member.mode = 'silent';
+    network.crash(a);
+    await clock.advance(500);
+    network.add(a, { answer });
+    await clock.advance(2_000);
+    expect(states).toEqual([a, a]);
   });
 });
 

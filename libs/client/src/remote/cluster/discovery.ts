@@ -46,6 +46,7 @@ export class Discovery {
       found({
         ids: new Set(members.filter((member) => !member.isLearner).map((member) => member.id)),
         urls: members.flatMap((member) => (member.isLearner ? [] : member.clientUrls)),
+        allUrls: members.flatMap((member) => member.clientUrls),
       });
     }
     const factor = 1 - spread + 2 * spread * runtime.random();

@@ -70,6 +70,11 @@ export class ClusterConnection {
     if (!this.stop.signal.aborted) this.endpoints.discover(members);
   }
 
+  /** Sets the members to try after the given endpoints have failed. */
+  fallBackTo({ allUrls }: DiscoveredMembers): void {
+    if (!this.stop.signal.aborted) this.endpoints.fallBackTo(allUrls);
+  }
+
   /** The error of the last attempt to connect. */
   get failure(): Error {
     return this.lastError;
@@ -223,6 +228,7 @@ export class ClusterConnection {
       signal: this.stop.signal,
       dial: (endpoint, limits) => this.dialOne(endpoint, limits),
       onSlow: (endpoint) => {
+        if (this.endpoints.isFallback(endpoint)) return;
         this.lastError = new UnavailableError(`${endpoint} did not respond within ${dialTimeoutMs} ms`);
       },
     });
@@ -231,19 +237,23 @@ export class ClusterConnection {
     throw new ClosedError();
   }
 
+  /** A fallback address may lead elsewhere from here, so it neither replaces the store nor explains an outage. */
   private async dialOne(endpoint: string, limits: DialLimits): Promise<Dialled | undefined> {
+    const isFallback = this.endpoints.isFallback(endpoint);
     try {
-      return await this.dialer.dial(
+      const dialled = await this.dialer.dial(
         endpoint,
         this.identity,
         (link, error) => this.drop(link, error),
         (link) => void this.onOverdue(link),
         limits,
       );
+      if (!isFallback || dialled.kind !== 'foreign') return dialled;
+      dialled.link.close();
     } catch (error) {
-      if (!limits.signal.aborted) this.lastError = error as Error;
-      return undefined;
+      if (!limits.signal.aborted && !isFallback) this.lastError = error as Error;
     }
+    return undefined;
   }
 
   private use(dialled: Dialled): Link {

@@ -1,22 +1,28 @@
 import { BehaviorSubject, isObservable, type Observable, type Subscription } from 'rxjs';
 import { InvalidArgumentError } from '../../base/errors.js';
 import { parseEndpoint } from './endpoint.js';
+import { FallbackMembers } from './fallback-members.js';
 
 /** The member list of the cluster. */
 export interface DiscoveredMembers {
   readonly ids: ReadonlySet<bigint>;
   /** The client URLs of members that serve all requests, learners left out. */
   readonly urls: readonly string[];
+  /** The client URLs of all members. A learner may have been promoted by the time that it is needed. */
+  readonly allUrls: readonly string[];
 }
 
 /**
  * The addresses in use. Until members are discovered these are the given ones, fixed or changing. After that
  * they are the addresses of the members, and the given ones only when all of those have failed. Each round
  * has another random order, so that the clients of a lost member spread over all others.
+ *
+ * With {@link fallBackTo}, the given addresses stay in use, and the members come after them.
  */
 export class Endpoints {
   private given: readonly string[] = [];
-  private discovered: DiscoveredMembers | undefined;
+  private discovered: Pick<DiscoveredMembers, 'ids' | 'urls'> | undefined;
+  private readonly fallback: FallbackMembers;
   private lost: string | undefined;
   private subscription: Subscription | undefined;
   private readonly lists = new BehaviorSubject<readonly string[]>([]);
@@ -29,6 +35,7 @@ export class Endpoints {
     private readonly random: () => number,
     private readonly onChange: () => void,
   ) {
+    this.fallback = new FallbackMembers(random);
     if (isObservable(source)) return;
     this.given = checked(source);
     this.lists.next(this.given);
@@ -56,19 +63,30 @@ export class Endpoints {
     this.changed();
   }
 
-  /** The number of addresses in a round. */
+  /** Sets the members to try after the given addresses. */
+  fallBackTo(urls: readonly string[]): void {
+    this.fallback.replace([...new Set(urls.filter(isAddress))], this.given);
+    this.changed();
+  }
+
+  isFallback(endpoint: string): boolean {
+    return !this.given.includes(endpoint) && !this.current.includes(endpoint);
+  }
+
+  /** The number of known addresses. */
   get size(): number {
-    return new Set([...this.current, ...this.given]).size;
+    return new Set([...this.current, ...this.given]).size + this.fallback.size;
   }
 
   /** True when this address still belongs to a member in use. */
   includes(endpoint: string, memberId: bigint): boolean {
+    if (this.fallback.includes(endpoint)) return true;
     return this.discovered?.ids.has(memberId) ?? this.given.includes(endpoint);
   }
 
   /**
    * Returns every address once, in random order. The address that failed last comes after the others of its
-   * kind.
+   * kind. One fallback member follows them.
    */
   round(): string[] {
     const { current, lost } = this;
@@ -77,8 +95,8 @@ export class Endpoints {
       this.random,
     );
     const last = lost !== undefined && current.includes(lost) ? [lost] : [];
-    const fallback = this.given.filter((endpoint) => !current.includes(endpoint));
-    return [...others, ...last, ...shuffled(fallback, this.random)];
+    const given = this.given.filter((endpoint) => !current.includes(endpoint));
+    return [...others, ...last, ...shuffled(given, this.random), ...this.fallback.next()];
   }
 
   /** Records that the connection to this address has failed. */
