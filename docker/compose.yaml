@@ -18,6 +18,8 @@ x-member: &member
   # A member needs up to 30 s to transfer leadership and flush.
   stop_grace_period: 40s
   environment:
+    # Only a member with an empty volume reads this. Set it to `existing` to join the others.
+    CONCLAVE_INITIAL_CLUSTER_STATE: ${CLUSTER_STATE:-new}
     CONCLAVE_AUTO_COMPACTION_RETENTION: 1h
     CONCLAVE_BACKUP_DIR: /var/backups/conclave
     CONCLAVE_BACKUP_INTERVAL: 1h
@@ -32,6 +34,7 @@ x-restore: &restore
     disable: true
   entrypoint: [node, bin/conclave, snapshot, restore, '/var/backups/conclave/${RESTORE_FILE:-}', --once]
 
+# Each member also advertises its published port, for connection URLs that are created on the host.
 services:
   conclave-1:
     <<: *member
@@ -43,7 +46,7 @@ services:
       - --name=conclave-1
       - --data-dir=/var/lib/conclave
       - --listen-client-urls=http://0.0.0.0:2379
-      - --advertise-client-urls=http://conclave-1:2379
+      - --advertise-client-urls=http://conclave-1:2379,http://localhost:2379
       - --listen-peer-urls=http://0.0.0.0:2380
       - --initial-advertise-peer-urls=http://conclave-1:2380
       - &cluster --initial-cluster=conclave-1=http://conclave-1:2380,conclave-2=http://conclave-2:2380,conclave-3=http://conclave-3:2380
@@ -58,7 +61,7 @@ services:
       - --name=conclave-2
       - --data-dir=/var/lib/conclave
       - --listen-client-urls=http://0.0.0.0:2379
-      - --advertise-client-urls=http://conclave-2:2379
+      - --advertise-client-urls=http://conclave-2:2379,http://localhost:22379
       - --listen-peer-urls=http://0.0.0.0:2380
       - --initial-advertise-peer-urls=http://conclave-2:2380
       - *cluster
@@ -73,7 +76,7 @@ services:
       - --name=conclave-3
       - --data-dir=/var/lib/conclave
       - --listen-client-urls=http://0.0.0.0:2379
-      - --advertise-client-urls=http://conclave-3:2379
+      - --advertise-client-urls=http://conclave-3:2379,http://localhost:32379
       - --listen-peer-urls=http://0.0.0.0:2380
       - --initial-advertise-peer-urls=http://conclave-3:2380
       - *cluster

@@ -10,11 +10,22 @@ const [centers, callers] = [certificate('A'), certificate('B')];
 function urlOf(store: Partial<StoreAddress> | undefined, options: Partial<TokenUrlOptions> = {}) {
   const token = { name: 'a', app: 'shop', env: 'prod', rights: [], clients: 0, token: 'a:b' };
   const created = store ? { ...token, store: { endpoints: [], isStandalone: false, ...store } } : token;
-  const { url, isCaMissing } = tokenUrl(created, { centerUrl: 'https://center', key: undefined, ...options });
-  return { ...parseConnectionUrl(url), isCaMissing };
+  const { url, ...warnings } = tokenUrl(created, { centerUrl: 'https://center', key: undefined, ...options });
+  return { ...parseConnectionUrl(url), ...warnings };
 }
 
+const published = ['http://a:1', 'http://localhost:1', 'http://b:1', 'http://localhost:2'];
+
 describe('the URL of a token', () => {
+  it.for<[string[], Partial<TokenUrlOptions>, boolean]>([
+    [['http://a:1'], { centerUrl: 'http://localhost:1' }, true],
+    [['http://a:1'], { centerUrl: 'http://localhost:1', endpoints: ['http://a:1'] }, false],
+    [['http://a:1'], { centerUrl: 'http://proxy' }, false],
+    [published, { centerUrl: 'http://localhost:1' }, false],
+  ])('with the members %j and %j may be unreachable: %s', ([endpoints, options, expected]) => {
+    expect(urlOf({ endpoints }, options).mayBeUnreachable).toBe(expected);
+  });
+
   it.for<[string, Partial<StoreAddress> | undefined, string, string[]]>([
     ['all members', { endpoints: ['http://b:1', 'http://a:1'] }, 'http://a:1', ['http://a:1', 'http://b:1']],
     [
@@ -36,6 +47,19 @@ describe('the URL of a token', () => {
       { endpoints: ['http://localhost:1'], isStandalone: true },
       'http://c',
       ['http://localhost:1'],
+    ],
+    [
+      'published ports',
+      { endpoints: published },
+      'http://127.0.0.1:1',
+      ['http://localhost:1', 'http://localhost:2'],
+    ],
+    ['container names for a container', { endpoints: published }, 'http://a:1', ['http://a:1', 'http://b:1']],
+    [
+      'the names of machines that all advertise localhost',
+      { endpoints: ['http://a:1', 'http://localhost:1', 'http://b:1', 'http://localhost:1'] },
+      'http://localhost:1',
+      ['http://a:1', 'http://b:1'],
     ],
     ['the address of an earlier release', undefined, 'https://center/base', ['https://center:443']],
   ])('has %s', ([, store, centerUrl, endpoints]) => {

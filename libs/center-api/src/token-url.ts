@@ -19,6 +19,8 @@ export interface TokenUrl {
   readonly url: string;
   /** True if the URL uses TLS without a CA, and the certificates are not known to be publicly trusted. */
   readonly isCaMissing: boolean;
+  /** True if the caller came through localhost, as with a port mapping, and the URL has only other hosts. */
+  readonly mayBeUnreachable: boolean;
 }
 
 /** Enough for replacing a CA. A longer list is a system's bundle, which does not fit into a variable. */
@@ -51,6 +53,10 @@ export function tokenUrl({ env, app, token, store }: NewAppToken, options: Token
   return {
     url: formatConnectionUrl({ ...contents, scope: 'app', key: key === undefined ? undefined : [key] }),
     isCaMissing: ca === undefined,
+    mayBeUnreachable:
+      options.endpoints === undefined &&
+      localHost.test(endpointOf(centerUrl)) &&
+      !endpoints.some((endpoint) => localHost.test(endpoint)),
   };
 }
 
@@ -62,7 +68,10 @@ function defaultEndpoints(store: StoreAddress | undefined, centerUrl: string): r
   // A member in a container often advertises localhost. The caller's own address for it is known to work.
   const isMapped = remote.length === 0 && !store?.isStandalone && !isLocalCluster;
   if (isMapped || advertised.length === 0) return [used];
-  const usable = remote.length > 0 ? remote : advertised;
+  const local = advertised.filter((url) => localHost.test(url));
+  // Members on one host, as with Compose, each advertise another local port.
+  const isPublished = isLocalCluster && local.length > 1 && new Set(local).size === local.length;
+  const usable = isPublished ? local : remote.length > 0 ? remote : advertised;
   return [...new Set(usable.some(isEncrypted) ? usable.filter(isEncrypted) : usable)].sort();
 }
 

@@ -35,7 +35,7 @@ export async function prepareUrl(
   const key = await revealKeyForUrl(center, { env, app });
   const ca = certificatesIn(tls?.ca?.toString() ?? '');
   return (created) => {
-    const { url, isCaMissing } = tokenUrl(created, { ...choices, centerUrl, key, ca });
+    const { url, isCaMissing, mayBeUnreachable } = tokenUrl(created, { ...choices, centerUrl, key, ca });
     if (key === undefined)
       terminal.tell(
         `warning: the URL cannot decrypt secrets, because ${app} does not exist or the config center has no keyring`,
@@ -43,6 +43,10 @@ export async function prepareUrl(
     if (isCaMissing)
       terminal.tell(
         'warning: the URL has no CA certificate; if the members use a private CA, create another with --cacert',
+      );
+    if (mayBeUnreachable)
+      terminal.tell(
+        `warning: the URL has the members' advertised addresses, not ${new URL(centerUrl).host}; if your app cannot reach them, create another with --endpoints`,
       );
     return url;
   };
