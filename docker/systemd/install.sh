@@ -26,6 +26,14 @@ with_list() {
     { inside = 0; print }' "$1"
 }
 
+# Succeeds if a CA in the file $2 has signed the certificate $1.
+is_signed() {
+  node -e '
+    const [[leaf], cas] = process.argv.slice(1).map((file) =>
+      fs.readFileSync(file, "utf8").match(/-----BEGIN CERT[^]*?-----END CERTIFICATE-----/g).map((pem) => new (require("crypto").X509Certificate)(pem)));
+    process.exitCode = cas.some((ca) => leaf.verify(ca.publicKey)) ? 0 : 1' -- "$1" "$2"
+}
+
 [ $# -le 1 ] || fail 'too many arguments' 'run: sudo sh install.sh [--no-start] [SERVER_TARBALL]'
 [ "$(id -u)" = 0 ] || fail 'this script needs root' 'run it with sudo'
 for file in conclave.yaml conclave.service master.keys tls/ca.crt tls/peer.crt tls/peer.key tls/server.crt tls/server.key; do
@@ -49,6 +57,11 @@ if [ -e $to/conclave.yaml ] && ! grep -q '^initial-cluster:' $to/conclave.yaml; 
   fail "$to/conclave.yaml has no initial-cluster line" "add this one: $list"
 fi
 
+# A member with a certificate from a CA that the machines do not trust yet could not rejoin after a restart.
+if [ -e $to/tls/ca.crt ] && ! is_signed "$from/tls/peer.crt" $to/tls/ca.crt; then
+  fail "$to/tls/ca.crt lacks the CA of this folder's certificates" "first copy this folder's tls/ca.crt there, on every machine"
+fi
+
 # The unit of a member without quorum is still activating.
 if systemctl is-active --quiet conclave || [ "$(systemctl is-active conclave 2>/dev/null)" = activating ]; then
   [ $start = yes ] || fail 'the member is running' 'stop all members before a restore'
@@ -59,6 +72,12 @@ if [ $# -gt 0 ]; then
   npm install --global --prefix /usr/local --ignore-scripts --no-audit --no-fund "$(realpath "$1")"
 fi
 [ -x /usr/local/bin/conclave ] || fail '/usr/local/bin/conclave is not installed' 'pass the server tarball'
+# npm reports success even if it could not download the storage engine. This command loads it.
+if ! /usr/local/bin/conclave snapshot help >/dev/null; then
+  echo 'error: the installed package cannot load its storage engine; the member was not set up or changed;' \
+    'correct the cause above, and run this script again with the server tarball' >&2
+  exit 1
+fi
 
 id conclave >/dev/null 2>&1 ||
   useradd --system --user-group --home-dir /var/lib/conclave --shell /usr/sbin/nologin conclave

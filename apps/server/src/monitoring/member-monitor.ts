@@ -20,6 +20,7 @@ import { type etcdserverpb, GrpcStatus } from '@conclave/protocol';
 import { type Clock, type Timer } from '../engine/platform/clock.js';
 import { type Logger } from '../engine/platform/logger.js';
 import { type MetricRegistry } from '../metrics/registry.js';
+import { CertificateWarnings } from './certificate-warnings.js';
 import { ClockSkew } from './clock-skew.js';
 import { databaseBytes, MetricsHistory, sampleIntervalMs } from './metrics-history.js';
 
@@ -64,11 +65,13 @@ export class MemberMonitor implements ClusterSource {
   private readonly disconnectedAt = new Map<string, number>();
   private readonly startedAt: number;
   private readonly skew: ClockSkew;
+  private readonly certificates: CertificateWarnings;
   private timer: Timer | undefined;
 
   constructor(private readonly options: MemberMonitorOptions) {
     this.history = new MetricsHistory(options.registry, options.clock);
     this.startedAt = options.clock.wall();
+    this.certificates = new CertificateWarnings(options.registry, options.clock, options.logger);
     this.skew = new ClockSkew(options.clock, options.logger, async (id) => {
       const response = await options.requestReport(BigInt(`0x${id}`), onlyTime, memberTimeoutMs);
       return (JSON.parse(new TextDecoder().decode(response)) as { time?: unknown }).time;
@@ -79,6 +82,7 @@ export class MemberMonitor implements ClusterSource {
   start(): void {
     this.history.sample();
     this.trackPeers();
+    this.certificates.check();
     this.timer = this.options.clock.after(sampleIntervalMs, () => this.start());
   }
 

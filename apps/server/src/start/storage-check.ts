@@ -1,4 +1,31 @@
 import { spawnSync } from 'node:child_process';
+import { createRequire } from 'node:module';
+
+/** Explains why the storage engine cannot load; undefined if nothing suggests that. */
+export function storageProblem(): string | undefined {
+  return missingLibraryProblem() ?? glibcProblem();
+}
+
+/** npm reports success without an optional dependency that it cannot download. LMDB may also have been compiled here. */
+export function missingLibraryProblem(
+  name = `@lmdb/lmdb-${process.platform}-${process.arch}`,
+  canLoad: () => boolean = canLoadLmdb,
+): string | undefined {
+  if (isInstalled(name) || canLoad()) return undefined;
+  return (
+    `cannot load the storage engine: the package ${name} is not installed. Nothing was changed. ` +
+    'Install Conclave again with access to an npm registry, and without --omit=optional.'
+  );
+}
+
+function isInstalled(name: string): boolean {
+  try {
+    createRequire(import.meta.url).resolve(name);
+    return true;
+  } catch {
+    return false;
+  }
+}
 
 /**
  * Explains why LMDB's prebuilt binary cannot run on this machine; undefined if it can. The version alone does not
