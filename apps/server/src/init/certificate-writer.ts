@@ -19,14 +19,20 @@ export class CertificateWriter {
     private readonly authority: CertificateAuthority,
   ) {}
 
-  static async createCa(folder: ClusterFolder, name: string, from: Date): Promise<void> {
+  static async createCa(
+    folder: ClusterFolder,
+    name: string,
+    from: Date,
+    action: 'create' | 'replace' = 'create',
+  ): Promise<void> {
     const authority = await CertificateAuthority.create(`${name} CA`, { from, days: 2 * daysMax });
     const { cert, key } = await authority.export();
-    folder.create('ca/ca.key', key);
-    folder.create('ca/ca.crt', cert);
+    folder[action]('ca/ca.key', key);
+    folder[action]('ca/ca.crt', cert);
   }
 
   static async open(folder: ClusterFolder, validity: Validity): Promise<CertificateWriter> {
+    folder.readText('ca/ca.key', 'restore it from your backup, or run `conclave init replace-ca`');
     const key = readGeneratedKey(folder, 'ca/ca.key');
     const ca = readCertificates(folder, 'ca/ca.crt').find((each) => each.checkPrivateKey(key));
     if (ca === undefined)
@@ -37,7 +43,7 @@ export class CertificateWriter {
     if (validity.from.getTime() + validity.days * dayMs > Date.parse(ca.validTo))
       throw new InitError(
         `the CA expires on ${ca.validTo}, before the new certificates`,
-        'lower --days, or replace the CA',
+        'lower --days, or run `conclave init replace-ca`',
       );
     return new CertificateWriter(
       folder,
@@ -79,9 +85,7 @@ export class CertificateWriter {
     const keyFile = `${stem}.key`;
     if (!folder.has(keyFile)) folder.create(keyFile, formatKey(key));
     else if (folder.readText(keyFile) !== formatKey(key)) {
-      let number = 1;
-      while (folder.has(`${keyFile}.${number}`)) number++;
-      folder.create(`${keyFile}.${number}`, folder.readText(keyFile));
+      folder.keepCopy(keyFile);
       folder.replace(keyFile, formatKey(key));
     }
     folder.replace(`${stem}.crt`, chain.join(''));
@@ -97,6 +101,10 @@ export function readCertificates(folder: ClusterFolder, file: string): X509Certi
   if (certificates.length === 0)
     throw new InitError(`${folder.path(file)} contains no certificate`, 'restore it from your backup');
   return certificates;
+}
+
+export function isSignedBy(certificate: X509Certificate, cas: readonly X509Certificate[]): boolean {
+  return cas.some(({ publicKey }) => certificate.verify(publicKey));
 }
 
 function readGeneratedKey(folder: ClusterFolder, file: string): KeyObject {

@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { InitError } from './init-error.js';
 
@@ -33,6 +33,19 @@ export class ClusterFolder {
   /** Creates or replaces a file. It must not hold the only copy of a key. */
   replace(file: string, content: string): void {
     this.replaced.set(file, content);
+  }
+
+  /** Saves a file as `file.N`, before it is replaced. */
+  keepCopy(file: string): void {
+    let number = 1;
+    while (this.has(`${file}.${number}`)) number++;
+    this.create(`${file}.${number}`, this.readText(file));
+  }
+
+  /** The sorted names of the folders on disk. */
+  foldersIn(parent: string): string[] {
+    const entries = this.has(parent) ? readdirSync(this.path(parent), { withFileTypes: true }) : [];
+    return entries.flatMap((entry) => (entry.isDirectory() ? [entry.name] : [])).sort();
   }
 
   /** Moves a folder to `target`, or to `target.N` if that exists. Returns its new path, if there is a folder. */

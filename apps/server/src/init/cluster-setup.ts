@@ -22,6 +22,7 @@ interface TlsFolder {
   readonly aliases: readonly string[];
 }
 
+export const localHosts = ['localhost', '127.0.0.1', '::1'];
 const rootRequest: CertificateRequest = { commonName: 'root', hosts: [], uses: ['client'] };
 /** A common name authenticates as that user, so it must not come from a host or member name. */
 const commonName = 'conclave member';
@@ -71,7 +72,7 @@ export async function renewCertificates(
       `pass ones that cover ${added} with --certs`,
     );
   const writer = await openExistingCa(setup);
-  await writer.renew('root/root', rootRequest);
+  await writer[folder.has('root') ? 'renew' : 'create']('root/root', rootRequest);
   for (const tls of tlsFolders(manifest)) await writeTls({ ...setup, manifest }, writer, tls, 'renew');
   if (manifest.helm !== undefined) writeTlsSecrets(folder, manifest.helm);
   if (formatManifest(manifest) !== formatManifest(setup.manifest))
@@ -126,7 +127,7 @@ async function openExistingCa({ folder, manifest, validity }: Setup): Promise<Ce
   return writer;
 }
 
-function tlsFolders({ helm, members }: ClusterManifest): TlsFolder[] {
+export function tlsFolders({ helm, members }: ClusterManifest): TlsFolder[] {
   if (helm !== undefined) return [{ path: 'helm/tls', ...helmHosts(helm) }];
   return parseMembers(members).map(({ name, host }) => ({ path: `members/${name}/tls`, host, aliases: [] }));
 }
@@ -143,7 +144,7 @@ async function writeTls(
   const required = [host, ...manifest.clientHosts];
   if (external !== undefined) writer.import(`${path}/server`, external.find(required));
   else if (!manifest.externalCa) {
-    const hosts = [...new Set([...required, ...aliases, 'localhost', '127.0.0.1', '::1'])];
+    const hosts = [...new Set([...required, ...aliases, ...localHosts])];
     await writer[action](`${path}/server`, { commonName, hosts, uses: ['server'] });
   }
 }

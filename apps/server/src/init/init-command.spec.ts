@@ -16,7 +16,9 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
 import { CertificateAuthority } from '../certificates/certificate-authority.js';
 import { applyConfigFile } from '../restore/config-file-flags.js';
+import { isSignedBy } from './certificate-writer.js';
 import { runInitCommand } from './init-command.js';
+import { parsePem } from './pem.js';
 
 const now = Date.UTC(2030, 0, 1);
 let root: string;
@@ -234,5 +236,88 @@ describe('conclave init', () => {
       }),
     );
     expect(command.opts()).toMatchObject({ name: 'a', dataDir: 'other', initialCluster: 'a=https://a:2380' });
+  });
+});
+
+describe('a lost folder or CA', () => {
+  const trusts = (file: string, certificate: string): boolean =>
+    isSignedBy(new X509Certificate(certificate), parsePem(read(file), file).certificates);
+  const manifest = (): object => JSON.parse(read('cluster.json')) as object;
+
+  function keepOnly(kept: string): void {
+    for (const name of readdirSync(path(''))) if (name !== kept) rmSync(path(name), { recursive: true });
+  }
+
+  it.each([
+    ['a b', 'members/b/tls'],
+    ['--helm=store', 'helm/tls'],
+  ])('replaces the CA of `init %s` in steps that trust each other', async (line, tls) => {
+    await init(line);
+    const [old, key] = [read(`${tls}/peer.crt`), read('ca/ca.key')];
+    await init('replace-ca');
+    expect([read(`${tls}/peer.crt`), read('ca/ca.key.1')]).toEqual([old, key]);
+    expect(await init('retire-ca', 1)).toContain('first run `conclave init renew`');
+    await init('renew');
+    const trusted = (): boolean[] =>
+      [`${tls}/ca.crt`, 'ca.crt'].flatMap((file) => [
+        trusts(file, old),
+        trusts(file, read(`${tls}/peer.crt`)),
+      ]);
+    expect(trusted()).toEqual([true, true, true, true]);
+    await init('retire-ca');
+    expect(trusted()).toEqual([false, true, false, true]);
+    if (tls === 'helm/tls')
+      expect(read('helm/tls-secrets.yaml')).toContain(`ca.crt: ${btoa(read('ca.crt'))}\n`);
+  });
+
+  it("keeps an operator's CA when it retires its own", async () => {
+    await init('a');
+    const { certificate } = await CertificateAuthority.create('Company CA', { from: new Date(now), days: 9 });
+    writeFileSync(path('members/a/tls/ca.crt'), certificate, { flag: 'a' });
+    for (const line of ['replace-ca', 'renew', 'retire-ca']) await init(line);
+    expect(trusts('members/a/tls/ca.crt', certificate)).toBe(true);
+  });
+
+  it("rebuilds the folder from the members' files", async () => {
+    await init(
+      'a=a.example:443:2380:2381 b=[fd00::3]:3379:3380:3381 --client-hosts=lb,fd00::9 --data-dir=/data/x',
+    );
+    const state = (): unknown[] => [
+      manifest(),
+      ...['ca.crt', 'master.keys', 'members/b/conclave.service'].map(read),
+    ];
+    const before = state();
+    await init('rebuild', 1);
+    keepOnly('members');
+    rmSync(path('members/b/conclave.service'));
+    await init('rebuild');
+    expect(state()).toEqual(before);
+    expect(await init('renew', 1)).toContain('conclave init replace-ca');
+    for (const line of ['replace-ca', 'renew', 'add c']) await init(line);
+    expect(trusts('members/a/tls/ca.crt', read('root/root.crt'))).toBe(true);
+  });
+
+  it('does not rebuild without every member, or with different keyrings', async () => {
+    await init('a b');
+    keepOnly('members');
+    writeFileSync(path('members/b/master.keys'), 'other');
+    expect(await init('rebuild', 1)).toContain('different keyrings');
+    rmSync(path('members/b'), { recursive: true });
+    expect(await init('rebuild', 1)).toContain('members/b does not exist');
+  });
+
+  it('rebuilds the folder of a Helm release from its Secrets', async () => {
+    await init('--helm=store --namespace=platform --cluster-domain=k8s.example --client-hosts=lb');
+    const state = (): string[] =>
+      ['helm/tls-secrets.yaml', 'helm/keyring-secret.yaml', 'helm/values.yaml', 'ca.crt'].map(read);
+    const before = state();
+    const items = parseAllDocuments(`${before[0]}---\n${before[1]}`).map((each) => each.toJS() as object);
+    keepOnly('secrets.yaml');
+    writeFileSync(path('secrets.yaml'), JSON.stringify({ items: items.slice(0, 2) }));
+    expect(await init('rebuild', 1)).toContain('*-keyring');
+    writeFileSync(path('secrets.yaml'), JSON.stringify({ items }));
+    await init('rebuild');
+    expect(state()).toEqual(before);
+    expect(manifest()).toMatchObject({ clientHosts: ['lb'], externalCa: false });
   });
 });

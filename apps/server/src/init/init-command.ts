@@ -1,14 +1,25 @@
 import { randomBytes } from 'node:crypto';
 import { Command, CommanderError, InvalidArgumentError, Option } from 'commander';
 import { daysMax } from '../certificates/certs-command.js';
+import { replaceCa, retireCas } from './ca-replacement.js';
 import { ClusterFolder } from './cluster-folder.js';
 import { type ClusterManifest, defaultDirectories, readManifest } from './cluster-manifest.js';
 import { addMember, createCluster, renewCertificates, type Setup } from './cluster-setup.js';
 import { ExternalCertificates } from './external-certificates.js';
+import { rebuildFolder } from './folder-rebuild.js';
 import { InitUsageError } from './init-error.js';
 import { memberSyntax } from './member-address.js';
 import { type MemberFolders, removeMembers, syncMemberList } from './member-list.js';
-import { afterAdd, afterCreate, afterRemove, afterRenew, afterSync } from './next-steps.js';
+import {
+  afterAdd,
+  afterCreate,
+  afterRebuild,
+  afterRemove,
+  afterRenew,
+  afterReplaceCa,
+  afterRetireCa,
+  afterSync,
+} from './next-steps.js';
 import { createRoot } from './root-user.js';
 
 export interface InitEnvironment {
@@ -84,6 +95,7 @@ function initCommand(environment: InitEnvironment): Command {
       warnOfValidity(setup, environment);
     });
   addMemberListCommands(init, environment);
+  addRecoveryCommands(init, environment);
   addRootCommand(init, environment);
   return init;
 }
@@ -125,6 +137,31 @@ function addMemberListCommands(init: Command, environment: InitEnvironment): voi
       const folders = foldersOf(dir, environment);
       syncMemberList(folders);
       finish(folders, afterSync(folders), environment);
+    });
+}
+
+function addRecoveryCommands(init: Command, environment: InitEnvironment): void {
+  withDirOption(init.command('rebuild'))
+    .description(
+      "rebuild a lost folder from copies of the members' files in members/NAME, or of the Helm Secrets in secrets.yaml",
+    )
+    .action(({ dir }: Pick<FolderFlags, 'dir'>) => {
+      const folders = rebuildFolder(folderAt(dir), environment.templates);
+      finish(folders, afterRebuild(folders), environment);
+    });
+  withDirOption(init.command('replace-ca'))
+    .description('create a new CA, and trust it in addition to the previous one')
+    .action(async ({ dir }: Pick<FolderFlags, 'dir'>) => {
+      const folders = foldersOf(dir, environment);
+      await replaceCa(folders, new Date(environment.now()));
+      finish(folders, afterReplaceCa(folders), environment);
+    });
+  withDirOption(init.command('retire-ca'))
+    .description('stop trusting the previous CA, after replace-ca and renew')
+    .action(({ dir }: Pick<FolderFlags, 'dir'>) => {
+      const folders = foldersOf(dir, environment);
+      retireCas(folders);
+      finish(folders, afterRetireCa(folders), environment);
     });
 }
 
@@ -218,9 +255,13 @@ function manifestOf(members: readonly string[], flags: CreateFlags): ClusterMani
   };
 }
 
-function foldersOf(dir: string, { templates }: InitEnvironment, manifest?: ClusterManifest): MemberFolders {
+function folderAt(dir: string): ClusterFolder {
   if (dir === '') throw new InitUsageError('--dir is empty', 'pass a folder');
-  const folder = new ClusterFolder(dir);
+  return new ClusterFolder(dir);
+}
+
+function foldersOf(dir: string, { templates }: InitEnvironment, manifest?: ClusterManifest): MemberFolders {
+  const folder = folderAt(dir);
   return { folder, manifest: manifest ?? readManifest(folder), templates };
 }
 

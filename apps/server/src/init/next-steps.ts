@@ -77,6 +77,35 @@ export function afterSync(folders: MemberFolders): string {
 ${copyAgain(folders)}`;
 }
 
+export function afterRebuild({ folder }: MemberFolders): string {
+  return `Rebuilt ${folder.root}. Keep it private and back it up. The members do not have the key of the CA.
+Restore ${folder.path('ca')} if you have a copy. Otherwise, run \`conclave init replace-ca\`.`;
+}
+
+export function afterReplaceCa(folders: MemberFolders): string {
+  const clients = folders.manifest.externalCa
+    ? 'Clients trust your own CA, and need no change.'
+    : `Give ${folders.folder.path('ca.crt')} to every client, and deploy connection URLs that you create with it.`;
+  return `Created a CA. The CA files now contain it and the previous one. Back up ${folders.folder.path('ca')}.
+
+1. ${installTrust(folders)}
+2. ${clients}
+3. Only then run \`conclave init renew\`, and install the certificates.
+4. Run \`conclave init retire-ca\`.`;
+}
+
+export function afterRetireCa(folders: MemberFolders): string {
+  return `Removed the previous CA from the CA files. Continue only if every member has its renewed certificates.
+${installTrust(folders)}`;
+}
+
+function installTrust({ folder, manifest }: MemberFolders): string {
+  if (manifest.helm !== undefined)
+    return `Apply the Secrets: kubectl apply -f ${shellWord(folder.path('helm/tls-secrets.yaml'))}`;
+  const target = usesSystemd(manifest) ? '/etc/conclave/tls on its machine' : 'the tls folder of that member';
+  return `Copy each ${folder.path('members/NAME/tls/ca.crt')} to ${target}.`;
+}
+
 /** Names every machine, because this folder does not show which list a machine has. */
 function copyAgain({ folder, manifest }: MemberFolders): string {
   const members = parseMembers(manifest.members);
@@ -108,7 +137,9 @@ function memberSteps(setup: Setup): string {
     ? 'sudo conclave init root'
     : `conclave init root --config-file ${first.name}/conclave.yaml`;
   const warning =
-    members.length < 3 ? '\nWarning: with fewer than three members, the cluster tolerates no failure.' : '';
+    members.length < 3
+      ? '\nWith fewer than three members, the cluster tolerates no failure: locks stop, and apps use their cached configuration.\nCopy the backups to another machine, and grow with `conclave init add`.'
+      : '';
   return `Copy each folder in ${folder.path('members')} to its machine. Start the members, and set root's password:
 
 ${members.map((member) => startLine(setup, member)).join('\n')}
