@@ -85,8 +85,9 @@ export const overrides = {
     'test/e2e/cluster/production-upgrade.spec.ts',
     'test/e2e/packages/applications.spec.ts',
     'test/e2e/packages/reference-app.spec.ts',
-    // It adds an address to this machine, at which a browser aborts its requests. This tier and `faults` have no browser.
+    // They add an address to this machine, at which a browser aborts its requests. This tier and `faults` have no browser.
     'test/production/production-page.spec.ts',
+    'test/production/runbooks.spec.ts',
   ],
   // Slow specs outside the release path.
   extended: [

@@ -60,3 +60,14 @@ export function anchorOf(heading: string): string {
     .replaceAll(/[^\p{L}\p{N} _-]/gu, '')
     .replaceAll(' ', '-');
 }
+
+/** The lines of the shell blocks under the heading that starts with `heading`, up to the next heading. */
+export function shellLinesOf(page: string, heading: string): string[] {
+  const section = readPage(page)
+    .split(/\n##+ /)
+    .find((text) => text.startsWith(heading));
+  if (section === undefined) throw new Error(`${page} has no heading "${heading}"`);
+  return [...section.matchAll(/```sh\n([^`]*)\n *```/g)].flatMap(([, block]) =>
+    block!.trim().split(/(?: &&)?\n */),
+  );
+}

@@ -1,27 +1,11 @@
-import { execFileSync } from 'node:child_process';
-import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { parse } from 'yaml';
-import { readPage } from '../docs/markdown.js';
-import { copyPackages, Sandbox, unpack } from '../e2e/packages/sandbox.js';
-import { repositoryRoot } from '../members/member-process.js';
-import { canMakeNamespaces, NamespaceNetwork } from '../robustness/cluster/namespace-network.js';
-import { Machine } from './machine.js';
+import { canMakeNamespaces } from '../robustness/cluster/namespace-network.js';
+import { type LockWriter } from './lock-writer.js';
+import { commandsOf, PageMachines } from './page-machines.js';
 import { password } from './team.js';
-
-const tools = {
-  scp: 'for to; do :; done; for file; do case $file in -r | *:) ;; *) cp -r "$file" "../${to%:}/" ;; esac; done',
-  rsync: 'shift; for to; do :; done; for file; do [ "$file" = "$to" ] || cp -a "$file" "../${to%:}/"; done',
-  systemctl: `case $1 in
-    enable | start) touch /run/enabled /run/active ;;
-    stop) rm -f /run/active /run/activating ;;
-    disable) rm -f /run/enabled /run/active ;;
-    is-enabled) test -e /run/enabled ;;
-    is-active) test ! -e /run/activating || echo activating; test -e /run/active ;;
-    *) exit 1 ;;
-  esac`,
-};
 
 /** Holds one lock while three workers compete for another. Any error ends it. */
 const load = `
@@ -43,66 +27,18 @@ await Promise.all(workers.map(async (client) => {
 held.assertHeld();
 console.log(rounds + ' rounds, still held');`;
 
-function commandsOf(heading: string): string[] {
-  const section = readPage('docs/operations/production.md')
-    .split('\n## ')
-    .find((text) => text.startsWith(heading))!;
-  return [...section.matchAll(/```sh\n([^`]*)\n```/g)].flatMap(([, block]) => block!.split(/(?: &&)?\n */));
-}
-
 describe.skipIf(!(await canMakeNamespaces()))('the production page', { timeout: 600_000 }, () => {
-  const machines = new Map<string, Machine>();
-  let sandbox: Sandbox;
-  let network: NamespaceNetwork;
+  const page = new PageMachines();
+  const { machines, workstation, machineOf, run, asRoot, expectSecret } = page;
   let lostRevision: bigint;
-  const workstation = (): Machine => machines.get('workstation')!;
-  const machineOf = (line: string): Machine => machines.get(/# on (\S+)$/.exec(line)?.[1] ?? 'workstation')!;
+  let app: LockWriter;
+  let backedUp: string[];
 
   beforeAll(async () => {
-    sandbox = new Sandbox();
-    network = await NamespaceNetwork.create();
-    const packs = process.env['CONCLAVE_PACKAGES'] ?? join(sandbox.root, 'packs');
-    if (process.env['CONCLAVE_PACKAGES'] === undefined)
-      execFileSync(process.execPath, ['scripts/pack.mjs', `--out=${packs}`], { cwd: repositoryRoot });
-    const tarball = (name: string): string =>
-      readdirSync(packs).find((file) => file.startsWith(`conclave-${name}-`))!;
-    // The machines have no route to a registry.
-    copyPackages(['libsql', `@lmdb/lmdb-linux-${process.arch}`, 'rxjs'], sandbox.root);
-    unpack(join(packs, tarball('client')), join(sandbox.root, 'node_modules/@conclave/client'));
-    for (const [name, script] of Object.entries(tools))
-      writeFileSync(join(sandbox.writable('tools'), name), `#!/bin/sh -e\n${script}\n`, { mode: 0o755 });
-    const names = ['workstation', 'a.example', 'b.example', 'c.example', 'd.example'];
-    const places = await Promise.all(names.map(async (name) => ({ name, ...(await network.place(name)) })));
-    const hosts = ['127.0.0.1 localhost', ...places.map(({ host, name }) => `${host} ${name}`)].join('\n');
-    for (const { name, wrapper } of places)
-      machines.set(name, await Machine.boot(sandbox, name, wrapper!, hosts));
-    cpSync(join(packs, tarball('server')), join(workstation().home, tarball('server')));
+    await page.boot(['a', 'b', 'c', 'd']);
     writeFileSync(join(workstation().home, 'load.mjs'), load);
-    await workstation().run(`echo export CONCLAVE_PASSWORD=${password} > variables`);
   });
-  afterAll(async () => {
-    await Promise.all([...machines.values()].map((machine) => machine.shutDown()));
-    await network.close();
-    await sandbox.remove();
-  });
-
-  /** Runs lines of the page, each on its machine. Returns the output of the last. */
-  async function run(...lines: readonly string[]): Promise<string> {
-    let output = '';
-    for (const line of lines) {
-      const machine = machineOf(line);
-      const [sudo, user = 'root'] = /^sudo (?:-u (\w+) )?/.exec(line) ?? [];
-      const { code, stdout, stderr } = await (sudo !== undefined
-        ? machine.run(line.slice(sudo.length), user, password)
-        : machine.run(`. ./variables\n${line}\nexport -p > variables`));
-      output = stdout.toString();
-      expect(code, `${line}\n${output}${stderr}`).toBe(0);
-      if (/systemctl (stop|disable)/.test(line)) await machine.killAll();
-      const starts = /install\.sh(?! --no-start)|systemctl (start|enable)/.test(line);
-      if (starts && machine.ready === undefined) await machine.startUnit();
-    }
-    return output;
-  }
+  afterAll(() => page.shutDown());
 
   async function expectAnonymousDenied(message: RegExp): Promise<void> {
     const { code, stderr } = await workstation().run(
@@ -119,26 +55,13 @@ describe.skipIf(!(await canMakeNamespaces()))('the production page', { timeout: 
     }
   }
 
-  /** Runs a CLI command with root's certificate, which the page selects under "Emergency access". */
-  function asRoot(command: string, name = 'a'): Promise<string> {
-    const status = commandsOf('Emergency access').at(-1)!;
-    return run(status.replace('a.example', `${name}.example`).replace(/status$/, command));
-  }
-
   /** The revision of a write, which is what a lock acquired now would have as its fencing token. */
   async function write(key: string, name = 'a'): Promise<bigint> {
     return BigInt(/"revision": ?"?(\d+)/.exec(await asRoot(`put ${key} written --output json`, name))![1]!);
   }
 
-  /** The service has only its URL, and no cache from an earlier run. */
-  async function expectSecret(): Promise<void> {
-    const variables = 'PATH="$PATH" HOME="$home" TMPDIR="$home" CONCLAVE_URL="$CONCLAVE_URL"';
-    const service = commandsOf('Read a secret').at(-1);
-    expect(await run(`home=$(mktemp -d -p ~); env -i -C "$home" ${variables} ${service}`)).toBe('s3cret\n');
-  }
-
   it('creates a cluster in six commands, and never allows anonymous access', async () => {
-    const commands = commandsOf('Create the cluster');
+    const commands = commandsOf('Grow to three');
     expect(commands.filter((line) => !line.includes('scp '))).toHaveLength(6);
     await run(...commands.slice(0, 3));
     await Promise.all(commands.slice(3, -1).map((line) => run(line)));
@@ -215,6 +138,8 @@ describe.skipIf(!(await canMakeNamespaces()))('the production page', { timeout: 
 
   it('authenticates root by its certificate, also without a quorum', async () => {
     const [unset, status] = commandsOf('Emergency access');
+    app = await page.startApp('3s');
+    backedUp = app.written;
     await run(unset!, status!.replace(/status$/, 'snapshot save restore.db'));
     lostRevision = await write('after-backup');
     for (const name of ['b', 'c']) await machines.get(`${name}.example`)!.killAll();
@@ -252,6 +177,8 @@ describe.skipIf(!(await canMakeNamespaces()))('the production page', { timeout: 
     for (const name of ['a', 'b', 'c']) await machines.get(`${name}.example`)!.ready!();
     expect(await write('after-restore', 'c')).toBeGreaterThan(lostRevision);
     expect(await asRoot('get --prefix after- --keys-only')).toMatch(/^after-restore\s*$/);
+    await app.expectHigherToken();
+    expect(await page.writtenKeys()).toEqual(expect.arrayContaining(backedUp));
     await expectSecret();
   });
 
@@ -260,6 +187,7 @@ describe.skipIf(!(await canMakeNamespaces()))('the production page', { timeout: 
     const settings =
       'sudo cat /etc/systemd/system/conclave.service /etc/conclave/conclave.yaml # on a.example';
     const before = await run(settings);
+    const replicated = await page.writtenKeys();
     // The others accept a write that the survivor misses.
     await survivor.killAll();
     await vi.waitFor(async () => (lostRevision = await write('after-survivor', 'b')));
@@ -275,6 +203,8 @@ describe.skipIf(!(await canMakeNamespaces()))('the production page', { timeout: 
     expect(await run(settings)).toBe(before);
     expect((await run(list!)).match(/\w\.example:2380/g)).toEqual(['a.example:2380']);
     expect(await write('alone')).toBeGreaterThan(lostRevision);
+    await app.expectHigherToken();
+    expect(await page.writtenKeys()).toEqual(expect.arrayContaining(replicated));
     await run(...update);
     await expectInstalledList(['a']);
 

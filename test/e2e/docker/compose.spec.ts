@@ -1,41 +1,11 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { parse } from 'yaml';
 import { createClient } from '@conclave/client';
 import { repositoryRoot } from '../../members/member-process.js';
-import { dockerFolder, imageCommand } from './dockerfile.js';
-import { type Container, LocalContainers, readyLine } from './local-containers.js';
-
-interface Service {
-  readonly hostname?: string;
-  readonly entrypoint?: readonly string[];
-  readonly command: readonly string[];
-  readonly environment?: Readonly<Record<string, string>>;
-  readonly volumes: readonly string[];
-  readonly profiles?: readonly string[];
-}
-
-const { services } = parse(readFileSync(join(dockerFolder, 'compose.yaml'), 'utf8'), { merge: true }) as {
-  readonly services: Readonly<Record<string, Service>>;
-};
-const members = Object.keys(services).filter((name) => services[name]!.profiles === undefined);
-const restores = Object.keys(services).filter((name) => services[name]!.profiles?.includes('restore'));
-
-function containerOf(name: string, restoreFile = ''): Container {
-  const { entrypoint = imageCommand('ENTRYPOINT'), command, environment, volumes } = services[name]!;
-  return {
-    host: name,
-    command: [...entrypoint, ...command].map((word) => word.replace('${RESTORE_FILE:-}', restoreFile)),
-    env: {
-      ...environment,
-      CONCLAVE_RESTORE_GRACE: '0s',
-      CONCLAVE_BACKUP_INTERVAL: '1s',
-      CONCLAVE_BACKUP_KEEP: '1000',
-    },
-    mounts: Object.fromEntries(volumes.map((volume) => volume.split(':').reverse() as [string, string])),
-  };
-}
+import { containerOf, members, restores, services } from './compose-file.js';
+import { imageCommand } from './dockerfile.js';
+import { LocalContainers, readyLine } from './local-containers.js';
 
 describe('the files for containers', () => {
   it('copy only what exists', () => {
@@ -57,6 +27,10 @@ describe('the files for containers', () => {
         environment: { CONCLAVE_AUTO_COMPACTION_RETENTION: '1h', CONCLAVE_BACKUP_INTERVAL: '1h' },
       });
       expect(services[name]!.command).toContain(`--name=${name}`);
+      const published = services[name]!.ports![0]!.split(':')[1];
+      expect(services[name]!.command).toContain(
+        `--advertise-client-urls=http://${name}:2379,http://localhost:${published}`,
+      );
     }
   });
 
@@ -95,7 +69,7 @@ describe('the files for containers', () => {
 
       await containers.sandbox.killAll();
       for (const name of members) containers.deleteVolume(containerOf(name).mounts['/var/lib/conclave']!);
-      await Promise.all(restores.map((name) => containers.run(containerOf(name, backup))));
+      await Promise.all(restores.map((name) => containers.run(containerOf(name, { RESTORE_FILE: backup }))));
       await startMembers();
       await using reader = clientOf(members[1]!);
       expect((await reader.kv.get('k'))?.text).toBe('v');

@@ -56,7 +56,7 @@ export class LocalContainers {
   }
 
   deleteVolume(name: string): void {
-    rmSync(this.volume(name), { recursive: true });
+    rmSync(this.volume(name), { recursive: true, force: true });
   }
 
   /** The names of the backups in a folder of a volume, oldest first. */
