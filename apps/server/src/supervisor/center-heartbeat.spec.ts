@@ -52,3 +52,12 @@ it('reports a center that responds but never becomes ready', () => {
   clock.advance(1_000);
   expect(reasons).toEqual(['not ready after 120 heartbeats']);
 });
+
+it('gives a center that is silent while it loads the whole startup time', () => {
+  const { clock, center, reasons } = monitored();
+  center.isResponding = false;
+  clock.advance(120_000);
+  expect(reasons).toEqual([]);
+  clock.advance(1_000);
+  expect(reasons).toEqual(['not ready after 120 heartbeats']);
+});

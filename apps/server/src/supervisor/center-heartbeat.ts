@@ -5,7 +5,7 @@ export const beatIntervalMs = 1_000;
 export const missedBeatsMax = 30;
 /** After this many, the metrics show the center as down, long before it is killed. */
 const responsiveBeatsMax = 5;
-/** A start can wait forever while its event loop still responds, so its total length is limited too. */
+/** The only limit of a start. Loading modules blocks the event loop, and a start can also wait forever while that responds. */
 export const startBeatsMax = 120;
 
 export interface HeartbeatOptions {
@@ -47,7 +47,7 @@ export class CenterHeartbeat {
 
   private beat(): void {
     const { clock, ping, onUnresponsive } = this.options;
-    if (this.missedBeats === missedBeatsMax)
+    if (this.startBeats === undefined && this.missedBeats >= missedBeatsMax)
       return onUnresponsive(`no response to ${missedBeatsMax} heartbeats`);
     if (this.startBeats === startBeatsMax)
       return onUnresponsive(`not ready after ${startBeatsMax} heartbeats`);

@@ -100,12 +100,14 @@ it.each([
   await expect.poll(() => existsSync(`${program}.pid`), patience).toBe(true);
   const pid = Number(readFileSync(`${program}.pid`, 'utf8'));
   writeFileSync(program, serving);
-  clock.advance(31_000);
+  clock.advance(becomesReady ? 31_000 : 121_000);
   expect(await first).toBe(becomesReady);
   await center.ready();
   await vi.waitFor(() => expect(() => process.kill(pid, 0)).toThrow('ESRCH'), patience);
-  const event = becomesReady ? 'stopped responding' : 'failed to start';
-  expect(warnings).toEqual([expect.stringMatching(`${event}.*no response to 30 heartbeats`)]);
+  const event = becomesReady
+    ? 'stopped responding.*no response to 30'
+    : 'failed to start.*not ready after 120';
+  expect(warnings).toEqual([expect.stringMatching(`${event} heartbeats`)]);
   expect(onKilled).toHaveBeenCalledOnce();
 });
 
