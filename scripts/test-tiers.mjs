@@ -56,6 +56,7 @@ export const overrides = {
   // These keep whole clusters or simulations under load, so they do not share the cores with other specs.
   faults: [
     'test/product-simulator/',
+    'test/production/runbooks.spec.ts',
     'test/robustness/clocks/',
     'test/robustness/cluster/administration.spec.ts',
     'test/robustness/cluster/cluster.spec.ts',
@@ -85,9 +86,8 @@ export const overrides = {
     'test/e2e/cluster/production-upgrade.spec.ts',
     'test/e2e/packages/applications.spec.ts',
     'test/e2e/packages/reference-app.spec.ts',
-    // They add an address to this machine, at which a browser aborts its requests. This tier and `faults` have no browser.
+    // It adds an address to this machine, at which a browser aborts its requests. This tier and `faults` have no browser.
     'test/production/production-page.spec.ts',
-    'test/production/runbooks.spec.ts',
   ],
   // Slow specs outside the release path.
   extended: [

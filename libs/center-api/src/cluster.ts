@@ -24,6 +24,8 @@ export interface MemberReport {
   /** The 99th percentile of WAL sync latency. Absent if there was no sync in the last five minutes. */
   readonly syncP99Ms?: number;
   readonly backup?: MemberBackup;
+  /** The days until the first of its certificates expires, rounded up; 0 or less after that. Absent above 14. */
+  readonly certificateDaysLeft?: number;
   /** The jobs of the member's config center, while it runs. The API moves them to {@link ClusterStatus.jobs}. */
   readonly jobs?: readonly JobStatus[];
 }
@@ -62,6 +64,8 @@ export type ClusterProblem =
   | { readonly kind: 'no-leader' }
   | { readonly kind: 'corrupt' | 'no-space' | 'unreachable' | 'backup-overdue'; readonly member: string }
   | { readonly kind: 'clock-skew'; readonly member: string; readonly seconds: number }
+  | { readonly kind: 'certificate-expired'; readonly member: string }
+  | { readonly kind: 'certificate-expiring'; readonly member: string; readonly days: number }
   | { readonly kind: 'quota'; readonly member: string; readonly percent: number };
 
 export interface ClusterStatus {

@@ -119,3 +119,14 @@ it('reports jobs to itself and its peers only while a config center runs', async
   expect(await sent(1)).toMatchObject({ jobs });
   expect(await sent(), 'to a member of an earlier release').not.toHaveProperty('jobs');
 });
+
+it('reports the certificate that expires first, once it nears its end', async () => {
+  const seconds = (days: number): number => (clock.wall() + days * 24 * hour) / 1_000;
+  const samples = [16, 15].map((days) => ({ labels: { flag: `file-${days}` }, value: seconds(days) }));
+  registry.collected('gauge', 'conclave_certificate_expiry_timestamp_seconds', 'Expiry.', () => samples);
+  const daysLeft = async () => (await monitor.observe()).members[0]!.report?.certificateDaysLeft;
+  expect(await daysLeft()).toBeUndefined();
+  monitor.stop();
+  clock.advance(3 * 24 * hour);
+  expect(await daysLeft()).toBe(12);
+});

@@ -206,6 +206,7 @@ export class MemberMonitor implements ClusterSource {
     const { registry, version } = this.options;
     const syncP99Ms = this.history.syncP99Ms();
     const jobs = this.centerJobs();
+    const [certificate] = this.certificates.expiring();
     return {
       version,
       commitIndex: registry.total('etcd_server_proposals_committed_total'),
@@ -214,6 +215,7 @@ export class MemberMonitor implements ClusterSource {
       quotaBytes: Math.max(0, registry.total('etcd_server_quota_backend_bytes')),
       ...(syncP99Ms === undefined ? {} : { syncP99Ms }),
       backup: this.backup(),
+      ...(certificate === undefined ? {} : { certificateDaysLeft: certificate.daysLeft }),
       ...(jobs === undefined ? {} : { jobs }),
     };
   }

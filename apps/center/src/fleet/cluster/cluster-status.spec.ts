@@ -102,3 +102,15 @@ it('reports overdue backups', () => {
   const { problems } = statusOf([running('1', { backup: { ...enabled, isOverdue: true } })]);
   expect(problems).toEqual([{ kind: 'backup-overdue', member: 'm1' }]);
 });
+
+it('reports an expired certificate before one that nears its end', () => {
+  const members = [
+    running('1', { certificateDaysLeft: 3 }),
+    running('2', { certificateDaysLeft: 0 }),
+    running('3'),
+  ];
+  expect(statusOf(members).problems).toEqual([
+    { kind: 'certificate-expired', member: 'm2' },
+    { kind: 'certificate-expiring', member: 'm1', days: 3 },
+  ]);
+});

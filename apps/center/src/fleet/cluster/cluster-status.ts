@@ -66,7 +66,7 @@ function problemsOf(
       .filter((alarm) => alarm.kind === kind)
       .map(({ memberId }) => members.find(({ id }) => id === memberId)?.name ?? memberId);
   const named = (
-    kind: 'unreachable' | 'backup-overdue',
+    kind: 'unreachable' | 'backup-overdue' | 'certificate-expired',
     test: (member: ClusterMember) => boolean,
   ): ClusterProblem[] => members.filter(test).map(({ name }) => ({ kind, member: name }));
   // All members store the same data and one remedy covers them, so space is reported once.
@@ -75,10 +75,17 @@ function problemsOf(
     ...(hasLeader ? [] : [{ kind: 'no-leader' } as const]),
     ...alarmed('CORRUPT').map((member) => ({ kind: 'corrupt', member }) as const),
     ...(full === undefined ? [] : [{ kind: 'no-space', member: full } as const]),
+    ...named('certificate-expired', ({ report }) => (report?.certificateDaysLeft ?? 1) <= 0),
     ...named('unreachable', ({ isReachable }) => !isReachable),
     ...(full === undefined ? quotaProblems(members) : []),
     ...named('backup-overdue', ({ report }) => report?.backup?.isOverdue === true),
+    ...members.flatMap(expiringCertificate),
   ];
+}
+
+function expiringCertificate({ name, report }: ClusterMember): ClusterProblem[] {
+  const days = report?.certificateDaysLeft ?? 0;
+  return days > 0 ? [{ kind: 'certificate-expiring', member: name, days }] : [];
 }
 
 /** Compares with the median clock, so that every member's console names the same outlier. */
