@@ -21,4 +21,17 @@ describe('the systemd unit', () => {
     expect(stderr).not.toContain('conclave.service');
     expect(status, stderr).toBe(0);
   });
+
+  it.skipIf(!hasProgram('systemd-analyze'))('does not hold up a target that wants it', () => {
+    const folder = mkdtempSync(join(tmpdir(), 'conclave-unit-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const files = ['boot.target', 'conclave.service'].map((name) => join(folder, name));
+    writeFileSync(files[0]!, '[Unit]\nWants=conclave.service\n');
+    writeFileSync(files[1]!, unit.replace('/usr/local/bin/conclave', process.execPath));
+    // At this level, it prints the dependencies of each unit, including the implicit ones.
+    const env = { ...process.env, SYSTEMD_LOG_LEVEL: 'debug' };
+    const { stdout } = spawnSync('systemd-analyze', ['verify', ...files], { encoding: 'utf8', env });
+    expect(stdout).toContain('Wants: conclave.service');
+    expect(stdout).not.toContain('After: conclave.service');
+  });
 });
