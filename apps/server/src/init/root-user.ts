@@ -12,7 +12,8 @@ import { administratorLinkOf } from '../start/administrator-link.js';
 import { InitError } from './init-error.js';
 
 const pollMs = 250;
-const requestTimeoutMs = 60_000;
+/** The first request waits for the config center, which may take 120 s to start. */
+const requestTimeoutMs = 150_000;
 
 interface LocalMember {
   readonly url: string;
