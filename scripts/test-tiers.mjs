@@ -56,6 +56,7 @@ export const overrides = {
   // These keep whole clusters or simulations under load, so they do not share the cores with other specs.
   faults: [
     'test/product-simulator/',
+    'test/production/runbooks.spec.ts',
     'test/robustness/clocks/',
     'test/robustness/cluster/administration.spec.ts',
     'test/robustness/cluster/cluster.spec.ts',
