@@ -128,7 +128,12 @@ export class ClientConfigs implements Configs {
       find: (name) => this.reading?.reader.find(name),
       fallback: () => this.reading?.reader.lastRun?.fallback,
     });
-    this.forJobs = new ConfigForJobs({ ...parts, namespaceOf, deliveries$: this.delivery.changes$ });
+    this.forJobs = new ConfigForJobs({
+      ...parts,
+      namespaceOf,
+      deliveries$: this.delivery.changes$,
+      rollouts: () => this.reporter.rollouts(),
+    });
     if (settings?.report === true) this.reportCoordination(settings);
   }
 

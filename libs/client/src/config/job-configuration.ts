@@ -6,6 +6,7 @@ import { type ConfigSettings } from './model/config-options.js';
 import { type KnownSecrets } from './model/known-secrets.js';
 import { errorKind } from './model/redaction.js';
 import { documentsOf, inputsOf } from './receiving/effective-document.js';
+import { type RolloutPresence } from './reporting/health-checks.js';
 import { type LiveConfigRef } from './serving/config-ref.js';
 import { type JobOutcomes } from './serving/job-outcomes.js';
 import { type Outcomes } from './serving/outcomes.js';
@@ -16,6 +17,7 @@ interface Parts {
   readonly outcomes: Outcomes;
   readonly jobs: JobOutcomes;
   readonly namespaceOf: (ref: object) => string | undefined;
+  readonly rollouts: () => RolloutPresence;
   readonly deliveries$: Observable<unknown>;
 }
 
@@ -31,6 +33,11 @@ export class ConfigForJobs {
 
   add(job: string): () => void {
     return this.parts.jobs.add(job);
+  }
+
+  hasCanaries(): boolean {
+    const { isActive, received } = this.parts.rollouts();
+    return isActive && received === '';
   }
 
   instance(): string | undefined {

@@ -63,12 +63,14 @@ async function duesAfter(set: Record<string, string | boolean>) {
 
 describe('the runs of a job', () => {
   it('abort a rollout when they fail twice with its values', async () => {
+    // Without a head start of the canary, the instance whose timer fires first would win every claim.
+    await start('b');
     await start('a');
     expect(await rolloutAfter('8s', { mode: 'bad' })).toMatchObject({
       state: 'aborted',
       reason: { code: 'handler-failed', instance: 'a', detail: "the job 'bill' threw RangeError" },
     });
-    expect(await progress()).toMatchObject({ applied: 1, rejected: 0 });
+    expect(await progress()).toMatchObject({ applied: 2, rejected: 0 });
   });
 
   it('do not abort a rollout if they were failing before, and the result names the job', async () => {

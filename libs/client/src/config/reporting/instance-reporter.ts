@@ -10,7 +10,7 @@ import { type ConfigReader, type ReaderDependencies } from '../admitting/config-
 import { type Declarations } from '../serving/declarations.js';
 import { type DocumentView } from '../model/document-view.js';
 import { type FreezeWatch } from '../admitting/freeze-watch.js';
-import { HealthChecks } from './health-checks.js';
+import { HealthChecks, type RolloutPresence } from './health-checks.js';
 import { InstanceReport } from './instance-report.js';
 import { type KnownSecrets } from '../model/known-secrets.js';
 import { PreflightResponder } from './preflight-responder.js';
@@ -80,7 +80,7 @@ export class InstanceReporter {
     });
     this.healthChecks = new HealthChecks({
       clock: context.clock,
-      rollouts: () => rolloutPresence(this.reader?.asked ?? [], (name) => this.reader?.find(name)),
+      rollouts: () => this.rollouts(),
       secrets: parts.secrets,
       outcomes: parts.outcomes,
       changed: () => this.due(),
@@ -97,6 +97,10 @@ export class InstanceReporter {
     if (!settings.report) return;
     const report = this.startReporting(reader, settings);
     if (settings.preloaded) this.followPreload(reader, freezes, report, settings.preloaded);
+  }
+
+  rollouts(): RolloutPresence {
+    return rolloutPresence(this.reader?.asked ?? [], (name) => this.reader?.find(name));
   }
 
   due(): void {

@@ -25,6 +25,8 @@ export interface FollowedClass {
 /** What jobs need from `client.config`. */
 export interface JobConfiguration {
   instance(): string | undefined;
+  /** True during a rollout that has selected other instances, but not this one. */
+  hasCanaries(): boolean;
   /** Lists a job in the reports of a canary. The result removes it. */
   add(job: string): () => void;
   releases(): readonly JobRelease[];

@@ -1,5 +1,6 @@
 import { type JobEntry, jobEntriesMax, type JobRecord, type JobRequest } from '@conclave/config-model';
 import { Subscription } from 'rxjs';
+import { pause } from '../../base/cancellation.js';
 import { isConclaveError } from '../../base/errors.js';
 import { dateAt, type Timer } from '../../base/runtime.js';
 import { explained, withGrant } from '../../concurrency/permission-error.js';
@@ -47,6 +48,8 @@ export interface LedgerParts {
   readonly location: Location;
 }
 
+/** How much earlier a rollout's canaries claim a run, so that they test the job. */
+const headStartMs = 250;
 const pollMs = 10_000;
 const jitterMs = 1_000;
 const deniedRetryMs = 600_000;
@@ -60,6 +63,7 @@ export class JobLedger {
   private readonly unsaved = new Map<string, JobEntry>();
   private readonly store: JobStore;
   private readonly writer: RecordWriter;
+  private readonly createdAt: number;
   private readonly subscriptions = new Subscription();
   /** The results of this instance, for when the record is out of reach. */
   private results: readonly JobEntry[] = [];
@@ -88,6 +92,7 @@ export class JobLedger {
     const { context, access, lease, location } = parts;
     const { kind, source, graceMs, catchUpMs } = options;
     const { app, env } = context.scopes.settings;
+    this.createdAt = context.clock.wall();
     this.store = new JobStore(access, location);
     this.writer = new RecordWriter({
       ...{ context, lease, source, store: this.store, unsaved: this.unsaved },
@@ -132,6 +137,8 @@ export class JobLedger {
   /** Undefined when the run is not for this instance. @throws any ConclaveError of the store (rejects). */
   async claim(occasion: Occasion): Promise<EndRun | undefined> {
     const { context, location } = this.parts;
+    if (this.parts.access.configuration.hasCanaries())
+      await pause(context.clock, Math.min(headStartMs, this.options.graceMs / 4));
     const run = this.runOf(occasion);
     const writing = this.writer.write(occasion.trigger === 'request' ? 'request' : run.at, run);
     const result = await explained(writing, context.scopes, location).catch((error: unknown) => {
@@ -244,7 +251,11 @@ export class JobLedger {
     if (catchUpMs === undefined || this.record === undefined || this.parts.location.former !== undefined)
       return;
     const at = this.times.latest(this.parts.context.clock.wall(), catchUpMs);
-    if (at === undefined || at <= this.pausedUntil || entryAt(this.record, at)?.state !== 'missed') return;
+    if (at === undefined || at <= this.pausedUntil) return;
+    // A time just before the start is not recorded as missed yet, and no timer of this instance has it.
+    const isMissed =
+      at > this.record.through ? at < this.createdAt : entryAt(this.record, at)?.state === 'missed';
+    if (!isMissed) return;
     if ((await this.writer.canCatchUp(at)) && isActive() && !this.subscriptions.closed)
       onOccasion({ at, trigger: 'catch-up' });
   }

@@ -76,6 +76,8 @@ export class JobRunner {
     });
     if (typeof end !== 'function') return void count(end ?? 'taken');
     const lateMs = clock.wall() - occasion.at;
+    if (occasion.trigger === 'catch-up')
+      log('warn', `${this.title(occasion)} was missed, and is caught up now`);
     // Earlier SDKs rely on the claim alone, which may have expired by then.
     if (occasion.trigger !== undefined || lateMs < ttlMs / 2) return end;
     log('error', `${this.title(occasion)} was claimed ${lateMs} ms after it was due, too late to be run`);

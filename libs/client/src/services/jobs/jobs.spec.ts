@@ -289,6 +289,14 @@ describe('catchUp', () => {
     expect(warnings()).toContain('missed 3 runs');
   });
 
+  it('runs a time that was due just before the start at once', async () => {
+    await (await start({ catchUp })).client.close();
+    await pass(4.1);
+    await start({ catchUp });
+    expect([runs, await history()]).toEqual([['00:05'], ['succeeded 00:05 catch-up']]);
+    expect(warnings()).toContain('was missed, and is caught up now');
+  });
+
   it('runs a time whose claim was stored although every response was lost', async () => {
     await start({ catchUp });
     await pass(3.9);

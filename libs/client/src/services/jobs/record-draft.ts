@@ -73,8 +73,8 @@ export class RecordDraft {
   }
 
   canCatchUp(dueMs: number): boolean {
-    const { since, catchUpSince = Infinity } = this.record;
-    const isMissed = entryAt(this.record, dueMs)?.state === 'missed';
+    const { since, through, catchUpSince = Infinity } = this.record;
+    const isMissed = dueMs > through || entryAt(this.record, dueMs)?.state === 'missed';
     return isMissed && dueMs > Math.max(since, catchUpSince, this.unknownUntil) && this.times.has(dueMs);
   }
 
