@@ -8,6 +8,7 @@ import { type Location, type MigrationOptions } from '../concurrency/scopes.js';
 import { type Lease } from '../lease/lease.js';
 import { leaseTimes } from '../lease/leases.js';
 import { type ServiceContext } from './context.js';
+import { ClaimLeases } from './jobs/claim-leases.js';
 import { type JobAccess, type JobConfiguration } from './jobs/job-context.js';
 import { JobLedger, type LedgerOptions } from './jobs/job-ledger.js';
 import { type JobRun } from './jobs/job-runner.js';
@@ -49,10 +50,11 @@ export class Schedules {
     access: JobAccess,
   ) {
     const lease = new RunLease(access.leases);
+    const claimLeases = new ClaimLeases(access.leases, context.clock);
     const open: JobSupport['open'] = (name, scoping, options, clock = context.clock) => {
       const location = context.scopes.locate('schedules', name, scoping);
       if (options.kind === 'once') context.scopes.warnIfShared(location);
-      return new JobLedger({ context: { ...context, clock }, access, lease, location }, options);
+      return new JobLedger({ context: { ...context, clock }, access, lease, claimLeases, location }, options);
     };
     supports.set(this, (this.support = { configuration: access.configuration, open }));
   }

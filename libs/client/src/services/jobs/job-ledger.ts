@@ -7,6 +7,7 @@ import { explained, withGrant } from '../../concurrency/permission-error.js';
 import { type Location } from '../../concurrency/scopes.js';
 import { type ServiceContext } from '../context.js';
 import { randomName } from '../own-put.js';
+import { type ClaimLeases } from './claim-leases.js';
 import { entryAt, lastTimeOf } from './entries.js';
 import { type JobAccess, type JobLog } from './job-context.js';
 import { JobStore } from './job-store.js';
@@ -45,6 +46,7 @@ export interface LedgerParts {
   readonly context: ServiceContext;
   readonly access: JobAccess;
   readonly lease: RunLease;
+  readonly claimLeases: ClaimLeases;
   readonly location: Location;
 }
 
@@ -89,13 +91,13 @@ export class JobLedger {
     private readonly parts: LedgerParts,
     private readonly options: LedgerOptions,
   ) {
-    const { context, access, lease, location } = parts;
+    const { context, access, lease, claimLeases, location } = parts;
     const { kind, source, graceMs, catchUpMs } = options;
     const { app, env } = context.scopes.settings;
     this.createdAt = context.clock.wall();
     this.store = new JobStore(access, location);
     this.writer = new RecordWriter({
-      ...{ context, lease, source, store: this.store, unsaved: this.unsaved },
+      ...{ context, lease, claimLeases, source, store: this.store, unsaved: this.unsaved },
       settings: { kind, app, env, graceMs },
       catchesUp: catchUpMs !== undefined,
       busy: () => this.busy,

@@ -5,6 +5,7 @@ import { asConclaveError } from '../../base/error-mapping.js';
 import { UnavailableError } from '../../base/errors.js';
 import { type Comparison, type Operation } from '../../kv/operations.js';
 import { type ServiceContext } from '../context.js';
+import { type ClaimLeases } from './claim-leases.js';
 import { isSameRun } from './entries.js';
 import { isCurrent, type JobStore, type StoredJob, type Subject } from './job-store.js';
 import { type DraftContext, RecordDraft, type RecordSettings } from './record-draft.js';
@@ -16,6 +17,7 @@ export interface WriterParts {
   readonly context: ServiceContext;
   readonly store: JobStore;
   readonly lease: RunLease;
+  readonly claimLeases: ClaimLeases;
   readonly source: ScheduleSource;
   readonly settings: RecordSettings;
   readonly catchesUp: boolean;
@@ -75,10 +77,7 @@ export class RecordWriter {
   async write(subject: Subject, run?: JobEntry): Promise<WriteResult> {
     const attempt: Attempt = { subject, run };
     try {
-      const result = await this.repeat(attempt);
-      if (result !== 'claimed' && attempt.claimLease !== undefined)
-        await this.parts.context.leases.revoke(attempt.claimLease).catch(() => undefined);
-      return result;
+      return await this.repeat(attempt);
     } catch (error) {
       if (run?.id !== undefined && attempt.isUncertain === true)
         this.parts.unsaved.set(run.id, { ...run, state: 'missed' });
@@ -233,7 +232,7 @@ export class RecordWriter {
   ): Promise<readonly Operation[]> {
     const { store, context, settings } = this.parts;
     if (run.trigger === 'request') return [store.deleteRequest()];
-    attempt.claimLease ??= await context.leases.grantOnce(2 * settings.graceMs);
+    attempt.claimLease ??= await this.parts.claimLeases.get(2 * settings.graceMs);
     const recordedAt = isRecorded ? store.location.prefix : undefined;
     const claim = { by: context.host.identity, claim: run.id ?? '', recordedAt };
     return store.putClaim(run.at, claim, attempt.claimLease);
