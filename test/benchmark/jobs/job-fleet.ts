@@ -42,10 +42,9 @@ export class JobFleet implements AsyncDisposable {
     const [{ kv }] = this.clients;
     const { clusterId } = await kv.txn().commit();
     const keyOf = (job: number): string => jobRows.record.key(`schedules/${nameOf(job)}/`);
-    await Promise.all(
-      this.jobs.map((job) => kv.put(keyOf(job), jobRows.record.encode(fullRecord(job, clusterId)))),
-    );
+    // One at a time: parsing the schedules of three instances at once would block this process for seconds.
     for (const job of this.jobs) {
+      await kv.put(keyOf(job), jobRows.record.encode(fullRecord(job, clusterId)));
       for (const { schedules } of this.clients)
         schedules.job(nameOf(job), ({ dueAt }) => this.runs.push(dueAt.getTime()), {
           parser: CronTime,

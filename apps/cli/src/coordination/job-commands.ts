@@ -154,9 +154,9 @@ function scheduleText({ schedule }: ScheduledJob): string {
   return schedule === undefined ? 'unreadable record' : `${schedule.expression} (${schedule.timeZone})`;
 }
 
-function nextText({ schedule, nextAt }: ScheduledJob): string {
+function nextText({ schedule, nextAt, problem }: ScheduledJob): string {
   if (schedule?.isEnabled === false) return 'disabled';
-  return nextAt === undefined ? '-' : utcTime(nextAt);
+  return nextAt === undefined ? '-' : `${problem?.kind === 'overdue' ? 'was due ' : ''}${utcTime(nextAt)}`;
 }
 
 function outcomeText(run: RecordedRun | undefined): string {

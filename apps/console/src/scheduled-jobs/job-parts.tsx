@@ -44,9 +44,11 @@ export function problemText({ kind, at, isBlocking }: JobProblem, say: Say, lang
   });
 }
 
-export function nextText({ schedule, nextAt }: ScheduledJob, say: Say, language: Language): string {
+export function nextText({ schedule, nextAt, problem }: ScheduledJob, say: Say, language: Language): string {
   if (schedule?.isEnabled === false) return say('jobDisabled');
-  return nextAt === undefined ? '' : clock(nextAt, language);
+  if (nextAt === undefined) return '';
+  const time = clock(nextAt, language);
+  return problem?.kind === 'overdue' ? say('jobWasDue', { time }) : time;
 }
 
 export function StateChip({ state }: { readonly state: State }): ReactElement {
