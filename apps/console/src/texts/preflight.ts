@@ -32,8 +32,7 @@ export const preflightEn = {
   preflightConnectHint:
     'One instance per build connects with these values, now or when you release them. Failed logins can lock an account.',
   preflightResource_passed: 'The resource {{name}} has connected with these values.',
-  'preflightResource_not-requested':
-    'The resource {{name}} has not tried these values.',
+  'preflightResource_not-requested': 'The resource {{name}} has not tried these values.',
   'preflightResource_not-permitted':
     'The resource {{name}} tries these values when they are released, after any approval.',
   'preflightResource_other-app': 'The resource {{name}} does not try values from another app.',
