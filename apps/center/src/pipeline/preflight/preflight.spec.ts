@@ -404,7 +404,8 @@ describe('enforced preflight', () => {
     it('is still checked while a change handler runs', async () => {
       const { config } = connect({});
       config.onChange(await config.ref(upTo(10)), () => new Promise(() => undefined));
-      for (const max of [12, 5]) await released(billing, `max: ${max}\n`);
+      await released(billing, 'max: 12\n', { override: 'the undo needs a rejected release' });
+      await released(billing, 'max: 5\n');
       await conclave.advance('2s');
       await expect(center.rollbacks.rollback(ann, billing)).rejects.toThrow('reject this release');
     });
