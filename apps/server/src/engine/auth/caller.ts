@@ -58,7 +58,8 @@ export const unknownUser: Caller = userCaller('', 0);
 export function userCaller(name: string, authRevision: number, hasCertificate = false): Caller {
   const bytes = Buffer.from(name, 'utf8');
   if (bytes.length > nameBytesMax) return unknownUser;
-  const encoded = Buffer.allocUnsafe(nameAt + bytes.length);
+  // Sessions and the client list keep callers for hours, and a slice of Node's pool would keep its whole 8 kB.
+  const encoded = Buffer.alloc(nameAt + bytes.length);
   encoded[0] = hasCertificate ? certificateKind : userKind;
   encoded.writeUIntBE(authRevision, 1, 6);
   encoded.writeUInt16BE(bytes.length, 7);
@@ -84,8 +85,9 @@ export function decodeCaller(bytes: Uint8Array, at = 0): Caller {
   const end = at + callerBytes(bytes, at);
   if (end > bytes.length) throw new RangeError('the bytes end within the name of a caller');
   if (last !== undefined && isEncodedAt(last.encoded, bytes, at, end)) return last;
-  // Copied, so that the remembered user does not keep a whole command in memory.
-  const encoded = Buffer.from(bytes.slice(at, end));
+  // Copied outside the pool, so that a remembered user keeps neither the command nor a pooled buffer in memory.
+  const encoded = Buffer.alloc(end - at);
+  encoded.set(bytes.subarray(at, end));
   last = {
     kind: 'user',
     name: encoded.toString('utf8', nameAt),
