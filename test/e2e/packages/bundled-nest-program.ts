@@ -30,7 +30,7 @@ const run = new Promise<void>((resolve) => (hasRun = resolve));
 
 @Injectable()
 class Jobs {
-  @CronOnce('* * * * * *', { name: 'statements', timeZone: 'UTC' })
+  @CronOnce('* * * * * *', { name: process.argv[3] ?? 'statements', timeZone: 'UTC' })
   async statements(): Promise<void> {
     await Promise.resolve(hasRun());
   }

@@ -65,7 +65,9 @@ describe.each(Object.keys(bundlers))('a Nest application that %s made one file o
     const folder = packed.emptyFolder(`nest-${bundler}-${format}`);
     const file = join(folder, format === 'esm' ? 'program.mjs' : 'program.cjs');
     await bundlers[bundler]?.(entry, file, format, { absent, isOfBothFormats: true });
-    const { stdout, stderr } = spawnSync(process.execPath, [file, member.address], {
+    // A job of the same name would log the runs that it has missed since the previous program.
+    const job = `${bundler}-${format}`;
+    const { stdout, stderr } = spawnSync(process.execPath, [file, member.address, job], {
       cwd: folder,
       encoding: 'utf8',
       timeout: 30_000,
