@@ -6,6 +6,7 @@ import { etcdProgram, hasProgram, repositoryRoot } from '../members/member-proce
 import { measureBackup } from './backup.js';
 import { measureLargeFleet } from './capacity/large-fleet.js';
 import { measureLockNames } from './capacity/lock-names.js';
+import { measureSoak } from './capacity/soak.js';
 import { measureTokenRestart } from './capacity/token-restart.js';
 import { ceilingTable } from './ceiling/ceiling.js';
 import { measureCenter } from './center/center.js';
@@ -63,6 +64,7 @@ const usage = `npm run bench -- [options]
                                against release 6c23ad2, and the list of 10,000 held locks; pages, the CPU time of
                                each console page with 1,000 apps; preload, its CPU time against an import of the SDK
   --only=lock-names            a member's heap after 165,000 lock names
+  --only=soak                  the memory that a member, its center and the SDK keep after 20,000 closed clients
   --only=token-restart         the locks that 1,000 clients with their own app tokens lose in a cluster restart
   --only=fleet                 the idle CPU time of 2,000 instances, and the bytes that a rollout sends to each
   --only=jobs                  the writes, live size and history of 1,000 jobs that run every minute
@@ -239,6 +241,8 @@ async function capacityFigures(parts: readonly string[]): Promise<void> {
     const limits = await measureJobCosts(values.quick ? 60 : Number(values.jobs), effortOf().rounds);
     process.stdout.write(`${limitTable(limits, 'jobs on three instances')}\n\n`);
   }
+  if (parts.includes('soak'))
+    process.stdout.write(`${limitTable(await measureSoak(values.quick ? 100 : 5_000), 'with churn')}\n\n`);
   if (parts.includes('token-restart'))
     process.stdout.write(
       `${limitTable(await measureTokenRestart(values.quick ? 20 : Number(values.tokens), values.tls))}\n\n`,

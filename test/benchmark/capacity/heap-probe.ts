@@ -1,9 +1,5 @@
 import { isMainThread } from 'node:worker_threads';
+import { reportLiveMemory } from './live-memory.js';
 
-// A member loads this file with `--expose-gc --import`. SIGUSR2 prints the size of its live heap.
-if (isMainThread) {
-  process.on('SIGUSR2', () => {
-    gc!();
-    process.stderr.write(`live heap ${process.memoryUsage().heapUsed}\n`);
-  });
-}
+// A measured process loads this file with `--import`.
+if (isMainThread) process.on('SIGUSR2', () => void reportLiveMemory());

@@ -1,17 +1,16 @@
 import { type ConclaveClient, createClient } from '@conclave/client';
 import { type MemberProcess } from '../../members/member-process.js';
-import { eventually } from '../cluster/cluster-target.js';
 import { type Limit } from '../cluster/limit.js';
 import { type Security } from '../latency/stage.js';
 import { MixTarget } from '../mix/mix-target.js';
 import { thousands } from '../report.js';
+import { liveMemoryOf, probeOption } from './live-memory.js';
 
 const rangeCacheMiB = 64;
 
 /** The growth of a member's heap with the number of lock names. The second use of a name fills the range cache. */
 export async function measureLockNames(names: number, security: Security): Promise<Limit[]> {
-  const nodeArguments = ['--expose-gc', `--import=${new URL('./heap-probe.js', import.meta.url).href}`];
-  const target = await MixTarget.start('conclave', { ...security, members: 1 }, nodeArguments);
+  const target = await MixTarget.start('conclave', { ...security, members: 1 }, [probeOption]);
   const [member] = target.cluster.members;
   let client: ConclaveClient | undefined;
   try {
@@ -47,11 +46,6 @@ async function lockEach({ locks }: ConclaveClient, names: number): Promise<void>
   await Promise.all(Array.from({ length: 100 }, caller));
 }
 
-async function liveHeapMiB(member: MemberProcess): Promise<number> {
-  const from = member.output.length;
-  process.kill(member.pid, 'SIGUSR2');
-  const bytes = await eventually('the member reports its heap', () =>
-    Promise.resolve(/live heap (\d+)\n/.exec(member.output.slice(from))?.[1]),
-  );
-  return Number(bytes) / 2 ** 20;
+async function liveHeapMiB({ pid }: MemberProcess): Promise<number> {
+  return (await liveMemoryOf(pid)).heapUsed / 2 ** 20;
 }
