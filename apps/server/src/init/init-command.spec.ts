@@ -128,6 +128,11 @@ describe('conclave init', () => {
     expect(await init('renew --days=824')).not.toContain('macOS');
   });
 
+  it('says how to prevent an empty cluster where no unit does, and never to overwrite that setting', async () => {
+    expect(await init('a --data-dir=data')).toContain('set `initial-cluster-state: existing`');
+    expect(await init('add b')).toContain('Copy the initial-cluster line');
+  });
+
   it('writes the same member list to every folder, keeps edits, and names the machines', async () => {
     await init('a --data-dir=data');
     writeFileSync(path('members/a/conclave.yaml'), '# mine\nlog-level: debug\n', { flag: 'a' });

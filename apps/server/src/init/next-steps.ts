@@ -115,7 +115,7 @@ function copyAgain({ folder, manifest }: MemberFolders): string {
         members.map(({ name, host }) => `sudo sh ${name}/install.sh   # on ${host}`),
       ]
     : [
-        'Copy these files to their machines again, or only initial-cluster if you have edited a file there',
+        'Copy the initial-cluster line of these files to their machines, and keep the other settings there',
         members.map(({ name, host }) => `${folder.path(`members/${name}/conclave.yaml`)}   # to ${host}`),
       ];
   return `A restore needs the same member list on every machine. No restart is needed.
@@ -140,12 +140,15 @@ function memberSteps(setup: Setup): string {
     members.length < 3
       ? '\nWith fewer than three members, the cluster tolerates no failure: locks stop, and apps use their cached configuration.\nCopy the backups to another machine, and grow with `conclave init add`.'
       : '';
+  const existing = usesSystemd(manifest)
+    ? ''
+    : 'Then set `initial-cluster-state: existing` in each conclave.yaml, so that a member that loses its data cannot form an empty cluster.\n';
   return `Copy each folder in ${folder.path('members')} to its machine. Start the members, and set root's password:
 
 ${members.map((member) => startLine(setup, member)).join('\n')}
   ${root}   # on ${first.host}
 
-The console will be at ${urlOf(first, 'client')}/console/${warning}`;
+${existing}The console will be at ${urlOf(first, 'client')}/console/${warning}`;
 }
 
 function startLine({ manifest }: Setup, { name, host }: MemberAddress): string {
