@@ -13,9 +13,10 @@ export function problemKey(problem: ClusterProblem): string {
 /** A problem and its remedy. */
 export function Problem({ problem }: { readonly problem: ClusterProblem }) {
   const { say } = useTexts();
+  const plural: { count?: number } = 'days' in problem ? { count: problem.days } : {};
   return (
     <span className="grow problem">
-      <strong>{say(`problem_${problem.kind}`, { ...problem })}</strong>
+      <strong>{say(`problem_${problem.kind}`, { ...problem, ...plural })}</strong>
       <WithCode text={say(`remedy_${problem.kind}`)} />
     </span>
   );

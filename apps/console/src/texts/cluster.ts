@@ -76,11 +76,13 @@ export const clusterEn = {
   problem_quota: 'Storage on {{member}} is at {{percent}}% of the quota',
   remedy_quota:
     'Writes stop at 100%. Run `conclave alarm recover` to discard old revisions, and limit retention with `--auto-compaction-retention=1h`. If it stays high, raise `--quota-backend-bytes`.',
-  'problem_certificate-expiring': 'A certificate on {{member}} expires within {{days}} d',
-  'remedy_certificate-expiring': 'Its log names the file. Renew it, for example with `conclave init renew`.',
-  'problem_certificate-expired': 'A certificate on {{member}} has expired: new connections can fail',
+  'problem_certificate-expiring_one': 'Member {{member}} has a certificate that expires within a day',
+  'problem_certificate-expiring_other':
+    'Member {{member}} has a certificate that expires within {{days}} days',
+  'remedy_certificate-expiring': 'Its log says which one. Renew it, for example with `conclave init renew`.',
+  'problem_certificate-expired': 'Member {{member}} has an expired certificate: new connections can fail',
   'remedy_certificate-expired':
-    'Its log names the file. Renew it before you restart members or applications, for example with `conclave init renew`.',
+    'Its log says which one. Renew it before you restart members or applications, for example with `conclave init renew`.',
   'problem_backup-overdue': 'Backups on {{member}} are overdue',
   'remedy_backup-overdue':
     'Search its log for `scheduled backup failed`, and check that `--backup-dir` is writable and has space.',
@@ -162,11 +164,12 @@ export const clusterZh: Readonly<Record<keyof typeof clusterEn, string>> = {
   problem_quota: '{{member}} 的存储用量已达配额的 {{percent}}%',
   remedy_quota:
     '用满后将无法写入。请执行 `conclave alarm recover` 清理历史版本，并用 `--auto-compaction-retention=1h` 限制保留时长。若用量仍高，请调大 `--quota-backend-bytes`。',
-  'problem_certificate-expiring': '{{member}} 的证书将在 {{days}} 天内过期',
-  'remedy_certificate-expiring': '该节点的日志会指出是哪个文件。请续期，例如运行 `conclave init renew`。',
+  'problem_certificate-expiring_one': '{{member}} 的证书将在 1 天内过期',
+  'problem_certificate-expiring_other': '{{member}} 的证书将在 {{days}} 天内过期',
+  'remedy_certificate-expiring': '该节点的日志会指出是哪一个。请续期，例如运行 `conclave init renew`。',
   'problem_certificate-expired': '{{member}} 的证书已过期：新连接可能失败',
   'remedy_certificate-expired':
-    '该节点的日志会指出是哪个文件。请在重启节点或应用之前续期，例如运行 `conclave init renew`。',
+    '该节点的日志会指出是哪一个。请在重启节点或应用之前续期，例如运行 `conclave init renew`。',
   'problem_backup-overdue': '{{member}} 的备份已逾期',
   'remedy_backup-overdue':
     '请在其日志中搜索 `scheduled backup failed`，并确认 `--backup-dir` 可写且空间充足。',

@@ -13,7 +13,8 @@ const authorityCodes: ReadonlySet<string> = new Set([
 const remedies: Readonly<Record<Exclude<TlsProblem, 'files'>, string>> = {
   expired: 'renew the certificate of the member, or check the clock of this machine',
   'wrong-host': 'connect to a name that the certificate covers, or set tls.serverName',
-  'unknown-authority': 'set tls.ca or tls.caFile to the certificate authority (CA) that signed it',
+  'unknown-authority':
+    'set tls.ca or tls.caFile to the certificate authority (CA) that signed it, or create a new connection URL if the CA was replaced',
   'client-certificate':
     'set tls.cert and tls.key (or certFile and keyFile) to a certificate signed by a CA that the member trusts',
   'not-tls': 'use http:// if it is meant to be unencrypted',
