@@ -95,6 +95,11 @@ export const read = {
       queryKey: ['config', name.env, name.app, name.namespace],
       queryFn: () => center().namespace(name),
     }),
+  effectiveDraft: (name: NamespaceName) =>
+    queryOptions({
+      queryKey: ['config', name.env, name.app, name.namespace, 'effective'],
+      queryFn: () => center().effective(name, 'draft'),
+    }),
   releases: (name: NamespaceName, changed = '') =>
     queryOptions({
       queryKey: ['config', name.env, name.app, name.namespace, 'releases', changed],

@@ -1,6 +1,6 @@
 import { type Actor } from '@conclave/config-model';
 import { type ChangedSetting } from './draft-changes.js';
-import { type ChangedValue, type EffectiveChange, type Int64 } from './namespace.js';
+import { type ChangedValue, type EffectiveChange, type Int64, type Reach } from './namespace.js';
 import { type Preflight, type PreflightOptions } from './preflight.js';
 import { type EmergencyRestore, type RestoreNotes, type RestoreTarget } from './restore.js';
 import { type RolloutInstance, type RolloutPlan } from './rollout.js';
@@ -80,6 +80,8 @@ export interface ApprovalReview extends ApprovalRequest {
   readonly diffs: readonly ApprovalDiff[];
   /** For each affected namespace that you can view. */
   readonly effective?: readonly EffectiveChange[];
+  /** Set when other namespaces extend the changed ones, or other apps read them. */
+  readonly reach?: Reach;
   /** The result of preflight when the change was requested, with the messages that you and the requester can view. */
   readonly preflightResult?: Preflight;
   /** Why you cannot approve, whatever your roles. It includes your linked accounts. */

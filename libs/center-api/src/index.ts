@@ -37,6 +37,7 @@ export * from './promotion.js';
 export * from './release.js';
 export * from './request-outcome.js';
 export type * from './resolve-options.js';
+export * from './review-groups.js';
 export * from './scheduled-jobs.js';
 export * from './search.js';
 export * from './securing.js';

@@ -50,6 +50,17 @@ export interface EffectiveChange {
   readonly isPartial?: true;
 }
 
+/** Who uses the namespaces of a change. The counts include what you cannot view. */
+export interface Reach {
+  /** The apps that extend or read them, whether or not they are running. */
+  readonly apps: number;
+  /** How many of those apps you cannot view. */
+  readonly hiddenApps: number;
+  readonly instances: number;
+  /** The dependents that you can view and whose values stay the same, usually because they override them. */
+  readonly unchanged: readonly { readonly app: string; readonly namespace: string }[];
+}
+
 /** A changed setting of a document. The values that differ because of it are listed separately. */
 export interface ChangedSetting {
   readonly setting: 'format' | 'extends';

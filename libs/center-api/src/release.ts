@@ -5,7 +5,13 @@ import {
   type KeyWarning,
 } from '@conclave/config-model';
 import { type ChangedSetting } from './draft-changes.js';
-import { type ChangedValue, type EffectiveChange, type Int64, type NamespaceName } from './namespace.js';
+import {
+  type ChangedValue,
+  type EffectiveChange,
+  type Int64,
+  type NamespaceName,
+  type Reach,
+} from './namespace.js';
 import { type Preflight, type PreflightOptions } from './preflight.js';
 
 /** A draft to release, identified by what its author saw. */
@@ -65,6 +71,8 @@ export interface ReleaseOutcome {
   readonly documents: readonly ReleasedDocument[];
   /** For each affected namespace that you can view. Absent from older centers. */
   readonly effective?: readonly EffectiveChange[];
+  /** For a dry run, when other namespaces extend the changed ones, or other apps read them. */
+  readonly reach?: Reach;
   readonly withheld?: readonly WithheldChanges[];
   /** What running instances responded, also for a dry run. Absent when preflight was skipped, and from older centers. */
   readonly preflight?: Preflight;

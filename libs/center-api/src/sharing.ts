@@ -1,5 +1,5 @@
 import { type ConfigValue, type DocumentFormat } from '@conclave/config-model';
-import { type EffectiveChange } from './namespace.js';
+import { type EffectiveChange, type Reach } from './namespace.js';
 
 /** What the owner of a private namespace decided about another app's links to it. */
 export type LinkDecision = 'approved' | 'rejected';
@@ -40,4 +40,6 @@ export interface EffectiveConfig {
   readonly hiddenBases: readonly { readonly app: string; readonly namespace: string }[];
   /** For a draft: what its release would change in each affected namespace that you can view. */
   readonly effective?: readonly EffectiveChange[];
+  /** For a draft, when other namespaces extend the changed ones, or other apps read them. */
+  readonly reach?: Reach;
 }

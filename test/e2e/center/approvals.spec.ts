@@ -43,14 +43,19 @@ describe('approvals in the CLI', { timeout: 180_000 }, () => {
     const held = await as('root', 'release', 'shop/main', '-m', 'more retries');
     const { id } = await newest();
     expect([held.code, held.stderr]).toEqual([5, expect.stringContaining(`approval show ${id}`)]);
+    expect(held.stderr).toContain(`link for the reviewer: ${fixture.url}/console/prod/-/approvals/${id}`);
     expect((await as('bob', 'approval', 'list')).stdout.toString()).toMatch(
       /pending +release +shop\/main +root/,
     );
     const shown = (await as('bob', 'approval', 'show', id)).stdout.toString();
     expect(shown).toMatch(/more retries[^]*max {2}1 → 2[^]*token {2}secret added/);
     expect(JSON.stringify(await root.approvals.get({ env: 'prod', id }))).not.toMatch(/hunter2|enc:v1/);
-    expect((await as('bob', 'approval', 'approve', id)).code).toBe(0);
+    expect((await as('bob', 'approval', 'approve', id.slice(0, 8))).code).toBe(0);
+    // The value stays the same, so the approval stays usable.
+    const edited = await as('root', 'set', 'shop/main', 'max=2');
+    expect(edited.stderr).toContain(`warning: the draft of shop/main is in approved request ${id} by root`);
     expect((await as('root', 'release', 'shop/main')).code).toBe(0);
+    expect((await as('root', 'set', 'shop/main', 'max=3')).stderr).not.toContain('request');
   });
 
   it('denies writes and reveal on a center without login', async () => {

@@ -32,7 +32,8 @@ export function addApprovals(
   withEnv: (command: Command) => Command,
 ): void {
   const group = config.command('approval').description('protect environments, and review their requests');
-  const withId = (command: Command): Command => withEnv(command).argument('<id>', 'request id');
+  const withId = (command: Command): Command =>
+    withEnv(command).argument('<id>', 'request id, or a unique prefix');
   make('enable', "require a second user's approval in an environment; needs root", protect(true), group)
     .argument('<env>', 'environment name')
     .option('--allow-emergency', 'let one releaser restore an earlier state without approval')
@@ -58,7 +59,7 @@ export function addApprovals(
   }
   withId(make('apply', 'apply an approved request without waiting for instances', apply, group));
   withEnv(make('review', "mark another user's emergency restore as reviewed", reviewEmergency, group))
-    .argument('<id>', 'emergency restore id')
+    .argument('<id>', 'emergency restore id, or a unique prefix')
     .option('-m, --message <text>', 'comment for the audit log');
 }
 
@@ -201,8 +202,8 @@ function reviewLines(review: ApprovalReview): readonly string[] {
       ...changedSettingLines(settings),
       ...(changes.length + settings.length === 0 ? ['  no value changes'] : []),
     ]),
-    ...effectiveLines(review.effective, Infinity),
-    ...affectedAppLines(review.preflightResult),
+    ...effectiveLines({ ...review, documents: diffs }, Infinity),
+    ...(review.reach === undefined ? affectedAppLines(review.preflightResult) : []),
     ...(review.restoreNotes === undefined ? [] : exceptionLines(documents[0]!.app, review.restoreNotes)),
     ...(review.preflightResult === undefined ? [] : preflightLines(review.preflightResult)),
   ];

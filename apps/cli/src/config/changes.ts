@@ -3,9 +3,12 @@ import {
   changedSettings,
   type ChangedValue,
   type DiffLine,
-  type EffectiveChange,
+  type EffectGroup,
+  effectGroups,
   lineDiff,
   type NamespaceState,
+  type Reach,
+  type ReviewedChange,
   type SecretChange,
 } from '@conclave/center-api';
 import { type AbortedChanges, type ConfigValue, refText } from '@conclave/config-model';
@@ -49,26 +52,49 @@ export function changeLines(changes: readonly ChangedValue[], linesMax = 20): re
 }
 
 /**
- * The changes of the namespaces that inherit. Those of the others equal the changes of their own documents.
+ * The reach of a change, and each of its effects after inheritance once, exceptions first.
  *
- * @param changesMax limits the changes of each namespace, for commands that only confirm a change.
+ * @param changesMax limits the changes of each effect, for commands that only confirm a change.
  */
-export function effectiveLines(
-  effective: readonly EffectiveChange[] = [],
-  changesMax = 20,
+export function effectiveLines(change: ReviewedChange, changesMax = 20): readonly string[] {
+  return [
+    ...(change.reach === undefined ? [] : [reachLine(change.reach)]),
+    ...effectGroups(change).flatMap((group) => effectLines(group, changesMax, change.documents.length > 1)),
+  ];
+}
+
+function reachLine({ apps, hiddenApps, instances }: Reach): string {
+  const hidden = hiddenApps === 0 ? '' : `; you cannot view ${hiddenApps} of the apps`;
+  return `reaches ${counted(apps, 'app')} and ${counted(instances, 'running instance')}${hidden}`;
+}
+
+function effectLines(
+  group: EffectGroup,
+  changesMax: number,
+  hasSeveralDocuments: boolean,
 ): readonly string[] {
-  return effective
-    .filter(({ inherits }) => inherits === true)
-    .flatMap(({ changes, isPartial, ...name }) => [
-      `effective values of ${refText(name)}, after inheritance`,
-      ...changeLines(changes.slice(0, changesMax), changesMax),
-      ...(changes.length > changesMax ? [`  … ${counted(changes.length - changesMax, 'more change')}`] : []),
-      ...(isPartial === true
-        ? [
-            '  … incomplete: you cannot view a base, an earlier release is no longer retained, or the limit is exceeded',
-          ]
-        : []),
-    ]);
+  const { kind, namespaces, changes, samePaths, unchangedPaths, isPartial } = group;
+  const names = namesText(namespaces.map(refText));
+  const where = namespaces.length === 1 ? names : `${counted(namespaces.length, 'namespace')} (${names})`;
+  const titles = {
+    different: `effective values of ${where}, after inheritance`,
+    unchanged: `no value changes in ${where}`,
+    same: `same change in ${where}`,
+  };
+  const paths = (label: string, all: readonly string[]): readonly string[] =>
+    all.length === 0 ? [] : [`  ${label}: ${namesText(all.map(pathName))}`];
+  return [
+    titles[kind],
+    ...changeLines(changes.slice(0, changesMax), changesMax),
+    ...(changes.length > changesMax ? [`  … ${counted(changes.length - changesMax, 'more change')}`] : []),
+    ...paths('unchanged', unchangedPaths),
+    ...(kind === 'different' || hasSeveralDocuments ? paths('as above', samePaths) : []),
+    ...(isPartial
+      ? [
+          '  … incomplete: you cannot view a base, an earlier release is no longer retained, or the limit is exceeded',
+        ]
+      : []),
+  ];
 }
 
 /** Names the changes that an aborted rollout has returned to a draft. */

@@ -9,6 +9,7 @@ it.each([
 ] as const)('recommends --create only where it works: %s namespace', async (_state, more, message) => {
   const editDraft = (): Promise<never> =>
     Promise.reject(new CenterError({ code: 'not-found', message: 'not found', ...more }));
-  const session = { env: 'prod', center: { editDraft } } as unknown as ConfigSession;
+  const approvals = { list: () => Promise.resolve({ requests: [] }) };
+  const session = { env: 'prod', center: { editDraft, approvals } } as unknown as ConfigSession;
   await expect(set(session, 'shop/tmp', ['a=1'], {})).rejects.toMatchObject({ message });
 });

@@ -33,6 +33,7 @@ import { cleartextField, reportEncrypted } from './cleartext.js';
 import { warnOfSet } from './declared-command.js';
 import { valueIn } from './get-command.js';
 import { requireEnv } from './known-names.js';
+import { reportRequests, warnOfRequests } from './open-requests.js';
 import { readSecret, saveSecrets } from './secret-commands.js';
 import { type ConfigSession } from './session.js';
 import { assignedValue, assignmentOf, namespaceOf } from './words.js';
@@ -79,6 +80,7 @@ export async function set(
     if (!(await names.has(name))) editDocument(format ?? 'yaml', '', editsOf(edit));
     await names.make(name, format === undefined ? {} : { format });
   }
+  if (secrets.length === 0) await warnOfRequests(session, name);
   const saving =
     secrets.length > 0 ? saveSecrets(session, ref, secrets) : session.center.editDraft(name, edit);
   const draft = await saving.catch((error: unknown) => {
@@ -146,6 +148,7 @@ export async function extend(
     const message = `the draft of ${ref} is invalid or conflicts with a newer release; nothing was changed; review it with conclave config edit`;
     throw new CenterError({ code: 'conflict', message });
   }
+  await warnOfRequests(session, name);
   const saved = await session.center.saveDraft(name, {
     content: draft?.content ?? current?.content ?? '',
     extends: bases.map((base) => formatRef(namespaceOf(base, session.env))),
@@ -168,6 +171,7 @@ export async function edit(
     extension: format === 'text' ? 'txt' : format,
   };
   const seen = { seen: draft?.revision ?? '0', basedOn: current?.release ?? '0' };
+  await warnOfRequests(session, name);
   const saved = await editAndSave(session.terminal, input, (content) =>
     session.center.saveDraft(name, { content, ...seen, ...cleartextField(cleartext) }),
   );
@@ -189,8 +193,8 @@ export async function discard(
     const message = `discarding the draft of ${ref} needs the role editor; nothing was changed`;
     throw new CenterError({ code: 'forbidden', message });
   }
-  if (draft === null) await requireEnv(session, env);
-  else if (!dryRun) await center.discardDraft(name, draft.revision);
+  await (draft === null ? requireEnv(session, env) : warnOfRequests(session, name));
+  if (draft !== null && !dryRun) await center.discardDraft(name, draft.revision);
   const { changes = [], settings = [] } = draft ?? {};
   session.show({ ...name, isDiscarded: draft !== null && !dryRun, changes, settings }, () => [
     draft === null
@@ -216,13 +220,14 @@ export async function diff(
     const lines = [...changeLines(changes, Infinity), ...settingLines(state)];
     const isOnlyNotes = lines.length === 0 && changeCount(state) > 0;
     const none = isOnlyNotes ? 'only comments or the order differ' : 'no changes to release';
-    const { effective } = lines.length === 0 ? {} : await session.center.effective(state, 'draft');
+    const { effective, reach } = lines.length === 0 ? {} : await session.center.effective(state, 'draft');
     session.show(changes, () => [
       ...(lines.length === 0 ? [none] : lines),
-      ...effectiveLines(effective, Infinity),
+      ...effectiveLines({ documents: [{ ...state, changes }], effective, reach }, Infinity),
       ...conflictLines(conflicts),
       ...(aborted === undefined ? [] : [`a release leaves out ${abortedText(aborted)}`]),
     ]);
+    if (state.draft !== null) await reportRequests(session, state);
     return;
   }
   await requireEnv(session, other);

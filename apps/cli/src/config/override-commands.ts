@@ -6,6 +6,7 @@ import { pathName, valueCell } from './changes.js';
 import { showDraft } from './edit-commands.js';
 import { requireApp } from './known-names.js';
 import { tooOldFor } from './older-center.js';
+import { warnOfRequests } from './open-requests.js';
 import { type ConfigSession } from './session.js';
 import { exactTime } from './times.js';
 import { commandLine, namespaceOf } from './words.js';
@@ -47,6 +48,7 @@ export async function removeOverrides(
         'nothing was changed; see `conclave config override list`',
     );
   }
+  await warnOfRequests(session, name);
   showDraft(session, ref, await center.editDraft(name, { remove }));
   for (const { path } of selected.filter(({ isRedundant }) => !isRedundant))
     terminal.tell(

@@ -1,5 +1,7 @@
 import {
   CenterError,
+  type MergedPreflightGroup,
+  mergedPreflightGroups,
   type NotCheckedReason,
   type Preflight,
   type PreflightGroup,
@@ -11,7 +13,7 @@ import { type Command } from 'commander';
 import { UsageError } from '../exit-codes.js';
 import { type Terminal } from '../terminal.js';
 import { visible } from '../table.js';
-import { counted } from './changes.js';
+import { counted, namesText } from './changes.js';
 
 export interface PreflightFlags {
   readonly check?: boolean;
@@ -89,7 +91,7 @@ export async function withPreflight(
 
 export function preflightLines({ state, groups }: Preflight): readonly string[] {
   if (groups.length === 0) return ['preflight: not checked: no running instance reads these namespaces'];
-  return [`preflight: ${state.replace('-', ' ')}`, ...groups.flatMap(groupLines)];
+  return [`preflight: ${state.replace('-', ' ')}`, ...mergedPreflightGroups(groups).flatMap(groupLines)];
 }
 
 /** The caller may be unable to view these apps' effective changes. */
@@ -100,6 +102,7 @@ export function affectedAppLines(preflight: Preflight | undefined): readonly str
 
 function groupLines({
   app,
+  apps,
   build,
   instances,
   state,
@@ -109,8 +112,9 @@ function groupLines({
   restartKeys,
   uncheckedKeys,
   resources = [],
-}: PreflightGroup): readonly string[] {
-  const name = build === undefined ? app : `${app}, build ${build}`;
+}: MergedPreflightGroup): readonly string[] {
+  const subject = apps === undefined ? app : `${counted(apps.length, 'app')} (${namesText(apps)})`;
+  const name = build === undefined ? subject : `${subject}, build ${build}`;
   const isHidden = state === 'rejected' && !violations.some(({ isNew }) => isNew);
   return [
     `  ${state.replace('-', ' ')}  ${name}, ${instances === 0 ? 'declared types' : counted(instances, 'instance')}${reason ? `: ${reasons[reason]}` : ''}`,
@@ -119,7 +123,9 @@ function groupLines({
       ({ namespace, message, isNew }) =>
         `    ${namespace === undefined ? '' : `${namespace}: `}${message}${isNew ? '' : ' (also in the current release)'}`,
     ),
-    ...(isHidden ? [`    only viewers of ${app} can see the message`] : []),
+    ...(isHidden
+      ? [`    only viewers of ${apps === undefined ? app : 'these apps'} can see the message`]
+      : []),
     ...resources.flatMap(resourceLines),
     ...(restartKeys === undefined ? [] : [`    ${restartText(restartKeys)}`]),
     ...(uncheckedKeys === undefined

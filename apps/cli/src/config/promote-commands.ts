@@ -14,6 +14,7 @@ import {
 import { type Command } from 'commander';
 import { changeLines, changedSettingLines, counted, pathName } from './changes.js';
 import { cleartextFlag, reportEncrypted } from './cleartext.js';
+import { warnOfRequests } from './open-requests.js';
 import { type ConfigSession } from './session.js';
 import { namespaceOf } from './words.js';
 
@@ -88,6 +89,7 @@ export async function promote(
     if (!(error instanceof CenterError) || error.field !== 'overwrite') throw error;
     throw new CenterError({ code: error.code, message: `${error.message} with --overwrite` });
   }
+  if (plan.save !== null) await warnOfRequests(session, namespaceOf(ref, to));
   const draft = dryRun ? null : await applyPromotion(session.center, plan);
   if (draft !== null) reportEncrypted(session, draft);
   const { save, ...result } = maskedComparison(plan, pair);

@@ -262,7 +262,7 @@ export function documentLine(env: string, document: ReleasedDocument, verb: stri
 }
 
 export function documentLines(
-  { env, documents, effective }: ReleaseOutcome,
+  { env, documents, effective, reach }: ReleaseOutcome,
   verb: string,
   linesMax?: number,
 ): readonly string[] {
@@ -271,7 +271,7 @@ export function documentLines(
     ...changeLines(document.changes, linesMax),
     ...changedSettingLines(document.settings),
   ]);
-  return [...own, ...effectiveLines(effective, linesMax)];
+  return [...own, ...effectiveLines({ documents, effective, reach }, linesMax)];
 }
 
 function rollbackLines(outcome: ReleaseOutcome, verb: string): readonly string[] {

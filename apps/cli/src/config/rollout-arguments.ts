@@ -10,7 +10,7 @@ type Make = <Arguments extends readonly unknown[]>(
   group: Command,
 ) => Command;
 
-const nameHelp = 'rollout id, or app/namespace for its newest rollout';
+const nameHelp = 'rollout id or a unique prefix, or app/namespace for its newest rollout';
 const ordinaryOnly = ['without', 'rollbackOnFailure'];
 
 /** The flags that turn `conclave config release` into a rollout. */

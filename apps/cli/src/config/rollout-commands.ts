@@ -93,7 +93,7 @@ export async function startRollout(
         `would roll out  ${refText(each)} in '${env}'`,
         ...changeLines(each.changes),
       ]),
-      ...effectiveLines(outcome.effective),
+      ...effectiveLines(outcome),
     ];
     session.show({ ...outcome, preview }, () => [...changes, ...previewLines(preview)]);
     warnOfRelease(session, outcome);
@@ -113,7 +113,7 @@ export async function startRollout(
   session.showLines([
     `started rollout ${rollout.id} of ${rollout.documents.map(refText).join(', ')} in '${env}'`,
     ...changes,
-    ...effectiveLines(rollout.effective),
+    ...effectiveLines(rollout),
     ...previewLines(preview),
   ]);
   reportPreflight(session.terminal, rollout, release.preflight);

@@ -58,7 +58,7 @@ export function statusLines(rollout: Rollout): readonly string[] {
   return [
     `rollout ${id} in '${env}' by ${by.name}: steps ${plan.steps.join(',')}, bake ${durationText(plan.bakeMs)}${labels.join('')}`,
     ...documents.flatMap(documentLines),
-    ...effectiveLines(rollout.effective, Infinity),
+    ...effectiveLines(rollout, Infinity),
     stateLine(rollout),
     ...listed.map(({ app, instance, state }) => `  ${state}  ${app}/${instance}`),
     ...(others > 0 ? [`  and ${others} more`] : []),

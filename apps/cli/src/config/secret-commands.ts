@@ -3,6 +3,7 @@ import { ConfigModelError, decodeText } from '@conclave/config-model';
 import { UsageError } from '../exit-codes.js';
 import { type InteractiveTerminal } from '../terminal.js';
 import { counted } from './changes.js';
+import { warnOfRequests } from './open-requests.js';
 import { type ConfigSession } from './session.js';
 import { namespaceOf, positiveInteger } from './words.js';
 
@@ -38,6 +39,7 @@ export async function saveSecrets(
   ref: string,
   secrets: readonly SecretValue[],
 ): Promise<SavedSecrets['draft']> {
+  await warnOfRequests(session, nameOf(session, ref));
   const { draft, wasReleasedInCleartext } = await session.center.secrets.set(nameOf(session, ref), secrets);
   if (wasReleasedInCleartext) {
     session.terminal.tell(

@@ -9,6 +9,7 @@ import { UsageError } from '../exit-codes.js';
 import { parseList } from '../operator/arguments.js';
 import { type InteractiveTerminal } from '../terminal.js';
 import { errorLines } from './failures.js';
+import { requestUrl } from './open-requests.js';
 
 const defaultAddress = '127.0.0.1:2379';
 
@@ -88,6 +89,11 @@ export class ConfigSession {
         `${problem}; run \`conclave login${ci}${flags.context === undefined ? '' : ` --context ${context.name}`}\``,
       ];
     }
+    if (error instanceof CenterError && error.approval !== undefined)
+      return [
+        ...errorLines(error),
+        `link for the reviewer: ${requestUrl(this.url, { env: this.env, id: error.approval })}`,
+      ];
     const variable = addressVariable(terminal.environment);
     if (variable === undefined) return errorLines(error);
     if (code === 'unavailable' && givenAddresses(flags, terminal) === undefined)

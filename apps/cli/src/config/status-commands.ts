@@ -60,7 +60,7 @@ async function showRelease(session: ConfigSession, ref: string, number: string):
     ...(detail.restoredTo === undefined ? [] : [restoredText(detail.restoredTo)]),
     ...changeLines(changes, Infinity),
     ...changedSettingLines(settings),
-    ...effectiveLines(effective, Infinity),
+    ...effectiveLines({ documents: [detail], effective }, Infinity),
   ]);
 }
 

@@ -6,12 +6,12 @@ import { type ReactElement, useState } from 'react';
 import { center, read } from '../center.js';
 import { PipelineRun } from '../parts/author.js';
 import { Failure, Skeleton } from '../parts/failure.js';
-import { DocumentDiffs } from '../parts/values.js';
+import { DocumentDiffs } from '../parts/review.js';
 import { When } from '../parts/when.js';
 import { ReasonButton, useDenial, useNeedsAll } from '../parts/write-button.js';
 import { PreflightResult } from '../preflight/preflight-panel.js';
 import { RestoreNoteList } from '../restore/restore-preview.js';
-import { useTexts } from '../texts/texts.js';
+import { type Say, useTexts } from '../texts/texts.js';
 import { exact } from '../texts/time.js';
 import { RequestTitle, tones } from './approval-links.js';
 import { reloadApprovals, reviewQuery } from './approval-queries.js';
@@ -32,7 +32,7 @@ export function ReviewPage(): ReactElement {
   const { data: review, error, isPending, refetch } = useQuery(reviewQuery(env, id));
   if (isPending) return <Skeleton />;
   if (review === undefined) return <Failure error={error} retry={() => void refetch()} />;
-  const { state, diffs, effective, preflightResult } = review;
+  const { state, diffs, effective, reach, preflightResult } = review;
   return (
     <>
       <div className="title">
@@ -40,7 +40,7 @@ export function ReviewPage(): ReactElement {
           <h1>
             <RequestTitle request={review} />
           </h1>
-          <p>{say('approvalsText')}</p>
+          <p>{say(state === 'pending' ? 'approvalPendingText' : 'approvalsText')}</p>
         </div>
         <span className={`chip ${tones[state]}`}>{say(`approvalState_${state}`)}</span>
       </div>
@@ -51,7 +51,7 @@ export function ReviewPage(): ReactElement {
           {diffs.length === 0 && (
             <div className="empty">{say(state === 'used' ? 'approvalUsed' : 'approvalGone')}</div>
           )}
-          <DocumentDiffs documents={diffs} effective={effective} />
+          <DocumentDiffs documents={diffs} effective={effective} reach={reach} />
         </div>
         {review.restoreNotes !== undefined && <RestoreNoteList env={env} {...review.restoreNotes} />}
         {preflightResult !== undefined && (
@@ -96,7 +96,9 @@ function Terms({ review }: { readonly review: ApprovalReview }): ReactElement {
     review.includeAborted && say('approvalIncludesAborted'),
     ...review.diffs.map(
       ({ app, namespace, instances: count }) =>
-        count !== undefined && say('approvalInstances', { name: `${app} / ${namespace}`, count }),
+        count !== undefined &&
+        review.reach === undefined &&
+        say('approvalInstances', { name: `${app} / ${namespace}`, count }),
     ),
   ].filter((term): term is string => Boolean(term));
   const step = (
@@ -125,6 +127,16 @@ function Terms({ review }: { readonly review: ApprovalReview }): ReactElement {
       </div>
     </div>
   );
+}
+
+function labelOf(action: Action, { state, kind, reach, diffs }: ApprovalReview, say: Say): string {
+  if (action === 'reject' && state === 'approved') return say('approval_revoke');
+  if (action !== 'apply') return say(`approval_${action}`);
+  // An instance can use several of the namespaces, so their counts cannot be added.
+  const count = reach?.instances ?? (diffs.length === 1 ? diffs[0]?.instances : undefined);
+  return kind === 'release' && count !== undefined
+    ? say('releaseToInstances', { count })
+    : say(`approvalApply_${kind}`);
 }
 
 function Actions({ review }: { readonly review: ApprovalReview }): ReactElement | null {
@@ -180,7 +192,7 @@ function Actions({ review }: { readonly review: ApprovalReview }): ReactElement 
             disabled={isPending}
             onClick={() => mutate(action)}
           >
-            {say(`approval_${action}`)}
+            {labelOf(action, review, say)}
           </ReasonButton>
         ))}
       </div>

@@ -2,6 +2,8 @@ import { changeCount, type NamespaceState, type NamespaceSummary } from '@concla
 import { useQuery } from '@tanstack/react-query';
 import { Link, useParams, useSearch } from '@tanstack/react-router';
 import { lazy, type ReactElement, Suspense, useState } from 'react';
+import { useIsProtected } from '../approval/approval-queries.js';
+import { RequestedDraft } from '../approval/draft-requests.js';
 import { read } from '../center.js';
 import { CleartextNotice } from '../declared/key-warnings.js';
 import { MaskedText } from '../declared/masked-text.js';
@@ -129,34 +131,36 @@ function Namespace(name: Name) {
       <RolloutNotes env={name.env} app={name.app} namespaces={[name.namespace]} />
       {aborted !== undefined && <AbortedNote env={name.env} aborted={aborted} />}
       <TrialNotes trials={trials} states={[state.data]} />
-      {!isReadOnly && <Overrides {...name} />}
-      <Views {...name} views={views} view={view} />
-      {isReadOnly && <div className="notice">{say('publicReadOnly', { app: name.app })}</div>}
-      {view === 'settings' && <NamespaceLinks {...name} />}
-      {conflicts.length > 0 && view !== 'table' && view !== 'text' && (
-        <div className="notice" role="status">
-          <strong>{say('conflictTitle')}</strong>
-          {say('sentenceGap')}
-          {say('conflictText', { paths: conflicts.map(({ path }) => path).join(say('listSeparator')) })}
-        </div>
-      )}
-      {state.data.draft?.problem !== undefined && (
-        <div className="notice bad" role="status">
-          {state.data.draft.problem}
-        </div>
-      )}
-      <CleartextNotice state={state.data} />
-      <Suspense fallback={<Skeleton />}>
-        {view === 'table' && <ValueTable name={name} state={state.data} />}
-        {view === 'text' && (
-          <MaskedText state={state.data}>
-            <TextView name={name} state={state.data} />
-          </MaskedText>
+      <RequestedDraft name={name}>
+        {!isReadOnly && <Overrides {...name} />}
+        <Views {...name} views={views} view={view} />
+        {isReadOnly && <div className="notice">{say('publicReadOnly', { app: name.app })}</div>}
+        {view === 'settings' && <NamespaceLinks {...name} />}
+        {conflicts.length > 0 && view !== 'table' && view !== 'text' && (
+          <div className="notice" role="status">
+            <strong>{say('conflictTitle')}</strong>
+            {say('sentenceGap')}
+            {say('conflictText', { paths: conflicts.map(({ path }) => path).join(say('listSeparator')) })}
+          </div>
         )}
-        {view === 'history' && <HistoryView name={name} />}
-        {view === 'compare' && <CompareView name={name} state={state.data} />}
-        {view === 'settings' && <SettingsView name={name} state={state.data} />}
-      </Suspense>
+        {state.data.draft?.problem !== undefined && (
+          <div className="notice bad" role="status">
+            {state.data.draft.problem}
+          </div>
+        )}
+        <CleartextNotice state={state.data} />
+        <Suspense fallback={<Skeleton />}>
+          {view === 'table' && <ValueTable name={name} state={state.data} />}
+          {view === 'text' && (
+            <MaskedText state={state.data}>
+              <TextView name={name} state={state.data} />
+            </MaskedText>
+          )}
+          {view === 'history' && <HistoryView name={name} />}
+          {view === 'compare' && <CompareView name={name} state={state.data} />}
+          {view === 'settings' && <SettingsView name={name} state={state.data} />}
+        </Suspense>
+      </RequestedDraft>
     </div>
   );
 }
@@ -168,6 +172,7 @@ function Heading({ env, app, namespace, state }: Name & { readonly state: Namesp
   const running = progress.find((each) => each.namespace === namespace);
   const all = running === undefined ? 0 : running.applied + running.pending + running.rejected;
   const changes = changeCount(state);
+  const isProtected = useIsProtected(env);
   return (
     <div className="title">
       <div className="grow">
@@ -201,7 +206,7 @@ function Heading({ env, app, namespace, state }: Name & { readonly state: Namesp
       </div>
       {state.isReadOnly === true ? null : changes > 0 ? (
         <Link to="/$env/$app/-/release" params={{ env, app }} className="button primary">
-          {say('releaseChanges', { count: changes })}
+          {say(isProtected ? 'approvalReviewChanges' : 'releaseChanges', { count: changes })}
         </Link>
       ) : (
         <button type="button" className="button" disabled>

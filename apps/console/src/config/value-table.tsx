@@ -15,7 +15,7 @@ import {
 import { useQuery } from '@tanstack/react-query';
 import { useNavigate, useSearch } from '@tanstack/react-router';
 import { useMemo, useRef, useState } from 'react';
-import { center } from '../center.js';
+import { read } from '../center.js';
 import { useKeyChecker } from '../declared/use-declared.js';
 import { Failure } from '../parts/failure.js';
 import { textOf } from '../parts/values.js';
@@ -124,8 +124,7 @@ function useRows(state: NamespaceState, effective: EffectiveConfig | undefined):
 function useEffective(name: NamespaceName, { draft, current }: NamespaceState): EffectiveConfig | undefined {
   const enabled = ((draft ?? current)?.extends.length ?? 0) > 0;
   const { data, isError } = useQuery({
-    queryKey: ['config', name.env, name.app, name.namespace, 'effective'],
-    queryFn: () => center().effective(name, 'draft'),
+    ...read.effectiveDraft(name),
     enabled,
   });
   return enabled && !isError ? data : undefined;

@@ -11,7 +11,8 @@ import { RestoreTitle } from '../activity/restore-note.js';
 import { read } from '../center.js';
 import { Author } from '../parts/author.js';
 import { Failure, Skeleton } from '../parts/failure.js';
-import { Diff, EffectiveDiffs } from '../parts/values.js';
+import { Effects } from '../parts/review.js';
+import { Diff } from '../parts/values.js';
 import { When } from '../parts/when.js';
 import { WriteButton } from '../parts/write-button.js';
 import { useRollback } from '../release/rollback-dialog.js';
@@ -215,7 +216,7 @@ function Detail({
       {back.dialog}
       {detail.isPending && <Skeleton rows={3} />}
       {detail.data !== undefined && <Changes key={`${release.release}/${against}`} detail={detail.data} />}
-      <EffectiveDiffs effective={detail.data?.effective} />
+      {detail.data !== undefined && <Effects documents={[detail.data]} effective={detail.data.effective} />}
     </div>
   );
 }

@@ -1,10 +1,4 @@
-import {
-  type ChangedSetting,
-  type ChangedValue,
-  type EffectiveChange,
-  lineDiff,
-  type SecretChange,
-} from '@conclave/center-api';
+import { type ChangedSetting, type ChangedValue, lineDiff, type SecretChange } from '@conclave/center-api';
 import { type ConfigValue, typedValue } from '@conclave/config-model';
 import { Fragment, type ReactElement, useMemo } from 'react';
 import { useTexts } from '../texts/texts.js';
@@ -130,61 +124,6 @@ function DiffTitle({
       {[name, by?.name].map((detail) => (detail ? ` · ${detail}` : '')).join('')}
       {by && <PipelineRun by={by} />}
     </div>
-  );
-}
-
-/** The changes of the namespaces that inherit. Those of the others equal the changes of their own documents. */
-export function EffectiveDiffs({
-  effective = [],
-}: {
-  readonly effective: readonly EffectiveChange[] | undefined;
-}): ReactElement[] {
-  const { say } = useTexts();
-  return effective
-    .filter(({ inherits }) => inherits === true)
-    .map(({ app, namespace, changes, isPartial }) => {
-      const title = say('effectiveOf', { name: `${app} / ${namespace}` });
-      return (
-        <section key={`${app}/${namespace}`} className="effective" aria-label={title}>
-          <h3>{title}</h3>
-          {changes.length > 0 && <Diff name="" changes={changes} />}
-          {isPartial === true && <p className="notice">{say('effectivePartial')}</p>}
-          {isPartial !== true && changes.length === 0 && <p className="dim">{say('noValueChanged')}</p>}
-        </section>
-      );
-    });
-}
-
-interface DocumentChanges {
-  readonly app: string;
-  readonly namespace: string;
-  readonly changes?: readonly ChangedValue[];
-  readonly settings?: readonly ChangedSetting[];
-}
-
-/** The changes of several namespaces, followed by their effect after inheritance. */
-export function DocumentDiffs({
-  documents,
-  effective,
-}: {
-  readonly documents: readonly DocumentChanges[];
-  readonly effective: readonly EffectiveChange[] | undefined;
-}): ReactElement {
-  const { say } = useTexts();
-  return (
-    <>
-      {documents.map(({ app, namespace, changes = [], settings = [] }) => {
-        const name = `${app} / ${namespace}`;
-        return changes.length + settings.length === 0 ? (
-          <p key={name} className="body">
-            {say('approvalNoValues', { name })}
-          </p>
-        ) : (
-          <Diff key={name} name={name} changes={changes} settings={settings} />
-        );
-      })}
-      <EffectiveDiffs effective={effective} />
-    </>
   );
 }
 

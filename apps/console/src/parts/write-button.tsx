@@ -1,13 +1,18 @@
 import './denial.css';
-import { allows, type ConfigRole, type Scope } from '@conclave/center-api';
+import { allows, type ConfigRole, type NamespaceName, type Scope } from '@conclave/center-api';
 import { useQuery } from '@tanstack/react-query';
-import { type ComponentProps, type HTMLAttributes, type ReactElement } from 'react';
+import { type ComponentProps, createContext, type HTMLAttributes, type ReactElement, use } from 'react';
 import { read } from '../center.js';
 import { useTexts } from '../texts/texts.js';
 import { useConnection } from './connection.js';
 
 /** The permission that a control requires. The center checks it again. */
 export type Needs = 'root' | { readonly role: ConfigRole; readonly scope: Scope };
+
+/** Disables every control that edits this draft, with the reason. */
+export const EditLock = createContext<{ readonly name: NamespaceName; readonly reason: string } | undefined>(
+  undefined,
+);
 
 /** What managing an app's tokens and roles requires. */
 export function appAdmin({ env, app }: { readonly env: string; readonly app: string }): Needs {
@@ -24,11 +29,14 @@ export function useNeedsAll(role: ConfigRole, scopes: readonly Scope[]): Needs {
 export function useDenials(): (needs: Needs | undefined) => string | undefined {
   const { say } = useTexts();
   const { data: session } = useQuery(read.session());
+  const lock = use(EditLock);
   return (needs) => {
     if (needs === undefined || session === undefined) return undefined;
     if (needs === 'root') return session.isAdministrator === true ? undefined : say('needsRoot');
-    if (allows(session.grants, needs.role, needs.scope)) return undefined;
     const { env = '*', app = '*', namespace = '*' } = needs.scope;
+    const isLocked = lock?.name.env === env && lock.name.app === app && lock.name.namespace === namespace;
+    if (isLocked && needs.role === 'editor') return lock.reason;
+    if (allows(session.grants, needs.role, needs.scope)) return undefined;
     return say('needsRole', { role: needs.role, place: `${env}/${app}/${namespace}` });
   };
 }

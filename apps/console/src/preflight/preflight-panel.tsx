@@ -1,11 +1,14 @@
 import './preflight.css';
 import {
+  type MergedPreflightGroup,
+  mergedPreflightGroups,
   type Preflight,
   type PreflightGroup,
   type PreflightOptions,
   type PreflightResource,
 } from '@conclave/center-api';
 import { type ReactElement } from 'react';
+import { NameList } from '../parts/review.js';
 import { useTexts } from '../texts/texts.js';
 import { type PreflightQuery } from './use-preflight.js';
 
@@ -73,7 +76,7 @@ export function PreflightPanel({
       </div>
       {note !== undefined && <p className="body dim">{note}</p>}
       <div className="list">
-        {groups.map((group, at) => (
+        {mergedPreflightGroups(groups).map((group, at) => (
           <Group key={at} group={group} />
         ))}
       </div>
@@ -106,7 +109,7 @@ export function PreflightResult({
         <span className={`chip ${tones[state]}`}>{say(`preflight_${state}`)}</span>
       </div>
       <div className="list">
-        {groups.map((group, at) => (
+        {mergedPreflightGroups(groups).map((group, at) => (
           <Group key={at} group={group} />
         ))}
       </div>
@@ -114,15 +117,16 @@ export function PreflightResult({
   );
 }
 
-function Group({ group }: { readonly group: PreflightGroup }) {
+function Group({ group }: { readonly group: MergedPreflightGroup }) {
   const { say } = useTexts();
-  const { app, build, instances, state, reason, checkedBy, violations, isRequired } = group;
+  const app = group.apps === undefined ? group.app : say('appCount', { count: group.apps.length });
+  const { apps, build, instances, state, reason, checkedBy, violations, isRequired } = group;
   const restartPaths = group.restartKeys && [...new Set(group.restartKeys.map(({ path }) => path))];
   const uncheckedPaths = group.uncheckedKeys && [...new Set(group.uncheckedKeys.map(({ path }) => path))];
   const size = instances === 0 ? say('preflightDeclared') : say('instanceCount', { count: instances });
   const names = [app, build && say('preflightBuild', { build }), size];
   const notes = [
-    group.isOtherApp && say('preflightOtherApp'),
+    group.isOtherApp && apps === undefined && say('preflightOtherApp'),
     reason && say(`preflightReason_${reason}`),
     isRequired && say('preflightRequired'),
     state === 'rejected' && !violations.some(({ isNew }) => isNew) && say('preflightHidden', { app }),
@@ -134,6 +138,7 @@ function Group({ group }: { readonly group: PreflightGroup }) {
     <div>
       <div className="grow problem">
         <span>{names.filter(Boolean).join(' · ')}</span>
+        <NameList names={apps ?? []} />
         {violations.map(({ namespace, message, isNew }) => (
           <span key={`${namespace} ${message} ${isNew}`} className={isNew ? 'mono violation' : 'mono dim'}>
             {namespace !== undefined && `${namespace} · `}

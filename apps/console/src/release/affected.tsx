@@ -1,4 +1,4 @@
-import { type Instance, type Trial } from '@conclave/center-api';
+import { type Instance, type Reach, type Trial } from '@conclave/center-api';
 import { Link } from '@tanstack/react-router';
 import { keyOf } from '../instances/instances-search.js';
 import { overriddenOf, takenBy } from '../instances/taking.js';
@@ -23,11 +23,14 @@ interface Remark {
 export function Affected({
   env,
   takers,
+  reach,
   drafts,
   trials,
 }: {
   readonly env: string;
+  /** The affected instances that the user can view. */
   readonly takers: readonly Instance[];
+  readonly reach: Reach | undefined;
   readonly drafts: readonly PlannedDraft[];
   readonly trials: readonly Trial[];
 }) {
@@ -41,16 +44,23 @@ export function Affected({
       <h2>{say('whoIsAffected')}</h2>
       <div className="body">
         <div style={{ fontSize: 20, lineHeight: '28px', fontWeight: 600 }}>
-          {say('instanceCount', { count: takers.length })}
+          {say('instanceCount', { count: reach?.instances ?? takers.length })}
         </div>
-        {apps.length > 0 && <p className="dim">{say('ofApps', { apps: apps.join(say('listSeparator')) })}</p>}
+        {reach === undefined ? (
+          apps.length > 0 && <p className="dim">{say('ofApps', { apps: apps.join(say('listSeparator')) })}</p>
+        ) : (
+          <p className="dim">
+            {say('reachApps', { count: reach.apps })}
+            {reach.hiddenApps > 0 && say('sentenceGap') + say('reachHidden', { count: reach.hiddenApps })}
+          </p>
+        )}
         {judged !== undefined && (
           <p className="small dim" style={{ marginTop: 4 }}>
             {say('acceptedTrial', { instance: judged.instance })}
           </p>
         )}
       </div>
-      <Groups groups={groups} isOfOneApp={apps.length === 1} />
+      <Groups groups={groups} isOfOneApp={(reach?.apps ?? apps.length) === 1} />
       <Remarks env={env} remarks={remarks} />
     </div>
   );
@@ -65,6 +75,7 @@ function Groups({
 }) {
   const { say } = useTexts();
   const [only] = groups;
+  if (groups.length === 0) return null;
   if (groups.length === 1 && only?.labels === '') return null;
   return (
     <div className="list" style={{ borderTop: '1px solid var(--line)' }}>

@@ -1,17 +1,18 @@
-import { type EffectiveChange } from '@conclave/center-api';
+import { type ReleaseOutcome } from '@conclave/center-api';
 import { Link } from '@tanstack/react-router';
 import { type ReactElement } from 'react';
-import { Diff, EffectiveDiffs } from '../parts/values.js';
+import { Effects } from '../parts/review.js';
+import { Diff } from '../parts/values.js';
 import { useTexts } from '../texts/texts.js';
 import { type PlannedDraft } from './planned-drafts.js';
 
 /** Exactly what the release changes. */
 export function DraftChanges({
   drafts,
-  effective,
+  preview,
 }: {
   readonly drafts: readonly PlannedDraft[];
-  readonly effective: readonly EffectiveChange[] | undefined;
+  readonly preview: ReleaseOutcome | undefined;
 }): ReactElement {
   const { say } = useTexts();
   const isAllLeftOut =
@@ -22,7 +23,7 @@ export function DraftChanges({
       {drafts.map((draft) => (
         <Draft key={draft.state.namespace} draft={draft} />
       ))}
-      <EffectiveDiffs effective={effective} />
+      {preview !== undefined && <Effects {...preview} />}
       {drafts.length === 0 && <div className="empty">{say('tickSomething')}</div>}
       {isAllLeftOut && <div className="empty">{say('abortedNothingLeft')}</div>}
     </section>

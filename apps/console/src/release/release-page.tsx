@@ -8,13 +8,12 @@ import {
 import { useMutation, useQueries, useQuery } from '@tanstack/react-query';
 import { useNavigate, useParams } from '@tanstack/react-router';
 import { type ReactElement, useState } from 'react';
-import { useRequestRole } from '../approval/approval-queries.js';
-import { ReleaseLabel } from '../approval/release-label.js';
+import { RequestNote, useDraftRequests } from '../approval/draft-requests.js';
 import { center, queries, read } from '../center.js';
 import { DraftWarnings } from '../declared/key-warnings.js';
 import { takenBy } from '../instances/taking.js';
 import { Failure, Skeleton } from '../parts/failure.js';
-import { useDenial, useNeedsAll, WriteButton } from '../parts/write-button.js';
+import { useNeedsAll, WriteButton } from '../parts/write-button.js';
 import { MissingKeys } from '../secrets/missing-keys.js';
 import { PreflightPanel, releaseOptions } from '../preflight/preflight-panel.js';
 import {
@@ -32,6 +31,8 @@ import { TryDialog } from '../trial/try-dialog.js';
 import { Affected } from './affected.js';
 import { AbortedChanges, DraftChanges } from './draft-changes.js';
 import { plannedDraft } from './planned-drafts.js';
+import { ReleaseButton } from './release-button.js';
+import { useReach } from './use-reach.js';
 
 /** Shows the changes of a release and the affected instances, with one button that releases. */
 export function ReleasePage() {
@@ -73,6 +74,8 @@ function Composer({
     instances,
     released.map(({ state }) => state),
   );
+  const reach = useReach(states, check);
+  const requests = useDraftRequests(env, states);
   const changes = drafts.reduce((sum, { count }) => sum + count, 0);
   return (
     <>
@@ -82,20 +85,24 @@ function Composer({
           <p>{say('releaseTo', { env })}</p>
         </div>
       </div>
+      {requests.map((request) => (
+        <RequestNote key={request.id} request={request} />
+      ))}
       <div className="composer">
         <Choice drafted={drafted} left={left} setLeft={setLeft} />
         <div>
-          <DraftChanges drafts={drafts} effective={check.data?.effective} />
+          <DraftChanges drafts={drafts} preview={check.data} />
           <AbortedChanges drafts={drafts} isIncluded={includeAborted} include={setIncludeAborted} />
         </div>
-        <Affected env={env} takers={takers} drafts={released} trials={trials} />
+        <Affected env={env} takers={takers} reach={reach} drafts={released} trials={trials} />
       </div>
       <div style={{ marginTop: 16 }}>
         <RolloutNotes env={env} app={app} namespaces={names} />
         <TrialNotes trials={trials} states={states} />
       </div>
       <Confirm
-        {...{ env, states, check, includeAborted, takers }}
+        {...{ env, states, check, includeAborted }}
+        instanceCount={reach?.instances ?? takers.length}
         readers={readersOf(instances, states)}
         isTried={trials.length > 0}
       />
@@ -168,8 +175,8 @@ interface ConfirmProps {
   readonly states: readonly NamespaceState[];
   readonly check: PreflightQuery;
   readonly includeAborted: boolean;
-  /** The instances that the release affects. */
-  readonly takers: readonly Instance[];
+  /** The number of instances that the release affects, including those that the user cannot view. */
+  readonly instanceCount: number;
   /** The instances that use any of the drafts, including those that the release leaves out. */
   readonly readers: readonly Instance[];
   readonly isTried: boolean;
@@ -195,7 +202,7 @@ function CommentField({
   );
 }
 
-function Confirm({ env, states, check, includeAborted, takers, readers, isTried }: ConfirmProps) {
+function Confirm({ env, states, check, includeAborted, instanceCount, readers, isTried }: ConfirmProps) {
   const { say } = useTexts();
   const [comment, setComment] = useState('');
   const [isTrying, setIsTrying] = useState(false);
@@ -215,8 +222,6 @@ function Confirm({ env, states, check, includeAborted, takers, readers, isTried 
     onSuccess: useShowReleased(),
   });
   const needs = useNeedsAll('releaser', states);
-  const requestNeeds = useNeedsAll(useRequestRole(env), states);
-  const isReleaser = useDenial(needs) === undefined;
   const isWithholding = hasAborted(states) && !includeAborted;
   // Only the dry run knows what remains without the aborted changes.
   const hasNothing = isWithholding && (check.data?.documents.length ?? 0) === 0;
@@ -226,7 +231,11 @@ function Confirm({ env, states, check, includeAborted, takers, readers, isTried 
       {states.map((state) => (
         <DraftWarnings key={state.namespace} state={state} preflight={check.data?.preflight} />
       ))}
-      <PreflightPanel query={check} hasInstances={readers.length > 0} {...{ options, setOptions }} />
+      <PreflightPanel
+        query={check}
+        hasInstances={readers.length + instanceCount > 0}
+        {...{ options, setOptions }}
+      />
       <Failure error={releasing.error} />
       <MissingKeys error={releasing.error} override={releasing.mutate} />
       <form
@@ -245,14 +254,10 @@ function Confirm({ env, states, check, includeAborted, takers, readers, isTried 
           decision={{ options, setOptions }}
           disabled={isWrong || (!isWithholding && preflight === undefined)}
         />
-        <WriteButton
-          type="submit"
-          className="button primary"
-          needs={requestNeeds}
+        <ReleaseButton
+          {...{ env, states, preflight, includeAborted, instanceCount, isTried }}
           disabled={releasing.isPending || isWrong || hasNothing || preflight === undefined}
-        >
-          <ReleaseLabel env={env} isTried={isTried} isReleaser={isReleaser} count={takers.length} />
-        </WriteButton>
+        />
       </form>
       {isTrying && (
         <TryDialog

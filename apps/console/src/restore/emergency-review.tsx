@@ -7,7 +7,7 @@ import { center, read } from '../center.js';
 import { Ask } from '../parts/ask.js';
 import { Author } from '../parts/author.js';
 import { Failure, Skeleton } from '../parts/failure.js';
-import { DocumentDiffs } from '../parts/values.js';
+import { DocumentDiffs } from '../parts/review.js';
 import { When } from '../parts/when.js';
 import { ReasonButton, useDenial, useNeedsAll } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';

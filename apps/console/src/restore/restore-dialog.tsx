@@ -154,7 +154,7 @@ function Confirmation({ request, preview, isTyping, onRestored, onClose }: Confi
               )
             }
           >
-            {say(emergency ? 'emergencyConfirm' : needsApproval ? 'approvalRequestOnly' : 'restoreConfirm')}
+            {say(emergency ? 'emergencyConfirm' : needsApproval ? 'approvalRequest' : 'restoreConfirm')}
           </WriteButton>
         </div>
       </div>

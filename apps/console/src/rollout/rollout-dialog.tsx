@@ -1,5 +1,6 @@
 import './rollout.css';
 import {
+  type ApprovalRequest,
   completePlan,
   type NamespaceState,
   parseLabels,
@@ -9,10 +10,11 @@ import {
 import { keepPreviousData, useMutation, useQuery } from '@tanstack/react-query';
 import { useNavigate } from '@tanstack/react-router';
 import { type ReactElement, useState } from 'react';
-import { useRequestRole } from '../approval/approval-queries.js';
+import { useIsProtected, useRequestRole } from '../approval/approval-queries.js';
+import { useMatchingRequest } from '../approval/draft-requests.js';
 import { center } from '../center.js';
 import { Ask } from '../parts/ask.js';
-import { DocumentDiffs } from '../parts/values.js';
+import { DocumentDiffs } from '../parts/review.js';
 import { useDenial, useNeedsAll, WriteButton } from '../parts/write-button.js';
 import { type Decision, PreflightPanel, releaseOptions } from '../preflight/preflight-panel.js';
 import {
@@ -38,7 +40,7 @@ const defaults = { steps: '1, 10%, 100%', minutes: '5', labels: '', manual: fals
 const namedMax = 5;
 
 /** A Chinese keyboard types full-width commas and percent signs. @throws CenterError for a malformed field. */
-function planOf({ steps, minutes, labels, manual }: typeof defaults): RolloutPlan {
+function planOf({ steps, minutes, labels, manual }: typeof defaults): Required<RolloutPlan> {
   const items = (text: string): readonly string[] =>
     text
       .split(/[,，]/)
@@ -98,7 +100,10 @@ function RolloutDialog({ release, onClose }: { readonly release: Release; readon
     },
     onError: (error) => void (isPreflightFailure(error) && check.refetch()),
   });
-  const isReleaser = useDenial(useNeedsAll('releaser', states)) === undefined;
+  const label = useStartLabel(release, {
+    plan: preview.isSuccess && !preview.isPlaceholderData ? planOf(fields) : undefined,
+    preflight,
+  });
   const isReviewed = preflight !== undefined && (!isWithholding || check.data !== undefined);
   const error = preview.error ?? starting.error;
   return (
@@ -129,12 +134,24 @@ function RolloutDialog({ release, onClose }: { readonly release: Release; readon
             disabled={starting.isPending || !preview.isSuccess || !isReviewed}
             onClick={() => starting.mutate(undefined)}
           >
-            {say(!isReleaser ? 'approvalRequestOnly' : fields.manual ? 'rolloutStartGray' : 'rolloutStart')}
+            {say(label)}
           </WriteButton>
         </div>
       </div>
     </Ask>
   );
+}
+
+function useStartLabel(
+  { env, states }: Release,
+  terms: Pick<ApprovalRequest, 'plan' | 'preflight'>,
+): 'approvalRequest' | 'approvalView' | 'rolloutStart' | 'rolloutStartGray' {
+  const isProtected = useIsProtected(env);
+  const isReleaser = useDenial(useNeedsAll('releaser', states)) === undefined;
+  const request = useMatchingRequest(env, states, { kind: 'rollout', ...terms });
+  if (isProtected && request === undefined) return 'approvalRequest';
+  if (isProtected && (request?.state !== 'approved' || !isReleaser)) return 'approvalView';
+  return terms.plan?.manual === true ? 'rolloutStartGray' : 'rolloutStart';
 }
 
 /** The changes and the preflight result of a rollout that takes more than the page's release. */
@@ -151,7 +168,7 @@ function WholeDrafts({
       <p className="notice">{say('abortedInRollout')}</p>
       {check.data !== undefined && (
         <section className="panel changes-preview" aria-label={say('whatChanges')} tabIndex={0}>
-          <DocumentDiffs documents={check.data.documents} effective={check.data.effective} />
+          <DocumentDiffs {...check.data} />
         </section>
       )}
       <PreflightPanel query={check} hasInstances {...decision} />

@@ -8,7 +8,7 @@ import { Ask } from '../parts/ask.js';
 import { Author } from '../parts/author.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { OverrideField } from '../parts/override-field.js';
-import { DocumentDiffs } from '../parts/values.js';
+import { DocumentDiffs } from '../parts/review.js';
 import { When } from '../parts/when.js';
 import { useNeedsAll, WriteButton } from '../parts/write-button.js';
 import { isPreflightFailure } from '../preflight/use-preflight.js';

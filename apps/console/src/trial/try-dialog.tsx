@@ -2,6 +2,7 @@ import './trial.css';
 import { type DraftToRelease, type Instance } from '@conclave/center-api';
 import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
+import { useIsProtected } from '../approval/approval-queries.js';
 import { center, queries } from '../center.js';
 import { isFound, keyOf, labelsOf } from '../instances/instances-search.js';
 import { Ask } from '../parts/ask.js';
@@ -43,6 +44,7 @@ export function TryDialog({
     <Ask title={say('tryTitle')} onClose={onClose}>
       <p className="dim" style={{ marginBottom: 12 }}>
         {say('tryText')}
+        {useIsProtected(env) && say('sentenceGap') + say('approvalTrial')}
       </p>
       <input
         className="field"

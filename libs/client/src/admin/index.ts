@@ -69,6 +69,7 @@ export {
   type EditDraft,
   type EffectiveChange,
   type EffectiveConfig,
+  type Reach,
   type ElectionDetail,
   type Env,
   type EnvironmentPair,

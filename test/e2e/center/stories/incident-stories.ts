@@ -139,7 +139,7 @@ export function incidentStories(ui: ProductionConsole): void {
     await ui.text('Includes the older secret apiKey').waitFor();
     await team.approver.approvals.approve({ env: 'prod', id: ui.page.url().split('/').at(-1)! });
     await ui.page.reload();
-    await ui.button(/^Apply/).click();
+    await ui.button('Restore now').click();
     await rows()
       .filter({ hasText: /apiKey.*Restored to.*Approved by orders-approver/ })
       .waitFor();

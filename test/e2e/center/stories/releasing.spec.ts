@@ -3,6 +3,7 @@ import { type Locator } from 'playwright-core';
 import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { browserPath, obstacles } from '../browser.js';
 import { Retries } from '../retries.js';
+import { approvalStories } from './approval-stories.js';
 import { addBilling, type Billing } from './billing.js';
 import { outageStories } from './outage-stories.js';
 import { ProductionConsole } from './production-console.js';
@@ -268,13 +269,15 @@ describe.skipIf(browserPath === undefined)('releasing in the console', () => {
     await team.release('dev', 'billing');
     const set = { 'retry.max': 50, 'replicas.0.host': 'db-2', pin: '1234' };
     await team.editor.editDraft(base, { set, remove: ['token'], cleartext: true });
-    const effective = region('Effective values of feed / billing, after inheritance');
+    const effective = region('Same change in feed / billing');
     await ui.openAs('feed-releaser', '/dev/feed/-/release');
-    await effective.getByText('+ db-2').waitFor();
+    await effective.waitFor();
+    await ui.text('Reaches 1 app.').waitFor();
+    expect(await page.getByText('+ db-2').count()).toBe(1);
     await ui.button('Roll out gradually').click();
     await ui.button('Start rollout').click();
     await page.waitForURL(/rollouts/);
-    await effective.getByText('+ 50').waitFor();
+    await effective.waitFor();
     expect(await region('Changes').innerText()).toMatch(/replicas\.0\.host[^]*- db-1\s+\+ db-2/);
     await ui.text('secret removed').waitFor();
     await ui.text('which every viewer can read').waitFor();
@@ -291,7 +294,7 @@ describe.skipIf(browserPath === undefined)('releasing in the console', () => {
     await ui.button('Promote anyway').click();
     await ui.text('Promoted to all instances').waitFor();
     await ui.open('/dev/feed/base?view=history');
-    await effective.getByText('+ 50').waitFor();
+    await effective.waitFor();
   });
 
   it('names all namespaces of a rollout, and shows what its abort could not return to a draft', async () => {
@@ -310,46 +313,7 @@ describe.skipIf(browserPath === undefined)('releasing in the console', () => {
     await ui.page.getByText('frozen-gateway').waitFor();
   });
 
-  it('requests approval as an editor and as a releaser, and a second releaser approves and applies', async () => {
-    const { page } = ui;
-    const { shop, instances } = ui.fixture;
-    const inProd = instances.filter(({ id }) => id.startsWith('shop-prod-'));
-    const running = (): number[] => inProd.map(({ config }) => config.value.maxRetries);
-    ui.expectErrors(/status of 403/);
-    await shop.editor.editDraft({ env: 'prod', app: 'shop', namespace: 'main' }, { set: { 'retry.max': 7 } });
-    await ui.openAs('shop-editor', '/prod/shop/-/release');
-    await region('Preflight').getByText('Checked by').first().waitFor();
-    await ui.button('Request approval').click();
-    expect(await ui.button('Approve').getAttribute('aria-description')).toContain('releaser role');
-    await ui.button('Withdraw').click();
-    await ui.text('Withdrawn').waitFor();
-    await ui.openAs('shop-releaser', '/prod/shop/-/release');
-    await ui.button('Request approval or release').click();
-    expect(await ui.button('Approve').getAttribute('aria-description')).toContain('another releaser');
-    await ui.open('/-/environments');
-    const prod = page.getByRole('region', { name: 'prod' });
-    await expect.poll(() => prod.getByLabel('Protected', { exact: true }).isChecked()).toBe(true);
-    await ui.openAs('shop-approver', '/prod');
-    await page.getByRole('link', { name: /Release of shop \/ main · Awaits approval/ }).click();
-    await ui.text('+ 7').waitFor();
-    await ui.text('shop / main is used by 2 instances').waitFor();
-    await region('Preflight at the time of the request').getByText('Passed').first().waitFor();
-    expect(await obstacles(page)).toEqual([]);
-    await ui.button('Approve').click();
-    await ui.button('Apply').waitFor();
-    expect(running()).toEqual([3, 3]);
-    await ui.button('Apply').click();
-    await page.waitForURL(/released$/);
-    await expect.poll(running).toEqual([7, 7]);
-    expect((await shop.viewer.approvals.list('prod')).requests[0]).toMatchObject({
-      state: 'used',
-      requested: { by: { name: 'shop-releaser' } },
-      decided: { by: { name: 'shop-approver' } },
-    });
-    await ui.open('/prod/-/approvals');
-    await ui.text(/Applied/).waitFor();
-  });
-
+  approvalStories(ui);
   rollbackStories(ui);
   outageStories(ui);
 

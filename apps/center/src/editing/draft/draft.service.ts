@@ -127,7 +127,7 @@ export class DraftService {
     const merged = await mergeBases(this.client, id.env, document, bases);
     const changes =
       draft && problemOf(draft) === undefined
-        ? { effective: await this.changes.ofProposal(principal, id.env, [{ ...draft, id }]) }
+        ? await this.changes.preview(principal, id.env, [{ ...draft, id }])
         : {};
     return withInheritedSecrets(this.declaredSecrets, id.env, { ...merged, hiddenBases, ...changes });
   }

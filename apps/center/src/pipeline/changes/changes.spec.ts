@@ -86,6 +86,24 @@ describe('the effective change', () => {
     expect((await preview(shared, userWith('ann', 'config:releaser:prod/shop/*'))).effective).toEqual([own]);
   });
 
+  it('reaches stopped and running apps, and only counts those that the user cannot view', async () => {
+    const unchanged = [{ app: 'shop', namespace: 'billing' }];
+    expect((await preview(shared)).reach).toEqual({ apps: 2, hiddenApps: 0, instances: 0, unchanged });
+    await world.instance('pay', 'main', {});
+    const owner = userWith('ann', 'config:releaser:prod/shop/*');
+    const reach = { apps: 2, hiddenApps: 1, instances: 1, unchanged };
+    await expect
+      .poll(async () => (await world.center.drafts.effective(owner, shared, true)).reach)
+      .toEqual(reach);
+    const narrow = userWith('bob', 'config:releaser:prod/shop/shared');
+    expect((await preview(shared, narrow)).reach).toEqual({ ...reach, unchanged: [] });
+  });
+
+  it('has no reach where nothing else uses the namespace', async () => {
+    await world.save(billing, 'level: error\n', ['shop/shared']);
+    expect(await preview()).not.toHaveProperty('reach');
+  });
+
   it('stays in the history after later releases, also of the dependent', async () => {
     const { effective } = await world.release(shared);
     await released(pay, 'own: 2\n', []);

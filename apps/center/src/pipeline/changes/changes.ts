@@ -1,4 +1,9 @@
-import { type EffectiveChange, type ReleasedDocument } from '@conclave/center-api';
+import {
+  type EffectiveChange,
+  type Reach,
+  type ReleasedDocument,
+  type ReleaseOutcome,
+} from '@conclave/center-api';
 import { type Revision } from '@conclave/client';
 import {
   type ChangeNotes,
@@ -9,6 +14,7 @@ import {
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { DeclaredSecrets } from '../../fleet/declared/declared-secrets.js';
+import { Instances } from '../../fleet/instance/instances.js';
 import { Principal } from '../../platform/access/principal.js';
 import { dependentsOf, distinctRefs, includesRef } from '../../platform/namespace/dependents.js';
 import { settingChanges } from '../../platform/namespace/inheritance.js';
@@ -30,14 +36,16 @@ import { ReleaseChains } from './release-chains.js';
 import { ReleasedLayers, withPublicPast } from './released-layers.js';
 
 /** A widely shared namespace must not make a release slow, or its response huge. */
-const namespacesMax = 200;
+const dependentsMax = 200;
 const leavesMax = 10_000;
 
 type Proposed = Version & { readonly id: NamespaceId; readonly changes?: ChangeNotes };
 
 /** A change of an environment, and the namespaces that it can affect. */
 interface Transition {
+  /** The changed namespaces, followed by their dependents. */
   readonly ids: readonly NamespaceId[];
+  readonly changedCount: number;
   readonly before: Layers;
   readonly after: Layers;
 }
@@ -60,6 +68,7 @@ export class Changes {
     private readonly declared: DeclaredSecrets,
     private readonly secrets: DocumentSecrets,
     private readonly chains: ReleaseChains,
+    private readonly instances: Instances,
   ) {}
 
   newMasking(): Masking {
@@ -87,7 +96,59 @@ export class Changes {
     const layers = new ReleasedLayers(this.client, env, caller, await this.publics.read());
     const own = documents.map(({ id }) => id);
     const ids = await this.listed(caller, [...own, ...(await this.dependents(own))]);
-    return this.shown(caller, { ids, before: layers.at(), after: layers.with(documents) });
+    return this.shown(caller, {
+      ids,
+      changedCount: own.length,
+      before: layers.at(),
+      after: layers.with(documents),
+    });
+  }
+
+  /** {@link ofProposal}, with the reach of a shared change. The caller must be a viewer of the documents. */
+  async preview(
+    caller: RoleHolder,
+    env: string,
+    documents: readonly Proposed[],
+  ): Promise<Pick<ReleaseOutcome, 'effective' | 'reach'>> {
+    const effective = await this.ofProposal(caller, env, documents);
+    const reach = await this.reach(
+      caller,
+      env,
+      documents.map(({ id }) => id),
+      effective,
+    );
+    return { effective, ...(reach && { reach }) };
+  }
+
+  /** Undefined for a change that no other namespace or app gets. */
+  private async reach(
+    caller: RoleHolder,
+    env: string,
+    changed: readonly NamespaceId[],
+    effective: readonly EffectiveChange[],
+  ): Promise<Reach | undefined> {
+    const deletions = await this.tombstones.read();
+    const links = await Promise.all(
+      changed.map(async (id) => (await this.dependents([id])).filter((each) => !deletions.hides(each))),
+    );
+    const dependents = links.flat().filter((id) => !includesRef(changed, id));
+    const readers = (await this.instances.readers(env, changed)).map(({ id }) => id.app);
+    const owners = new Set(changed.map(({ app }) => app));
+    if (dependents.length === 0 && readers.every((app) => owners.has(app))) return undefined;
+    // The app of a base counts only if it uses that base itself.
+    const users = [...links.flat(), ...changed.filter((_, at) => links[at]?.length === 0)];
+    const apps = new Set([...users.map(({ app }) => app), ...readers]);
+    const visible = await this.listed(caller, dependents);
+    const known = new Set([...owners, ...visible.map(({ app }) => app)]);
+    const affected = new Set(effective.map(formatRef));
+    return {
+      apps: apps.size,
+      hiddenApps: [...apps].filter((app) => !known.has(app) && !caller.may('viewer', { env, app })).length,
+      instances: readers.length,
+      unchanged: visible
+        .filter((id) => !affected.has(formatRef(id)))
+        .map(({ app, namespace }) => ({ app, namespace })),
+    };
   }
 
   /** The effective change of the release at this revision, for these of its namespaces and their dependents. */
@@ -133,11 +194,12 @@ export class Changes {
           : [],
     );
     const dependents = await this.listed(caller, await this.dependents(released));
-    const candidates = [...dependents, ...(await this.listed(caller, later)).slice(0, namespacesMax)];
+    const candidates = [...dependents, ...(await this.listed(caller, later)).slice(0, dependentsMax)];
     const bases = await Promise.all(candidates.map(async (id) => (await after(id))?.extends));
     const linked = candidates.filter((_, at) => released.some((id) => includesRef(bases[at], id)));
     return {
       ids: distinctRefs([...released, ...linked]),
+      changedCount: released.length,
       before: layers.with(known?.before ?? [], layers.atRevision(this.chains, revision - 1n)),
       after,
     };
@@ -158,14 +220,14 @@ export class Changes {
 
   private async shown(
     caller: RoleHolder,
-    { ids, before, after }: Transition,
+    { ids, changedCount, before, after }: Transition,
     masking: Masking = this.newMasking(),
   ): Promise<readonly EffectiveChange[]> {
     const shown: EffectiveChange[] = [];
     let room = leavesMax;
     for (const [at, id] of ids.entries()) {
       const { app, namespace } = id;
-      if (at >= namespacesMax) {
+      if (at >= changedCount + dependentsMax) {
         shown.push({ app, namespace, changes: [], inherits: true, isPartial: true });
         continue;
       }

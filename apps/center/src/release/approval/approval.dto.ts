@@ -9,8 +9,10 @@ export class ProtectedEnvParams {
 }
 
 export class ApprovalParams extends ProtectedEnvParams {
-  @ApiProperty({ description: 'The id of the request.' })
-  @Matches(/^[0-9a-f]{32}$/, { message: 'id must be the whole request id, which has 32 hexadecimal digits' })
+  @ApiProperty({ description: 'The id of the request, or a unique prefix of at least 4 digits.' })
+  @Matches(/^[0-9a-f]{4,32}$/, {
+    message: 'id must be a request id, or at least its first 4 hexadecimal digits',
+  })
   readonly id!: string;
 }
 

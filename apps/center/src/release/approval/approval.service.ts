@@ -25,6 +25,7 @@ import {
 import { type DocumentToRelease } from '../../pipeline/publishing/release-request.js';
 import { type Principal } from '../../platform/access/principal.js';
 import { audited } from '../../platform/audit-log/audit-entry.js';
+import { findByIdPrefix } from '../../platform/dto/id-prefix.js';
 import { currentVersion } from '../../platform/namespace/stored-namespace.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
@@ -172,7 +173,7 @@ export class ApprovalService {
       editors,
       ...(cannotApprove && { cannotApprove }),
       diffs: await Promise.all(diffs),
-      effective: await this.changes.ofProposal(principal, env, documents),
+      ...(await this.changes.preview(principal, env, documents)),
       ...(preflightResult && { preflightResult: { ...preflightResult, groups } }),
       ...(await this.restoreNotes(principal, row)),
     };
@@ -199,10 +200,13 @@ export class ApprovalService {
     name: RequestName,
   ): Promise<{ row: RequestRow; revision: Revision }> {
     principal.checkAnyRole();
-    const entry = await this.client.kv.get(requestKey(name));
-    const row = decodeRequest(entry?.text, this.clock.wall());
-    if (entry !== null && row !== undefined && canView(principal, row))
-      return { row: await this.gate.current(row), revision: entry.modRevision };
+    const { entries } = await this.client.kv.range(requestKey(name), { prefix: true });
+    const candidates = entries.flatMap(({ text, modRevision: revision }) => {
+      const row = decodeRequest(text, this.clock.wall());
+      return row !== undefined && canView(principal, row) ? { id: row.id, row, revision } : [];
+    });
+    const found = findByIdPrefix(candidates, name.id);
+    if (found !== undefined) return { row: await this.gate.current(found.row), revision: found.revision };
     const message = `request '${name.id}' does not exist in '${name.env}', or has expired; to list requests, run: conclave config approval list`;
     throw new CenterError({ code: 'not-found', message });
   }

@@ -3,6 +3,7 @@ import { currentKey } from '@conclave/config-model';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Principal } from '../../platform/access/principal.js';
 import { encodeFlags, secretFlagsKey } from '../../fleet/declared/secret-flags.js';
+import { decodeRequest, encodeRequest, requestKey } from '../../pipeline/protection/request-row.js';
 import { ReleasePipeline } from '../../pipeline/publishing/release-pipeline.js';
 import { planRelease } from '../direct/planned-release.js';
 import { ann as anonymous, billing, limits, RolloutWorld } from '../../testing/rollout-world.js';
@@ -67,6 +68,18 @@ afterEach(async () => {
 });
 
 describe('a protected environment', () => {
+  it('finds a request by a prefix of its id, among those that the user can view', async () => {
+    await edit(2);
+    const { id } = await requestOf(release());
+    const short = { env, id: id.slice(0, 4) };
+    const row = decodeRequest((await world.store.kv.get(requestKey({ env, id })))?.text, 0)!;
+    const twin = { ...row, id: short.id.padEnd(32, '0'), documents: [{ app: 'pay', namespace: 'main' }] };
+    await world.store.kv.put(requestKey(twin), encodeRequest(twin));
+    await expect(approvals.decide(root, short, 'approved')).rejects.toThrow('several IDs begin with');
+    expect(await approvals.decide(bob, short, 'approved')).toMatchObject({ id, state: 'approved' });
+    expect(await stateOf({ env, id })).toBe('approved');
+  });
+
   it('holds a release until a second user approves it, and audits each step once', async () => {
     await edit(2);
     await world.whileTimePasses(center.releases.release(ann, { env, documents: [billing], dryRun: true }));

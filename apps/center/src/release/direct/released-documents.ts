@@ -56,8 +56,8 @@ export class ReleasedDocuments {
     env: string,
     known: KnownRelease,
     released?: Released,
-  ): Promise<Pick<ReleaseOutcome, 'effective'>> {
-    if (released === undefined) return { effective: await this.changes.ofProposal(caller, env, known.after) };
+  ): Promise<Pick<ReleaseOutcome, 'effective' | 'reach'>> {
+    if (released === undefined) return this.changes.preview(caller, env, known.after);
     try {
       await this.rows.view('config', released.revision);
       return {
@@ -80,5 +80,8 @@ interface Description {
   /** The number of instances that use any of the documents. */
   readonly instances: number;
   /** The changes after inheritance. Without `released`, they are a preview. */
-  readonly effective: (caller: Principal, released?: Released) => Promise<Pick<ReleaseOutcome, 'effective'>>;
+  readonly effective: (
+    caller: Principal,
+    released?: Released,
+  ) => Promise<Pick<ReleaseOutcome, 'effective' | 'reach'>>;
 }

@@ -7,6 +7,7 @@ import { type Principal } from '../../platform/access/principal.js';
 import { audited } from '../../platform/audit-log/audit-entry.js';
 import { couldView } from '../../platform/audit-log/audit-readers.js';
 import { canViewReleased } from '../../platform/namespace/sharing.js';
+import { findByIdPrefix } from '../../platform/dto/id-prefix.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { PublicNamespaces } from '../../platform/store/public-namespaces.js';
 import { StoreWriter, type Write } from '../../platform/store/store-writer.js';
@@ -47,7 +48,7 @@ export class EmergencyService {
   }
 
   async review(principal: Principal, name: EmergencyName, comment = ''): Promise<EmergencyRestore> {
-    const row = (await this.unreviewed(principal, name.env)).find(({ id }) => id === name.id);
+    const row = findByIdPrefix(await this.unreviewed(principal, name.env), name.id);
     if (row === undefined) throw notAwaited(name);
     principal.check('releaser', placesIn(row));
     if (

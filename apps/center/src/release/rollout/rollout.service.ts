@@ -16,6 +16,7 @@ import { checkNamespaceList } from '../../pipeline/publishing/publisher.js';
 import { ReleasePipeline } from '../../pipeline/publishing/release-pipeline.js';
 import { replanOnConflict } from '../../pipeline/publishing/release-request.js';
 import { type Principal } from '../../platform/access/principal.js';
+import { findByIdPrefix } from '../../platform/dto/id-prefix.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { planRelease } from '../direct/planned-release.js';
@@ -180,7 +181,7 @@ export class RolloutService {
       const stored = await this.find(principal, name);
       const { row } = stored;
       checkReleaser(principal, row);
-      if (row.end === undefined) return (await change(stored)) ? this.get(principal, name) : undefined;
+      if (row.end === undefined) return (await change(stored)) ? this.get(principal, row) : undefined;
       if (row.end.state === goal) return this.views.detail(principal, row);
       const remedy =
         row.end.state === 'promoted'
@@ -237,6 +238,9 @@ export class RolloutService {
     if (stored !== undefined && canView(principal, stored.row)) {
       if (this.isRecent(stored.row) || (await this.frozen.ids(name.env)).includes(name.id)) return stored;
     }
+    const listed = findByIdPrefix(await this.list(principal, name.env), name.id);
+    const completed = listed && (await this.rollouts.get(listed));
+    if (completed !== undefined) return completed;
     const message = `there is no rollout '${name.id}' in '${name.env}'; to list rollouts, run: conclave config rollout list`;
     throw new CenterError({ code: 'not-found', message });
   }

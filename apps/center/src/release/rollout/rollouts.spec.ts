@@ -43,6 +43,10 @@ describe('a staged rollout', () => {
       ['pod-4', 'pod-5'],
     ]);
     const rollout = await world.rollOut(staged);
+    const byPrefix = (length: number) =>
+      world.any.rollouts.get(ann, { env: 'prod', id: rollout.id.slice(0, length) });
+    expect((await byPrefix(4)).id).toBe(rollout.id);
+    await expect(byPrefix(3)).rejects.toMatchObject({ code: 'not-found' });
     expect(await after('19s', rollout)).toMatchObject({ state: 'running', step: 0, healthy: 1 });
     expect([world.running(2), await draftOf()]).toEqual([['pod-1'], undefined]);
     await world.conclave.advance('5s');

@@ -1,0 +1,37 @@
+import { type NamespaceState, type PreflightOptions } from '@conclave/center-api';
+import { type ReactElement } from 'react';
+import { useIsProtected, useRequestRole } from '../approval/approval-queries.js';
+import { useMatchingRequest } from '../approval/draft-requests.js';
+import { useDenial, useNeedsAll, WriteButton } from '../parts/write-button.js';
+import { useTexts } from '../texts/texts.js';
+
+interface Props {
+  readonly env: string;
+  readonly states: readonly NamespaceState[];
+  readonly preflight: PreflightOptions | undefined;
+  readonly includeAborted: boolean;
+  readonly instanceCount: number;
+  readonly isTried: boolean;
+  readonly disabled: boolean;
+}
+
+/** Submits the release page. In a protected environment, that creates a request, opens it, or applies it. */
+export function ReleaseButton({ env, states, preflight, includeAborted, ...props }: Props): ReactElement {
+  const { say } = useTexts();
+  const isProtected = useIsProtected(env);
+  const needs = useNeedsAll(useRequestRole(env), states);
+  const isReleaser = useDenial(useNeedsAll('releaser', states)) === undefined;
+  const request = useMatchingRequest(env, states, {
+    kind: 'release',
+    preflight,
+    ...(includeAborted && { includeAborted }),
+  });
+  const releases = !isProtected || (request?.state === 'approved' && isReleaser);
+  return (
+    <WriteButton type="submit" className="button primary" needs={needs} disabled={props.disabled}>
+      {releases
+        ? say(props.isTried ? 'releaseToAll' : 'releaseToInstances', { count: props.instanceCount })
+        : say(request === undefined ? 'approvalRequest' : 'approvalView')}
+    </WriteButton>
+  );
+}

@@ -1,0 +1,71 @@
+import { type Locator } from 'playwright-core';
+import { expect, it } from 'vitest';
+import { obstacles } from '../browser.js';
+import { addBilling } from './billing.js';
+import { type ProductionConsole } from './production-console.js';
+
+export function approvalStories(ui: ProductionConsole): void {
+  const region = (name: string): Locator => ui.page.getByRole('region', { name, exact: true });
+
+  it('requests approval as an editor and as a releaser, and a second releaser approves and applies', async () => {
+    const { page } = ui;
+    const { shop, instances } = ui.fixture;
+    const inProd = instances.filter(({ id }) => id.startsWith('shop-prod-'));
+    const running = (): number[] => inProd.map(({ config }) => config.value.maxRetries);
+    ui.expectErrors(/status of 403/);
+    await shop.editor.editDraft({ env: 'prod', app: 'shop', namespace: 'main' }, { set: { 'retry.max': 7 } });
+    await ui.openAs('shop-editor', '/prod/shop/-/release');
+    await region('Preflight').getByText('Checked by').first().waitFor();
+    await ui.button('Request approval').click();
+    expect(await ui.button('Approve').getAttribute('aria-description')).toContain('releaser role');
+    await ui.button('Withdraw request').click();
+    await ui.text('Withdrawn').waitFor();
+    await ui.openAs('shop-releaser', '/prod/shop/-/release');
+    await ui.button('Request approval').click();
+    expect(await ui.button('Approve').getAttribute('aria-description')).toContain('another releaser');
+    await ui.open('/-/environments');
+    const prod = page.getByRole('region', { name: 'prod' });
+    await expect.poll(() => prod.getByLabel('Protected', { exact: true }).isChecked()).toBe(true);
+    await ui.openAs('shop-approver', '/prod');
+    await page.getByRole('link', { name: /Release of shop \/ main · Awaits approval/ }).click();
+    await ui.text('+ 7').waitFor();
+    await ui.text('shop / main is used by 2 instances').waitFor();
+    await region('Preflight at the time of the request').getByText('Passed').first().waitFor();
+    expect(await obstacles(page)).toEqual([]);
+    await ui.button('Approve').click();
+    await ui.button('Release to 2 instances').waitFor();
+    expect(running()).toEqual([3, 3]);
+    await ui.button('Release to 2 instances').click();
+    await page.waitForURL(/released$/);
+    await expect.poll(running).toEqual([7, 7]);
+    expect((await shop.viewer.approvals.list('prod')).requests[0]).toMatchObject({
+      state: 'used',
+      requested: { by: { name: 'shop-releaser' } },
+      decided: { by: { name: 'shop-approver' } },
+    });
+    await ui.open('/prod/-/approvals');
+    await ui.text(/Applied/).waitFor();
+  });
+
+  it('shows a request next to its draft, and unlocks the draft only after a warning', async () => {
+    const { team, name, edit, release } = await addBilling(ui.fixture, 'toll', 'prod');
+    await release({ fee: 1 });
+    await edit({ fee: 2 });
+    const documents = [{ app: name.app, namespace: name.namespace }];
+    await expect(team.editor.release({ env: 'prod', documents })).rejects.toThrow('awaits approval');
+    await ui.openAs('toll-releaser', '/prod/toll/-/release');
+    await ui.button('View request').waitFor();
+    const [request] = (await team.approver.approvals.list('prod')).requests;
+    await team.approver.approvals.approve(request!);
+    await ui.open('/prod/toll/-/release');
+    await ui.button('Release to 0 instances').waitFor();
+    await ui.open('/prod/toll/billing');
+    await ui.text('Release of toll / billing · Approved, not applied').waitFor();
+    expect(await ui.button(/^Discard/).getAttribute('aria-description')).toContain('Edit anyway');
+    expect(await obstacles(ui.page)).toEqual([]);
+    await ui.button('Edit anyway').click();
+    await ui.button(/^Discard/).click();
+    await ui.dialog.getByRole('button', { name: /^Discard/ }).click();
+    await ui.text('Approved, not applied').waitFor({ state: 'detached' });
+  });
+}
