@@ -5,6 +5,7 @@ import { type FormEvent, type ReactNode, useState } from 'react';
 import { center, queries } from '../center.js';
 import { ownerOf } from '../lifecycle/lifecycle-queries.js';
 import { Ask } from '../parts/ask.js';
+import { ErrorText } from '../parts/failure.js';
 import { type Needs, WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
 
@@ -104,7 +105,7 @@ export function NameForm({
       </form>
       {making.error !== null && (
         <div className="error" role="alert">
-          {making.error.message}
+          <ErrorText error={making.error} />
         </div>
       )}
     </Ask>

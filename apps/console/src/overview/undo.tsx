@@ -1,5 +1,6 @@
 import { type NumberedRelease } from '@conclave/center-api';
 import { type ReactElement } from 'react';
+import { ErrorText } from '../parts/failure.js';
 import { useNeedsAll, WriteButton } from '../parts/write-button.js';
 import { useRollback } from '../release/rollback-dialog.js';
 import { useTexts } from '../texts/texts.js';
@@ -32,7 +33,7 @@ export function Undo({
       </WriteButton>
       {undo.error !== null && (
         <div className="error" role="alert">
-          {undo.error.message}
+          <ErrorText error={undo.error} />
         </div>
       )}
       {undo.dialog}

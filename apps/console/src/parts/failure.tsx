@@ -1,3 +1,4 @@
+import { chineseError } from '../texts/center-errors.js';
 import { useTexts } from '../texts/texts.js';
 
 /** Shows an error with the message of the config center, which includes the remedy. */
@@ -6,7 +7,9 @@ export function Failure({ error, retry }: { readonly error: unknown; readonly re
   if (error === null || error === undefined) return null;
   return (
     <div className="notice bad row" role="alert">
-      <span className="grow">{error instanceof Error ? error.message : String(error)}</span>
+      <span className="grow">
+        <ErrorText error={error} />
+      </span>
       {retry !== undefined && (
         <button type="button" className="button" onClick={retry}>
           {say('tryAgain')}
@@ -14,6 +17,13 @@ export function Failure({ error, retry }: { readonly error: unknown; readonly re
       )}
     </div>
   );
+}
+
+/** An error's message in the language of the page. */
+export function ErrorText({ error }: { readonly error: unknown }): string {
+  const { language } = useTexts();
+  if (!(error instanceof Error)) return String(error ?? '');
+  return language === 'zh' ? chineseError(error) : error.message;
 }
 
 export function Skeleton({ rows = 6 }: { readonly rows?: number }) {

@@ -8,6 +8,7 @@ import {
   type PreflightResource,
 } from '@conclave/center-api';
 import { type ReactElement } from 'react';
+import { ErrorText } from '../parts/failure.js';
 import { NameList } from '../parts/review.js';
 import { useTexts } from '../texts/texts.js';
 import { type PreflightQuery } from './use-preflight.js';
@@ -56,7 +57,11 @@ export function PreflightPanel({
     resources.some(({ reason }) => reason === 'not-requested'),
   );
   const note =
-    error?.message ?? (hasInstances || groups.length > 0 ? undefined : say('preflightNoInstances'));
+    error === null ? (
+      !hasInstances && groups.length === 0 && say('preflightNoInstances')
+    ) : (
+      <ErrorText error={error} />
+    );
   return (
     <section className="panel preflight" aria-label={say('preflight')}>
       <div className="head row">
@@ -74,7 +79,7 @@ export function PreflightPanel({
           </button>
         )}
       </div>
-      {note !== undefined && <p className="body dim">{note}</p>}
+      {note !== false && <p className="body dim">{note}</p>}
       <div className="list">
         {mergedPreflightGroups(groups).map((group, at) => (
           <Group key={at} group={group} />

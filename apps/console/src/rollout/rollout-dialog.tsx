@@ -14,6 +14,7 @@ import { useIsProtected, useRequestRole } from '../approval/approval-queries.js'
 import { useMatchingRequest } from '../approval/draft-requests.js';
 import { center } from '../center.js';
 import { Ask } from '../parts/ask.js';
+import { ErrorText } from '../parts/failure.js';
 import { DocumentDiffs } from '../parts/review.js';
 import { useDenial, useNeedsAll, WriteButton } from '../parts/write-button.js';
 import { type Decision, PreflightPanel, releaseOptions } from '../preflight/preflight-panel.js';
@@ -121,7 +122,7 @@ function RolloutDialog({ release, onClose }: { readonly release: Release; readon
         {preview.data !== undefined && preview.error === null && <Preview preview={preview.data} />}
         {error !== null && (
           <div className="error rollout-wrap" role="alert">
-            {error.message}
+            <ErrorText error={error} />
           </div>
         )}
         <MissingKeys error={starting.error} override={starting.mutate} />

@@ -6,7 +6,7 @@ import { type ReactElement, useState } from 'react';
 import { center } from '../center.js';
 import { Ask } from '../parts/ask.js';
 import { Author } from '../parts/author.js';
-import { Failure, Skeleton } from '../parts/failure.js';
+import { ErrorText, Failure, Skeleton } from '../parts/failure.js';
 import { OverrideField } from '../parts/override-field.js';
 import { DocumentDiffs } from '../parts/review.js';
 import { When } from '../parts/when.js';
@@ -113,7 +113,7 @@ function Controls({ rollout }: { readonly rollout: Rollout }) {
     <>
       <div className="rollout-buttons">
         <span className="grow error" role="alert">
-          {control.error?.message}
+          <ErrorText error={control.error} />
         </span>
         <WriteButton {...shared} className="button danger" onClick={() => control.mutate('abort')}>
           {say('rollout_abort')}

@@ -1,6 +1,7 @@
 import { type NamespaceState, type Trial, type TriedDraft } from '@conclave/center-api';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { authorName, center, queries, read } from '../center.js';
+import { ErrorText } from '../parts/failure.js';
 import { useNeedsAll, WriteButton } from '../parts/write-button.js';
 import { RestartNote } from '../instances/restart-note.js';
 import { stateDots } from '../instances/release-state.js';
@@ -82,7 +83,7 @@ function Note({ trial, states }: { readonly trial: Trial; readonly states: reado
         {hasMoved && <div className="dim">{say('trialMoved')}</div>}
         {ending.error !== null && (
           <div className="error" role="alert">
-            {ending.error.message}
+            <ErrorText error={ending.error} />
           </div>
         )}
       </div>

@@ -6,6 +6,7 @@ import { useIsProtected } from '../approval/approval-queries.js';
 import { center, queries } from '../center.js';
 import { isFound, keyOf, labelsOf } from '../instances/instances-search.js';
 import { Ask } from '../parts/ask.js';
+import { ErrorText } from '../parts/failure.js';
 import { When } from '../parts/when.js';
 import { WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
@@ -58,7 +59,7 @@ export function TryDialog({
       />
       {starting.error !== null && (
         <div className="error" role="alert">
-          {starting.error.message}
+          <ErrorText error={starting.error} />
         </div>
       )}
       <div className="choices">

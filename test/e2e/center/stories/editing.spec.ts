@@ -419,5 +419,8 @@ describe.skipIf(browserPath === undefined)('editing in the console', () => {
     await page.getByText('最近变更').first().waitFor();
     expect(await obstacles(page)).toEqual([]);
     expect(await page.evaluate('document.documentElement.dataset.theme')).toBe('dark');
+    ui.expectErrors(/status of 404/);
+    await page.goto(page.url().replace(/\/dev.*/, '/prod/-/approvals/abcd'));
+    await page.getByText('prod 环境中没有请求 abcd').waitFor();
   });
 });

@@ -1,0 +1,87 @@
+import { CenterError, type FailureCode, type FailureReason } from '@conclave/center-api';
+
+/**
+ * The center's common messages, in its own words, with their Chinese text. `{name}` carries a part of the message
+ * over, and `…` skips one. `test/architecture/center-errors.spec.ts` fails when the center rewords a message.
+ */
+const messages: Readonly<Record<string, string>> = {
+  'invalid username or password': '用户名或密码错误。',
+  'too many failed logins; retry in a minute': '登录失败次数过多，请一分钟后重试。',
+  'too many concurrent logins; retry in a few seconds': '同时登录的用户过多，请几秒后重试。',
+  'authentication required: credentials are missing or invalid': '尚未登录或登录已失效，请重新登录。',
+  '{user} needs the role root for this; …': '{user} 需要 root 角色，未做任何更改。请联系管理员授权。',
+  '{user} needs the role {role} for {place}; …':
+    '{user} 需要 {place} 的 {role} 角色，未做任何更改。请联系管理员授权。',
+  '… cannot be reached; check the URL, and that the server is running':
+    '无法连接配置中心。请检查网络，并确认服务正在运行。',
+  'the store is unavailable; …; try again when a majority of its members is running':
+    '存储不可用，未做任何更改。请在多数成员恢复运行后重试。',
+  'the draft of {name} changed after you loaded it; nothing was saved; reload it':
+    '{name} 的草稿在你加载之后已被修改，本次未保存。请重新加载。',
+  'release {number} was published after you loaded the draft; nothing was changed; review the draft again':
+    '你加载草稿之后，版本 {number} 已发布，本次未做任何更改。请重新检查草稿。',
+  '{name} was edited … you reviewed it; nothing was released; review it again':
+    '{name} 在你检查之后又被修改，本次未发布。请重新检查。',
+  '{name} was released … you reviewed it; nothing was released; review it again':
+    '{name} 在你检查之后有了新的发布，本次未发布。请重新检查。',
+  'the current release of {name} is {current}, not {seen}; nothing was changed; review it again':
+    '{name} 的当前版本是 {current}，而不是 {seen}，未做任何更改。请重新检查。',
+  '{name} has only one release, so there is nothing to roll back to; release corrected values instead':
+    '{name} 只有一个版本，无法回滚。请发布修正后的值。',
+  'no changes in {name}: there is nothing to release': '{name} 没有可发布的修改。',
+  '{name} is already in rollout {id}; nothing was changed; promote or abort that rollout first':
+    '{name} 正在进行灰度发布 {id}，未做任何更改。请先全量发布或中止该灰度。',
+  "request '{id}' does not exist in '{env}', or has expired; …":
+    '{env} 环境中没有请求 {id}，或该请求已过期。',
+  "there is no rollout '{id}' in '{env}'; …": '{env} 环境中没有灰度发布 {id}。',
+  'request … is outdated, because a draft or release has changed…':
+    '草稿或版本已变化，此请求已过时，未做任何更改。请重新申请审批。',
+  "…: '{name}' is not a name; it has 1 to 63 of a-z, 0-9, …":
+    '“{name}”不是有效的名称。名称由 1 到 63 个小写字母、数字、“.”、“_”或“-”组成，并以字母或数字开头。',
+  "the user '{name}' already exists; nothing was changed": '用户 {name} 已存在，未做任何更改。',
+  "the … '{name}' already exists": '{name} 已存在，请换一个名称。',
+};
+
+/** For other messages, which follow in English because they have the details. */
+const summaries: Readonly<Record<FailureCode, string> & Partial<Record<FailureReason, string>>> = {
+  invalid: '请求无效',
+  'not-found': '对象不存在',
+  'already-exists': '对象已存在',
+  conflict: '与当前状态冲突，请刷新后检查',
+  'login-needed': '登录未通过验证',
+  forbidden: '不允许此操作',
+  unavailable: '服务暂时不可用，请稍后重试',
+  'unknown-outcome': '结果未知，请先确认更改是否已生效，再决定是否重试',
+  defect: '配置中心内部错误',
+  deleted: '对象已被删除',
+  'in-use': '对象仍在使用中，未删除',
+  'aborted-changes': '草稿中只有已中止灰度的变更，未发布',
+  'preflight-rejected': '预检未通过，未发布。请修正配置，或填写原因后忽略预检',
+  'preflight-unacknowledged': '其他应用未通过预检，未发布。请修正配置，或确认接受该结果',
+  'no-master-key': '配置中心缺少主密钥，无法处理密文',
+  'missing-keys': '有实例缺少解密所需的密钥',
+  'approval-required': '此环境受保护，变更须经审批并由发布者执行',
+  'history-too-short': '保留的发布历史不足以恢复到该时间',
+  'emergency-denied': '不符合紧急恢复的条件，请申请审批',
+  'store-full': '存储空间已达配额',
+  'not-a-center': '响应并非来自配置中心，请检查代理设置',
+};
+
+const patterns = Object.entries(messages).map(([english, chinese]) => {
+  const source = english
+    .replace(/[.*+?^$()|[\]\\]/g, '\\$&')
+    .replace(/\{(\w+)\}/g, '(?<$1>[^;]+?)')
+    .replaceAll('…', '.*');
+  return { pattern: new RegExp(`^${source}$`), chinese };
+});
+
+export function chineseError(error: Error): string {
+  const { message } = error;
+  const known = patterns.find(({ pattern }) => pattern.test(message));
+  if (known !== undefined)
+    return message.replace(known.pattern, known.chinese.replace(/\{(\w+)\}/g, '$$<$1>'));
+  if (!(error instanceof CenterError)) return message;
+  // A later center may have codes and reasons that this page does not know.
+  const summary: string | undefined = (error.reason && summaries[error.reason]) ?? summaries[error.code];
+  return summary === undefined ? message : `${summary}。详情：${message}`;
+}
