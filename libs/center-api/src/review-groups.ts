@@ -78,7 +78,10 @@ function fingerprint({ path, before, after, isSecret, secretChange }: LeafChange
   return JSON.stringify({ path, before, after, isSecret, secretChange });
 }
 
-/** `apps` is set where the group stands for several apps. */
+/** An approval request stores at most this many preflight groups. */
+export const requestPreflightGroupsMax = 20;
+
+/** `apps` is set where the group stands for several apps. Name them only if the user must acknowledge them. */
 export type MergedPreflightGroup = PreflightGroup & { readonly apps?: readonly string[] };
 
 /** Up to this many apps are easier to read in rows of their own, which also name builds and namespaces. */

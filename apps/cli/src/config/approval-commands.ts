@@ -3,6 +3,7 @@ import {
   type ApprovalReview,
   type ApprovalStep,
   type EmergencyRestore,
+  requestPreflightGroupsMax,
   type RestoreOutcome,
 } from '@conclave/center-api';
 import { type Actor, refText } from '@conclave/config-model';
@@ -206,6 +207,9 @@ function reviewLines(review: ApprovalReview): readonly string[] {
     ...(review.reach === undefined ? affectedAppLines(review.preflightResult) : []),
     ...(review.restoreNotes === undefined ? [] : exceptionLines(documents[0]!.app, review.restoreNotes)),
     ...(review.preflightResult === undefined ? [] : preflightLines(review.preflightResult)),
+    ...(review.preflightResult?.groups.length === requestPreflightGroupsMax
+      ? [`  a request keeps only the first ${requestPreflightGroupsMax} results, rejections first`]
+      : []),
   ];
 }
 

@@ -13,7 +13,7 @@ import { type Command } from 'commander';
 import { UsageError } from '../exit-codes.js';
 import { type Terminal } from '../terminal.js';
 import { visible } from '../table.js';
-import { counted, namesText } from './changes.js';
+import { counted } from './changes.js';
 
 export interface PreflightFlags {
   readonly check?: boolean;
@@ -113,7 +113,9 @@ function groupLines({
   uncheckedKeys,
   resources = [],
 }: MergedPreflightGroup): readonly string[] {
-  const subject = apps === undefined ? app : `${counted(apps.length, 'app')} (${namesText(apps)})`;
+  const blocking =
+    apps !== undefined && (state === 'rejected' || isRequired === true) ? ` (${apps.join(', ')})` : '';
+  const subject = apps === undefined ? app : counted(apps.length, 'app') + blocking;
   const name = build === undefined ? subject : `${subject}, build ${build}`;
   const isHidden = state === 'rejected' && !violations.some(({ isNew }) => isNew);
   return [

@@ -46,6 +46,21 @@ function termsKey({ kind, plan, preflight, includeAborted }: Terms): string {
   ]);
 }
 
+export function RequestLink({
+  request: { env, id },
+  isPrimary = false,
+}: {
+  readonly request: ApprovalRequest;
+  readonly isPrimary?: boolean;
+}): ReactElement {
+  const { say } = useTexts();
+  return (
+    <Link className={isPrimary ? 'button primary' : 'button'} to="/$env/-/approvals/$id" params={{ env, id }}>
+      {say('approvalView')}
+    </Link>
+  );
+}
+
 export function RequestNote({
   request,
   children,
@@ -54,10 +69,10 @@ export function RequestNote({
   readonly children?: ReactNode;
 }): ReactElement {
   const { say } = useTexts();
-  const { env, id, state, requested } = request;
+  const { state, requested } = request;
   return (
     <div className="notice row" style={{ flexWrap: 'wrap' }} role="status">
-      <span style={{ flex: '1 1 240px' }}>
+      <span style={{ flex: '1 1 320px' }}>
         <strong>
           <RequestTitle request={request} /> · {say(`approvalState_${state}`)}
         </strong>
@@ -66,9 +81,7 @@ export function RequestNote({
         <br />
         {say('approvalEditWarning')}
       </span>
-      <Link className="button" to="/$env/-/approvals/$id" params={{ env, id }}>
-        {say('approvalView')}
-      </Link>
+      <RequestLink request={request} />
       {children}
     </div>
   );

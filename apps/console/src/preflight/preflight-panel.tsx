@@ -6,6 +6,7 @@ import {
   type PreflightGroup,
   type PreflightOptions,
   type PreflightResource,
+  requestPreflightGroupsMax,
 } from '@conclave/center-api';
 import { type ReactElement } from 'react';
 import { ErrorText } from '../parts/failure.js';
@@ -117,6 +118,9 @@ export function PreflightResult({
         {mergedPreflightGroups(groups).map((group, at) => (
           <Group key={at} group={group} />
         ))}
+        {groups.length === requestPreflightGroupsMax && (
+          <div className="small dim">{say('approvalPreflightLimit', { max: requestPreflightGroupsMax })}</div>
+        )}
       </div>
     </section>
   );
@@ -143,7 +147,7 @@ function Group({ group }: { readonly group: MergedPreflightGroup }) {
     <div>
       <div className="grow problem">
         <span>{names.filter(Boolean).join(' · ')}</span>
-        <NameList names={apps ?? []} />
+        {(state === 'rejected' || isRequired === true) && <NameList names={apps ?? []} />}
         {violations.map(({ namespace, message, isNew }) => (
           <span key={`${namespace} ${message} ${isNew}`} className={isNew ? 'mono violation' : 'mono dim'}>
             {namespace !== undefined && `${namespace} · `}

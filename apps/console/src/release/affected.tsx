@@ -60,7 +60,7 @@ export function Affected({
           </p>
         )}
       </div>
-      <Groups groups={groups} isOfOneApp={(reach?.apps ?? apps.length) === 1} />
+      {apps.length <= groupsMax && <Groups groups={groups} isOfOneApp={(reach?.apps ?? apps.length) === 1} />}
       <Remarks env={env} remarks={remarks} />
     </div>
   );

@@ -1,7 +1,7 @@
 import { type NamespaceState, type PreflightOptions } from '@conclave/center-api';
 import { type ReactElement } from 'react';
 import { useIsProtected, useRequestRole } from '../approval/approval-queries.js';
-import { useMatchingRequest } from '../approval/draft-requests.js';
+import { RequestLink, useMatchingRequest } from '../approval/draft-requests.js';
 import { useDenial, useNeedsAll, WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
 
@@ -27,11 +27,20 @@ export function ReleaseButton({ env, states, preflight, includeAborted, ...props
     ...(includeAborted && { includeAborted }),
   });
   const releases = !isProtected || (request?.state === 'approved' && isReleaser);
+  // An attempt would release if the request has just been approved. The disabled button also stops Enter.
+  if (request !== undefined && !releases) {
+    return (
+      <>
+        <button type="submit" disabled hidden />
+        <RequestLink request={request} isPrimary />
+      </>
+    );
+  }
   return (
     <WriteButton type="submit" className="button primary" needs={needs} disabled={props.disabled}>
       {releases
         ? say(props.isTried ? 'releaseToAll' : 'releaseToInstances', { count: props.instanceCount })
-        : say(request === undefined ? 'approvalRequest' : 'approvalView')}
+        : say('approvalRequest')}
     </WriteButton>
   );
 }

@@ -11,7 +11,7 @@ import { keepPreviousData, useMutation, useQuery } from '@tanstack/react-query';
 import { useNavigate } from '@tanstack/react-router';
 import { type ReactElement, useState } from 'react';
 import { useIsProtected, useRequestRole } from '../approval/approval-queries.js';
-import { useMatchingRequest } from '../approval/draft-requests.js';
+import { RequestLink, useMatchingRequest } from '../approval/draft-requests.js';
 import { center } from '../center.js';
 import { Ask } from '../parts/ask.js';
 import { ErrorText } from '../parts/failure.js';
@@ -101,10 +101,6 @@ function RolloutDialog({ release, onClose }: { readonly release: Release; readon
     },
     onError: (error) => void (isPreflightFailure(error) && check.refetch()),
   });
-  const label = useStartLabel(release, {
-    plan: preview.isSuccess && !preview.isPlaceholderData ? planOf(fields) : undefined,
-    preflight,
-  });
   const isReviewed = preflight !== undefined && (!isWithholding || check.data !== undefined);
   const error = preview.error ?? starting.error;
   return (
@@ -130,29 +126,40 @@ function RolloutDialog({ release, onClose }: { readonly release: Release; readon
           <button type="button" className="button" onClick={onClose}>
             {say('cancel')}
           </button>
-          <WriteButton
-            className="button primary"
+          <StartButton
+            release={release}
+            terms={{
+              plan: preview.isSuccess && !preview.isPlaceholderData ? planOf(fields) : undefined,
+              preflight,
+            }}
             disabled={starting.isPending || !preview.isSuccess || !isReviewed}
             onClick={() => starting.mutate(undefined)}
-          >
-            {say(label)}
-          </WriteButton>
+          />
         </div>
       </div>
     </Ask>
   );
 }
 
-function useStartLabel(
-  { env, states }: Release,
-  terms: Pick<ApprovalRequest, 'plan' | 'preflight'>,
-): 'approvalRequest' | 'approvalView' | 'rolloutStart' | 'rolloutStartGray' {
+interface StartProps {
+  readonly release: Release;
+  readonly terms: Pick<ApprovalRequest, 'plan' | 'preflight'>;
+  readonly disabled: boolean;
+  readonly onClick: () => void;
+}
+
+function StartButton({ release: { env, states }, terms, ...button }: StartProps): ReactElement {
+  const { say } = useTexts();
   const isProtected = useIsProtected(env);
   const isReleaser = useDenial(useNeedsAll('releaser', states)) === undefined;
   const request = useMatchingRequest(env, states, { kind: 'rollout', ...terms });
-  if (isProtected && request === undefined) return 'approvalRequest';
-  if (isProtected && (request?.state !== 'approved' || !isReleaser)) return 'approvalView';
-  return terms.plan?.manual === true ? 'rolloutStartGray' : 'rolloutStart';
+  const starts = !isProtected || (request?.state === 'approved' && isReleaser);
+  if (request !== undefined && !starts) return <RequestLink request={request} isPrimary />;
+  return (
+    <WriteButton className="button primary" {...button}>
+      {say(!starts ? 'approvalRequest' : terms.plan?.manual === true ? 'rolloutStartGray' : 'rolloutStart')}
+    </WriteButton>
+  );
 }
 
 /** The changes and the preflight result of a rollout that takes more than the page's release. */

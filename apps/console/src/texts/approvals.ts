@@ -75,6 +75,7 @@ export const approvalsEn = {
   approvalInstances_one: '{{name}} is used by {{count, number}} instance',
   approvalInstances_other: '{{name}} is used by {{count, number}} instances',
   approvalPreflight: 'Preflight at the time of the request',
+  approvalPreflightLimit: 'A request keeps only the first {{max}} results, rejections first.',
   approvalRollback:
     'The first undo of a whole release needs no approval. Any other rollback creates an approval request.',
 } as const;
@@ -124,7 +125,7 @@ export const approvalsZh: Record<keyof typeof approvalsEn, string> = {
   approvalApply_trial: '开始试运行',
   approvalApply_restore: '立即恢复',
   approvalApply_rollout: '开始分批发布',
-  approvalPendingText: '批准不会立即改变配置，之后还需由发布者执行。',
+  approvalPendingText: '批准后还需由发布者执行才会生效。',
   approvalView: '查看请求',
   approvalReviewChanges_one: '检查 {{count, number}} 项修改',
   approvalReviewChanges_other: '检查 {{count, number}} 项修改',
@@ -154,5 +155,6 @@ export const approvalsZh: Record<keyof typeof approvalsEn, string> = {
   approvalInstances_one: '{{count, number}} 个实例正在使用 {{name}}',
   approvalInstances_other: '{{count, number}} 个实例正在使用 {{name}}',
   approvalPreflight: '申请时的预检结果',
+  approvalPreflightLimit: '请求只保留前 {{max}} 条结果，拒绝的结果优先。',
   approvalRollback: '首次完整撤销一次发布无需审批，其他回滚会创建审批请求。',
 };

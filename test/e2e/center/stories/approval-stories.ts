@@ -54,7 +54,7 @@ export function approvalStories(ui: ProductionConsole): void {
     const documents = [{ app: name.app, namespace: name.namespace }];
     await expect(team.editor.release({ env: 'prod', documents })).rejects.toThrow('awaits approval');
     await ui.openAs('toll-releaser', '/prod/toll/-/release');
-    await ui.button('View request').waitFor();
+    await ui.page.locator('form').getByRole('link', { name: 'View request' }).waitFor();
     const [request] = (await team.approver.approvals.list('prod')).requests;
     await team.approver.approvals.approve(request!);
     await ui.open('/prod/toll/-/release');

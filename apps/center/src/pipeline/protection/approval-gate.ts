@@ -3,6 +3,7 @@ import {
   CenterError,
   type Preflight,
   type PreflightGroup,
+  requestPreflightGroupsMax,
   userKind,
 } from '@conclave/center-api';
 import { compare, type Entry, op, type Revision } from '@conclave/client';
@@ -38,8 +39,7 @@ import {
 } from './request-row.js';
 
 const prunedMax = 50;
-/** Limits for the preflight result in a request. */
-const groupsMax = 20;
+/** For each preflight group in a request. */
 const violationsMax = 5;
 
 interface Found {
@@ -197,7 +197,7 @@ export class ApprovalGate {
 /** The groups that did not pass come first, so that the limit hides no rejection. */
 function shortened(result: Preflight): Preflight {
   const rank = ({ state }: PreflightGroup): number => ['rejected', 'not-checked', 'passed'].indexOf(state);
-  const groups = [...result.groups].sort((a, b) => rank(a) - rank(b)).slice(0, groupsMax);
+  const groups = [...result.groups].sort((a, b) => rank(a) - rank(b)).slice(0, requestPreflightGroupsMax);
   return {
     ...result,
     groups: groups.map((group) => ({ ...group, violations: group.violations.slice(0, violationsMax) })),
