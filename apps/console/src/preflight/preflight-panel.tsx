@@ -1,11 +1,16 @@
 import './preflight.css';
 import {
+  type MergedPreflightGroup,
+  mergedPreflightGroups,
   type Preflight,
   type PreflightGroup,
   type PreflightOptions,
   type PreflightResource,
+  requestPreflightGroupsMax,
 } from '@conclave/center-api';
 import { type ReactElement } from 'react';
+import { ErrorText } from '../parts/failure.js';
+import { NameList } from '../parts/review.js';
 import { useTexts } from '../texts/texts.js';
 import { type PreflightQuery } from './use-preflight.js';
 
@@ -53,7 +58,11 @@ export function PreflightPanel({
     resources.some(({ reason }) => reason === 'not-requested'),
   );
   const note =
-    error?.message ?? (hasInstances || groups.length > 0 ? undefined : say('preflightNoInstances'));
+    error === null ? (
+      !hasInstances && groups.length === 0 && say('preflightNoInstances')
+    ) : (
+      <ErrorText error={error} />
+    );
   return (
     <section className="panel preflight" aria-label={say('preflight')}>
       <div className="head row">
@@ -71,9 +80,9 @@ export function PreflightPanel({
           </button>
         )}
       </div>
-      {note !== undefined && <p className="body dim">{note}</p>}
+      {note !== false && <p className="body dim">{note}</p>}
       <div className="list">
-        {groups.map((group, at) => (
+        {mergedPreflightGroups(groups).map((group, at) => (
           <Group key={at} group={group} />
         ))}
       </div>
@@ -106,23 +115,27 @@ export function PreflightResult({
         <span className={`chip ${tones[state]}`}>{say(`preflight_${state}`)}</span>
       </div>
       <div className="list">
-        {groups.map((group, at) => (
+        {mergedPreflightGroups(groups).map((group, at) => (
           <Group key={at} group={group} />
         ))}
+        {groups.length === requestPreflightGroupsMax && (
+          <div className="small dim">{say('approvalPreflightLimit', { max: requestPreflightGroupsMax })}</div>
+        )}
       </div>
     </section>
   );
 }
 
-function Group({ group }: { readonly group: PreflightGroup }) {
+function Group({ group }: { readonly group: MergedPreflightGroup }) {
   const { say } = useTexts();
-  const { app, build, instances, state, reason, checkedBy, violations, isRequired } = group;
+  const app = group.apps === undefined ? group.app : say('appCount', { count: group.apps.length });
+  const { apps, build, instances, state, reason, checkedBy, violations, isRequired } = group;
   const restartPaths = group.restartKeys && [...new Set(group.restartKeys.map(({ path }) => path))];
   const uncheckedPaths = group.uncheckedKeys && [...new Set(group.uncheckedKeys.map(({ path }) => path))];
   const size = instances === 0 ? say('preflightDeclared') : say('instanceCount', { count: instances });
   const names = [app, build && say('preflightBuild', { build }), size];
   const notes = [
-    group.isOtherApp && say('preflightOtherApp'),
+    group.isOtherApp && apps === undefined && say('preflightOtherApp'),
     reason && say(`preflightReason_${reason}`),
     isRequired && say('preflightRequired'),
     state === 'rejected' && !violations.some(({ isNew }) => isNew) && say('preflightHidden', { app }),
@@ -134,6 +147,7 @@ function Group({ group }: { readonly group: PreflightGroup }) {
     <div>
       <div className="grow problem">
         <span>{names.filter(Boolean).join(' · ')}</span>
+        {(state === 'rejected' || isRequired === true) && <NameList names={apps ?? []} />}
         {violations.map(({ namespace, message, isNew }) => (
           <span key={`${namespace} ${message} ${isNew}`} className={isNew ? 'mono violation' : 'mono dim'}>
             {namespace !== undefined && `${namespace} · `}

@@ -1,5 +1,6 @@
 import './rollout.css';
 import {
+  type ApprovalRequest,
   completePlan,
   type NamespaceState,
   parseLabels,
@@ -9,10 +10,12 @@ import {
 import { keepPreviousData, useMutation, useQuery } from '@tanstack/react-query';
 import { useNavigate } from '@tanstack/react-router';
 import { type ReactElement, useState } from 'react';
-import { useRequestRole } from '../approval/approval-queries.js';
+import { useIsProtected, useRequestRole } from '../approval/approval-queries.js';
+import { RequestLink, useMatchingRequest } from '../approval/draft-requests.js';
 import { center } from '../center.js';
 import { Ask } from '../parts/ask.js';
-import { DocumentDiffs } from '../parts/values.js';
+import { ErrorText } from '../parts/failure.js';
+import { DocumentDiffs } from '../parts/review.js';
 import { useDenial, useNeedsAll, WriteButton } from '../parts/write-button.js';
 import { type Decision, PreflightPanel, releaseOptions } from '../preflight/preflight-panel.js';
 import {
@@ -38,7 +41,7 @@ const defaults = { steps: '1, 10%, 100%', minutes: '5', labels: '', manual: fals
 const namedMax = 5;
 
 /** A Chinese keyboard types full-width commas and percent signs. @throws CenterError for a malformed field. */
-function planOf({ steps, minutes, labels, manual }: typeof defaults): RolloutPlan {
+function planOf({ steps, minutes, labels, manual }: typeof defaults): Required<RolloutPlan> {
   const items = (text: string): readonly string[] =>
     text
       .split(/[,，]/)
@@ -98,7 +101,6 @@ function RolloutDialog({ release, onClose }: { readonly release: Release; readon
     },
     onError: (error) => void (isPreflightFailure(error) && check.refetch()),
   });
-  const isReleaser = useDenial(useNeedsAll('releaser', states)) === undefined;
   const isReviewed = preflight !== undefined && (!isWithholding || check.data !== undefined);
   const error = preview.error ?? starting.error;
   return (
@@ -116,7 +118,7 @@ function RolloutDialog({ release, onClose }: { readonly release: Release; readon
         {preview.data !== undefined && preview.error === null && <Preview preview={preview.data} />}
         {error !== null && (
           <div className="error rollout-wrap" role="alert">
-            {error.message}
+            <ErrorText error={error} />
           </div>
         )}
         <MissingKeys error={starting.error} override={starting.mutate} />
@@ -124,16 +126,39 @@ function RolloutDialog({ release, onClose }: { readonly release: Release; readon
           <button type="button" className="button" onClick={onClose}>
             {say('cancel')}
           </button>
-          <WriteButton
-            className="button primary"
+          <StartButton
+            release={release}
+            terms={{
+              plan: preview.isSuccess && !preview.isPlaceholderData ? planOf(fields) : undefined,
+              preflight,
+            }}
             disabled={starting.isPending || !preview.isSuccess || !isReviewed}
             onClick={() => starting.mutate(undefined)}
-          >
-            {say(!isReleaser ? 'approvalRequestOnly' : fields.manual ? 'rolloutStartGray' : 'rolloutStart')}
-          </WriteButton>
+          />
         </div>
       </div>
     </Ask>
+  );
+}
+
+interface StartProps {
+  readonly release: Release;
+  readonly terms: Pick<ApprovalRequest, 'plan' | 'preflight'>;
+  readonly disabled: boolean;
+  readonly onClick: () => void;
+}
+
+function StartButton({ release: { env, states }, terms, ...button }: StartProps): ReactElement {
+  const { say } = useTexts();
+  const isProtected = useIsProtected(env);
+  const isReleaser = useDenial(useNeedsAll('releaser', states)) === undefined;
+  const request = useMatchingRequest(env, states, { kind: 'rollout', ...terms });
+  const starts = !isProtected || (request?.state === 'approved' && isReleaser);
+  if (request !== undefined && !starts) return <RequestLink request={request} isPrimary />;
+  return (
+    <WriteButton className="button primary" {...button}>
+      {say(!starts ? 'approvalRequest' : terms.plan?.manual === true ? 'rolloutStartGray' : 'rolloutStart')}
+    </WriteButton>
   );
 }
 
@@ -151,7 +176,7 @@ function WholeDrafts({
       <p className="notice">{say('abortedInRollout')}</p>
       {check.data !== undefined && (
         <section className="panel changes-preview" aria-label={say('whatChanges')} tabIndex={0}>
-          <DocumentDiffs documents={check.data.documents} effective={check.data.effective} />
+          <DocumentDiffs {...check.data} />
         </section>
       )}
       <PreflightPanel query={check} hasInstances {...decision} />

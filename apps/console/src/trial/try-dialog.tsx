@@ -2,9 +2,11 @@ import './trial.css';
 import { type DraftToRelease, type Instance } from '@conclave/center-api';
 import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
+import { useIsProtected } from '../approval/approval-queries.js';
 import { center, queries } from '../center.js';
 import { isFound, keyOf, labelsOf } from '../instances/instances-search.js';
 import { Ask } from '../parts/ask.js';
+import { ErrorText } from '../parts/failure.js';
 import { When } from '../parts/when.js';
 import { WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
@@ -43,6 +45,7 @@ export function TryDialog({
     <Ask title={say('tryTitle')} onClose={onClose}>
       <p className="dim" style={{ marginBottom: 12 }}>
         {say('tryText')}
+        {useIsProtected(env) && say('sentenceGap') + say('approvalTrial')}
       </p>
       <input
         className="field"
@@ -56,7 +59,7 @@ export function TryDialog({
       />
       {starting.error !== null && (
         <div className="error" role="alert">
-          {starting.error.message}
+          <ErrorText error={starting.error} />
         </div>
       )}
       <div className="choices">
