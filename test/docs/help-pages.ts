@@ -41,7 +41,7 @@ export function commandSections(): string {
 /** For each command, its section followed by those of its subcommands. */
 function sectionsOf(commands: readonly (readonly string[])[]): readonly string[] {
   if (commands.length === 0) return [];
-  const helps = outputsOf(commands.map((command) => [...command, '--help'])).map((help) =>
+  const helps = outputsOf(commands.map((command) => [...command, ...helpFlags(command)])).map((help) =>
     help.replace(/\n\nFor .*: conclave help connection$/, ''),
   );
   const children = commands.map((command, at) => subcommandsOf(command, helps[at]));
@@ -53,6 +53,11 @@ function sectionsOf(commands: readonly (readonly string[])[]): readonly string[]
       ...below.splice(0, children[at].length),
     ].join('\n'),
   );
+}
+
+/** Without `--all`, these two list only their daily commands. */
+function helpFlags(command: readonly string[]): readonly string[] {
+  return ['', 'config'].includes(command.join(' ')) ? ['--help', '--all'] : ['--help'];
 }
 
 function subcommandsOf(command: readonly string[], help: string): readonly (readonly string[])[] {

@@ -3,10 +3,12 @@ import { readCredentials } from './connection/credentials.js';
 import { type SharedFlags } from './connection/options.js';
 import { tlsFiles } from './connection/tls.js';
 import { exitCodes } from './exit-codes.js';
+import { asksForJson, parseCommandLine, reportFailure } from './failure-report.js';
 import { arrangeConfigHelp } from './help/config-help.js';
 import { connectionHint, helpTopic } from './help/topics.js';
 import { newPassword } from './new-password.js';
 import { processTerminal } from './process-terminal.js';
+import { runTextAsJson, type TextCommand } from './text-as-json.js';
 
 /**
  * Runs a command that connects to a config center or a cluster. Each kind loads only its own libraries.
@@ -40,10 +42,46 @@ export function readNewPassword(user: string): Promise<string> {
   return newPassword(processTerminal, user, undefined);
 }
 
+/** Prints the script of `conclave completion SHELL`. */
+export async function printCompletionScript(shell: string): Promise<void> {
+  const { completionScripts } = await import('./help/completion.js');
+  processTerminal.printDocument(completionScripts[shell] ?? '');
+}
+
+/** `conclave __complete`. @param others the commands that apps/cli does not define. */
+export async function printCompletions(others: readonly Command[], words: readonly string[]): Promise<void> {
+  const { clientCommands } = await import('./help/command-tree.js');
+  const { completions } = await import('./help/completion.js');
+  const found = completions([...others, ...clientCommands(processTerminal)], words);
+  if (found.length > 0) processTerminal.printDocument(found.map((each) => each.join('\t')).join('\n'));
+}
+
+/** Reports an unknown first word that is the name of a subcommand. Returns the exit code if it is one. */
+export async function suggestSubcommand(words: readonly string[]): Promise<number | undefined> {
+  const { clientCommands, commandsNamed } = await import('./help/command-tree.js');
+  const paths = commandsNamed(clientCommands(processTerminal), words[0] ?? '');
+  if (paths.length === 0) return undefined;
+  const suggestions = paths.map((path) => `\`conclave ${path}\``).join(', ');
+  const lines = [
+    `error: unknown command '${words[0]}'`,
+    `(Did you mean ${paths.length > 1 ? 'one of ' : ''}${suggestions}?)`,
+  ];
+  return reportFailure(processTerminal, asksForJson(words), { lines, exitCode: exitCodes.usage });
+}
+
+/** Runs a command of apps/server, with JSON output if the command line asks for it. Returns the exit code. */
+export function runTextCommand(words: readonly string[], run: TextCommand): Promise<number> {
+  return asksForJson(words) ? runTextAsJson(processTerminal, run) : run(process);
+}
+
+/** Runs a command line, and sets the exit code of a usage error. */
+export async function runProgram(program: Command, words: readonly string[]): Promise<void> {
+  const exitCode = await parseCommandLine(program, words, processTerminal);
+  if (exitCode !== undefined) done(exitCode);
+}
+
 function programFor(helpCommand: string): Command {
-  return new Command('conclave')
-    .showHelpAfterError(`(see \`conclave ${helpCommand}\`)`)
-    .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? exitCodes.done : exitCodes.usage));
+  return new Command('conclave').showHelpAfterError(`(see \`conclave ${helpCommand}\`)`);
 }
 
 function done(exitCode: number): void {
@@ -54,7 +92,7 @@ async function runLoginCommand(words: readonly string[]): Promise<void> {
   const { addLoginCommands } = await import('./login/login-program.js');
   const program = programFor(`help ${words[0]}`);
   addLoginCommands(program, processTerminal, done);
-  await program.parseAsync([...words], { from: 'user' });
+  await runProgram(program, words);
 }
 
 async function runConfigCommand(words: readonly string[]): Promise<void> {
@@ -65,6 +103,8 @@ async function runConfigCommand(words: readonly string[]): Promise<void> {
   const config = coordinationCommand(name, processTerminal, done) ?? configCommand(processTerminal, done);
   const commands = config.commands.flatMap((command) => [command, ...command.commands]);
   for (const command of [config, ...commands]) command.copyInheritedSettings(program);
-  if (name === 'config') arrangeConfigHelp(config);
-  await program.addCommand(config).parseAsync([...words], { from: 'user' });
+  const showsAll =
+    words.includes('--all') && words.slice(1).every((word) => /^(help|--help|-h|--all)$/.test(word));
+  if (name === 'config') arrangeConfigHelp(config, showsAll);
+  await runProgram(program.addCommand(config), showsAll ? [name, '--help'] : words);
 }

@@ -55,7 +55,7 @@ describe('the CLI', () => {
     expect(listed).not.toContain('\u001b');
     const release = `locks force-release job --scope global --key-prefix go/ --token ${revision} --reason stuck`;
     expect(await conclave(release)).toContain('may still be running');
-    expect(await conclave(release)).toMatch(/^exit 3: .*nothing was changed/);
+    expect(await conclave(release)).toMatch(/^exit 3: .*nothing was changed/s);
     expect((await client.leases.timeToLive(lease)).remainingSeconds).toBeGreaterThan(0n);
   });
 

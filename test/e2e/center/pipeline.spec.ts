@@ -82,7 +82,7 @@ describe('an invalid command line', () => {
 
   it.each([
     ['release bad/billing bad/limitz', "'bad/limitz' does not exist"],
-    ['release bad/billing --env=prdo', "'prdo' does not exist"],
+    ['release bad/billing --env=prdo', "no environment 'prdo'"],
     ['release bad/billing --wait 95', '--wait 95'],
     ['release bad/billing --timeout soon', '--timeout soon'],
     ['release bad/billing --rollback-on-failure', 'requires --wait'],

@@ -29,7 +29,7 @@ const prod = (namespace: string) => ({ env: 'prod', app, namespace });
 
 async function config(line: string): Promise<{ readonly code: number | string; readonly text: string }> {
   const { code, stdout, stderr } = await fixture.config(...line.split(' '));
-  return { code, text: stderr + stdout.toString() };
+  return { code, text: stderr.replace(/^environment: .*\n/, '') + stdout.toString() };
 }
 
 beforeAll(async () => {

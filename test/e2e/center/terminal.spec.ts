@@ -51,5 +51,6 @@ it.each([
   const env = { ...process.env, CONCLAVE_CENTER_URL: fixture.url };
   const child = spawn(process.execPath, [conclaveProgram, ...words], { env, timeout: 50_000 });
   child.stdout.destroy();
-  expect(await Promise.all([text(child.stderr), once(child, 'close')])).toEqual(['', [0, null]]);
+  const [stderr, status] = await Promise.all([text(child.stderr), once(child, 'close')]);
+  expect([stderr.replace(/^environment: .*\n/, ''), status]).toEqual(['', [0, null]]);
 });

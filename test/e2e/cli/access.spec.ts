@@ -120,7 +120,7 @@ it('disables authentication', async () => {
 });
 
 it('lists every cluster command in the help of the executable', async () => {
-  const help = (await conclave('--help')) + (await conclave('help aliases'));
+  const help = (await conclave('help --all')) + (await conclave('help aliases'));
   for (const command of operatorProgram({} as InteractiveTerminal, () => undefined).commands)
     expect(help).toContain(`\n  ${command.name()} `);
   expect(await conclave('snapshot --help')).toMatch(/ save .* status .* restore /s);

@@ -1,10 +1,12 @@
 import { Command, Option } from 'commander';
 import { documentFormats } from '@conclave/config-model';
 import { activeContext } from '../connection/context.js';
-import { addConnectionOptions, centerOptions, endpointsOption } from '../connection/options.js';
+import { addConnectionOptions, centerOptions, endpointsOption, wantsJson } from '../connection/options.js';
+import { reportFailure } from '../failure-report.js';
 import { type InteractiveTerminal } from '../terminal.js';
 import { addApprovals } from './approval-commands.js';
 import { check } from './check-command.js';
+import { enterEnvironment } from './command-environment.js';
 import { declared } from './declared-command.js';
 import { diff, discard, edit, extend, set } from './edit-commands.js';
 import { exportArguments, exportReleases } from './export-command.js';
@@ -95,15 +97,13 @@ export function centerCommands(
         let session: ConfigSession | undefined;
         try {
           session = await openSession(terminal, command, hasOwnEndpoints);
+          await enterEnvironment(session, command);
           // Commander appends the command itself to the arguments and options.
           done((await (run as unknown as Run<readonly unknown[]>)(session, ...given.slice(0, -1))) ?? 0);
         } catch (error) {
-          for (const line of [
-            ...(session?.explain(error) ?? errorLines(error)),
-            ...nextStepLines(error, command),
-          ])
-            terminal.tell(line);
-          done(exitCodeOf(error));
+          const lines = [...(session?.explain(error) ?? errorLines(error)), ...nextStepLines(error, command)];
+          const failure = { lines, exitCode: exitCodeOf(error), cause: error };
+          done(reportFailure(terminal, wantsJson(command.opts()), failure));
         }
       });
   };
@@ -121,7 +121,8 @@ async function openSession(
   const context = await activeContext(flags(), terminal.environment);
   const isDefaultEnv =
     command.getOptionValueSource('env') === 'default' && terminal.environment['CONCLAVE_ENV'] === undefined;
-  if (isDefaultEnv && context?.env !== undefined) command.setOptionValue('env', context.env);
+  if (isDefaultEnv && context?.env !== undefined)
+    command.setOptionValueWithSource('env', context.env, 'config');
   return ConfigSession.open(terminal, flags(), context);
 }
 

@@ -14,6 +14,7 @@ import {
 import { isImportableName, refText } from '@conclave/config-model';
 import { type Command, Option } from 'commander';
 import { exitCodes, UsageError } from '../exit-codes.js';
+import { reportFailure } from '../failure-report.js';
 import { tableLines } from '../table.js';
 import { counted } from './changes.js';
 import { cleartextLine } from './declared-command.js';
@@ -72,15 +73,15 @@ export async function importFiles(
   const { plan, isArchive } = await readAndPlan(session, source, flags);
   if (plan.documents.length + plan.rejected.length === 0) throw new UsageError(noDocuments);
   if (plan.rejected.length > 0 && (plan.documents.length === 0 || !(isArchive || flags.keepGoing === true))) {
-    for (const { file, reason } of plan.rejected) terminal.tell(`rejected ${file}: ${reason}`);
     const alternative = plan.documents.length === 0 ? '' : ', or add --keep-going to import the rest';
     const remedy = plan.rejected.every(({ code }) => code === 'forbidden')
       ? 'get the permissions for'
       : 'fix';
-    terminal.tell(
+    const lines = [
+      ...plan.rejected.map(({ file, reason }) => `rejected ${file}: ${reason}`),
       `nothing was imported; ${remedy} ${counted(plan.rejected.length, 'rejected file')}${alternative}`,
-    );
-    return exitCodeOfRejections(plan.rejected);
+    ];
+    return reportFailure(terminal, session.isJson, { lines, exitCode: exitCodeOfRejections(plan.rejected) });
   }
   const { dryRun = false } = flags;
   const result = dryRun ? plan : await writeImport(center, plan, progressLines(terminal, 'saved'));

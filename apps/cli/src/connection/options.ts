@@ -23,12 +23,17 @@ export function sharedOptions(): readonly Option[] {
     new Option('--cacert <file>', 'CA certificate file, or set CONCLAVE_CACERT'),
     new Option('--cert <file>', 'client certificate file, or set CONCLAVE_CERT'),
     new Option('--key <file>', 'client private key file, or set CONCLAVE_KEY'),
-    outputOption(),
+    ...outputOptions(),
   ];
 }
 
-export function outputOption(): Option {
-  return new Option('--output <format>', 'output format').choices(['table', 'json']);
+export function outputOptions(): readonly Option[] {
+  return [
+    new Option('--json', 'print the result as JSON, and an error as JSON on stderr').implies({
+      output: 'json',
+    }),
+    new Option('--output <format>', 'output format').choices(['table', 'json']),
+  ];
 }
 
 export function endpointsOption(): Option {

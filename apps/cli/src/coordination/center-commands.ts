@@ -22,6 +22,8 @@ const groups: Readonly<Record<string, readonly [string, (make: MakeCommand) => v
   tokens: ['create, list, upgrade and delete app tokens', addTokenCommands],
 };
 
+export const coordinationNames: readonly string[] = Object.keys(groups);
+
 /** `conclave locks`, `elections`, `jobs`, `services` or `tokens`; undefined for any other name. */
 export function coordinationCommand(
   name: string,
@@ -32,9 +34,6 @@ export function coordinationCommand(
   const [description, add] = groups[name]!;
   const group = new Command(name).description(description);
   add(centerCommands(group, terminal, done));
-  for (const command of group.commands) {
-    command.addOption(new Option('--json', 'same as --output json').implies({ output: 'json' }).hideHelp());
-  }
   return group;
 }
 

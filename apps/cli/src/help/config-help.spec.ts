@@ -5,7 +5,7 @@ import { arrangeConfigHelp } from './config-help.js';
 
 it('gives every config command a group, and an example that parses', () => {
   const config = configCommand({ environment: {} } as InteractiveTerminal, () => undefined);
-  arrangeConfigHelp(config);
+  arrangeConfigHelp(config, true);
   expect(/^.*commands:$/im.exec(config.helpInformation())?.[0]).toBe('Daily commands:');
   for (const command of config.commands) {
     let help = '';

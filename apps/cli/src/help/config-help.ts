@@ -1,4 +1,4 @@
-import { type Command } from 'commander';
+import { type Command, Help } from 'commander';
 
 /** The commands of `conclave config` by task, each with the arguments of an example. */
 const tasks: Readonly<Record<string, Readonly<Record<string, string>>>> = {
@@ -49,8 +49,14 @@ const tasks: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   },
 };
 
-/** Groups the list of commands by task. It has the daily examples, and each command's own help has one too. */
-export function arrangeConfigHelp(config: Command): void {
+const otherHeadings = Object.keys(tasks).slice(1);
+
+/**
+ * Groups the list of commands by task. It has the daily examples, and each command's own help has one too.
+ *
+ * @param showsAll describes the other commands too, instead of only naming them.
+ */
+export function arrangeConfigHelp(config: Command, showsAll: boolean): void {
   const entries = Object.entries(tasks).flatMap(([heading, examples], at) =>
     Object.entries(examples).map(([name, words]) => ({
       heading,
@@ -70,5 +76,17 @@ export function arrangeConfigHelp(config: Command): void {
   config.configureHelp({
     subcommandTerm: (command) => command.name(),
     visibleCommands: ({ commands }) => [...commands],
+    // Filtering `visibleCommands` would also limit the suggestions for a mistyped name.
+    formatItemList: (heading, items, help) =>
+      showsAll || !otherHeadings.includes(heading) ? Help.prototype.formatItemList(heading, items, help) : [],
   });
+  if (!showsAll) config.addHelpText('after', otherCommands());
+}
+
+function otherCommands(): string {
+  const help = new Help();
+  const rows = otherHeadings.map((heading) =>
+    help.formatItem(heading.replace(' commands:', ''), 8, Object.keys(tasks[heading]!).join(', '), help),
+  );
+  return ['', 'More commands, which `conclave config help --all` describes:', ...rows].join('\n');
 }

@@ -3,7 +3,7 @@ import { centerOptions, endpointsOption, sharedOptions, storeOptions } from '../
 
 /** Ends the help of each command that connects, instead of the flags themselves. */
 export const connectionHint =
-  '\nFor --context, --endpoints, --user, --output and TLS: conclave help connection';
+  '\nFor --context, --endpoints, --user, --json and TLS: conclave help connection';
 
 const precedence = `After \`conclave login\`, commands use the current context. --endpoints, --center,
 CONCLAVE_ENDPOINTS, CONCLAVE_CENTER_URL and CONCLAVE_URL disable all of it.
@@ -20,8 +20,6 @@ const aliases = `These forms also work. The help lists only those on the right.
   compaction             compact
   config diff --with     config compare --with
   -w, --write-out        --output
-  --json                 --output json, in locks, elections, jobs, services
-                         and tokens
   -V, --version          version`;
 
 /** The text of `conclave help connection` or `conclave help aliases`. */

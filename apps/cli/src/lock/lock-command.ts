@@ -1,5 +1,6 @@
 import { type Command } from 'commander';
 import { exitCodes, lockExitCodes, UsageError } from '../exit-codes.js';
+import { reportFailure } from '../failure-report.js';
 import { type DefineCommand } from '../operator/define-command.js';
 import { exitCodeOf } from '../operator/failures.js';
 import { type OperatorSession } from '../operator/session.js';
@@ -89,8 +90,11 @@ async function runLock(
     return await locked.run(supervisor, graceMs, passCredentials);
   } catch (error) {
     if (signal.aborted) return adoptExitStatus({ signal: signal.reason as NodeJS.Signals });
-    session.terminal.tell(`the command was not started: ${await session.explain(error)}`);
-    return exitCodeOf(error) === exitCodes.usage ? exitCodes.usage : lockExitCodes.failed;
+    return reportFailure(session.terminal, session.isJson, {
+      lines: [`the command was not started: ${await session.explain(error)}`],
+      exitCode: exitCodeOf(error) === exitCodes.usage ? exitCodes.usage : lockExitCodes.failed,
+      cause: error,
+    });
   } finally {
     restoreSignals();
   }

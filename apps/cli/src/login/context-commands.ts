@@ -1,27 +1,20 @@
 import { utcTime } from '../config/status-commands.js';
 import { readContexts, updateContexts, withContext } from '../connection/context-file.js';
 import { addressVariable, contextNamed, withStorePort } from '../connection/context.js';
-import { type SharedFlags, wantsJson } from '../connection/options.js';
 import { UsageError } from '../exit-codes.js';
 import { parseList } from '../operator/arguments.js';
 import { tableLines } from '../table.js';
 import { type Terminal } from '../terminal.js';
 import { parseUrls, type SettingFlags, withSettings } from './context-settings.js';
+import { type ContextSummary, summaryOf } from './context-summary.js';
 import { reportCurrent } from './login.js';
 import { discardSession } from './saved-session.js';
 
-export async function listContexts(terminal: Terminal, flags: SharedFlags): Promise<void> {
+export async function listContexts(terminal: Terminal): Promise<readonly ContextSummary[]> {
   const { environment, wallClock } = terminal;
   const { current, contexts } = await readContexts(environment);
-  const listed = contexts.map(({ name, centers, endpoints, env = 'dev', session }) => ({
-    name,
-    isCurrent: name === (environment['CONCLAVE_CONTEXT'] || current),
-    centers,
-    endpoints,
-    env,
-    user: session?.user,
-    expiresAt: session?.expiresAt,
-  }));
+  const selected = environment['CONCLAVE_CONTEXT'] || current;
+  const listed = contexts.map((context) => summaryOf(context, context.name === selected));
   const expiry = (at: number): string => (at <= wallClock.now() ? 'expired' : utcTime(at));
   const rows = listed.map(({ name, isCurrent, centers, endpoints, env, user = '-', expiresAt }) => [
     `${isCurrent ? '*' : ' '} ${name}`,
@@ -34,30 +27,31 @@ export async function listContexts(terminal: Terminal, flags: SharedFlags): Prom
     rows.length === 0
       ? ['no contexts; to create one, run: conclave login URL']
       : tableLines(['  NAME', 'ENV', 'USER', 'EXPIRES (UTC)', 'ADDRESSES'], rows);
-  for (const line of wantsJson(flags) ? JSON.stringify(listed, undefined, 2).split('\n') : lines)
-    terminal.print(line);
+  for (const line of lines) terminal.print(line);
   const variable = addressVariable(environment);
   if (variable !== undefined) terminal.tell(`warning: ${variable} is set, which disables contexts`);
+  return listed;
 }
 
 export async function useContext(
   terminal: Terminal,
   name: string | undefined,
   { none = false }: { readonly none?: boolean },
-): Promise<void> {
+): Promise<ContextSummary | null> {
   if (none === (name !== undefined)) throw new UsageError('pass either a context name or --none');
   const context =
     name === undefined ? undefined : contextNamed(await readContexts(terminal.environment), name);
   await updateContexts(terminal, (saved) => ({ ...saved, current: name }));
   if (context === undefined) terminal.print('no context is current; the default address is 127.0.0.1:2379');
   else reportCurrent(terminal, context);
+  return context === undefined ? null : summaryOf(context, true);
 }
 
 export async function setContext(
   terminal: Terminal,
   name: string,
   flags: SettingFlags & { readonly center?: string },
-): Promise<void> {
+): Promise<ContextSummary> {
   const { current, contexts } = await readContexts(terminal.environment);
   const previous = contexts.find((context) => context.name === name);
   const addresses =
@@ -74,12 +68,14 @@ export async function setContext(
   terminal.print(
     `saved context '${name}'${name === current ? '' : `; to select it, run: conclave context use ${name}`}`,
   );
-  if (session === previous?.session) return;
-  terminal.tell(`a new address needs a new session; run: conclave login --context ${name}`);
-  await discardSession(terminal, previous);
+  if (session !== previous?.session) {
+    terminal.tell(`a new address needs a new session; run: conclave login --context ${name}`);
+    await discardSession(terminal, previous);
+  }
+  return summaryOf(context, name === current);
 }
 
-export async function removeContext(terminal: Terminal, name: string): Promise<void> {
+export async function removeContext(terminal: Terminal, name: string): Promise<{ readonly name: string }> {
   const context = contextNamed(await readContexts(terminal.environment), name);
   await updateContexts(terminal, ({ current, contexts }) => ({
     current: current === name ? undefined : current,
@@ -87,4 +83,5 @@ export async function removeContext(terminal: Terminal, name: string): Promise<v
   }));
   terminal.print(`removed context '${name}'`);
   await discardSession(terminal, context);
+  return { name };
 }

@@ -1,6 +1,8 @@
 import { type Command } from 'commander';
 import { errorLines, exitCodeOf } from '../config/failures.js';
-import { outputOption } from '../connection/options.js';
+import { outputOptions, wantsJson } from '../connection/options.js';
+import { exitCodes } from '../exit-codes.js';
+import { reportFailure } from '../failure-report.js';
 import { type Terminal } from '../terminal.js';
 import { listContexts, removeContext, setContext, useContext } from './context-commands.js';
 import { addSettingOptions } from './context-settings.js';
@@ -11,27 +13,26 @@ Examples:
   $ conclave login https://conclave.example.com:2379 --cacert ca.crt --env prod
   $ conclave login https://conclave.example.com:2379 --ci`;
 
+/** Prints lines for people, and returns the result for `--json`. */
+type Run = (terminal: Terminal, ...given: never[]) => Promise<unknown>;
+
 /** `conclave login`, `logout` and `context`. They manage contexts, so address variables do not apply to them. */
 export function addLoginCommands(
   program: Command,
   terminal: Terminal,
   done: (exitCode: number) => void,
 ): void {
-  const define = (
-    parent: Command,
-    usage: string,
-    text: string,
-    run: (terminal: Terminal, ...given: never[]) => Promise<void>,
-  ): Command =>
-    parent
-      .command(usage)
-      .description(text)
-      .action((...given: unknown[]) =>
-        run(terminal, ...(given as never[])).catch((error: unknown) => {
-          for (const line of errorLines(error)) terminal.tell(line);
-          done(exitCodeOf(error));
-        }),
-      );
+  const define = (parent: Command, usage: string, text: string, run: Run): Command => {
+    const command = parent.command(usage).description(text);
+    for (const option of outputOptions()) command.addOption(option);
+    return command.action(async (...given: unknown[]) =>
+      done(
+        await runAndReport(terminal, wantsJson(command.opts()), (output) =>
+          run(output, ...(given as never[])),
+        ),
+      ),
+    );
+  };
   addSettingOptions(
     define(program, 'login', 'log in through the console, and save the session in a context', login),
   )
@@ -46,7 +47,7 @@ export function addLoginCommands(
     'context name (default: the current one)',
   );
   const group = program.command('context').description('list, select and change saved clusters');
-  define(group, 'list', 'list the contexts and their users', listContexts).addOption(outputOption());
+  define(group, 'list', 'list the contexts and their users', listContexts);
   define(group, 'use [name]', 'select the context for later commands', useContext).option(
     '--none',
     'use no context',
@@ -55,4 +56,20 @@ export function addLoginCommands(
     define(group, 'set <name>', 'create or change a context; an empty value removes a setting', setContext),
   ).option('--center <urls>', 'comma-separated config center addresses; a new one ends the session');
   define(group, 'remove <name>', 'delete a context and revoke its session', removeContext);
+}
+
+async function runAndReport(terminal: Terminal, isJson: boolean, run: Run): Promise<number> {
+  // A copy would evaluate the terminal's getters.
+  const silent = Object.create(terminal, { print: { value: () => undefined } }) as Terminal;
+  try {
+    const result = await run(isJson ? silent : terminal);
+    if (isJson) for (const line of JSON.stringify(result, undefined, 2).split('\n')) terminal.print(line);
+    return exitCodes.done;
+  } catch (error) {
+    return reportFailure(terminal, isJson, {
+      lines: errorLines(error),
+      exitCode: exitCodeOf(error),
+      cause: error,
+    });
+  }
 }

@@ -16,6 +16,7 @@ import { type Terminal } from '../terminal.js';
 import { withCiRetries } from './ci-retry.js';
 import { logInWithCode } from './code-login.js';
 import { isLocal, parseUrls, type SettingFlags, withSettings } from './context-settings.js';
+import { type ContextSummary, summaryOf } from './context-summary.js';
 import { withOtherMembers } from './discovery.js';
 import { readIdToken } from './id-token.js';
 import { connectTo, discardSession, revokeSession } from './saved-session.js';
@@ -27,7 +28,11 @@ interface LoginFlags extends SettingFlags {
   readonly rule?: string;
 }
 
-export async function login(terminal: Terminal, words: readonly string[], flags: LoginFlags): Promise<void> {
+export async function login(
+  terminal: Terminal,
+  words: readonly string[],
+  flags: LoginFlags,
+): Promise<ContextSummary> {
   const { environment } = terminal;
   if (!flags.ci && (flags.audience ?? flags.rule) !== undefined)
     throw new UsageError('--audience and --rule need --ci');
@@ -56,15 +61,22 @@ export async function login(terminal: Terminal, words: readonly string[], flags:
     terminal,
     saved.contexts.find(({ name }) => name === context.name),
   );
+  return summaryOf(context, true);
 }
 
-export async function logout(terminal: Terminal, flags: { readonly context?: string }): Promise<void> {
+export async function logout(
+  terminal: Terminal,
+  flags: { readonly context?: string },
+): Promise<{ readonly name: string; readonly user: string } | null> {
   const context = selectedContext(
     await readContexts(terminal.environment),
     flags.context,
     terminal.environment,
   );
-  if (context?.session === undefined) return terminal.print('you are not logged in');
+  if (context?.session === undefined) {
+    terminal.print('you are not logged in');
+    return null;
+  }
   const { name, session } = context;
   await revokeSession(terminal, context).catch((error: unknown) => {
     terminal.tell(`the session is still saved; retry, or delete it with: conclave context remove ${name}`);
@@ -77,6 +89,7 @@ export async function logout(terminal: Terminal, flags: { readonly context?: str
     ),
   }));
   terminal.print(`logged ${session.user} out of context '${name}'`);
+  return { name, user: session.user };
 }
 
 /** Also warns about variables with which the next command would not use this context. */

@@ -1,9 +1,10 @@
-import { Command, CommanderError } from 'commander';
+import { Command } from 'commander';
 import { readConnectionUrl } from '../connection/connection-url.js';
 import { type Context } from '../connection/context-file.js';
 import { activeContext } from '../connection/context.js';
-import { addConnectionOptions, endpointsOption, storeOptions } from '../connection/options.js';
+import { addConnectionOptions, endpointsOption, storeOptions, wantsJson } from '../connection/options.js';
 import { exitCodes } from '../exit-codes.js';
+import { parseCommandLine, reportFailure } from '../failure-report.js';
 import { connectionHint } from '../help/topics.js';
 import { addLockCommand } from '../lock/lock-command.js';
 import { addRunCommand } from '../run/run-command.js';
@@ -30,12 +31,10 @@ export async function runOperatorCommand(
   let exitCode: number = exitCodes.done;
   const program = operatorProgram(terminal, (code) => (exitCode = code));
   try {
-    await program.parseAsync(normalizeFlags(words, program), { from: 'user' });
-    return exitCode;
+    return (await parseCommandLine(program, normalizeFlags(words, program), terminal)) ?? exitCode;
   } catch (error) {
-    if (error instanceof CommanderError) return error.exitCode === 0 ? exitCodes.done : exitCodes.usage;
-    terminal.tell(describeFailure(error));
-    return exitCodeOf(error);
+    const failure = { lines: [describeFailure(error)], exitCode: exitCodeOf(error), cause: error };
+    return reportFailure(terminal, wantsJson(program.opts()), failure);
   }
 }
 
@@ -43,15 +42,7 @@ export async function runOperatorCommand(
 export function operatorProgram(terminal: InteractiveTerminal, done: (exitCode: number) => void): Command {
   const program = new Command('conclave')
     .addHelpText('afterAll', connectionHint)
-    .configureOutput({
-      writeErr: (text) =>
-        text
-          .trimEnd()
-          .split('\n')
-          .forEach((line) => terminal.tell(line)),
-    })
-    .showHelpAfterError('(add --help for usage)')
-    .exitOverride();
+    .showHelpAfterError('(add --help for usage)');
   addConnectionOptions(program, [endpointsOption(), ...storeOptions()]);
   const define: DefineCommand = (parent, usage, description, run, clientOptions) =>
     parent
@@ -66,8 +57,12 @@ export function operatorProgram(terminal: InteractiveTerminal, done: (exitCode: 
         try {
           done((await run(session, ...(given as never))) ?? exitCodes.done);
         } catch (error) {
-          terminal.tell(await session.explain(error));
-          done(exitCodeOf(error));
+          const failure = {
+            lines: [await session.explain(error)],
+            exitCode: exitCodeOf(error),
+            cause: error,
+          };
+          done(reportFailure(terminal, session.isJson, failure));
         } finally {
           await session.client.close();
         }

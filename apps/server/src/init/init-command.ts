@@ -64,7 +64,7 @@ export async function runInitCommand(
   }
 }
 
-function initCommand(environment: InitEnvironment): Command {
+export function initCommand(environment: InitEnvironment): Command {
   const { stdout, stderr } = environment;
   const init = new Command('conclave init')
     .description(

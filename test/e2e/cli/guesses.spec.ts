@@ -1,0 +1,115 @@
+import { CenterClient } from '@conclave/center-api';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { clientCommands } from '../../../apps/cli/src/help/command-tree.js';
+import { completions } from '../../../apps/cli/src/help/completion.js';
+import { type InteractiveTerminal } from '../../../apps/cli/src/terminal.js';
+import { CenterFixture } from '../center/center-fixture.js';
+
+let fixture: CenterFixture;
+let center: CenterClient;
+
+beforeAll(async () => {
+  fixture = await CenterFixture.start('conclave');
+  center = new CenterClient({ url: fixture.url, author: { kind: 'program', name: 'test' } });
+  for (const name of ['prod', 'staging', 'old']) await center.createEnv({ name });
+  await center.lifecycle.delete({ kind: 'env', env: 'old' });
+  await center.createApp({ name: 'shop' });
+  await center.createNamespace('shop', { name: 'main', format: 'yaml' });
+  await center.editDraft({ env: 'prod', app: 'shop', namespace: 'main' }, { set: { retries: 3 } });
+});
+afterAll(() => fixture.end());
+
+async function shell(line: string): Promise<[code: number | string, stdout: string, stderr: string]> {
+  const { code, stdout, stderr } = await fixture.script(line);
+  return [code, stdout.toString(), stderr];
+}
+
+describe('help', () => {
+  it('lists a few existing commands, and the others with --all', async () => {
+    const [, help] = await shell('conclave --help');
+    const daily = help.match(/(?<=^ {2})(?!conclave)[a-z]+( [a-z]+)?(?= )/gm) ?? [];
+    const commands = clientCommands({ environment: {} } as InteractiveTerminal);
+    const exists = (line: string): boolean => completions(commands, line.split(' ')).length > 0;
+    expect(daily.filter((line) => !exists(line))).toEqual(['dev']);
+    expect(daily.length).toBeLessThanOrEqual(16);
+    expect((await shell('conclave help config'))[1]).not.toMatch(/^ {2}keyring /m);
+    expect((await shell('conclave help config --all'))[1]).toMatch(/^ {2}keyring /m);
+  });
+
+  it('points to the group of a subcommand', async () => {
+    const pointer = expect.stringContaining('`conclave config release`') as string;
+    expect(await shell('conclave release shop/main')).toEqual([2, '', pointer]);
+  });
+
+  it('completes in bash', async () => {
+    const script = `eval "$(conclave completion bash)"
+      for line in "config rel" "init ren" "snapshot s" "server --data-d"; do
+        COMP_WORDS=(conclave $line) COMP_CWORD=2
+        _conclave conclave; echo "\${COMPREPLY[*]}"
+      done`;
+    expect(await shell(`bash -c '${script}'`)).toEqual([0, 'release\nrenew\nsave status\n--data-dir\n', '']);
+  });
+});
+
+describe('--json', () => {
+  it('prints only the result, before or after the command', async () => {
+    const result = await shell('conclave config get shop/main retries --draft --env prod --json');
+    expect(result).toEqual([0, '3\n', '']);
+    expect(await shell('conclave --json --env prod config get shop/main retries --draft')).toEqual(result);
+  });
+
+  it('prints a saved context', async () => {
+    const [, stdout] = await shell(
+      'export XDG_CONFIG_HOME=$(mktemp -d); conclave context set a --center 127.0.0.1:1 --json; rm -r "$XDG_CONFIG_HOME"',
+    );
+    expect(JSON.parse(stdout)).toMatchObject({ name: 'a', env: 'dev', isCurrent: false });
+  });
+
+  it.each([
+    ['config diff shop/main --json', { code: 'not-found', reason: 'unknown-name', exitCode: 2 }],
+    ['config diff --output json', { code: 'usage', exitCode: 2 }],
+    ['lease timetolive xyz --json', { code: 'usage', exitCode: 2 }],
+    ['--endpoints ADDRESS lease revoke 1 --json', { reason: 'LeaseNotFound', exitCode: 1 }],
+    ['snapshot status missing.db --json', { code: 'failed', exitCode: 1 }],
+  ])('prints the error of %s on stderr', async (line, error) => {
+    const [code, stdout, stderr] = await shell(`conclave ${line.replace('ADDRESS', fixture.member.address)}`);
+    expect([code, stdout]).toEqual([error.exitCode, '']);
+    expect(JSON.parse(stderr)).toMatchObject({
+      error: { ...error, message: expect.stringMatching(/\w/) as string },
+    });
+  });
+});
+
+describe('the environment', () => {
+  it('is named with its origin', async () => {
+    const named = await shell('CONCLAVE_ENV=prod conclave config get shop/main retries --draft');
+    expect(named).toEqual([0, '3\n', 'environment: prod (from CONCLAVE_ENV)\n']);
+    expect((await shell('conclave tokens list'))[2]).toBe('');
+  });
+
+  it.each([
+    ['diff shop/main --env production', /no environment 'production' .*config env create production/],
+    ['set shop/main a=1', /^environment: dev \(the default.*\n.*no environment 'dev' .*add --create/],
+    ['diff shop/main --env old', /config env restore old/],
+  ])('must exist for config %s', async (line, message) => {
+    expect(await shell(`conclave config ${line}`)).toEqual([2, '', expect.stringMatching(message)]);
+  });
+
+  it('need not exist for locks or a watch', async () => {
+    const notice = expect.stringContaining("no environment 'dev'") as string;
+    expect(await shell('conclave locks list')).toEqual([0, expect.stringMatching(/^NAME/), notice]);
+    const watch = fixture.begin('watch', 'shop/main');
+    await expect.poll(() => watch.printed(), { timeout: 30_000 }).toContain('release 0');
+    await watch.interrupt();
+    expect(watch.printed()).toEqual(notice);
+  });
+
+  it('is not called unknown for a user who lacks a role in it', async () => {
+    const password = 'a-long-password';
+    await center.createAdministrator({ password });
+    await center.users.create({ name: 'ann', password, roles: ['config:viewer:staging/shop/*'] });
+    await center.enableAuthentication({ mayShutOut: 100 });
+    const denied = await shell(`conclave config diff shop/main --env prod --user ann:${password}`);
+    expect(denied).toEqual([1, '', expect.stringContaining('viewer')]);
+  });
+});
