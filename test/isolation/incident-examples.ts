@@ -37,6 +37,10 @@ export const restores = [
 export const incidentReads = [
   example(`GET ${app}/timeline`),
   example(`GET ${app}/timeline`, () => ({ params })),
+  example('GET /envs/{env}/timeline'),
+  example('GET /envs/{env}/timeline', () => ({ params, query: { only: 'releases', limit: 3 } })),
+  example('GET /status'),
+  example('GET /status', inEnv),
   example('GET /inherited-changes', inEnv, general),
   example(`GET ${ns}/past`, () => ({ query: { release: '1' } })),
   example(`GET ${ns}/past`, () => ({ params: common, query: { release: '1' } }), { ...general, ...mayFail }),

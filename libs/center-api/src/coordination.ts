@@ -124,6 +124,8 @@ export interface NameQuery {
 export interface QueueQuery extends NameQuery {
   /** Lists only locks with waiters, or elections with further candidates. */
   readonly contended?: boolean;
+  /** Lists only what this instance holds or leads, as `app/instance`. */
+  readonly holder?: string;
 }
 
 export interface NamePage<Item> {
@@ -171,7 +173,7 @@ export class CoordinationClient {
   lock(id: string): Promise<Queue> {
     return this.requests.get('/locks/queue', { id });
   }
-  /** Lists up to 20 locks that have waiters and have been held for at least five minutes. */
+  /** Lists up to 20 locks that have been held for five minutes and have waiters, or for an hour. */
   longHeldLocks(env: string): Promise<readonly Queue[]> {
     return this.requests.get('/locks/long-held', { env });
   }

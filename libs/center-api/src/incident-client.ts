@@ -2,6 +2,7 @@ import { type InstanceExplanation, type KeyExplanation } from './explain.js';
 import { type RejectedLogins } from './fleet.js';
 import { type Int64, type NamespaceName } from './namespace.js';
 import { type CreateRestore, type RestoreOutcome, type RestoreOverride } from './restore.js';
+import { type Status } from './status.js';
 import { type PastConfig, type Timeline, type TimelineQuery, type TimelineRelease } from './timeline.js';
 
 interface Requests {
@@ -15,8 +16,18 @@ type AppName = Pick<NamespaceName, 'env' | 'app'>;
 export class IncidentClient {
   constructor(private readonly requests: Requests) {}
 
+  /** What needs attention. @param env default: all environments that you can view. */
+  status(env?: string): Promise<Status> {
+    return this.requests.get('/status', { env });
+  }
+
   timeline(app: AppName, query: TimelineQuery = {}): Promise<Timeline> {
     return this.requests.get(`${pathOf(app)}/timeline`, { ...query });
+  }
+
+  /** The timeline of all apps that you can view. */
+  envTimeline(env: string, query: TimelineQuery = {}): Promise<Timeline> {
+    return this.requests.get(`/envs/${encodeURIComponent(env)}/timeline`, { ...query });
   }
 
   /** The latest releases of other teams that changed your apps' values. `activity` does not list these. */

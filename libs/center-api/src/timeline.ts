@@ -1,4 +1,5 @@
 import { type Actor } from '@conclave/config-model';
+import { type ActivityEntry } from './activity.js';
 import { type ApprovalRequest } from './approval.js';
 import { type FleetEvent } from './fleet.js';
 import { type NumberedRelease } from './instance.js';
@@ -16,6 +17,8 @@ export interface TimelineQuery {
   readonly before?: string;
   /** Default 20, at most 100. */
   readonly limit?: number;
+  /** `releases` lists only releases, rollouts and requests. */
+  readonly only?: 'releases';
 }
 
 interface TimelinePosition {
@@ -38,8 +41,9 @@ export interface TimelineRelease extends TimelinePosition {
   /** The first changes of each of the app's namespaces, after inheritance. */
   readonly effective: readonly EffectiveChange[];
   readonly changeCount: number;
-  /** The author and the fields below are absent unless you are a viewer of a released namespace. */
+  /** Absent for a private base that you cannot view. */
   readonly by?: Actor;
+  /** The comment and the fields below are absent unless you are a viewer of a released namespace. */
   readonly comment?: string;
   readonly approval?: {
     readonly id: string;
@@ -79,6 +83,8 @@ export interface TimelineRequest extends TimelinePosition {
 
 export interface TimelineFleet extends TimelinePosition {
   readonly kind: 'fleet';
+  /** Set in the timeline of an environment. */
+  readonly app?: string;
   readonly event: FleetEvent;
 }
 
@@ -88,8 +94,20 @@ export interface TimelineJobs extends TimelinePosition {
   readonly event: JobEvent;
 }
 
+/** An audited action that no other row covers. An app's timeline has those on its locks, elections and jobs. */
+export interface TimelineAction extends TimelinePosition {
+  readonly kind: 'action';
+  readonly entry: ActivityEntry;
+}
+
 /** Later versions may add kinds. */
-export type TimelineRow = TimelineRelease | TimelineRollout | TimelineRequest | TimelineFleet | TimelineJobs;
+export type TimelineRow =
+  | TimelineRelease
+  | TimelineRollout
+  | TimelineRequest
+  | TimelineFleet
+  | TimelineJobs
+  | TimelineAction;
 
 export interface Timeline {
   /** Newest first. */

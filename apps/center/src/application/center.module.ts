@@ -26,6 +26,7 @@ import { ApprovalModule } from '../release/approval/approval.module.js';
 import { DeliveryModule } from '../release/delivery/delivery.module.js';
 import { ReleaseModule } from '../release/direct/release.module.js';
 import { RestoreModule } from '../release/restore/restore.module.js';
+import { StatusModule } from '../release/status/status.module.js';
 import { TimelineModule } from '../release/timeline/timeline.module.js';
 import { RolloutModule } from '../release/rollout/rollout.module.js';
 import { TrialModule } from '../release/trial/trial.module.js';
@@ -60,6 +61,7 @@ const features: readonly Type[] = [
   SecretModule,
   SharingModule,
   SignInModule,
+  StatusModule,
   TimelineModule,
   TokenModule,
   TrialModule,

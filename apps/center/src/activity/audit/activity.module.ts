@@ -12,5 +12,6 @@ import { AuditService } from './audit.service.js';
   imports: [DeclaredModule, HistoryModule, IndexModule, StoreModule],
   controllers: [ActivityController, AuditController],
   providers: [ActivityService, AuditService],
+  exports: [ActivityService],
 })
 export class ActivityModule {}

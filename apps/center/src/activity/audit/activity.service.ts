@@ -1,6 +1,7 @@
 import { type ActivityEntry, type ActivityRelease, CenterError, maskedChanges } from '@conclave/center-api';
 import { type Entry, op } from '@conclave/client';
 import {
+  auditKeysUntil,
   type AuditRow,
   centerPrefixes,
   ConfigModelError,
@@ -22,7 +23,19 @@ import { type Deletions, Tombstones } from '../../platform/store/tombstones.js';
 const pageDefault = 20;
 const pageMax = 100;
 
-interface PageRequest {
+/** Bounds the search for rare actions while the index is unavailable. */
+const filteredPagesMax = 100;
+
+export interface ActivityFilter {
+  /** Only entries whose own `app` it is. */
+  readonly app?: string;
+  readonly actions?: readonly string[];
+  /** From `since` on and before `until`, in milliseconds since the Unix epoch. */
+  readonly since?: number;
+  readonly until?: number;
+}
+
+interface PageRequest extends ActivityFilter {
   readonly env: string;
   readonly before: string;
   readonly limit: number;
@@ -55,31 +68,44 @@ export class ActivityService {
     env: string,
     { before = '~', limit = pageDefault }: { readonly before?: string; readonly limit?: number } = {},
   ): Promise<readonly ActivityEntry[]> {
+    return this.page(principal, { env, before, limit: Math.min(limit, pageMax) });
+  }
+
+  /** The newest matching entries, in the order of {@link list}. */
+  find(
+    principal: Principal,
+    env: string,
+    filter: ActivityFilter,
+    limit: number,
+  ): Promise<readonly ActivityEntry[]> {
+    return this.page(principal, { ...filter, env, before: '~', limit });
+  }
+
+  private async page(principal: Principal, request: PageRequest): Promise<readonly ActivityEntry[]> {
     principal.checkAnyRole();
-    const request = { env, before, limit: Math.min(limit, pageMax) };
     const indexed = await this.index.ifReady(() => this.indexed(principal, request));
     return this.shown(principal, indexed ?? (await this.scanned(principal, request)));
   }
 
   private async scanned(principal: Principal, request: PageRequest): Promise<readonly StoredEntry[]> {
-    const { env, limit: wanted } = request;
-    let { before } = request;
+    const { limit: wanted, since = 0, until, actions } = request;
+    let end = until === undefined ? centerPrefixes.audit + request.before : auditKeysUntil(until);
     const deletions = await this.tombstones.read();
     const found: StoredEntry[] = [];
-    for (let page = 0; found.length < wanted; page += 1) {
-      const { entries, more } = await this.client.kv.range(centerPrefixes.audit, {
-        rangeEnd: centerPrefixes.audit + before,
+    for (let page = 0; actions === undefined || page < filteredPagesMax; page += 1) {
+      const { entries, more } = await this.client.kv.range(auditKeysUntil(since), {
+        rangeEnd: end,
         limit: page === 0 ? wanted : pageMax,
         sort: { by: 'key', order: 'descend' },
       });
       found.push(
         ...entries
           .flatMap(entryOf)
-          .filter(({ row }) => (row.env ?? env) === env && canRead(principal, row, deletions)),
+          .filter(({ row }) => matches(row, request) && canRead(principal, row, deletions)),
       );
       const last = entries.at(-1);
       if (!more || last === undefined || found.length >= wanted) break;
-      before = last.key.slice(centerPrefixes.audit.length);
+      end = last.key;
       // Waiting for an index that is opening is cheaper than scanning all entries of other teams.
       const indexed = page === 1 ? await this.indexed(principal, request) : undefined;
       if (indexed !== undefined) return indexed;
@@ -156,6 +182,14 @@ export class ActivityService {
     }
     return found;
   }
+}
+
+function matches(row: AuditRow, { env, app, actions }: PageRequest): boolean {
+  return (
+    (row.env ?? env) === env &&
+    (app === undefined || row.app === app) &&
+    actions?.includes(row.action) !== false
+  );
 }
 
 /** The part of an entry that the caller can view, and the releases whose changes it shows. */

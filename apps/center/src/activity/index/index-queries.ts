@@ -90,10 +90,10 @@ export class IndexQueries {
   async auditKeys(
     principal: Principal,
     deletions: Deletions,
-    asked: Omit<AuditQuery, 'limit'>,
+    asked: Omit<AuditQuery, 'limit'> & { readonly actions?: readonly string[] },
     limit: number,
   ): Promise<readonly string[]> {
-    const { by, changed, since, until, before, env, ...exact } = asked;
+    const { by, changed, since, until, before, env, actions, ...exact } = asked;
     const query = this.database
       .getRepository(IndexedAudit)
       .createQueryBuilder('a')
@@ -107,6 +107,7 @@ export class IndexQueries {
     }
     // Entries about apps, users and restores concern every environment.
     if (env !== undefined) query.andWhere("a.env IN (:env, '')", { env: storable(env) });
+    if (actions !== undefined) query.andWhere('a.action IN (:...actions)', { actions });
     if (by !== undefined) query.andWhere(`a.actor LIKE :by ESCAPE '!'`, { by: pattern(by.toLowerCase()) });
     if (since !== undefined) query.andWhere('a.entry >= :since', { since: encodeNumber(BigInt(since)) });
     if (until !== undefined) query.andWhere('a.entry < :until', { until: encodeNumber(BigInt(until)) });

@@ -40,6 +40,9 @@ export class QueueQueryDto extends NameQueryDto implements QueueQuery {
   @Transform(({ value }: { value: unknown }) => (value === 'true' ? true : value === 'false' ? false : value))
   @IsBoolean()
   readonly contended?: boolean;
+
+  @OptionalText('Lists only what this instance holds or leads, as `app/instance`.')
+  readonly holder?: string;
 }
 
 export class QueueIdDto {

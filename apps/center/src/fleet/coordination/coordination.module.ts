@@ -25,6 +25,6 @@ import { RevisionTimes } from './revision-times.js';
     QueueService,
     RevisionTimes,
   ],
-  exports: [ConfiguredPrefixes, NameFinder],
+  exports: [ConfiguredPrefixes, NameFinder, QueueService],
 })
 export class CoordinationModule {}

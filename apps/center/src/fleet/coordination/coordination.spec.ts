@@ -144,6 +144,28 @@ describe('a lock', () => {
     expect(await queues.longHeld(shopViewer, env)).toEqual([]);
   });
 
+  it('needs attention after an hour without a waiter', async () => {
+    await pod('a').locks.mutex('job').acquire();
+    await fake.advance('59m');
+    expect(await queues.longHeld(shopViewer, env)).toEqual([]);
+    await fake.advance('2m');
+    expect(await queues.longHeld(shopViewer, env)).toMatchObject([{ name: 'job', waiterCount: 0 }]);
+  });
+
+  it('is listed for the instance that holds it, and not for one that waits', async () => {
+    const [a, b] = [pod('a'), pod('b')];
+    await a.locks.mutex('first').acquire();
+    await b.locks.mutex('second').acquire();
+    await waiting(b.locks.mutex('first').acquire());
+    await fake.advance('10s');
+    const heldBy = async (holder: string) => names(await queues.locks(shopViewer, { env, holder }));
+    expect(await Promise.all(['shop/a', 'shop/b', 'bank/a'].map(heldBy))).toEqual([
+      ['first'],
+      ['second'],
+      [],
+    ]);
+  });
+
   it('does not reach the index while it is busy', async ({ onTestFinished }) => {
     const folder = mkdtempSync(join(tmpdir(), 'conclave-index-'));
     onTestFinished(() => rmSync(folder, { recursive: true, force: true }));

@@ -40,6 +40,22 @@ export class QueueDetails {
     return Promise.all(queues.map((queue) => this.queueOf(queue, claimsMax, lookups)));
   }
 
+  /** The queues in which an instance that the caller can view is first. @param holder `app/instance`. */
+  async headedBy(
+    principal: Principal,
+    queues: readonly StoredName[],
+    env: string,
+    holder: string,
+  ): Promise<readonly StoredName[]> {
+    const instances = await this.instancesByLease(principal);
+    return queues.filter((queue) =>
+      headsOf(queue).some(({ lease }) => {
+        const found = instanceIn(queue.scope, instances.get(lease) ?? []);
+        return found?.env === env && `${found.app}/${found.instance}` === holder;
+      }),
+    );
+  }
+
   private async queueOf(queue: StoredName, claimsMax: number, lookups: Lookups): Promise<Queue> {
     const { prefix, folder, name, scope, entries } = queue;
     const heads = headsOf(queue);

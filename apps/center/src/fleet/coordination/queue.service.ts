@@ -14,6 +14,8 @@ import { electionFolders, hasWaiters, headsOf, lockFolders, type StoredName } fr
 
 const claimsMax = 100;
 const longHeldMs = 300_000;
+/** A holder that blocks no client may be doing long work, so it gets more time. */
+const uncontendedMs = 3_600_000;
 const longHeldMax = 20;
 /** Every open Overview polls for long-held locks, so they share one scan for this long. */
 const rescanMs = 30_000;
@@ -55,13 +57,12 @@ export class QueueService {
     };
   }
 
-  /** Locks with waiters whose holder has provably held them for five minutes. */
+  /** Locks that have provably been held for five minutes and have waiters, or for an hour. */
   async longHeld(principal: Principal, env: string): Promise<readonly Queue[]> {
     const ranges = await this.finder.rangesOf(principal, { env }, lockFolders);
-    const deadline = this.clock.wall() - longHeldMs;
-    const old = this.times.samples.findLast(({ firstAt }) => firstAt <= deadline);
-    if (old === undefined) return [];
-    const suspects = await Promise.all(ranges.map((range) => this.suspectsIn(range, old.revision)));
+    const now = this.clock.wall();
+    if (this.revisionAt(now - longHeldMs) === 0n) return [];
+    const suspects = await Promise.all(ranges.map((range) => this.suspectsIn(range)));
     const current = await Promise.all(
       suspects
         .flat()
@@ -72,20 +73,32 @@ export class QueueService {
           return { ...queue, entries };
         }),
     );
-    const queues = await this.details.describe(principal, current.filter(hasWaiters), 1);
-    return queues.filter(({ claims: [first] }) => first?.isHolder === true && first.since.at <= deadline);
+    const queues = await this.details.describe(
+      principal,
+      current.filter(({ entries }) => entries.length > 0),
+      1,
+    );
+    return queues.filter(
+      ({ claims: [first], waiterCount }) =>
+        first?.isHolder === true && now - first.since.at >= (waiterCount > 0 ? longHeldMs : uncontendedMs),
+    );
   }
 
-  /** The queues with waiters and the oldest first keys. Their keys are not kept. */
-  private async suspectsIn(range: ScanRange, revision: bigint): Promise<readonly StoredName[]> {
+  /** 0n for a time before the first sample. */
+  private revisionAt(time: number): bigint {
+    return this.times.samples.findLast(({ firstAt }) => firstAt <= time)?.revision ?? 0n;
+  }
+
+  /** The queues with the oldest first keys, those with waiters first. Their keys are not kept. */
+  private async suspectsIn(range: ScanRange): Promise<readonly StoredName[]> {
     const known = this.suspects.get(range.prefix);
     const at = this.clock.wall();
     if (known !== undefined && Math.abs(at - known.at) < rescanMs) return known.queues;
+    const [contended, uncontended] = [this.revisionAt(at - longHeldMs), this.revisionAt(at - uncontendedMs)];
     const queues = (await this.finder.scan(range)).names
-      .filter(hasWaiters)
-      .map((queue) => ({ queue, token: headsOf(queue)[0]!.createRevision }))
-      .filter(({ token }) => token <= revision)
-      .sort((a, b) => Number(a.token - b.token))
+      .map((queue) => ({ queue, token: headsOf(queue)[0]!.createRevision, blocks: hasWaiters(queue) }))
+      .filter(({ token, blocks }) => token <= (blocks ? contended : uncontended))
+      .sort((a, b) => Number(b.blocks) - Number(a.blocks) || Number(a.token - b.token))
       .slice(0, longHeldMax)
       .map(({ queue }) => ({ ...queue, entries: [] }));
     this.suspects.set(range.prefix, { at, queues });
@@ -97,7 +110,9 @@ export class QueueService {
     query: QueueQuery,
     folders: readonly ScopeFolder[],
   ): Promise<NamePage<Queue>> {
-    const { names, incomplete } = await this.finder.find(principal, query, folders);
+    const { env, holder } = query;
+    const { names: all, incomplete } = await this.finder.find(principal, query, folders);
+    const names = holder === undefined ? all : await this.details.headedBy(principal, all, env, holder);
     return pageOf(
       query.contended === true ? names.filter(hasWaiters) : names,
       { ...query, incomplete },

@@ -1,5 +1,5 @@
 import { type FleetEvent } from '@conclave/center-api';
-import { op, type Operation } from '@conclave/client';
+import { type Entry, op, type Operation, type RangeOptions } from '@conclave/client';
 import { rowVersion } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { StoreClient } from '../../platform/runtime/runtime.js';
@@ -9,6 +9,8 @@ import { appPath } from '../instance/fleet-rows.js';
 export const fleetEventsRoot = '/conclave/fleet-events/';
 /** For each app in each environment. */
 export const eventsMax = 500;
+/** Below etcd's default limit of 128 operations. */
+const readsPerTransaction = 100;
 
 export interface EventRange {
   /** Inclusive, in milliseconds since the Unix epoch. */
@@ -39,6 +41,52 @@ export class FleetEvents {
     return entries
       .flatMap(({ text }) => decodeEvent(text) ?? [])
       .map((event) => ({ id: idOf(event), ...event }));
+  }
+
+  /** The newest events of several apps. It compares keys first, so that it reads only the values that it returns. */
+  async listAll(
+    env: string,
+    apps: readonly string[],
+    { since = 0, until = Infinity, limit }: EventRange,
+  ): Promise<readonly (FleetEvent & { readonly id: string; readonly app: string })[]> {
+    if (limit < 1 || timeSegment(since) >= timeSegment(until)) return [];
+    const prefixes = apps.map((app) => fleetEventsRoot + appPath({ env, app }));
+    const options = { limit, keysOnly: true, sort: { by: 'key', order: 'descend' } } as const;
+    const keys = await this.readAll(
+      prefixes.map((prefix) => ({
+        ...options,
+        key: prefix + timeSegment(since),
+        rangeEnd: prefix + timeSegment(until),
+      })),
+    );
+    const newest = keys
+      .flatMap((entries, at) =>
+        entries.map(({ key }) => ({ key, app: apps[at]!, id: key.slice(prefixes[at]!.length) })),
+      )
+      .sort((a, b) => (a.id < b.id ? 1 : -1))
+      .slice(0, limit);
+    const rows = await this.readAll(newest.map(({ key }) => ({ key })));
+    return newest.flatMap(({ app, id }, at) =>
+      rows[at]!.flatMap(({ text }) => decodeEvent(text) ?? []).map((event) => ({ id, app, ...event })),
+    );
+  }
+
+  private async readAll(
+    reads: readonly (RangeOptions & { readonly key: string })[],
+  ): Promise<readonly (readonly Entry[])[]> {
+    const found: (readonly Entry[])[] = [];
+    for (let from = 0; from < reads.length; from += readsPerTransaction) {
+      const { results } = await this.client.kv
+        .txn()
+        .do(
+          ...reads
+            .slice(from, from + readsPerTransaction)
+            .map(({ key, ...options }) => op.range(key, options)),
+        )
+        .commit();
+      found.push(...results.map((result) => (result.kind === 'range' ? result.entries : [])));
+    }
+    return found;
   }
 
   /** The operations that store events, and delete the oldest to make room for the `added` new ones among them. */

@@ -11,6 +11,6 @@ import { ScheduledJobService } from './scheduled-job.service.js';
   imports: [CoordinationModule, StoreModule],
   controllers: [ScheduledJobController],
   providers: [JobEvents, JobMonitor, JobReader, ScheduledJobService],
-  exports: [JobEvents],
+  exports: [JobEvents, ScheduledJobService],
 })
 export class ScheduledJobModule {}

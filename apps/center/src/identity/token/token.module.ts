@@ -13,5 +13,6 @@ import { TokenService } from './token.service.js';
   imports: [MemberModule, StoreModule],
   controllers: [TokenController, RejectedLoginController],
   providers: [AppRightsFinder, GrantRecords, RejectedLoginService, StoreAddresses, TokenService],
+  exports: [RejectedLoginService],
 })
 export class TokenModule {}

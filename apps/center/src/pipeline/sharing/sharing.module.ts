@@ -11,6 +11,6 @@ import { SharingService } from './sharing.service.js';
   imports: [MemberModule, StoreModule],
   controllers: [SharingController],
   providers: [ExtendsGrants, GrantRecords, GrantRevoker, SharingService],
-  exports: [ExtendsGrants],
+  exports: [ExtendsGrants, SharingService],
 })
 export class SharingModule {}

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { type EffectiveChange, type TimelineRelease } from '@conclave/center-api';
-import { formatRef, type NamespaceId } from '@conclave/config-model';
+import { type Actor, formatRef, type NamespaceId } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type ConfigHistory, type ReleaseGroup } from '../../activity/history/config-history.js';
 import { type PastRelease } from '../../pipeline/changes/release-chain.js';
@@ -23,6 +23,8 @@ export interface ReleaseSelection {
   /** Distinguishes own releases from inherited ones. */
   readonly isOwn: (id: NamespaceId) => boolean;
   readonly onlyInherited?: true;
+  /** Selects the subjects whose changes a row lists. Default: all. */
+  readonly shows?: (subject: NamespaceId, released: readonly NamespaceId[]) => boolean;
 }
 
 interface Reading extends ReleaseSelection {
@@ -66,10 +68,11 @@ export class ReleaseRows {
     reading: Reading,
     group: ReleaseGroup,
   ): Promise<Omit<TimelineRelease, 'id'> | undefined> {
-    const { caller, history, isOwn } = reading;
+    const { caller, history, isOwn, shows = () => true } = reading;
+    const released = group.releases.map(({ id }) => id);
     const effective: EffectiveChange[] = [];
     let changeCount = 0;
-    for (const id of history.subjects) {
+    for (const id of history.subjects.filter((subject) => shows(subject, released))) {
       const change = await this.changeOf(reading, group, id);
       if (change === undefined) continue;
       effective.push(change.shown);
@@ -77,17 +80,17 @@ export class ReleaseRows {
     }
     const viewed = group.releases.filter(({ id }) => caller.may('viewer', id));
     if (effective.length === 0 && !viewed.some(({ id }) => isOwn(id))) return undefined;
-    const releases: TimelineRelease['releases'][number][] = [];
+    const visible: PastRelease[] = [];
     for (const release of group.releases)
-      if (viewed.includes(release) || (await history.isVisible(release)))
-        releases.push(summaryOf(history, release));
+      if (viewed.includes(release) || (await history.isVisible(release))) visible.push(release);
     return {
       kind: 'release',
       at: group.after.at,
-      releases,
+      releases: visible.map((release) => summaryOf(history, release)),
       ...(!group.releases.some(({ id }) => isOwn(id)) && { isInherited: true }),
       effective,
       changeCount,
+      ...(visible[0] && { by: publicAuthorOf(visible[0].head) }),
       ...(viewed[0] && detailsOf(viewed[0].head)),
     };
   }
@@ -138,6 +141,12 @@ function summaryOf(
     isCurrent: chains.get(formatRef(id))?.current.number === head.number,
     ...(head.restores !== undefined && { restores: head.restores.toString() }),
   };
+}
+
+/** Other teams learn whom to ask. A pipeline's run names its repository, so it is left out. */
+function publicAuthorOf(head: ReleaseHead): Actor {
+  const { kind, name, verified } = authorOf(head);
+  return { kind, name, verified };
 }
 
 function detailsOf(

@@ -1,6 +1,8 @@
 import { type TimelineQuery } from '@conclave/center-api';
 import { timeMax } from '../../platform/dto/query-fields.js';
 
+export const pageDefault = 20;
+
 /** A half-open range of row IDs. */
 export interface IdRange {
   readonly from: string;
@@ -15,6 +17,14 @@ export function rowId(at: number, rest = ''): string {
 export function idRangeOf({ since = 0, until = timeMax, before }: TimelineQuery): IdRange {
   const end = rowId(until);
   return { from: rowId(since), before: before !== undefined && before < end ? before : end };
+}
+
+/** The query for a source that has times and no row IDs. The cursor's own millisecond can be on either page, so it needs extra room. */
+export function timeRangeOf(
+  { from, before }: IdRange,
+  limit: number,
+): Record<'since' | 'until' | 'limit', number> {
+  return { since: parseInt(from, 10), until: parseInt(before, 10) + 1, limit: limit + pageDefault };
 }
 
 /** Newest first. */

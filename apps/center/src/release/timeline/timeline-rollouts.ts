@@ -2,7 +2,6 @@ import { type TimelineRelease, type TimelineRollout, type TimelineRow } from '@c
 import { formatRef } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type ConfigHistory } from '../../activity/history/config-history.js';
-import { type AppId } from '../../fleet/declared/declared-builds.js';
 import { type Principal } from '../../platform/access/principal.js';
 import { timeMax } from '../../platform/dto/query-fields.js';
 import { includesRef } from '../../platform/namespace/dependents.js';
@@ -26,15 +25,17 @@ export class TimelineRollouts {
   /** A completed rollout joins the row of its release. An active or aborted one gets a row of its own. */
   async addTo(
     principal: Principal,
-    { env, app }: AppId,
+    { env, app }: { readonly env: string; readonly app?: string },
     history: ConfigHistory,
     releases: readonly TimelineRelease[],
   ): Promise<readonly TimelineRow[]> {
     const publics = await this.publics.read();
+    const isOwn = (ref: RolloutDocument): boolean =>
+      app === undefined ? principal.may('viewer', { ...ref, env }) : ref.app === app;
     const documentsOf = ({ documents, end }: RolloutRow): readonly RolloutDocument[] =>
       documents.filter(
         (ref) =>
-          (ref.app === app || history.isUsedAt(ref, end?.at ?? timeMax)) &&
+          (isOwn(ref) || history.isUsedAt(ref, end?.at ?? timeMax)) &&
           canViewReleased(principal, { ...ref, env }, publics.has(formatRef(ref))),
       );
     const found = await this.rows.list(env, (row) => documentsOf(row).length > 0);

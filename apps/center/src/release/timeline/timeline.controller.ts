@@ -4,14 +4,27 @@ import { ApiTags } from '@nestjs/swagger';
 import { Caller } from '../../platform/access/decorators.js';
 import { Principal } from '../../platform/access/principal.js';
 import { AppInEnvParams } from '../../platform/dto/app-in-env-params.js';
+import { EnvTimelineService } from './env-timeline.service.js';
 import { InheritedChangesQuery, TimelineQueryDto } from './timeline.dto.js';
 import { TimelineService } from './timeline.service.js';
 
-/** What has changed for an app, including the changes that it inherits. */
+/** What has changed in an environment or for an app, including the changes that it inherits. */
 @ApiTags('releases')
 @Controller('api/v1')
 export class TimelineController {
-  constructor(private readonly service: TimelineService) {}
+  constructor(
+    private readonly service: TimelineService,
+    private readonly envs: EnvTimelineService,
+  ) {}
+
+  @Get('envs/:env/timeline')
+  envTimeline(
+    @Caller() principal: Principal,
+    @Param('env') env: string,
+    @Query() query: TimelineQueryDto,
+  ): Promise<Timeline> {
+    return this.envs.read(principal, env, query);
+  }
 
   @Get('envs/:env/apps/:app/timeline')
   timeline(
@@ -27,6 +40,6 @@ export class TimelineController {
     @Caller() principal: Principal,
     @Query() { env }: InheritedChangesQuery,
   ): Promise<readonly TimelineRelease[]> {
-    return this.service.inherited(principal, env);
+    return this.envs.inherited(principal, env);
   }
 }

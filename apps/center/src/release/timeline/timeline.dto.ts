@@ -1,6 +1,6 @@
 import { type TimelineQuery } from '@conclave/center-api';
 import { ApiProperty, ApiPropertyOptional } from '@nestjs/swagger';
-import { IsOptional, IsString, Matches } from 'class-validator';
+import { IsIn, IsOptional, IsString, Matches } from 'class-validator';
 import { limitMax, OptionalNumber, timeMax } from '../../platform/dto/query-fields.js';
 
 export class TimelineQueryDto implements TimelineQuery {
@@ -17,6 +17,11 @@ export class TimelineQueryDto implements TimelineQuery {
 
   @OptionalNumber('Default 20.', 1, limitMax)
   readonly limit?: number;
+
+  @ApiPropertyOptional({ description: 'Lists only releases, rollouts and requests.', enum: ['releases'] })
+  @IsOptional()
+  @IsIn(['releases'])
+  readonly only?: 'releases';
 }
 
 export class InheritedChangesQuery {

@@ -1,4 +1,5 @@
 import { Module } from '@nestjs/common';
+import { ActivityModule } from '../../activity/audit/activity.module.js';
 import { HistoryModule } from '../../activity/history/history.module.js';
 import { CatalogueModule } from '../../catalogue/catalogue.module.js';
 import { DeclaredModule } from '../../fleet/declared/declared.module.js';
@@ -9,6 +10,7 @@ import { KeysModule } from '../../pipeline/keys/keys.module.js';
 import { StoreModule } from '../../platform/store/store.module.js';
 import { ApprovalModule } from '../approval/approval.module.js';
 import { RolloutModule } from '../rollout/rollout.module.js';
+import { EnvTimelineService } from './env-timeline.service.js';
 import { PastDifferences } from './past-differences.js';
 import { ReleaseRows } from './release-rows.js';
 import { TimelineRollouts } from './timeline-rollouts.js';
@@ -17,6 +19,7 @@ import { TimelineService } from './timeline.service.js';
 
 @Module({
   imports: [
+    ActivityModule,
     ApprovalModule,
     CatalogueModule,
     DeclaredModule,
@@ -29,6 +32,6 @@ import { TimelineService } from './timeline.service.js';
     StoreModule,
   ],
   controllers: [TimelineController],
-  providers: [PastDifferences, ReleaseRows, TimelineRollouts, TimelineService],
+  providers: [EnvTimelineService, PastDifferences, ReleaseRows, TimelineRollouts, TimelineService],
 })
 export class TimelineModule {}

@@ -1,11 +1,6 @@
-import {
-  type Timeline,
-  type TimelineQuery,
-  type TimelineRelease,
-  type TimelineRow,
-} from '@conclave/center-api';
-import { currentKey, type NamespaceRef } from '@conclave/config-model';
+import { type AuditAction, type Timeline, type TimelineQuery, type TimelineRow } from '@conclave/center-api';
 import { Injectable } from '@nestjs/common';
+import { ActivityService } from '../../activity/audit/activity.service.js';
 import { borrowedNamespaces } from '../../activity/history/borrowed-namespaces.js';
 import { ConfigHistories } from '../../activity/history/config-histories.js';
 import { type ConfigHistory } from '../../activity/history/config-history.js';
@@ -15,25 +10,25 @@ import { InstanceService } from '../../fleet/instance/instance.service.js';
 import { FleetEvents } from '../../fleet/journal/fleet-events.js';
 import { JobEvents } from '../../fleet/scheduled-jobs/job-events.js';
 import { type Principal } from '../../platform/access/principal.js';
-import { LiveRows, ofKind } from '../../platform/store/live-rows.js';
-import { Tombstones } from '../../platform/store/tombstones.js';
 import { ApprovalService } from '../approval/approval.service.js';
 import { ReleaseRows } from './release-rows.js';
-import { type IdRange, idRangeOf, rowId, rowsIn } from './row-ids.js';
+import { type IdRange, idRangeOf, pageDefault, rowId, rowsIn, timeRangeOf } from './row-ids.js';
+import { actionRows, requestRow } from './simple-rows.js';
 import { TimelineRollouts } from './timeline-rollouts.js';
 
-const pageDefault = 20;
-/** Limits for the Overview's inherited changes. */
-const inheritingMax = 50;
-const inheritedMax = 10;
+const workerActions: readonly AuditAction[] = [
+  'lock-force-released',
+  'leader-stepped-down',
+  'job-run-requested',
+  'job-removed',
+];
 
-/** What has happened to an app: its effective changes, rollouts, requests, builds and health. */
+/** What has happened to an app: its effective changes, rollouts, requests, builds, health and workers. */
 @Injectable()
 export class TimelineService {
   constructor(
     private readonly catalogue: Catalogue,
-    private readonly rows: LiveRows,
-    private readonly tombstones: Tombstones,
+    private readonly activity: ActivityService,
     private readonly histories: ConfigHistories,
     private readonly releases: ReleaseRows,
     private readonly rollouts: TimelineRollouts,
@@ -60,8 +55,13 @@ export class TimelineService {
     const parts = await Promise.all([
       this.rollouts.addTo(principal, { env, app }, history, releases),
       this.requests(principal, { env, app }),
-      this.events({ env, app }, range, limit),
-      this.jobEvents({ env, app }),
+      ...(query.only === 'releases'
+        ? []
+        : [
+            this.events({ env, app }, range, limit),
+            this.jobEvents({ env, app }),
+            this.actions(principal, { env, app }, range, limit),
+          ]),
     ]);
     const rows = rowsIn(parts.flat(), range);
     const retainedSince = completeSince(history);
@@ -72,42 +72,20 @@ export class TimelineService {
     };
   }
 
-  /** The audit log shows a release only to the viewers of its namespace. These are the others that concern the caller. */
-  async inherited(principal: Principal, env: string): Promise<readonly TimelineRelease[]> {
-    principal.checkAnyRole();
-    if (principal.may('viewer', { env, app: '*', namespace: '*' })) return [];
-    const isOwn = (id: NamespaceRef): boolean => principal.may('viewer', { ...id, env });
-    const [{ entries }, deletions] = await Promise.all([this.rows.view('config'), this.tombstones.read()]);
-    const lastRelease = (refs: readonly NamespaceRef[]): number =>
-      Math.max(
-        0,
-        ...refs.map((ref) =>
-          isOwn(ref) ? 0 : Number(entries.get(currentKey({ ...ref, env }))?.modRevision ?? 0n),
-        ),
-      );
-    const inheriting = ofKind(await this.rows.read('config'), 'current')
-      .filter(({ key: { id } }) => id.env === env && isOwn(id) && !deletions.hides(id))
-      .map(({ key, row }) => ({ id: key.id, last: lastRelease(row.extends) }));
-    const borrowed = borrowedNamespaces(await this.instances.list(principal, env));
-    const subjects = [...inheriting, ...borrowed.map((id) => ({ id, last: lastRelease([id]) }))]
-      .filter(({ last }) => last > 0)
-      .sort((a, b) => b.last - a.last)
-      .slice(0, inheritingMax)
-      .map(({ id }) => id);
-    const history = await this.histories.of(principal, env, subjects);
-    return this.releases.list(principal, history, {
-      range: idRangeOf({}),
-      limit: inheritedMax,
-      isOwn,
-      onlyInherited: true,
-    });
+  private async requests(principal: Principal, { env, app }: AppId): Promise<readonly TimelineRow[]> {
+    return (await this.approvals.unused(principal, env, app)).map(requestRow);
   }
 
-  private async requests(principal: Principal, { env, app }: AppId): Promise<readonly TimelineRow[]> {
-    return (await this.approvals.unused(principal, env, app)).map((request) => {
-      const { at } = request.requested;
-      return { kind: 'request', id: rowId(at, `a-${request.id}`), at, request };
-    });
+  private async actions(
+    principal: Principal,
+    { env, app }: AppId,
+    range: IdRange,
+    limit: number,
+  ): Promise<readonly TimelineRow[]> {
+    const { limit: wanted, ...times } = timeRangeOf(range, limit);
+    return actionRows(
+      await this.activity.find(principal, env, { ...times, app, actions: workerActions }, wanted),
+    );
   }
 
   private async jobEvents({ env, app }: AppId): Promise<readonly TimelineRow[]> {
@@ -120,13 +98,7 @@ export class TimelineService {
   }
 
   private async events({ env, app }: AppId, range: IdRange, limit: number): Promise<readonly TimelineRow[]> {
-    // The events of the cursor's own millisecond can be on either page, so they need extra room.
-    const query = {
-      since: parseInt(range.from, 10),
-      until: parseInt(range.before, 10) + 1,
-      limit: limit + pageDefault,
-    };
-    return (await this.fleet.list(env, app, query)).map(({ id, ...event }) => ({
+    return (await this.fleet.list(env, app, timeRangeOf(range, limit))).map(({ id, ...event }) => ({
       kind: 'fleet',
       id: rowId(event.at, `d-${id}`),
       at: event.at,

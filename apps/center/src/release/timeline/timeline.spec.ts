@@ -1,10 +1,12 @@
+import { type Timeline, type TimelineQuery } from '@conclave/center-api';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { PastConfigService } from '../../activity/history/past-config.service.js';
+import { FleetEvents } from '../../fleet/journal/fleet-events.js';
 import { IncidentWorld, onBase, responder } from '../../testing/incident-world.js';
 import { idOf, root } from '../../testing/teams.js';
 import { userWith } from '../../testing/test-center.js';
 import { RolloutService } from '../rollout/rollout.service.js';
-import { TimelineService } from './timeline.service.js';
+import { EnvTimelineService } from './env-timeline.service.js';
 
 const env = 'prod';
 const main = idOf('shop/main');
@@ -19,7 +21,7 @@ beforeEach(async () => {
 afterEach(() => world.close());
 
 describe("an app's timeline", () => {
-  it("has the inherited changes that reached the app, without the other team's author and comment", async () => {
+  it('has the inherited changes that reached the app, with their author and without the comment', async () => {
     const at = await world.publish('platform/pub', 'pool: 1\nretries: 1\n');
     await world.publish('platform/pub', 'pool: 1\nretries: 2\n');
     const { rows } = await world.timeline();
@@ -29,13 +31,14 @@ describe("an app's timeline", () => {
       kind: 'release',
       at,
       isInherited: true,
+      by: root.actor,
       releases: [{ app: 'platform', namespace: 'pub', release: '2', isCurrent: false }],
       effective: [
         { app: 'shop', namespace: 'main', inherits: true, changes: [{ path: 'pool', before: 20, after: 1 }] },
       ],
       changeCount: 1,
     });
-    expect(await world.center.app.get(TimelineService).inherited(responder, env)).toEqual([rows[0]]);
+    expect(await world.center.app.get(EnvTimelineService).inherited(responder, env)).toEqual([rows[0]]);
   });
 
   it('hides the values of a base that has become private, also after they were cached', async () => {
@@ -45,6 +48,7 @@ describe("an app's timeline", () => {
     await world.teams.setPublic('platform/pub', false);
     const { rows } = await world.timeline();
     expect(rows[0]).toMatchObject({ releases: [], effective: [{ changes: [], isPartial: true }] });
+    expect(rows[0]).not.toHaveProperty('by');
     expect(JSON.stringify(rows)).not.toContain('planted');
   });
 
@@ -87,6 +91,68 @@ describe("an app's timeline", () => {
       { at: linked },
     ]);
     expect(rows[0]).not.toHaveProperty('rollout');
+  });
+});
+
+describe("an environment's timeline", () => {
+  const read = (query: TimelineQuery, by = responder): Promise<Timeline> =>
+    world.center.app.get(EnvTimelineService).read(by, env, query);
+  const becomeUnhealthy = async (app: string): Promise<void> => {
+    const event = {
+      kind: 'unhealthy',
+      at: world.now,
+      lastAt: world.now,
+      count: 1,
+      instances: ['pod'],
+    } as const;
+    const writes = await world.center.app.get(FleetEvents).writes({ env, app }, [event], 0);
+    await world.client.kv
+      .txn()
+      .do(...writes)
+      .commit();
+  };
+
+  it("has own and inherited changes, health and actions, and nothing of another team's private work", async () => {
+    const since = await world.publish('platform/pub', 'pool: 1\n');
+    world.now += 1;
+    const { catalogue } = world.center;
+    await catalogue.createApp(root, { name: 'payroll' });
+    await catalogue.createNamespace(root, 'payroll', { name: 'main' });
+    await catalogue.createNamespace(root, 'shop', { name: 'flags' });
+    await world.publish('payroll/main', 'rate: 1\n');
+    await world.publish('shop/flags', 'beta: true\n');
+    world.now += 1;
+    for (const app of ['shop', 'payroll']) await becomeUnhealthy(app);
+    const { rows } = await read({ since });
+    expect(rows).toMatchObject([
+      { kind: 'fleet', app: 'shop', event: { kind: 'unhealthy' } },
+      { kind: 'release', releases: [{ namespace: 'flags' }] },
+      { kind: 'action', entry: { action: 'namespace-created', namespace: 'flags' } },
+      { isInherited: true, by: root.actor, effective: [{ app: 'shop', namespace: 'main' }] },
+    ]);
+    expect(JSON.stringify(rows)).not.toContain('payroll');
+    expect((await read({ since, only: 'releases' })).rows).toEqual([rows[1], rows[3]]);
+    expect((await read({ since, until: since + 1 })).rows).toEqual([rows[3]]);
+  });
+
+  it('has the same rows on pages of any size', async () => {
+    for (const value of [1, 2, 3]) {
+      for (const name of ['platform/pub', 'shop/base', 'shop/main'])
+        await world.publish(name, `next: ${value}\n`);
+      for (const app of ['shop', 'platform']) await becomeUnhealthy(app);
+    }
+    const { rows } = await read({ since: linked, limit: 100 }, root);
+    expect(rows).toHaveLength(16);
+    for (const [at, { id: before }] of rows.entries())
+      expect(await read({ since: linked, before, limit: 1 }, root)).toEqual({
+        rows: rows.slice(at + 1, at + 2),
+        hasMore: at + 2 < rows.length,
+      });
+  });
+
+  it('rejects an unknown environment', async () => {
+    const reading = world.center.app.get(EnvTimelineService).read(root, 'production');
+    await expect(reading).rejects.toMatchObject({ code: 'not-found' });
   });
 });
 

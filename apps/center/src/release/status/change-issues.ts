@@ -1,0 +1,77 @@
+import { type Approvals, type NamespaceSummary, type Rollout, type StatusIssue } from '@conclave/center-api';
+import { includesRef } from '../../platform/namespace/dependents.js';
+
+const hourMs = 3_600_000;
+const dayMs = 24 * hourMs;
+
+/** Releases that bypassed approval, emergency restores that await a review, and open requests. */
+export function approvalIssues({
+  requests,
+  unapproved,
+  emergencies = [],
+}: Approvals): readonly StatusIssue[] {
+  const severity = 'warning';
+  return [
+    ...unapproved.map((release): StatusIssue => ({
+      kind: 'unapproved',
+      app: release.app,
+      severity: 'error',
+      release,
+    })),
+    ...emergencies.map((emergency): StatusIssue => ({
+      kind: 'emergency',
+      app: emergency.app,
+      severity,
+      emergency,
+    })),
+    ...requests
+      .filter(({ state }) => state === 'pending' || state === 'approved')
+      .map((request): StatusIssue => ({
+        kind: 'request',
+        ...firstApp(request.documents),
+        severity,
+        request,
+      })),
+  ];
+}
+
+export function draftIssues(namespaces: readonly NamespaceSummary[], now: number): readonly StatusIssue[] {
+  return namespaces.flatMap(({ app, namespace, draftSavedAt: savedAt }) =>
+    savedAt === undefined || now - savedAt < dayMs
+      ? []
+      : { kind: 'draft', app, severity: 'warning', namespace, savedAt },
+  );
+}
+
+/**
+ * Active rollouts, aborted ones whose content cannot return to a draft, and failed ones. Those stay for an hour,
+ * and then for up to a day, until a user edits, releases or discards their restored drafts.
+ */
+export function rolloutIssues(
+  rollouts: readonly Rollout[],
+  namespaces: readonly NamespaceSummary[],
+  now: number,
+): readonly StatusIssue[] {
+  const needsAttention = ({ state, reason, endedAt, startedAt, documents }: Rollout): boolean => {
+    if (endedAt === undefined || documents.some(({ frozen }) => frozen?.problem !== undefined)) return true;
+    if (state !== 'aborted' || reason?.code === 'user' || now - endedAt > dayMs) return false;
+    if (now - endedAt < hourMs) return true;
+    const isRetried = rollouts.some(
+      (other) => other.startedAt > startedAt && documents.some((name) => includesRef(other.documents, name)),
+    );
+    return (
+      !isRetried &&
+      namespaces.some((each) => includesRef(documents, each) && (each.draftSavedAt ?? Infinity) <= endedAt)
+    );
+  };
+  return rollouts.filter(needsAttention).map((rollout) => ({
+    kind: 'rollout',
+    ...firstApp(rollout.documents),
+    severity: rollout.state === 'aborted' ? 'error' : 'warning',
+    rollout,
+  }));
+}
+
+function firstApp([first]: readonly { readonly app: string }[]): Pick<StatusIssue, 'app'> {
+  return first === undefined ? {} : { app: first.app };
+}

@@ -1,0 +1,27 @@
+import { Module } from '@nestjs/common';
+import { CatalogueModule } from '../../catalogue/catalogue.module.js';
+import { CoordinationModule } from '../../fleet/coordination/coordination.module.js';
+import { InstanceModule } from '../../fleet/instance/instance.module.js';
+import { ScheduledJobModule } from '../../fleet/scheduled-jobs/scheduled-job.module.js';
+import { TokenModule } from '../../identity/token/token.module.js';
+import { SharingModule } from '../../pipeline/sharing/sharing.module.js';
+import { ApprovalModule } from '../approval/approval.module.js';
+import { RolloutModule } from '../rollout/rollout.module.js';
+import { StatusController } from './status.controller.js';
+import { StatusService } from './status.service.js';
+
+@Module({
+  imports: [
+    ApprovalModule,
+    CatalogueModule,
+    CoordinationModule,
+    InstanceModule,
+    RolloutModule,
+    ScheduledJobModule,
+    SharingModule,
+    TokenModule,
+  ],
+  controllers: [StatusController],
+  providers: [StatusService],
+})
+export class StatusModule {}

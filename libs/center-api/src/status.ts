@@ -1,0 +1,63 @@
+import { type ApprovalRequest, type UnapprovedRelease } from './approval.js';
+import { type Queue } from './coordination.js';
+import { type RejectedLogin } from './fleet.js';
+import { type NumberedRelease } from './instance.js';
+import { type EmergencyRestore } from './restore.js';
+import { type Rollout } from './rollout.js';
+import { type ScheduledJob } from './scheduled-jobs.js';
+import { type PrivateLink } from './sharing.js';
+
+/** An app's instances in one state. */
+export interface InstancesIssue {
+  readonly kind: 'instances';
+  readonly state: 'unhealthy' | 'missing' | 'from-cache';
+  readonly count: number;
+  /** The first five names. */
+  readonly instances: readonly string[];
+  /** The first five distinct reasons of failed health checks. */
+  readonly reasons: readonly string[];
+  /** For `missing`: the latest detection, in milliseconds since the Unix epoch. */
+  readonly missingSince?: number;
+  /** For `unhealthy`: the releases with which some of them have failed. Those get no {@link ReleaseIssue}. */
+  readonly failedReleases?: readonly (NumberedRelease & { readonly count: number })[];
+}
+
+/** Instances that do not run the current release of a namespace successfully. */
+export interface ReleaseIssue extends NumberedRelease {
+  readonly kind: 'release';
+  readonly state: 'failed' | 'rejected' | 'pending' | 'restart-needed';
+  readonly count: number;
+}
+
+/** One thing that needs attention. Later versions may add kinds. */
+export type StatusIssue = {
+  /** Absent for a lock or job in a wider scope. */
+  readonly app?: string;
+  /** `error`: something has failed. `warning`: something waits, or may be stale. */
+  readonly severity: 'error' | 'warning';
+} & (
+  | InstancesIssue
+  | ReleaseIssue
+  | { readonly kind: 'draft'; readonly namespace: string; readonly savedAt: number }
+  | { readonly kind: 'request'; readonly request: ApprovalRequest }
+  | { readonly kind: 'unapproved'; readonly release: UnapprovedRelease }
+  | { readonly kind: 'emergency'; readonly emergency: EmergencyRestore }
+  | { readonly kind: 'rollout'; readonly rollout: Rollout }
+  | { readonly kind: 'link'; readonly link: PrivateLink }
+  | { readonly kind: 'logins'; readonly logins: RejectedLogin }
+  | { readonly kind: 'lock'; readonly lock: Queue }
+  | { readonly kind: 'job'; readonly job: ScheduledJob }
+);
+
+export interface EnvStatus {
+  readonly env: string;
+  /** Errors come first. At most 20 are locks, and at most 100 are jobs. */
+  readonly issues: readonly StatusIssue[];
+}
+
+/** What needs attention in the apps that you can view. The cluster has its own status, which needs no quorum. */
+export interface Status {
+  readonly envs: readonly EnvStatus[];
+  /** False for a standalone config center, which cannot list rejected logins. */
+  readonly recordsLogins: boolean;
+}
