@@ -92,7 +92,16 @@ it("shows that another team's release came before the failures", async () => {
   expect(text).toMatch(/unhealthy +1 instance \(pod\): log disk full[^]*log\.level +"info" → "trace"/);
   expect(text).toContain('requested by pay-releaser, approved by pay-approver');
   expect(text).toContain('conclave config restore pay --env prod --dry-run --before TIME');
-  expect(text).not.toContain('shop-releaser');
+  expect(text).toContain('shop/base release 2 (current) by shop-releaser');
+});
+
+it('lists what needs attention in every environment, and what changed in one', async () => {
+  const text = await config('status');
+  expect(text).toMatch(/^prod: 1 issue\n +error +pay +1 instance unhealthy \(pod\).*: log disk full$/m);
+  expect(text).toContain("conclave config timeline --env prod --since '1h ago'");
+  expect(await config('timeline --since 1h')).toMatch(
+    /unhealthy +1 instance of pay [^]*inherited +shop\/base release 2/,
+  );
 });
 
 it('includes a row in the state at its printed time', async () => {

@@ -1,4 +1,5 @@
 import { type Command, Option } from 'commander';
+import { status } from './attention-command.js';
 import { type MakeCommand } from './config-command.js';
 import { explain } from './explain-command.js';
 import { listOverrides, removeOverrides } from './override-commands.js';
@@ -11,14 +12,22 @@ const timesHelp = `
 Times: ${timeExamples}.
 A time without a zone is local. One without a date is the most recent one.`;
 
-/** `conclave config timeline`, `explain`, `restore` and `override`. */
+/** `conclave config status`, `timeline`, `explain`, `restore` and `override`. */
 export function addIncidents(
   config: Command,
   make: MakeCommand,
   withEnv: (command: Command) => Command,
 ): void {
-  make('timeline', "list an app's own and inherited changes, rollouts, builds and health events", timeline)
-    .argument('<app>', 'app name')
+  make('status', 'list what needs attention in all environments', status, config).option(
+    '--env <env>',
+    'list only this environment',
+  );
+  make(
+    'timeline',
+    'list what changed in an environment or app, including inherited values and health',
+    timeline,
+  )
+    .argument('[app]', 'app name; defaults to all apps that you can view')
     .option('--since <time>', 'list only rows from this time on')
     .option('--until <time>', 'list only rows before this time')
     .option('--limit <number>', 'maximum number of rows', '20')

@@ -1,4 +1,5 @@
 import {
+  type ActivityEntry,
   type ApprovalRequest,
   type FleetEvent,
   type TimelineRelease,
@@ -6,6 +7,7 @@ import {
   type TimelineRow,
 } from '@conclave/center-api';
 import { refText } from '@conclave/config-model';
+import { visible } from '../table.js';
 import { type WallClock } from '../terminal.js';
 import { changeLines, counted, namesText, pathName } from './changes.js';
 import { stateLine } from './rollout-lines.js';
@@ -36,7 +38,9 @@ function rowText(row: TimelineRow, clock: WallClock): RowText {
     case 'request':
       return requestText(row.request);
     case 'fleet':
-      return fleetText(row.event, clock);
+      return fleetText(row.event, row.app, clock);
+    case 'action':
+      return actionText(row.entry);
     case 'jobs':
       return { label: 'job', summary: `${row.event.kind}: ${namesText(row.event.names, row.event.count)}` };
     default:
@@ -103,14 +107,29 @@ function requestText({ id, state, kind, documents, requested }: ApprovalRequest)
   return { label: 'request', summary: `${id} by ${requested.by.name}, ${state}: ${kind} of ${names}` };
 }
 
-function fleetText(event: FleetEvent, clock: WallClock): RowText {
+function actionText({
+  action,
+  app,
+  namespace,
+  namespaces,
+  subject,
+  reason,
+  by,
+  comment,
+}: ActivityEntry): RowText {
+  const place = namespaces?.map(refText).join(', ') ?? [app, namespace].filter(Boolean).join('/');
+  const words = [action, place, subject, reason && `(${reason})`, `by ${by.name}`].filter(Boolean).join(' ');
+  return { label: 'action', summary: visible(`${words}${comment && `: ${comment}`}`) };
+}
+
+function fleetText(event: FleetEvent, app: string | undefined, clock: WallClock): RowText {
   const { kind, count, instances, reason, build, previousBuild, at, lastAt } = event;
   const builds =
     build === undefined ? '' : `${previousBuild === undefined ? '' : `${previousBuild} → `}${build} on `;
   const subject = kind === 'rejected' ? 'a release, by ' : builds;
   return {
     label: kind,
-    summary: `${subject}${counted(count, 'instance')} (${namesText(instances, count)})${reason ? `: ${reason}` : ''}`,
+    summary: `${subject}${counted(count, 'instance')}${app === undefined ? '' : ` of ${app}`} (${namesText(instances, count)})${reason ? `: ${reason}` : ''}`,
     details: lastAt > at ? [`last change at ${exactTime(lastAt, clock)}`] : [],
   };
 }

@@ -22,6 +22,7 @@ const tasks: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     watch: 'shop/main',
   },
   'Incident commands:': {
+    status: '--env prod',
     instances: 'shop',
     timeline: 'shop',
     explain: 'shop --path retry.max',
