@@ -1,4 +1,10 @@
-import { createRootRoute, createRoute, createRouter, lazyRouteComponent } from '@tanstack/react-router';
+import {
+  createRootRoute,
+  createRoute,
+  createRouter,
+  lazyRouteComponent,
+  redirect,
+} from '@tanstack/react-router';
 import { basePath } from './base-path.js';
 import { accessSearch } from './access/access-search.js';
 import { auditSearch } from './audit/audit-search.js';
@@ -91,7 +97,12 @@ const deleted = createRoute({
   component: lazyRouteComponent(() => import('./lifecycle/deleted-page.js'), 'DeletedPage'),
 });
 const env = createRoute({ getParentRoute: () => frame, path: '/$env' });
-const overview = createRoute({ getParentRoute: () => env, path: '/', component: OverviewPage });
+const overview = createRoute({
+  getParentRoute: () => env,
+  path: '/',
+  validateSearch: timelineSearch,
+  component: OverviewPage,
+});
 const catalogue = createRoute({
   getParentRoute: () => env,
   path: '/-/config',
@@ -104,10 +115,20 @@ const instances = createRoute({
   validateSearch: instancesSearch,
   component: lazyRouteComponent(() => import('./instances/instances-page.js'), 'InstancesPage'),
 });
+const releases = createRoute({
+  getParentRoute: () => env,
+  path: '/-/releases',
+  validateSearch: timelineSearch,
+  component: lazyRouteComponent(() => import('./timeline/releases-page.js'), 'ReleasesPage'),
+});
+/** For bookmarks of the two lists that the Releases page has replaced. */
+function toReleases({ params }: { readonly params: { readonly env: string } }): void {
+  redirect({ to: '/$env/-/releases', params, replace: true, throw: true });
+}
 const rollouts = createRoute({
   getParentRoute: () => env,
   path: '/-/rollouts',
-  component: lazyRouteComponent(() => import('./rollout/rollouts-page.js'), 'RolloutsPage'),
+  beforeLoad: toReleases,
 });
 const rollout = createRoute({
   getParentRoute: () => env,
@@ -117,7 +138,7 @@ const rollout = createRoute({
 const approvals = createRoute({
   getParentRoute: () => env,
   path: '/-/approvals',
-  component: lazyRouteComponent(() => import('./approval/approvals-page.js'), 'ApprovalsPage'),
+  beforeLoad: toReleases,
 });
 const review = createRoute({
   getParentRoute: () => env,
@@ -255,6 +276,7 @@ export const router = createRouter({
           overview,
           catalogue,
           instances,
+          releases,
           rollouts,
           rollout,
           approvals,

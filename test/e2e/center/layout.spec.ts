@@ -86,7 +86,7 @@ describe.skipIf(browserPath === undefined)('the layout of the console', () => {
     const current = async (): Promise<string | undefined> =>
       (await center.namespace(billing)).current?.content;
     await page.getByRole('link', { name: 'Overview' }).click();
-    await expectOnFirstScreen(page.locator('.changes ins', { hasText: '5' }));
+    await expectOnFirstScreen(page.locator('.timeline ins', { hasText: '5' }));
     expect(await obstacles(page)).toEqual([]);
     await expectOnFirstScreen(page.getByRole('button', { name: 'Roll back' }));
     await page.getByRole('button', { name: 'Roll back' }).click();

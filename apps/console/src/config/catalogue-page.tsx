@@ -1,11 +1,12 @@
-import { type NamespaceSummary } from '@conclave/center-api';
+import { type NamespaceSummary, type StatusIssue } from '@conclave/center-api';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { Link, useNavigate, useParams, useSearch } from '@tanstack/react-router';
 import { center, read } from '../center.js';
+import { toneOfIssues, useStatus } from '../overview/status-queries.js';
 import { download } from '../parts/download.js';
 import { Failure, Skeleton } from '../parts/failure.js';
-import { WriteButton } from '../parts/write-button.js';
-import { useTexts } from '../texts/texts.js';
+import { useDenials, WriteButton } from '../parts/write-button.js';
+import { type Say, useTexts } from '../texts/texts.js';
 import { type CatalogueSearch, catalogueSearch } from './catalogue-search.js';
 import { ImportArchive } from './import-archive.js';
 import { NewApp } from './new-names.js';
@@ -84,6 +85,13 @@ function Apps({
   readonly isFiltered: boolean;
 }) {
   const { say } = useTexts();
+  const { data, isError } = useStatus(env);
+  const denialOf = useDenials();
+  // Another team's app is listed for its public namespaces, and has no status.
+  const issuesOf = (app: string): readonly StatusIssue[] | undefined =>
+    isError || denialOf({ role: 'viewer', scope: { env, app } }) !== undefined
+      ? undefined
+      : data?.envs[0]?.issues.filter((issue) => issue.app === app);
   if (apps.length === 0) {
     return <div className="sheet empty">{say(isFiltered ? 'noSuchApp' : 'noApps')}</div>;
   }
@@ -91,7 +99,7 @@ function Apps({
     <>
       <div className="cards">
         {apps.slice(0, shownMax).map(([app, namespaces]) => (
-          <AppCard key={app} env={env} app={app} namespaces={namespaces} />
+          <AppCard key={app} env={env} app={app} namespaces={namespaces} issues={issuesOf(app)} />
         ))}
       </div>
       {apps.length > shownMax && (
@@ -105,18 +113,25 @@ function AppCard({
   env,
   app,
   namespaces,
+  issues,
 }: {
   readonly env: string;
   readonly app: string;
   readonly namespaces: readonly NamespaceSummary[];
+  readonly issues: readonly StatusIssue[] | undefined;
 }) {
   const { say } = useTexts();
   return (
     <div className="panel">
-      <h2>
-        <Link to="/$env/$app" params={{ env, app }}>
+      <h2 className="row">
+        <Link className="grow cut" to="/$env/$app" params={{ env, app }}>
           {app}
         </Link>
+        {issues && (
+          <span className={`chip ${toneOfIssues(issues)}`}>
+            {issues.length === 0 ? say('statusNoIssues') : healthText(issues, say)}
+          </span>
+        )}
       </h2>
       <div className="list">
         {namespaces.map(({ namespace, release, draftChanges }) => (
@@ -131,6 +146,14 @@ function AppCard({
       </div>
     </div>
   );
+}
+
+/** Names the state of the instances if that is the most urgent issue. */
+function healthText(issues: readonly StatusIssue[], say: Say): string {
+  const [first] = issues;
+  return first?.kind === 'instances'
+    ? say(`fleet_${first.state}`, { number: first.count })
+    : say('statusIssues', { count: issues.length });
 }
 
 /** Downloads the current releases as a zip archive that can be imported. */

@@ -1,6 +1,7 @@
 import { type Claim, type NameScope, type Queue, type Since } from '@conclave/center-api';
 import { Link } from '@tanstack/react-router';
 import { type ReactElement, useEffect, useState } from 'react';
+import { shortName } from '../instances/short-name.js';
 import { type Needs } from '../parts/write-button.js';
 import { type Language, type Say, useTexts } from '../texts/texts.js';
 import { ago, clock } from '../texts/time.js';
@@ -53,9 +54,10 @@ export function Claimant({ claim }: { readonly claim: Claim }): ReactElement {
           to="/$env/-/instances"
           params={{ env: instance.env }}
           search={{ open: `${instance.app}/${instance.instance}` }}
+          title={instance.instance}
           onClick={(event) => event.stopPropagation()}
         >
-          {instance.instance}
+          {shortName(instance.instance, 22)}
         </Link>
       )}{' '}
       {mode !== undefined && <span className="chip">{say(`claimMode_${mode}`)}</span>}{' '}

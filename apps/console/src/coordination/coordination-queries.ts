@@ -3,6 +3,7 @@ import {
   type NamePage,
   type NameQuery,
   type Queue,
+  type QueueQuery,
   type ScheduledJob,
   type ScheduledJobDetail,
   type ServiceEndpoint,
@@ -35,7 +36,7 @@ function queryOf(scope: Scope, { filter, after }: NamesSearch): NameQuery {
 
 export function useQueues(
   page: QueuePage,
-  scope: Scope,
+  scope: Scope & Pick<QueueQuery, 'holder'>,
   search: NamesSearch,
 ): UseQueryResult<NamePage<Queue>> {
   const query = { ...queryOf(scope, search), contended: search.contended === true };
@@ -78,25 +79,4 @@ export function useJobs(scope: Scope, search: NamesSearch): UseQueryResult<NameP
 export function useJob(id: string): UseQueryResult<ScheduledJobDetail> {
   const queryFn = (): Promise<ScheduledJobDetail> => center().scheduledJobs.job(id);
   return useQuery({ queryKey: ['coordination', 'jobs', id], queryFn, ...polled });
-}
-
-export function useJobProblems(env: string): UseQueryResult<NamePage<ScheduledJob>> {
-  const queryFn = (): Promise<NamePage<ScheduledJob>> =>
-    center().scheduledJobs.list({ env, problems: true, limit: 5 });
-  return useQuery({
-    queryKey: ['coordination', 'job-problems', env],
-    queryFn,
-    ...polled,
-    refetchInterval: 15_000,
-  });
-}
-
-export function useLongHeldLocks(env: string): UseQueryResult<readonly Queue[]> {
-  const queryFn = (): Promise<readonly Queue[]> => center().coordination.longHeldLocks(env);
-  return useQuery({
-    queryKey: ['coordination', 'long-held', env],
-    queryFn,
-    ...polled,
-    refetchInterval: 15_000,
-  });
 }

@@ -3,6 +3,7 @@ import { Link, Navigate } from '@tanstack/react-router';
 import { useState } from 'react';
 import { read } from '../center.js';
 import { deletedQuery } from '../lifecycle/lifecycle-queries.js';
+import { lastEnv } from '../frame/last-env.js';
 import { NoAccess } from '../frame/no-access.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { useDenial } from '../parts/write-button.js';
@@ -10,7 +11,7 @@ import { useTexts } from '../texts/texts.js';
 import { FirstValue } from './first-value.js';
 
 /**
- * The start page. It shows the overview of the first environment, or the form for the first value if there is
+ * The start page. It shows the overview of the last used environment, or the form for the first value if there is
  * no environment yet.
  */
 export function StartPage() {
@@ -38,14 +39,12 @@ export function StartPage() {
       </main>
     );
   }
-  const [first] = envs.data;
-  if (first !== undefined && apps.data.length > 0)
-    return <Navigate to="/$env" params={{ env: first.name }} replace />;
+  const env = lastEnv(envs.data);
+  if (env !== undefined && apps.data.length > 0) return <Navigate to="/$env" params={{ env }} replace />;
   // Deleting the last app or environment must not hide the way to restore it.
   if (deleted.isPending) return null;
   if (deleted.isSuccess && deleted.data.length > 0) return <Navigate to="/-/deleted" replace />;
-  if (cannotCreate && first !== undefined)
-    return <Navigate to="/$env" params={{ env: first.name }} replace />;
+  if (cannotCreate && env !== undefined) return <Navigate to="/$env" params={{ env }} replace />;
   if (cannotCreate && session !== undefined) return <NoAccess session={session} />;
   setIsFirstRun(true);
   return null;

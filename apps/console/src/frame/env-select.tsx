@@ -1,10 +1,11 @@
 import { useQuery } from '@tanstack/react-query';
 import { useNavigate, useParams } from '@tanstack/react-router';
 import { read } from '../center.js';
+import { useAllStatus } from '../overview/status-queries.js';
 import { useTexts } from '../texts/texts.js';
 
 /**
- * Selects the environment. The app and the namespace stay the same.
+ * Selects the environment, and marks those that need attention. The app and the namespace stay the same.
  *
  * @param env undefined on pages of the whole store.
  */
@@ -13,6 +14,12 @@ export function EnvSelect({ env }: { readonly env: string | undefined }) {
   const navigate = useNavigate();
   const { app, namespace } = useParams({ strict: false });
   const { data: envs = [] } = useQuery(read.envs());
+  const { data: status } = useAllStatus();
+  const markOf = (name: string): string => {
+    const count = status?.envs.find((each) => each.env === name)?.issues.length ?? 0;
+    // The page shows the selected environment's issues, and more recent ones.
+    return count === 0 || name === env ? '' : ` · ${say('statusIssues', { count })}`;
+  };
   const go = (next: string): void => {
     if (app === undefined) void navigate({ to: '/$env', params: { env: next } });
     else if (namespace === undefined) void navigate({ to: '/$env/$app', params: { env: next, app } });
@@ -29,7 +36,7 @@ export function EnvSelect({ env }: { readonly env: string | undefined }) {
       {(env === undefined || envs.some(({ name }) => name === env) ? envs : [...envs, { name: env }]).map(
         ({ name }) => (
           <option key={name} value={name}>
-            {name.toUpperCase()}
+            {name.toUpperCase() + markOf(name)}
           </option>
         ),
       )}

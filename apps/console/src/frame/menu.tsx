@@ -23,7 +23,7 @@ export function Menu({ env, help }: Props & { readonly help: () => void }): Reac
   const isOpen = useQuery(read.session()).data?.needsLogin === false;
   // An entry with a badge opens the page that the badge is about.
   const badges: Partial<Record<Page['name'], string | number>> = {
-    ...(count > 0 && { approvals: count }),
+    ...(count > 0 && { releases: count }),
     ...(isOpen && { access: say('open') }),
   };
   return (
@@ -96,5 +96,6 @@ function useRoutePath(): string {
 }
 
 function sectionOf(path: string): Section {
-  return [...pages, ...storePages].find(({ to }) => path === to || path === `${to}/$id`)?.section ?? 'apps';
+  if (/\/-\/(approvals|rollouts)\//.test(path)) return 'releases';
+  return [...pages, ...storePages].find(({ to }) => path === to)?.section ?? 'apps';
 }

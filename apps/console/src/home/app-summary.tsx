@@ -1,13 +1,15 @@
 import { Link } from '@tanstack/react-router';
 import { type ReactElement } from 'react';
 import { claimantText, sinceText } from '../coordination/claim-parts.js';
-import { useQueues } from '../coordination/coordination-queries.js';
+import { useJobs, useQueues } from '../coordination/coordination-queries.js';
+import { JobProblemLine } from '../scheduled-jobs/job-links.js';
 import { useTexts } from '../texts/texts.js';
 import { groupByState } from './fleet-groups.js';
 import { LoginLine, StateLine } from './fleet-lines.js';
 import { type AppName, useFleet, useRejectedLogins } from './home-queries.js';
 
 const electionsMax = 5;
+const jobsMax = 5;
 
 /** The app's current state, next to its timeline. */
 export function AppSummary({ env, app }: AppName): ReactElement {
@@ -34,7 +36,33 @@ export function AppSummary({ env, app }: AppName): ReactElement {
         <h2>{say('coordination')}</h2>
         <Claims env={env} app={app} />
       </section>
+      <JobProblems env={env} app={app} />
     </div>
+  );
+}
+
+function JobProblems(name: AppName): ReactElement | null {
+  const { say } = useTexts();
+  const { data: { items = [], total = 0 } = {}, isError } = useJobs(
+    { ...name, limit: jobsMax },
+    { problems: true },
+  );
+  if (total === 0 && !isError) return null;
+  return (
+    <section className="panel">
+      <h2>{say('jobs')}</h2>
+      <div className="list">
+        {isError && <div className="dim">{say('jobsNotKnown')}</div>}
+        {items.map((job) => (
+          <JobProblemLine key={job.id} env={name.env} job={job} />
+        ))}
+        {total > items.length && (
+          <Link className="dim" to="/$env/$app/-/jobs" params={name} search={{ problems: true }}>
+            {say('jobsMoreProblems', { more: total - items.length })}
+          </Link>
+        )}
+      </div>
+    </section>
   );
 }
 

@@ -17,14 +17,9 @@ export function useAppName(): AppName {
 }
 
 /** The running and the missing instances. */
-export function useFleet(
-  env: string,
-  app?: string,
-  filter: { readonly problems?: true } = {},
-): UseQueryResult<readonly Instance[]> {
-  const queryFn = (): Promise<readonly Instance[]> =>
-    center().instances(env, app, { missing: true, ...filter });
-  return useQuery({ queryKey: ['instances', env, 'fleet', app, filter], queryFn, ...polled });
+export function useFleet(env: string, app?: string): UseQueryResult<readonly Instance[]> {
+  const queryFn = (): Promise<readonly Instance[]> => center().instances(env, app, { missing: true });
+  return useQuery({ queryKey: ['instances', env, 'fleet', app], queryFn, ...polled });
 }
 
 export function useRejectedLogins(env: string, app?: string): UseQueryResult<RejectedLogins> {

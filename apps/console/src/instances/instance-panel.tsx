@@ -4,6 +4,7 @@ import { SidePanel, type Step } from '../parts/side-panel.js';
 import { When } from '../parts/when.js';
 import { selectionLabel } from '../parts/selection-label.js';
 import { useTexts } from '../texts/texts.js';
+import { InstanceClaims } from './instance-claims.js';
 import { InstanceStatus } from './instance-status.js';
 import { InstanceValues } from './instance-values.js';
 import { labelsOf } from './instances-search.js';
@@ -47,6 +48,10 @@ function Facts({ instance }: { readonly instance: Instance }) {
           <InstanceStatus instance={instance} />
         </p>
         {instance.missingSince !== undefined && <p className="notice">{say('explainMissing')}</p>}
+        <dl className="facts">
+          <InstanceClaims page="locks" instance={instance} />
+          <InstanceClaims page="elections" instance={instance} />
+        </dl>
       </div>
       <InstanceValues instance={instance} />
       <div className="body">

@@ -7,6 +7,7 @@ import { useTexts } from '../texts/texts.js';
 import { InstanceStatus } from './instance-status.js';
 import { type InstancesSearch, instancesSearch, keyOf, labelsOf } from './instances-search.js';
 import { ReleaseChips } from './release-chips.js';
+import { shortName } from './short-name.js';
 
 interface Props {
   readonly instances: readonly Instance[];
@@ -76,8 +77,8 @@ function Cells({
     <>
       <td className="mono">
         {showsApp && <span className="dim">{instance.app}/</span>}
-        <Link to="." search={opened} replace={search.open !== undefined} data-line>
-          {instance.instance}
+        <Link to="." search={opened} replace={search.open !== undefined} title={instance.instance} data-line>
+          {shortName(instance.instance, 24)}
         </Link>
       </td>
       <td className="instance-status">

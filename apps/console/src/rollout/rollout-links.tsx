@@ -1,47 +1,15 @@
 import './rollout.css';
-import {
-  type ActivityEntry,
-  type NamespaceName,
-  type Rollout,
-  type RolloutReasonCode,
-} from '@conclave/center-api';
+import { type ActivityEntry, type Rollout, type RolloutReasonCode } from '@conclave/center-api';
 import { type AbortedChanges, parseRef } from '@conclave/config-model';
 import { useQuery } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
 import { type ReactElement } from 'react';
-import { read } from '../center.js';
 import { useTexts } from '../texts/texts.js';
 import { hasFrozenContent, isActive, rolloutsQuery } from './rollout-queries.js';
 import { namesOf, reasonText, RolloutState, tones } from './rollout-state.js';
 
 const namedMax = 10;
-const hourMs = 3_600_000;
-const dayMs = 24 * hourMs;
 const actions = ['started', 'paused', 'resumed', 'promoted', 'aborted'] as const;
-
-/**
- * Active rollouts, aborted ones whose content cannot return to a draft, and failed ones. Those stay for an hour,
- * and then until a user edits, releases or discards their restored drafts.
- */
-export function useRolloutsToWatch(env: string): readonly Rollout[] {
-  const { data = [] } = useQuery(rolloutsQuery(env));
-  const { data: namespaces = [] } = useQuery(read.namespaces(env));
-  return data.filter((rollout) => {
-    const { state, reason, endedAt = 0, startedAt, documents } = rollout;
-    if (isActive(rollout) || documents.some(({ frozen }) => frozen?.problem !== undefined)) return true;
-    if (state !== 'aborted' || reason?.code === 'user' || Date.now() - endedAt > dayMs) return false;
-    if (Date.now() - endedAt < hourMs) return true;
-    const isIn = (name: Omit<NamespaceName, 'env'>) => (each: Omit<NamespaceName, 'env'>) =>
-      each.app === name.app && each.namespace === name.namespace;
-    const isRetried = data.some(
-      (other) => other.startedAt > startedAt && documents.some((name) => other.documents.some(isIn(name))),
-    );
-    return (
-      !isRetried &&
-      documents.some((name) => (namespaces.find(isIn(name))?.draftSavedAt ?? Infinity) <= endedAt)
-    );
-  });
-}
 
 /** Rows for a list, such as "Needs attention". */
 export function RolloutLinks({ rollouts }: { readonly rollouts: readonly Rollout[] }) {

@@ -1,4 +1,4 @@
-import { type ActivityEntry, type NamePage, type ScheduledJob } from '@conclave/center-api';
+import { type ActivityEntry, type ScheduledJob } from '@conclave/center-api';
 import { Link } from '@tanstack/react-router';
 import { type ReactElement } from 'react';
 import { scopeText } from '../coordination/claim-parts.js';
@@ -36,37 +36,26 @@ export function JobAction({ env, action, entry }: ActionProps): ReactElement {
   );
 }
 
-/** Rows for "Needs attention". */
-export function JobProblems({
+/** A row for a job that needs attention. */
+export function JobProblemLine({
   env,
-  jobs,
+  job: { id, name, scope, problem },
 }: {
   readonly env: string;
-  readonly jobs: NamePage<ScheduledJob>;
-}): ReactElement {
+  readonly job: ScheduledJob;
+}): ReactElement | undefined {
   const { say, language } = useTexts();
-  const more = jobs.total - jobs.items.length;
   return (
-    <>
-      {jobs.items.map(
-        ({ id, name, scope, problem }) =>
-          problem && (
-            <Link key={id} to="/$env/-/jobs" params={{ env }} search={{ open: id }}>
-              <span className={`dot ${toneOf(problem.kind)}`} />
-              <span className="grow problem">
-                {say('jobAttention', {
-                  name: `${scopeText(scope, say)} / ${name}`,
-                  problem: problemText(problem, say, language),
-                })}
-              </span>
-            </Link>
-          ),
-      )}
-      {more > 0 && (
-        <Link className="dim" to="/$env/-/jobs" params={{ env }} search={{ problems: true }}>
-          {say('jobsMoreProblems', { more })}
-        </Link>
-      )}
-    </>
+    problem && (
+      <Link to="/$env/-/jobs" params={{ env }} search={{ open: id }}>
+        <span className={`dot ${toneOf(problem.kind)}`} />
+        <span className="grow problem">
+          {say('jobAttention', {
+            name: `${scopeText(scope, say)} / ${name}`,
+            problem: problemText(problem, say, language),
+          })}
+        </span>
+      </Link>
+    )
   );
 }

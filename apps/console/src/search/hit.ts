@@ -2,7 +2,18 @@
  * The groups of results, in order. Groups that the console knows itself come first, so that no line moves
  * when the center answers.
  */
-export const groups = ['app', 'namespace', 'page', 'action', 'value', 'release', 'instance'] as const;
+export const groups = [
+  'app',
+  'namespace',
+  'page',
+  'action',
+  'value',
+  'release',
+  'instance',
+  'locks',
+  'elections',
+  'jobs',
+] as const;
 export type Group = (typeof groups)[number];
 
 /** One line of the results. */

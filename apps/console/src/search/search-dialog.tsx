@@ -101,7 +101,7 @@ function useOpenFirst(
 
 /** Notes below the results that explain why some are missing. */
 function Notes({
-  found: { hits, missing, isIndexing, isSettled },
+  found: { hits, missing, lacksWorkers, isIndexing, isSettled },
   text,
 }: {
   readonly found: Hits;
@@ -115,6 +115,7 @@ function Notes({
       {missing !== undefined && (
         <p className="search-note warn">{say('searchPartly', { reason: missing })}</p>
       )}
+      {lacksWorkers && <p className="search-note warn">{say('searchLacksWorkers')}</p>}
       {isIndexing && <p className="search-note">{say('searchIndexing')}</p>}
       {isSettled && hits.length > 0 && (
         <span className="hidden">{say('searchCount', { count: hits.length })}</span>

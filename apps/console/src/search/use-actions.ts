@@ -35,6 +35,7 @@ export function useActions(env: string, words: readonly string[], showKeys: () =
     ...pages.map(({ name, section, to }) => ({
       ...page(name, say(name), router.buildLocation({ to, params: { env } })),
       ...(section !== name && { place: say(section) }),
+      ...(name === 'releases' && { place: say('releasesText') }),
     })),
     ...storePages.map(({ name, section, to }) => ({
       ...page(name, say(`${name}Hit`), router.buildLocation({ to })),

@@ -6,6 +6,7 @@ import { hitOf } from './found-hits.js';
 import { groups, type Hit } from './hit.js';
 import { isMatch, wordsOf } from './matching.js';
 import { useActions } from './use-actions.js';
+import { useWorkerHits } from './use-worker-hits.js';
 
 /** The maximum number of results of each kind that the console finds itself. */
 const shownMax = 6;
@@ -16,6 +17,8 @@ export interface Hits {
   /** The reason why values and releases were not searched. Names are still found. */
   readonly missing: string | undefined;
   readonly isIndexing: boolean;
+  /** True when locks, elections and jobs could not be searched. */
+  readonly lacksWorkers: boolean;
   /** True when the center has answered the current input. */
   readonly isSettled: boolean;
   /** True when the first result, or the lack of one, belongs to the current input. */
@@ -40,16 +43,21 @@ export function useHits(env: string, text: string, showKeys: () => void): Hits {
   const found = (words.length === 0 ? [] : (data?.found ?? []))
     .map((each) => hitOf(each, env, router, say))
     .filter((hit) => !isPlaceholderData || isMatch([hit.title, hit.text, hit.place].join(' '), words));
+  const workers = useWorkerHits(env, words);
   const hits = new Map<string, Hit>();
   // If the center found the same app by its description, its result adds that text.
-  for (const hit of [...known, ...found]) hits.set(hit.id, { ...hits.get(hit.id), ...hit });
+  for (const hit of [...known, ...found, ...workers.hits]) hits.set(hit.id, { ...hits.get(hit.id), ...hit });
   const all = [...hits.values()];
   const ordered = groups.flatMap((group) => all.filter((hit) => hit.group === group));
-  const isSettled = words.length === 0 || !(isPlaceholderData || isPending);
+  // Workers come last, so the other results need not wait for them.
+  const isSettled =
+    (words.length === 0 || !(isPlaceholderData || isPending)) &&
+    (workers.isSettled || ordered.length > workers.hits.length);
   return {
     hits: ordered,
     missing: words.length === 0 ? undefined : (data?.missing ?? error?.message),
     isIndexing: data?.isIndexing ?? false,
+    lacksWorkers: workers.hasFailed,
     isSettled,
     isFirstKnown: !names.isLoading && (isSettled || known.some(({ id }) => id === ordered[0]?.id)),
   };

@@ -1,5 +1,5 @@
 import { allows, type LinkDecision, type PrivateLink } from '@conclave/center-api';
-import { useMutation, useQuery, type UseQueryResult } from '@tanstack/react-query';
+import { useMutation, useQuery } from '@tanstack/react-query';
 import { type ReactElement, useState } from 'react';
 import { center, queries, read } from '../center.js';
 import { Failure } from '../parts/failure.js';
@@ -7,20 +7,9 @@ import { WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
 import { MakePublicDialog } from './make-public-dialog.js';
 
-export function useLinksQuery(env: string): UseQueryResult<readonly PrivateLink[]> {
-  return useQuery({ queryKey: ['config', env, '/links'], queryFn: () => center().privateLinks(env) });
-}
-
 export function usePrivateLinks(env: string): readonly PrivateLink[] {
-  return useLinksQuery(env).data ?? [];
-}
-
-/** A pending link concerns both teams. A rejected one concerns the team that must remove it. */
-export function useOpenLinks(env: string): readonly PrivateLink[] {
-  const { grants = [] } = useQuery(read.session()).data ?? {};
-  return usePrivateLinks(env).filter(
-    ({ app, decision }) =>
-      decision === undefined || (decision === 'rejected' && allows(grants, 'viewer', { env, app })),
+  return (
+    useQuery({ queryKey: ['config', env, '/links'], queryFn: () => center().privateLinks(env) }).data ?? []
   );
 }
 

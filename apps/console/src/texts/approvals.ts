@@ -1,9 +1,6 @@
 /** Texts for protected environments. */
 export const approvalsEn = {
-  approvals: 'Approvals',
   approvalsText: 'In a protected environment, a second user approves each change.',
-  approvalsNone: 'There are no requests. Releasing a draft creates one.',
-  approvalsOff: 'This environment is not protected. Root can protect it on the Environments page.',
   approvalProtect: 'Protected',
   approvalProtectWarning:
     'A second user must approve each change. Until then “release” exits with 5, so a pipeline that runs “rollback” after any failure would undo the previous release.',
@@ -68,10 +65,7 @@ export const approvalsEn = {
 } as const;
 
 export const approvalsZh: Record<keyof typeof approvalsEn, string> = {
-  approvals: '审批',
   approvalsText: '在受保护的环境中，每次变更都需要另一位用户批准。',
-  approvalsNone: '没有审批请求。发布草稿时会创建请求。',
-  approvalsOff: '此环境未受保护。root 可以在“环境”页面开启保护。',
   approvalProtect: '受保护',
   approvalProtectWarning:
     '每次变更都需要另一位用户批准。批准前“release”以退出码 5 结束；如果流水线在任何失败后都运行“rollback”，会撤销上一次发布。',

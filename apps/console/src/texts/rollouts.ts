@@ -1,10 +1,5 @@
 /** Texts for gray releases and staged rollouts. */
 export const rolloutsEn = {
-  rollouts: 'Rollouts',
-  rolloutsHit: 'Rollouts: gray releases, canaries, promote, abort',
-  rolloutsText: 'Active rollouts and gray releases, and those of the last 7 days.',
-  rolloutsNone:
-    'There are no rollouts. To start one, edit a draft and choose "Roll out gradually" on the release page.',
   rolloutOf: 'Rollout of {{name}}',
   rolloutButton: 'Roll out gradually',
   rolloutDialogText:
@@ -97,10 +92,6 @@ export const rolloutsEn = {
 } as const;
 
 export const rolloutsZh: Readonly<Record<keyof typeof rolloutsEn, string>> = {
-  rollouts: '灰度发布',
-  rolloutsHit: '灰度发布：分批发布、金丝雀、全量、中止',
-  rolloutsText: '进行中以及最近 7 天的分批发布和灰度发布。',
-  rolloutsNone: '暂无灰度发布。编辑草稿后，在发布页选择“分批发布”即可开始。',
   rolloutOf: '{{name}} 的灰度发布',
   rolloutButton: '分批发布',
   rolloutDialogText:

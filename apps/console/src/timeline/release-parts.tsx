@@ -86,8 +86,16 @@ export function ReleaseFacts({ env, row }: Props): ReactElement {
     approval?.requestedBy &&
       approval.requestedBy !== by?.name &&
       say('approvalRequestedBy', { name: approval.requestedBy }),
-    approval && say('timelineApprovedBy', { name: approval.by }),
-    rollout && say('timelineRolloutStarted', { time: clock(rollout.startedAt, language) }),
+    approval && (
+      <Link to="/$env/-/approvals/$id" params={{ env, id: approval.id }}>
+        {say('timelineApprovedBy', { name: approval.by })}
+      </Link>
+    ),
+    rollout && (
+      <Link to="/$env/-/rollouts/$id" params={{ env, id: rollout.id }}>
+        {say('timelineRolloutStarted', { time: clock(rollout.startedAt, language) })}
+      </Link>
+    ),
     comment,
   ];
   return (

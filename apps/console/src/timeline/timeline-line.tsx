@@ -1,29 +1,45 @@
 import {
+  type ActivityEntry,
   type FleetEvent,
   type JobEvent,
+  type TimelineFleet,
   type TimelineRelease,
   type TimelineRequest,
   type TimelineRollout,
   type TimelineRow,
 } from '@conclave/center-api';
 import { Link } from '@tanstack/react-router';
-import { type ReactElement, type ReactNode } from 'react';
+import { Fragment, type ReactElement, type ReactNode } from 'react';
+import { Deed } from '../activity/deed.js';
 import { RequestTitle, tones } from '../approval/approval-links.js';
 import { firstNames } from '../home/fleet-lines.js';
-import { type AppName } from '../home/home-queries.js';
-import { Undo } from '../overview/undo.js';
-import { PipelineRun } from '../parts/author.js';
-import { RestoreButton } from '../restore/restore-button.js';
+import { shortName } from '../instances/short-name.js';
+import { Author, PipelineRun } from '../parts/author.js';
+import { useDenials } from '../parts/write-button.js';
 import { RolloutState } from '../rollout/rollout-state.js';
 import { stateText, toneOf } from '../scheduled-jobs/job-parts.js';
 import { useTexts } from '../texts/texts.js';
 import { clock } from '../texts/time.js';
+import { AppReleaseActions, EnvReleaseActions } from './release-actions.js';
 import { ReleaseChanges, ReleaseFacts } from './release-parts.js';
 
+/** An environment, or one app in it. */
+export interface TimelineScope {
+  readonly env: string;
+  readonly app?: string;
+}
+
 interface Props<Row> {
-  readonly name: AppName;
+  readonly scope: TimelineScope;
   readonly row: Row;
 }
+
+interface Inherited {
+  /** The inherited changes of the whole timeline. */
+  readonly inherited: readonly TimelineRelease[];
+}
+
+const appsMax = 5;
 
 const eventTones: Readonly<Record<FleetEvent['kind'], string>> = {
   build: 'wait',
@@ -34,13 +50,22 @@ const eventTones: Readonly<Record<FleetEvent['kind'], string>> = {
   rejected: 'bad',
 };
 
-export function TimelineLine({ name, row }: Props<TimelineRow>): ReactElement {
+const actionTones: Readonly<Record<string, string>> = {
+  'release-failed': 'bad',
+  'job-unhealthy': 'bad',
+  'job-recovered': 'good',
+  'lock-force-released': 'warn',
+  'leader-stepped-down': 'warn',
+};
+
+export function TimelineLine({ scope, row, inherited }: Props<TimelineRow> & Inherited): ReactElement {
   const { at, kind } = row;
-  if (kind === 'release') return <Release name={name} row={row} />;
-  if (kind === 'rollout') return <Rollout name={name} row={row} />;
-  if (kind === 'request') return <Request name={name} row={row} />;
-  if (kind === 'fleet' && row.event.kind in eventTones) return <Fleet name={name} row={row.event} />;
-  if (kind === 'jobs') return <Jobs name={name} row={row.event} />;
+  if (kind === 'release') return <Release scope={scope} row={row} inherited={inherited} />;
+  if (kind === 'rollout') return <Rollout scope={scope} row={row} />;
+  if (kind === 'request') return <Request scope={scope} row={row} />;
+  if (kind === 'fleet' && row.event.kind in eventTones) return <Fleet scope={scope} row={row} />;
+  if (kind === 'jobs') return <Jobs scope={scope} row={row.event} />;
+  if (kind === 'action') return <Action scope={scope} row={row.entry} />;
   // A later center can report other kinds.
   return (
     <Line at={at} tone="wait">
@@ -75,31 +100,65 @@ function Line({ at, tone, children, details, actions }: LineProps): ReactElement
   );
 }
 
-function Release({ name, row }: Props<TimelineRelease>): ReactElement {
-  const [first, ...others] = row.releases.filter(({ app }) => app === name.app);
-  // There is nothing to return to before a first release.
-  const isFirst = first !== undefined && row.releases.every(({ release }) => release === '1');
-  const canUndo =
-    first !== undefined && row.releases.every(({ isCurrent, release }) => isCurrent && release !== '1');
-  const actions = !isFirst && (
+function AppLinks({ env, apps }: { readonly env: string; readonly apps: readonly string[] }): ReactElement[] {
+  return apps.slice(0, appsMax).map((app) => (
+    <Fragment key={app}>
+      <Link to="/$env/$app" params={{ env, app }}>
+        <strong>{app}</strong>
+      </Link>
+      {' · '}
+    </Fragment>
+  ));
+}
+
+function Release({ scope: { env, app }, row, inherited }: Props<TimelineRelease> & Inherited): ReactElement {
+  const denialOf = useDenials();
+  const apps = [...new Set((row.isInherited ? row.effective : row.releases).map((each) => each.app))].filter(
+    (each) => denialOf({ role: 'viewer', scope: { env, app: each } }) === undefined,
+  );
+  // A restore covers one app, so with several apps it starts from their timelines.
+  const only = app ?? (apps.length === 1 ? apps[0] : undefined);
+  const actions =
+    app === undefined && !row.isInherited ? (
+      <EnvReleaseActions env={env} row={row} inherited={inherited} />
+    ) : (
+      only !== undefined && <AppReleaseActions env={env} app={only} row={row} />
+    );
+  const details = (
     <>
-      {canUndo && <Undo env={name.env} releases={[first, ...others]} />}
-      <RestoreButton {...name} before={row.at} />
+      {app === undefined && <AppLinks env={env} apps={apps} />}
+      <ReleaseFacts env={env} row={row} />
     </>
   );
   return (
     <Line
       at={row.at}
       tone={row.emergency === undefined ? 'wait' : 'warn'}
-      details={<ReleaseFacts env={name.env} row={row} />}
+      details={details}
       actions={actions}
     >
-      <ReleaseChanges env={name.env} app={name.app} row={row} />
+      <ReleaseChanges env={env} app={only} row={row} />
     </Line>
   );
 }
 
-function Rollout({ name: { env, app }, row }: Props<TimelineRollout>): ReactElement {
+function Action({ scope: { env }, row: entry }: Props<ActivityEntry>): ReactElement {
+  const { at, action, by, comment } = entry;
+  // The comment of a store restore repeats its note in English.
+  const details = (
+    <>
+      <Author by={by} />
+      {comment !== '' && action !== 'restored' && ` · ${comment}`}
+    </>
+  );
+  return (
+    <Line at={at} tone={actionTones[action] ?? 'wait'} details={details}>
+      <Deed env={env} entry={entry} />
+    </Line>
+  );
+}
+
+function Rollout({ scope: { env, app }, row }: Props<TimelineRollout>): ReactElement {
   const { say, language } = useTexts();
   const { at, documents, startedAt, endedAt, rollout } = row;
   const paths = firstNames(
@@ -125,14 +184,14 @@ function Rollout({ name: { env, app }, row }: Props<TimelineRollout>): ReactElem
       {say(endedAt === undefined ? 'timelineRolloutActive' : 'kind_rollout-aborted')}
       {paths !== '' && say('colon')}
       <strong className="mono">{paths}</strong>{' '}
-      {documents.every((each) => each.app !== app) && (
+      {(app === undefined ? rollout === undefined : documents.every((each) => each.app !== app)) && (
         <span className="chip">{say('timelineInherited')}</span>
       )}
     </Line>
   );
 }
 
-function Request({ name: { env }, row: { at, request } }: Props<TimelineRequest>): ReactElement {
+function Request({ scope: { env }, row: { at, request } }: Props<TimelineRequest>): ReactElement {
   const { say } = useTexts();
   const { id, state, requested, decided } = request;
   const details = (
@@ -153,23 +212,33 @@ function Request({ name: { env }, row: { at, request } }: Props<TimelineRequest>
   );
 }
 
-function Jobs({ name, row: { at, kind, names, count } }: Props<JobEvent>): ReactElement {
+function Jobs({ scope: { env, app = '' }, row: { at, kind, names, count } }: Props<JobEvent>): ReactElement {
   const { say } = useTexts();
   const [first = ''] = names;
   return (
     <Line at={at} tone={toneOf(kind)} details={count > 1 && firstNames(say, names, count)}>
-      <Link to="/$env/$app/-/jobs" params={name} search={count > 1 ? {} : { filter: first }} data-line>
+      <Link
+        to="/$env/$app/-/jobs"
+        params={{ env, app }}
+        search={count > 1 ? {} : { filter: first }}
+        data-line
+      >
         {say('jobEvent', { count, name: first, state: stateText(kind, say) })}
       </Link>
     </Line>
   );
 }
 
-function Fleet({ name, row: event }: Props<FleetEvent>): ReactElement {
+function Fleet({ scope, row: { event, app = scope.app ?? '' } }: Props<TimelineFleet>): ReactElement {
+  const { env } = scope;
   const { say, language } = useTexts();
   const { kind, at, lastAt, count, instances, reason, build = '', previousBuild } = event;
   const details = [
-    firstNames(say, instances, count),
+    firstNames(
+      say,
+      instances.map((name) => shortName(name)),
+      count,
+    ),
     reason,
     lastAt - at >= 1_000 && say('timelineUntil', { time: clock(lastAt, language) }),
   ];
@@ -178,8 +247,17 @@ function Fleet({ name, row: event }: Props<FleetEvent>): ReactElement {
       ? say('timelineBuildReplaced', { build, previousBuild })
       : say(`timelineEvent_${kind}`, { count, build });
   return (
-    <Line at={at} tone={eventTones[kind]} details={details.filter(Boolean).join(' · ')}>
-      <Link to="/$env/$app/-/instances" params={name} data-line>
+    <Line
+      at={at}
+      tone={eventTones[kind]}
+      details={
+        <>
+          {scope.app === undefined && <AppLinks env={env} apps={[app]} />}
+          {details.filter(Boolean).join(' · ')}
+        </>
+      }
+    >
+      <Link to="/$env/$app/-/instances" params={{ env, app }} data-line>
         {eventTones[kind] === 'bad' ? <strong>{title}</strong> : title}
       </Link>
     </Line>

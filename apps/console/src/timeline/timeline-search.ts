@@ -1,3 +1,5 @@
+import { useNavigate, useSearch } from '@tanstack/react-router';
+
 const fields = ['since', 'until', 'restore'] as const;
 
 /** ISO times in UTC, so that a URL means the same in every time zone. `restore` opens the restore dialog. */
@@ -11,4 +13,15 @@ export function timelineSearch(given: Record<string, unknown>): TimelineSearch {
       return [field, Number.isNaN(at) ? undefined : new Date(at).toISOString()];
     }),
   );
+}
+
+export function useTimelineSearch(): {
+  readonly search: TimelineSearch;
+  readonly go: (change: TimelineSearch) => void;
+} {
+  const search = timelineSearch(useSearch({ strict: false }));
+  const navigate = useNavigate();
+  const go = (change: TimelineSearch): void =>
+    void navigate({ to: '.', search: { ...search, ...change }, replace: true, resetScroll: false });
+  return { search, go };
 }

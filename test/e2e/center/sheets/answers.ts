@@ -55,6 +55,7 @@ export const emptied: Answer = (_, __, answer) => {
   const fields = answer as Partial<NamespaceState & AuditPage & SearchResult & Securing>;
   if (fields.entries !== undefined) return { ...fields, entries: [], hasMore: false };
   if ('rows' in fields) return { rows: [], hasMore: false };
+  if ('recordsLogins' in fields) return { ...fields, envs: [] };
   if ('items' in fields) return { items: [], total: 0, incomplete: [] };
   if (fields.found !== undefined) return { ...fields, found: [] };
   if (fields.clients !== undefined) return { ...fields, clients: [] };

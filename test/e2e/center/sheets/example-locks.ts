@@ -44,5 +44,6 @@ export const withLongHeldLock: Answer = (path, _, answer) => {
     waiterCount: 3,
     claims: [{ token: '81', key: '', value: '', isHolder: true, since }],
   };
-  return path === '/locks/long-held' ? [lock] : answer;
+  const issues = [{ kind: 'lock', app: 'shop', severity: 'warning', lock }];
+  return path === '/status' ? { envs: [{ env: 'prod', issues }], recordsLogins: true } : answer;
 };

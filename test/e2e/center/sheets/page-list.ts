@@ -1,5 +1,5 @@
 import { type Page } from 'playwright-core';
-import { type Answer } from './answers.js';
+import { type Answer, emptied } from './answers.js';
 import { degradedCluster, healthyCluster } from './cluster-answers.js';
 import { exampleScope, withLongHeldLock } from './example-locks.js';
 import { abortedRollout, blockedDraft, serveRollout } from './rollout-answers.js';
@@ -38,11 +38,13 @@ const loggedOut: Answer = (path, _, answer) =>
 export const pageList: readonly ShownPage[] = [
   { name: 'overview', path: '/prod' },
   { name: 'overview-degraded', path: '/prod', answers: degradedCluster },
+  { name: 'overview-elsewhere', path: '/dev' },
   { name: 'config', path: '/prod/-/config' },
   {
     name: 'overview-no-apps',
     path: '/prod',
-    answers: (path, _, answer) => (path === '/apps' || path === '/activity' ? [] : answer),
+    answers: (path, search, answer) =>
+      /^\/apps$|\/timeline$|^\/status$/.test(path) ? emptied(path, search, answer) : answer,
   },
   { name: 'app-timeline', path: '/prod/shop' },
   {
@@ -64,10 +66,9 @@ export const pageList: readonly ShownPage[] = [
   { name: 'unknown-outcome', path: `${billing}/released`, prepare: loseRollback },
   { name: 'instances', path: '/prod/-/instances' },
   { name: 'instance', path: '/prod/-/instances?open=shop/billing-6d5f7c9b8-12' },
-  { name: 'rollouts', path: '/prod/-/rollouts' },
-  { name: 'rollouts-frozen', path: '/prod/-/rollouts', prepare: showFrozenRollout },
+  { name: 'releases', path: '/prod/-/releases' },
+  { name: 'releases-frozen', path: '/prod/-/releases', prepare: showFrozenRollout },
   { name: 'rollout-frozen', path: '/prod/-/rollouts/example', prepare: showFrozenRollout },
-  { name: 'approvals', path: '/prod/-/approvals' },
   { name: 'locks', path: '/prod/-/locks' },
   { name: 'lock', path: lock },
   { name: 'lock-force-release', path: lock, prepare: (page) => clickIfShown(page, '.queue-part .button') },

@@ -266,9 +266,13 @@ describe.skipIf(browserPath === undefined)('administration in the console', () =
       await expect(write('late')).rejects.toMatchObject({ code: 'fenced-off' });
       expect(written).toEqual(['first', 'next']);
       await panel.locator('dd').getByRole('link', { name: 'pod-2' }).click();
-      await page.getByRole('complementary', { name: 'pod-2' }).waitFor();
+      await page
+        .getByRole('complementary', { name: 'pod-2' })
+        .getByRole('link', { name: 'invoice/7' })
+        .waitFor();
       await page.getByRole('link', { name: 'Overview' }).click();
       await ui.text(`Force released the lock shop / invoice/7 (token ${stuck.token})`).waitFor();
+      await ui.open('/dev/shop');
       await ui.text('hangs on a dead socket').waitFor();
     });
 

@@ -13,7 +13,10 @@ export function incidentStories(ui: ProductionConsole): void {
   let orders: Billing;
   let pod: ConfigRef<Retries>;
   const region = (name: string): Locator => ui.page.getByRole('region', { name, exact: true });
-  const topChange = (): Locator => ui.page.locator('.changes > div').first();
+  const topChange = (): Locator =>
+    rows()
+      .filter({ hasText: /, release \d/ })
+      .first();
   const rows = (): Locator => ui.page.locator('.timeline > div');
 
   beforeAll(async () => {
@@ -54,15 +57,26 @@ export function incidentStories(ui: ProductionConsole): void {
     await unhealthy.waitFor();
     expect(await page.getByText('No issues.').count()).toBe(0);
     expect(await obstacles(page)).toEqual([]);
-    await fromOverview(topChange().getByRole('link', { name: 'orders' }));
+    await fromOverview(topChange().getByRole('link', { name: 'orders', exact: true }));
+    await page.getByRole('heading', { name: 'orders' }).waitFor();
     await expect
       .poll(async () => (await rows().allInnerTexts()).slice(0, 2))
       .toEqual([
         expect.stringMatching(/1 instance became unhealthy.*payments time out/s),
-        expect.stringMatching(/retry\.max 5 → 1.*infra \/ billing, release 2/s),
+        expect.stringMatching(/retry\.max 5 → 1.*infra \/ billing, release 2 · infra-releaser/s),
       ]);
-    expect(await region('Timeline').innerText()).not.toContain('infra-releaser');
     expect(await obstacles(page)).toEqual([]);
+
+    // The same incident, from another environment, which the console then remembers.
+    await ui.open('/dev');
+    await page.getByRole('option', { name: 'PROD · 1 issue' }).waitFor({ state: 'attached' });
+    expect(await page.getByText('No issues.').count()).toBe(0);
+    await page.getByRole('link', { name: 'PROD has 1 issue' }).click();
+    await page.getByRole('link', { name: 'Apps', exact: true }).click();
+    await page.getByRole('heading', { name: 'orders 1 unhealthy' }).waitFor();
+    await ui.open('/production');
+    await page.getByRole('link', { name: 'Open the last used environment' }).click();
+    await page.waitForURL(/\/prod\/?$/);
 
     // What does the pod run, and why? One click.
     await fromOverview(unhealthy);
@@ -99,7 +113,7 @@ export function incidentStories(ui: ProductionConsole): void {
     ui.expectErrors(/status of 500/);
     onTestFinished(() => ui.page.unrouteAll());
     let fail: (() => Promise<void>) | undefined;
-    await ui.page.route('**/rejected-logins?*', (route) => {
+    await ui.page.route('**/status?env=*', (route) => {
       fail = () => route.fulfill({ status: 500, json: { code: 'defect', message: 'failed' } });
     });
     await ui.page.reload();

@@ -28,7 +28,13 @@ export function jobStories(ui: ProductionConsole): void {
     await panel.getByText('RangeError · Requested by shop-releaser · pod-4').waitFor();
     expect(await obstacles(page)).toEqual([]);
     await page.getByRole('link', { name: 'Overview' }).click();
-    await page.getByRole('link', { name: /Job shop \/ invoices: The run of .* failed/ }).click();
+    const problem = page.getByRole('link', { name: /Job shop \/ invoices: The run of .* failed/ });
+    await page.getByRole('region', { name: 'Needs attention' }).locator(problem).waitFor();
+    await ui.open('/dev/shop');
+    await problem.waitFor();
+    await ui.button(/Search/).click();
+    await page.getByRole('combobox', { name: /^App, namespace/ }).fill('invoices');
+    await page.getByRole('option', { name: /invoices.*Failed/ }).click();
     await runNow('Succeeded');
     expect(runs).toBe(2);
     await worker.close();

@@ -86,7 +86,7 @@ describe.skipIf(browserPath === undefined)('releasing in the console', () => {
     await team.release('dev', 'alerts', 'billing');
     await startPods(billing, ['a', 'b']);
     await ui.openAs('fleet-releaser', '/dev');
-    await expect.poll(() => ui.page.locator('.changes .rollout').innerText()).toMatch(/2 of 2[^]*billing/);
+    await expect.poll(() => ui.page.locator('.timeline .rollout').innerText()).toMatch(/2 of 2[^]*billing/);
   });
 
   it('shows the preflight message under the cell, and blocks a release or an undo until a reason is given', async () => {
@@ -347,6 +347,7 @@ describe.skipIf(browserPath === undefined)('releasing in the console', () => {
       decided: { by: { name: 'shop-approver' } },
     });
     await ui.open('/prod/-/approvals');
+    await page.getByRole('link', { name: 'Approved by shop-approver' }).first().click();
     await ui.text(/Applied/).waitFor();
   });
 

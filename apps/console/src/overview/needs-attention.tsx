@@ -1,0 +1,130 @@
+import { type StatusIssue } from '@conclave/center-api';
+import { useQuery } from '@tanstack/react-query';
+import { Link } from '@tanstack/react-router';
+import { Fragment, type ReactElement, useState } from 'react';
+import { read } from '../center.js';
+import { FailingJobs } from '../cluster/background-jobs.js';
+import { clusterQuery } from '../cluster/cluster-queries.js';
+import { isFailing, summarizeJobs } from '../cluster/job-summaries.js';
+import { isOutage, Problem, problemKey } from '../cluster/problem.js';
+import { deletedQuery } from '../lifecycle/lifecycle-queries.js';
+import { SuspendedPurges, useSuspendedPurges } from '../lifecycle/suspended-purges.js';
+import { useTexts } from '../texts/texts.js';
+import { FailingWebhooks, useFailingWebhooks, useWebhooks } from '../webhooks/webhook-links.js';
+import { IssueLine, issueKey } from './issue-line.js';
+import { toneOfIssues, useAllStatus, useStatus } from './status-queries.js';
+
+const pollMs = 10_000;
+const appsPerPage = 10;
+const rowsPerApp = 6;
+
+/** It reports no issues only when every source has responded, and no other environment has one. */
+export function NeedsAttention({ env }: { readonly env: string }): ReactElement {
+  const { say } = useTexts();
+  const [status, all, session] = [useStatus(env), useAllStatus(pollMs), useQuery(read.session())];
+  const cluster = useQuery(clusterQuery(pollMs));
+  const sources = [status, all, session, useQuery(deletedQuery()), useWebhooks(pollMs)].filter(
+    (each) => each.isEnabled,
+  );
+  const hasFailed = sources.some(({ isError, failureCount }) => isError || failureCount > 0);
+  const isKnown = [...sources, cluster].every(({ isSuccess }) => isSuccess);
+  const issues = status.data?.envs[0]?.issues ?? [];
+  const others = all.data?.envs.filter((each) => each.env !== env && each.issues.length > 0) ?? [];
+  const [problems, jobs] = [
+    cluster.data?.problems ?? [],
+    summarizeJobs(cluster.data?.jobs).filter(isFailing),
+  ];
+  const [suspended, webhooks] = [useSuspendedPurges(), useFailingWebhooks()];
+  const isEmpty = [issues, problems, jobs, suspended, webhooks].every(({ length }) => length === 0);
+  return (
+    <section className="panel" aria-label={say('needsSomebody')}>
+      <h2>{say('needsSomebody')}</h2>
+      <div className="list">
+        {hasFailed && <div className="dim">{say('notKnown')}</div>}
+        {cluster.isError && !hasFailed && <div className="dim">{say('clusterNotKnown')}</div>}
+        {isEmpty && others.length === 0 && !hasFailed && !cluster.isError && (
+          <div className="dim">{say(isKnown ? 'allGood' : 'loading')}</div>
+        )}
+        {problems.map((problem) => (
+          <Link key={problemKey(problem)} to="/-/cluster">
+            <span className={`dot ${isOutage(problem) ? 'bad' : 'warn'}`} />
+            <Problem problem={problem} />
+          </Link>
+        ))}
+        {others.map((each) => (
+          <Link key={each.env} to="/$env" params={{ env: each.env }}>
+            <span className={`dot ${toneOfIssues(each.issues)}`} />
+            <strong className="grow problem">
+              {say('statusElsewhere', { env: each.env.toUpperCase(), count: each.issues.length })}
+            </strong>
+          </Link>
+        ))}
+        {jobs.length > 0 && (
+          <Link to="/-/cluster">
+            <span className="dot warn" />
+            <FailingJobs jobs={jobs} />
+          </Link>
+        )}
+        <SuspendedPurges suspended={suspended} />
+        <FailingWebhooks webhooks={webhooks} />
+        <IssuesByApp key={env} env={env} issues={issues} />
+        {session.data?.user !== undefined && status.data?.recordsLogins === false && (
+          <div className="small dim">{say('loginsNotRecorded')}</div>
+        )}
+      </div>
+    </section>
+  );
+}
+
+interface IssuesProps {
+  readonly env: string;
+  readonly issues: readonly StatusIssue[];
+}
+
+/** Issues without an app come first, because they have no heading. Then come the apps with errors. */
+function IssuesByApp({ env, issues }: IssuesProps): ReactElement {
+  const { say } = useTexts();
+  const [shown, setShown] = useState(appsPerPage);
+  const apps = [...new Set(issues.flatMap(({ app }) => app ?? []))];
+  const issuesOf = (app?: string): readonly StatusIssue[] => issues.filter((issue) => issue.app === app);
+  return (
+    <>
+      <Issues env={env} issues={issuesOf()} />
+      {apps.slice(0, shown).map((app) => (
+        <Fragment key={app}>
+          <Link className="app-group" to="/$env/$app" params={{ env, app }}>
+            {app}
+          </Link>
+          <Issues env={env} issues={issuesOf(app)} />
+        </Fragment>
+      ))}
+      {apps.length > shown && (
+        <div>
+          <button type="button" className="button" onClick={() => setShown(2 * shown)}>
+            {say('homeMoreApps', { count: apps.length - shown })}
+          </button>
+        </div>
+      )}
+    </>
+  );
+}
+
+function Issues({ env, issues }: IssuesProps): ReactElement {
+  const { say } = useTexts();
+  const [isExpanded, setIsExpanded] = useState(false);
+  const shown = isExpanded ? issues : issues.slice(0, rowsPerApp);
+  return (
+    <>
+      {shown.map((issue, at) => (
+        <IssueLine key={issueKey(issue, at)} env={env} issue={issue} />
+      ))}
+      {shown.length < issues.length && (
+        <div>
+          <button type="button" className="chip" onClick={() => setIsExpanded(true)}>
+            {say('andMore', { count: issues.length - shown.length })}
+          </button>
+        </div>
+      )}
+    </>
+  );
+}
