@@ -186,10 +186,11 @@ async function readEverything(search: SecretSearch): Promise<void> {
   const [{ id }] = await search.center.rollouts.list(env);
   const paths = [
     ...['', '/effective', '/progress', '/releases', '/releases/2', '/declared'].map((path) => ns + path),
-    ...['/instances', '/activity', '/audit', '/rollouts'].map((path) => `${path}?env=${env}`),
+    ...['/instances', '/activity', '/audit', '/rollouts', '/status'].map((path) => `${path}?env=${env}`),
     ...sdkInstances.map((name) => `${app}/explain/instance?instance=${name}`),
     `${app}/explain/key?path=password`,
     `${app}/timeline`,
+    `/envs/${env}/timeline`,
     `/envs/${env}/rollouts/${id}`,
   ];
   for (const path of paths)

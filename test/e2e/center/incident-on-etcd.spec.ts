@@ -39,6 +39,12 @@ it.skipIf(!hasProgram('etcd'))('shows, explains and undoes an inherited change o
   await expect.poll(() => pod.value.max).toBe(1);
   await release(base, 'retry: { max: 99 }\n');
   await expect.poll(newest).toMatchObject({ event: { kind: 'rejected', instances: ['pod'] } });
+  expect((await incidents.envTimeline(env)).rows).toContainEqual(
+    expect.objectContaining({ kind: 'fleet', app: 'shop' }),
+  );
+  expect((await incidents.status()).envs[0].issues).toContainEqual(
+    expect.objectContaining({ state: 'rejected', count: 1 }),
+  );
   const [{ values }] = (await incidents.explainInstance(own, 'pod')).namespaces;
   expect(values.find(({ path }) => path === 'retry.max')).toMatchObject({
     value: 1,

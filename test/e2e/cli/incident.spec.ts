@@ -97,7 +97,7 @@ it("shows that another team's release came before the failures", async () => {
 
 it('lists what needs attention in every environment, and what changed in one', async () => {
   const text = await config('status');
-  expect(text).toMatch(/^prod: 1 issue\n +error +pay +1 instance unhealthy \(pod\).*: log disk full$/m);
+  expect(text).toMatch(/^prod: 1 issue\n +error +pay +1 instance unhealthy \(pod\).*: log disk full\\u001b/m);
   expect(text).toContain("conclave config timeline --env prod --since '1h ago'");
   expect(await config('timeline --since 1h')).toMatch(
     /unhealthy +1 instance of pay [^]*inherited +shop\/base release 2/,
