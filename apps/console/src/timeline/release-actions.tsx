@@ -29,18 +29,18 @@ export function EnvReleaseActions({
   row,
   inherited,
 }: Props & { readonly inherited: readonly TimelineRelease[] }): ReactElement | null {
-  const { data: progress = [] } = useQuery(read.progress(env));
+  const { data: progress } = useQuery(read.progress(env));
   const [first, ...others] = row.releases;
   if (first === undefined || !row.releases.every(({ isCurrent }) => isCurrent)) return null;
   const isSuperseded = inherited.some(
     ({ at, effective }) =>
       at >= row.at && effective.some(({ app }) => row.releases.some((each) => each.app === app)),
   );
-  const running = furthestBehind(row, progress);
+  const running = furthestBehind(row, progress ?? []);
   return (
     <>
       <div className="rollout">
-        <ProgressBar progress={running} />
+        {progress && <ProgressBar progress={running} />}
         {others.length > 0 && running !== undefined && (
           <div className="small dim cut" title={`${running.app} / ${running.namespace}`}>
             {running.namespace}
