@@ -46,7 +46,7 @@ describe.skipIf(browserPath === undefined)('a rollback whose response is lost', 
 
   it.each([
     ['released', '/shop/billing/released', 'Roll back', 'Release 3'],
-    ['overview', '', 'Roll back', 'rolled back'],
+    ['overview', '', 'Roll back', 'Rollback to release 1'],
     ['history', '/shop/billing?view=history&release=1', 'Roll back to this release', 'Rollback to release 1'],
   ])('is not undone or repeated by a second click on the %s page', async (env, path, name, reloaded) => {
     const seen = await loseRollback(env, true);

@@ -3,6 +3,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { IncidentWorld, responder } from '../../testing/incident-world.js';
 import { idOf, root } from '../../testing/teams.js';
 import { RolloutService } from '../rollout/rollout.service.js';
+import { rolloutIssues } from './change-issues.js';
 import { fleetIssues } from './fleet-issues.js';
 import { StatusService } from './status.service.js';
 
@@ -27,7 +28,7 @@ describe('the status', () => {
     expect(await issuesOf(root)).toHaveLength(2);
   });
 
-  it('lists a rollout until a user ends it', async () => {
+  it('lists a rollout until a user ends it and its content is back in the draft', async () => {
     const rollouts = world.center.app.get(RolloutService);
     await world.teams.save('shop/main', 'retries: 4\n');
     const rollout = await rollouts.start(root, {
@@ -38,6 +39,10 @@ describe('the status', () => {
     expect(await issuesOf()).toMatchObject([{ kind: 'rollout', app: 'shop', rollout: { id: rollout.id } }]);
     await rollouts.abort(root, rollout);
     expect(await issuesOf()).toEqual([]);
+    const aborted = await rollouts.get(root, rollout);
+    const frozen = { format: 'yaml', content: '', problem: 'the newer draft has a syntax error' } as const;
+    const blocked = { ...aborted, documents: [{ ...aborted.documents[0]!, frozen }] };
+    expect(rolloutIssues([blocked], [], world.now)).toMatchObject([{ kind: 'rollout', severity: 'error' }]);
   });
 
   it('gives no all-clear for an unknown environment', async () => {
