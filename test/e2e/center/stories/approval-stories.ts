@@ -44,6 +44,7 @@ export function approvalStories(ui: ProductionConsole): void {
       decided: { by: { name: 'shop-approver' } },
     });
     await ui.open('/prod/-/approvals');
+    await page.getByRole('link', { name: 'Approved by shop-approver' }).first().click();
     await ui.text(/Applied/).waitFor();
   });
 
