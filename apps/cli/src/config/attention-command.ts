@@ -1,7 +1,8 @@
-import { type ClusterProblem, type Status } from '@conclave/center-api';
+import { type Status } from '@conclave/center-api';
 import { objectName } from '@conclave/config-model';
 import { tableLines } from '../table.js';
 import { counted } from './changes.js';
+import { clusterProblemText } from './cluster-problem-text.js';
 import { issueCells } from './issue-lines.js';
 import { requireEnv } from './known-names.js';
 import { tooOldFor } from './older-center.js';
@@ -68,7 +69,7 @@ async function clusterIssues({ center }: ConfigSession): Promise<readonly StoreI
     ...problems.map((problem): StoreIssue => ({
       kind: 'cluster',
       severity: outages.includes(problem.kind) ? 'error' : 'warning',
-      message: problemText(problem),
+      message: clusterProblemText(problem),
     })),
     ...[...failing].map((name): StoreIssue => ({
       kind: 'background-job',
@@ -76,10 +77,6 @@ async function clusterIssues({ center }: ConfigSession): Promise<readonly StoreI
       message: `${name} is failing`,
     })),
   ];
-}
-
-function problemText({ kind, ...facts }: ClusterProblem): string {
-  return [kind, ...Object.entries(facts).map(([name, value]) => `${name} ${value}`)].join(', ');
 }
 
 async function otherStoreIssues({ center }: ConfigSession): Promise<readonly StoreIssue[]> {
