@@ -19,6 +19,6 @@ it('prints the reach, then the exceptions, then the repeated effect without its 
     '  ~ mode  "usual" → "fallback"',
     '  unchanged: level',
     'no value changes in own/main',
-    'same change in 2 namespaces (mail/main, shop/main)',
+    'change inherited in full by 2 namespaces (mail/main, shop/main)',
   ]);
 });

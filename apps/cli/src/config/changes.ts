@@ -79,7 +79,7 @@ function effectLines(
   const titles = {
     different: `effective values of ${where}, after inheritance`,
     unchanged: `no value changes in ${where}`,
-    same: `same change in ${where}`,
+    same: `change inherited in full by ${where}`,
   };
   const paths = (label: string, all: readonly string[]): readonly string[] =>
     all.length === 0 ? [] : [`  ${label}: ${namesText(all.map(pathName))}`];
@@ -88,7 +88,7 @@ function effectLines(
     ...changeLines(changes.slice(0, changesMax), changesMax),
     ...(changes.length > changesMax ? [`  … ${counted(changes.length - changesMax, 'more change')}`] : []),
     ...paths('unchanged', unchangedPaths),
-    ...(kind === 'different' || hasSeveralDocuments ? paths('as above', samePaths) : []),
+    ...(kind === 'different' || hasSeveralDocuments ? paths('change inherited', samePaths) : []),
     ...(isPartial
       ? [
           '  … incomplete: you cannot view a base, an earlier release is no longer retained, or the limit is exceeded',

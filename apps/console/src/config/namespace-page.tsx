@@ -196,6 +196,7 @@ function Heading({ env, app, namespace, state }: Name & { readonly state: Namesp
               className={`chip ${running.rejected > 0 ? 'bad' : running.pending > 0 ? '' : running.restartNeeded ? 'warn' : 'good'}`}
             >
               {say('appliedOf', { applied: running.applied, all })}
+              {(running.failed ?? 0) > 0 && say('comma') + say('failedOn', { count: running.failed ?? 0 })}
               {running.restartNeeded &&
                 say('comma') + say('restartOn', { count: running.restartNeeded.instances })}
               {running.overridden &&

@@ -7,19 +7,20 @@ export function ProgressBar({
   isLarge = false,
 }: {
   readonly progress:
-    | Pick<Progress, 'applied' | 'pending' | 'rejected' | 'restartNeeded' | 'overridden'>
+    | Pick<Progress, 'applied' | 'pending' | 'rejected' | 'failed' | 'restartNeeded' | 'overridden'>
     | undefined;
   /** A large bar has its numbers in a heading, so it shows no caption. */
   readonly isLarge?: boolean;
 }) {
   const { say } = useTexts();
-  const { applied = 0, pending = 0, rejected = 0 } = progress ?? {};
+  const { applied = 0, pending = 0, rejected = 0, failed = 0 } = progress ?? {};
   const all = applied + pending + rejected;
   if (all === 0) return <span className="small faint">{say('noInstances')}</span>;
   const awaiting = progress?.restartNeeded?.instances ?? 0;
   const overriding = progress?.overridden?.instances ?? 0;
   const text =
     say('appliedOf', { applied, all }) +
+    (failed > 0 ? say('comma') + say('failedOn', { count: failed }) : '') +
     (awaiting > 0 ? say('comma') + say('restartOn', { count: awaiting }) : '') +
     (overriding > 0 ? say('comma') + say('explainOverridden', { count: overriding }) : '');
   return (

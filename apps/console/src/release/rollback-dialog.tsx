@@ -1,4 +1,5 @@
 import { type CreateRollback, type PreflightOptions } from '@conclave/center-api';
+import { type NamespaceRef } from '@conclave/config-model';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { type ReactElement, useState } from 'react';
 import { useIsProtected } from '../approval/approval-queries.js';
@@ -9,6 +10,7 @@ import { OutcomeChanges } from '../parts/outcome-changes.js';
 import { WriteButton } from '../parts/write-button.js';
 import { blockingGroups, PreflightPanel, releaseOptions } from '../preflight/preflight-panel.js';
 import { isPreflightFailure } from '../preflight/use-preflight.js';
+import { RolloutNotes } from '../rollout/rollout-links.js';
 import { useTexts } from '../texts/texts.js';
 import { rollBack } from './roll-back.js';
 
@@ -86,12 +88,20 @@ function RollbackDialog({ request, name, isProduction, confirm, onClose }: Dialo
   });
   const preflight = releaseOptions(check, options);
   const isBlocked = blockingGroups(check).length > 0;
+  const undone: readonly NamespaceRef[] = check.data?.documents ?? [request];
   return (
     <Ask title={say('undoConfirmTitle', { name, env })} onClose={onClose}>
       <div className="rollback">
         {to !== undefined && <p className="dim">{say('approvalRestores', { number: to })}</p>}
         {isProduction && to === undefined && <p className="dim">{say('undoConfirmText')}</p>}
         {isProtected && <p className="dim">{say('approvalRollback')}</p>}
+        {[...new Set(undone.map(({ app }) => app))].map((app) => (
+          <RolloutNotes
+            key={app}
+            {...{ env, app }}
+            namespaces={undone.filter((each) => each.app === app).map(({ namespace }) => namespace)}
+          />
+        ))}
         {check.isPending && <Skeleton rows={2} />}
         <Failure error={check.error} />
         {check.data !== undefined && <OutcomeChanges {...check.data} />}

@@ -25,6 +25,8 @@ export function RolloutState({ rollout }: { readonly rollout: Rollout }) {
   if (state === 'running' && hold !== undefined) return say(`rolloutHold_${hold}`);
   if (state === 'running' && rollout.isConfirming === true)
     return say('rolloutConfirming', { step: step + 1, steps: plan.steps.length });
+  if (state === 'running' && selected === 0)
+    return say('rolloutEmptyStep', { step: step + 1, steps: plan.steps.length });
   const why = reason === undefined ? '' : reasonText(reason, say);
   return say(`rolloutState_${state}`, { step: step + 1, steps: plan.steps.length, healthy, selected, why });
 }

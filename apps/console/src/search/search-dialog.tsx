@@ -79,7 +79,7 @@ export function SearchDialog({
         onKeyDown={onKey}
       />
       <HitList hits={found.hits} at={at} words={wordsOf(text)} choose={setChosen} open={open} />
-      <Notes found={found} text={text} />
+      <Notes env={env} found={found} text={text} />
     </dialog>
   );
 }
@@ -102,16 +102,18 @@ function useOpenFirst(
 /** Notes below the results that explain why some are missing. */
 function Notes({
   found: { hits, missing, lacksWorkers, isIndexing, isSettled },
+  env,
   text,
 }: {
   readonly found: Hits;
+  readonly env: string;
   readonly text: string;
 }) {
   const { say } = useTexts();
   const isNothing = hits.length === 0 && isSettled && missing === undefined;
   return (
     <div role="status">
-      {isNothing && <p className="search-note">{say('searchNothing', { text: text.trim() })}</p>}
+      {isNothing && <p className="search-note">{say('searchNothing', { text: text.trim(), env })}</p>}
       {missing !== undefined && (
         <p className="search-note warn">{say('searchPartly', { reason: missing })}</p>
       )}

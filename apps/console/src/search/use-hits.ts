@@ -1,6 +1,7 @@
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { useRouter } from '@tanstack/react-router';
 import { read } from '../center.js';
+import { chineseError } from '../texts/center-errors.js';
 import { useTexts } from '../texts/texts.js';
 import { hitOf } from './found-hits.js';
 import { groups, type Hit } from './hit.js';
@@ -32,7 +33,7 @@ export interface Hits {
 export function useHits(env: string, text: string, showKeys: () => void): Hits {
   const words = wordsOf(text);
   const router = useRouter();
-  const { say } = useTexts();
+  const { say, language } = useTexts();
   const names = useNames(env, words);
   const known = [...names.hits, ...useActions(env, words, showKeys)];
   const { data, error, isPlaceholderData, isPending } = useQuery({
@@ -53,9 +54,10 @@ export function useHits(env: string, text: string, showKeys: () => void): Hits {
   const isSettled =
     (words.length === 0 || !(isPlaceholderData || isPending)) &&
     (workers.isSettled || ordered.length > workers.hits.length);
+  const failure = error !== null && language === 'zh' ? chineseError(error) : error?.message;
   return {
     hits: ordered,
-    missing: words.length === 0 ? undefined : (data?.missing ?? error?.message),
+    missing: words.length === 0 ? undefined : (data?.missing ?? failure),
     isIndexing: data?.isIndexing ?? false,
     lacksWorkers: workers.hasFailed,
     isSettled,

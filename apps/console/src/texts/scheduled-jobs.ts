@@ -93,7 +93,7 @@ export const scheduledJobsZh: Record<keyof typeof scheduledJobsEn, string> = {
   jobProblemBlocking: '{{time}} 的运行尚未结束，阻塞了后续运行。',
   jobAttention: '任务 {{name}}：{{problem}}',
   jobEvent_one: '任务 {{name}}：{{state}}',
-  jobEvent_other: '{{name}} 等 {{count, number}} 个任务：{{state}}',
+  jobEvent_other: '任务 {{name}}（共 {{count, number}} 个）：{{state}}',
   jobRunNow: '立即运行',
   jobRunTitle: '立即运行 {{name}}？',
   jobRunEffect: '一个实例会在调度计划之外运行该任务，即使任务已停用。此请求会记入审计日志。',

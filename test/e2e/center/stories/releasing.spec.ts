@@ -269,7 +269,7 @@ describe.skipIf(browserPath === undefined)('releasing in the console', () => {
     await team.release('dev', 'billing');
     const set = { 'retry.max': 50, 'replicas.0.host': 'db-2', pin: '1234' };
     await team.editor.editDraft(base, { set, remove: ['token'], cleartext: true });
-    const effective = region('Same change in feed / billing');
+    const effective = region('Change inherited in full by feed / billing');
     await ui.openAs('feed-releaser', '/dev/feed/-/release');
     await effective.waitFor();
     await ui.text('Reaches 1 app.').waitFor();
