@@ -41,7 +41,7 @@ export function stateLine({
   const cohort = `${healthy} of ${counted(selected, 'instance')} healthy`;
   if (state === 'waiting') return `waiting for promotion: ${cohort}`;
   if (hold !== undefined) return `${place}: waiting 30s ${holds[hold]}`;
-  if (selected === 0) return `${place}: waiting for a matching instance`;
+  if (selected === 0) return `${place}: waiting for a matching instance that is healthy`;
   if (isConfirming === true) return `${place}: ${cohort}, baked; waiting for a sign of life from each`;
   return `${place}: ${cohort}, baked ${durationText(bakedMs)} of ${durationText(plan.bakeMs)}`;
 }

@@ -195,8 +195,9 @@ function Heading({ env, app, namespace, state }: Name & { readonly state: Namesp
               params={{ env, app, namespace }}
               className={`chip ${running.rejected > 0 ? 'bad' : running.pending > 0 ? '' : running.restartNeeded ? 'warn' : 'good'}`}
             >
-              {say('appliedOf', { applied: running.applied, all })}
-              {(running.failed ?? 0) > 0 && say('comma') + say('failedOn', { count: running.failed ?? 0 })}
+              {running.failed
+                ? say('failedOf', { failed: running.failed, all })
+                : say('appliedOf', { applied: running.applied, all })}
               {running.restartNeeded &&
                 say('comma') + say('restartOn', { count: running.restartNeeded.instances })}
               {running.overridden &&

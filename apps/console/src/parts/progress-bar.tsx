@@ -19,8 +19,8 @@ export function ProgressBar({
   const awaiting = progress?.restartNeeded?.instances ?? 0;
   const overriding = progress?.overridden?.instances ?? 0;
   const text =
-    say('appliedOf', { applied, all }) +
-    (failed > 0 ? say('comma') + say('failedOn', { count: failed }) : '') +
+    // Failing instances are not counted as applied, and "0 of 2 applied" would suggest that the release has not arrived.
+    (failed > 0 ? say('failedOf', { failed, all }) : say('appliedOf', { applied, all })) +
     (awaiting > 0 ? say('comma') + say('restartOn', { count: awaiting }) : '') +
     (overriding > 0 ? say('comma') + say('explainOverridden', { count: overriding }) : '');
   return (

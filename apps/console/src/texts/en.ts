@@ -85,7 +85,7 @@ export const en = {
   behind_other: '{{count, number}} instances have not applied {{name}} yet',
   draftWaits: '{{name}} has an unreleased draft, saved {{time}}',
   appliedOf: '{{applied}} of {{all}} applied',
-  failedOn: '{{count, number}} failed with it',
+  failedOf: '{{failed}} of {{all}} failing',
   noInstances: 'no instances',
   'action_rolled-back': 'rolled back',
   'action_draft-discarded': 'Discarded the {{name}} draft',

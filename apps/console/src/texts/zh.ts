@@ -80,7 +80,7 @@ export const zh: Texts = {
   behind_other: '{{name}} 在 {{count, number}} 个实例上尚未生效',
   draftWaits: '{{name}} 有未发布的草稿（{{time}}保存）',
   appliedOf: '{{applied}} / {{all}} 已生效',
-  failedOn: '{{count, number}} 个使用时失败',
+  failedOf: '{{failed}} / {{all}} 运行失败',
   noInstances: '暂无实例',
   'action_rolled-back': '回滚',
   'action_draft-discarded': '放弃了 {{name}} 的草稿',

@@ -58,6 +58,6 @@ export function resourceStories(ui: ProductionConsole): void {
     await page.getByRole('row', { name: /pod-1.*database threw VerificationError/ }).waitFor();
     await ui.open('/dev');
     await ui.text('2 instances are failing with vault / billing').waitFor();
-    await ui.text('0 of 2 applied, 2 failed with it').first().waitFor();
+    await ui.text('2 of 2 failing').first().waitFor();
   });
 }
