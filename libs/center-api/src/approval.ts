@@ -1,4 +1,4 @@
-import { type Actor } from '@conclave/config-model';
+import { type Actor, type NamespaceRef } from '@conclave/config-model';
 import { type ChangedSetting } from './draft-changes.js';
 import { type ChangedValue, type EffectiveChange, type Int64, type Reach } from './namespace.js';
 import { type Preflight, type PreflightOptions } from './preflight.js';
@@ -107,4 +107,14 @@ export interface Approvals extends Protection {
 
 export interface DecideApproval {
   readonly comment?: string;
+}
+
+/** True for an open request that an edit of this draft makes outdated. A rollback or restore takes no draft. */
+export function takesDraft({ kind, state, documents }: ApprovalRequest, draft: NamespaceRef): boolean {
+  return (
+    (state === 'pending' || state === 'approved') &&
+    kind !== 'rollback' &&
+    kind !== 'restore' &&
+    documents.some(({ app, namespace }) => app === draft.app && namespace === draft.namespace)
+  );
 }

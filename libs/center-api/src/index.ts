@@ -46,7 +46,7 @@ export * from './sign-in.js';
 export * from './token-url.js';
 export * from './trial.js';
 export * from './sharing.js';
-export type * from './approval.js';
+export * from './approval.js';
 export * from './approval-client.js';
 export * from './rollout.js';
 export * from './rollout-client.js';

@@ -1,4 +1,4 @@
-import { type ApprovalRequest, CenterError, type NamespaceName } from '@conclave/center-api';
+import { type ApprovalRequest, CenterError, type NamespaceName, takesDraft } from '@conclave/center-api';
 import { refText } from '@conclave/config-model';
 import { type ConfigSession } from './session.js';
 
@@ -24,7 +24,6 @@ function requestText({ id, state, requested }: ApprovalRequest, name: NamespaceN
   return `the draft of ${refText(name)} is in ${state} request ${id} by ${requested.by.name}`;
 }
 
-/** The open requests that take this draft. A rollback or restore takes none. */
 async function draftRequests(
   { center }: ConfigSession,
   name: NamespaceName,
@@ -34,11 +33,5 @@ async function draftRequests(
     if (!(error instanceof CenterError && ['not-found', 'invalid', 'forbidden'].includes(error.code)))
       throw error;
   });
-  return (approvals?.requests ?? []).filter(
-    ({ kind, state, documents }) =>
-      (state === 'pending' || state === 'approved') &&
-      kind !== 'rollback' &&
-      kind !== 'restore' &&
-      documents.some((each) => refText(each) === refText(name)),
-  );
+  return (approvals?.requests ?? []).filter((request) => takesDraft(request, name));
 }

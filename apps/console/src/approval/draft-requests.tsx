@@ -1,4 +1,4 @@
-import { type ApprovalRequest, type NamespaceName } from '@conclave/center-api';
+import { type ApprovalRequest, type NamespaceName, takesDraft } from '@conclave/center-api';
 import { Link } from '@tanstack/react-router';
 import { type ReactElement, type ReactNode, useState } from 'react';
 import { isSame } from '../instances/taking.js';
@@ -7,13 +7,10 @@ import { useTexts } from '../texts/texts.js';
 import { RequestTitle } from './approval-links.js';
 import { useApprovalsToWatch } from './approval-queries.js';
 
-/** The open requests that take one of these drafts. A rollback or restore takes none. */
+/** The open requests that take one of these drafts. */
 export function useDraftRequests(env: string, drafts: readonly NamespaceName[]): readonly ApprovalRequest[] {
-  return useApprovalsToWatch(env).requests.filter(
-    ({ kind, documents }) =>
-      kind !== 'rollback' &&
-      kind !== 'restore' &&
-      documents.some((each) => drafts.some((name) => isSame(each, name))),
+  return useApprovalsToWatch(env).requests.filter((request) =>
+    drafts.some((name) => takesDraft(request, name)),
   );
 }
 
