@@ -14,7 +14,7 @@ import { toneOfIssues } from './status-queries.js';
 
 const releaseTexts = {
   failed: 'outcomeFailing',
-  rejected: 'refuses',
+  rejected: 'rejectedBy',
   pending: 'behind',
   'restart-needed': 'restartAttention',
 } as const satisfies Record<ReleaseIssue['state'], string>;
