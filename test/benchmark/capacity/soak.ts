@@ -1,7 +1,7 @@
-import { readFileSync } from 'node:fs';
 import { CenterClient } from '@conclave/center-api';
 import { type ClientOptions, type ConclaveClient, createClient } from '@conclave/client';
 import { MemberProcess } from '../../members/member-process.js';
+import { centerPid } from '../center/page-costs.js';
 import { type Limit } from '../cluster/limit.js';
 import { MemberChannel } from '../cluster/member-channel.js';
 import { credentialsOf } from '../latency/release-delays.js';
@@ -16,6 +16,7 @@ const locksPerClient = 5;
 /** The first rounds fill what is bounded, such as the member's list of 10,000 clients. */
 const rounds = 4;
 const bytesPerClientMax = 200;
+const bytesPerListedClientMax = 2_000;
 
 /** The memory that a secured member, its config center and an SDK process keep for instances that have come and gone. */
 export async function measureSoak(clientsPerRound: number): Promise<Limit[]> {
@@ -37,13 +38,14 @@ export async function measureSoak(clientsPerRound: number): Promise<Limit[]> {
       await churn(options, worker, round * clientsPerRound, clientsPerRound);
       samples.push(await sample(member));
     }
-    return ['member', 'config center', 'SDK process'].map((name, at) =>
+    const steady = ['member', 'config center', 'SDK process'].map((name, at) =>
       growth(
         name,
         samples.map((bytes) => bytes[at]),
         clientsPerRound,
       ),
     );
+    return [...steady, listedCost(samples[1][0] - samples[0][0], clientsPerRound)];
   } finally {
     await member.remove();
   }
@@ -87,11 +89,22 @@ async function churn(
   await Promise.all(Array.from({ length: clientsAtOnce }, comeAndGo));
 }
 
-async function sample({ pid }: MemberProcess): Promise<number[]> {
-  const center = Number(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8'));
+async function sample(member: MemberProcess): Promise<number[]> {
+  const center = centerPid(member);
   if (!(center > 0)) throw new Error("the config center is not the member's only child process; see its log");
-  const all = [await liveMemoryOf(pid), await liveMemoryOf(center), await liveMemory()];
+  const all = [await liveMemoryOf(member.pid), await liveMemoryOf(center), await liveMemory()];
   return all.map(({ heapUsed, arrayBuffers }) => heapUsed + arrayBuffers);
+}
+
+/** A full list is flat whatever its entries keep alive, so the last round cannot show their size. */
+function listedCost(bytes: number, clients: number): Limit {
+  return {
+    name: 'growth of the member per closed client, in the second round',
+    unit: 'bytes',
+    value: bytes / clients,
+    atMost: bytesPerListedClientMax,
+    note: 'while its list of clients fills',
+  };
 }
 
 function growth(name: string, bytes: readonly number[], clients: number): Limit {
