@@ -129,12 +129,12 @@ async function perform(
   if (violations.length > 0) throw new Error(`${action.route} violates its schema: ${violations.join('; ')}`);
   if (response.status < 300 && !isAimedAtOther) own.remember(action.route, response.body);
   const title = `${request.method} ${request.url}`;
-  if (/^GET \/(activity|audit)$/.test(action.route))
+  if (/^GET .*\/(activity|audit|timeline)$/.test(action.route))
     return { title, response: await withoutTies(world, response) };
   return { title, response: action.isMeasured ? { status: response.status } : response };
 }
 
-/** Audit entries of the same millisecond are in random order, so only their time is compared. */
+/** Audit entries of different commits in one millisecond are in random order, so only their time is compared. */
 async function withoutTies({ store }: World, response: Response): Promise<Response> {
   const { entries } = await store.kv.range(centerPrefixes.audit, { prefix: true });
   const times = entries.filter(({ text }) => text.includes('alpha')).map(({ text }) => decodeAudit(text).at);

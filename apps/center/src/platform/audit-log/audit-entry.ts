@@ -18,15 +18,13 @@ export function audited(by: Actor, event: AuditEvent, at?: number): AuditWrite {
   return { kind: 'audit', by, event, at };
 }
 
+/** Random endings for the keys of one commit. They ascend, so entries of one millisecond keep their order in the log. */
+export function auditSuffixes(count: number, random: CenterRandom = systemRandom): string[] {
+  return Array.from({ length: count }, () => random.bytes(4).toString('hex')).sort();
+}
+
 /** The only place that encodes an audit entry. */
-export function auditRow(
-  { event, by, at }: AuditWrite,
-  now: number,
-  random: CenterRandom = systemRandom,
-): Row {
+export function auditRow({ event, by, at }: AuditWrite, now: number, suffix = auditSuffixes(1)[0]!): Row {
   const time = at ?? now;
-  return {
-    key: auditKey(time, random.bytes(4).toString('hex')),
-    value: encodeAudit({ at: time, by, ...event }),
-  };
+  return { key: auditKey(time, suffix), value: encodeAudit({ at: time, by, ...event }) };
 }

@@ -105,3 +105,14 @@ describe('compare-and-retry', () => {
     await expect(open().writer.retry('a key', async () => undefined)).rejects.toThrow('kept interfering');
   });
 });
+
+it('logs the audit entries of one commit in their order', async () => {
+  const { writer, other } = open();
+  const envs = Array.from({ length: 20 }, (_, at) => `env${at}`);
+  await writer.commit(
+    [],
+    envs.map((env) => audited(centerActor, { ...event, env })),
+  );
+  const { entries } = await other.kv.range('/conclave/audit/', { prefix: true });
+  expect(entries.map(({ text }) => JSON.parse(text).env)).toEqual(envs);
+});

@@ -2,7 +2,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { CenterError, type RequestOutcome } from '@conclave/center-api';
 import { type Comparison, type ConclaveClient, op, type Operation, type Revision } from '@conclave/client';
 import { type Actor } from '@conclave/config-model';
-import { audited, auditRow, type AuditWrite } from '../audit-log/audit-entry.js';
+import { audited, auditRow, auditSuffixes, type AuditWrite } from '../audit-log/audit-entry.js';
 import { type AuditEvent } from '../audit-log/audit-events.js';
 import { type CenterRandom, systemRandom } from '../runtime/random.js';
 import {
@@ -156,9 +156,10 @@ function encoded(
   random: CenterRandom,
 ): { readonly operations: readonly Operation[]; readonly auditKey: string | undefined } {
   let auditKey: string | undefined;
+  const suffixes = auditSuffixes(writes.filter(({ kind }) => kind === 'audit').length, random);
   const operations = writes.map((write) => {
     if (write.kind !== 'audit') return write;
-    const { key, value } = auditRow(write, now, random);
+    const { key, value } = auditRow(write, now, suffixes.shift());
     auditKey = key;
     return op.put(key, value);
   });

@@ -90,8 +90,8 @@ export class TrialStarts {
         ...puts,
         ...admission.operations,
         op.put(trialKey(env, trial), encodeTrial(row)),
-        auditOfTrial(env, row, { at: startedAt, by, action: 'trial-started' }),
         ...endings.flatMap(({ operations }) => operations),
+        auditOfTrial(env, row, { at: startedAt, by, action: 'trial-started' }),
         ...gone.map((key) => op.delete(key)),
       ],
     );
