@@ -72,7 +72,9 @@ export interface Engine {
   readonly ready: Promise<void>;
   /** Resolves with the cause when the member cannot continue. The process must end then. */
   readonly failed: Promise<Error>;
-  /** Hands leadership over if another member can take it, and refuses new requests. */
+  /** Transfers leadership if another member can take it. The member keeps serving. */
+  stepDown(): Promise<void>;
+  /** Ends the requests that wait, and steps down. */
   drain(): Promise<void>;
   /** Ends all streams, flushes the applied state, and closes everything. Idempotent. */
   close(): Promise<void>;
@@ -153,6 +155,10 @@ class RunningEngine implements Engine {
     const { waiting } = this.parts;
     waiting.stop();
     if (waiting.count > 0) await waiting.cleanedUp(2 * this.options.electionMs);
+    await this.stepDown();
+  }
+
+  async stepDown(): Promise<void> {
     if (!this.replica.leads) return;
     const candidate = this.parts.transfer.candidate();
     if (candidate === undefined) return;

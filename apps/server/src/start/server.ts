@@ -313,7 +313,7 @@ class RunningServer implements Server {
     this.wakeUp?.cancel();
     this.monitor.stop();
     const backupsStopped = this.backups.stop();
-    await this.center?.stop();
+    await Promise.all([this.center?.stop(), this.moveClients()]);
     const drained = this.grpc.drain(drainGraceMs + 1_000);
     await this.engine.drain();
     await this.unaryCallsDone();
@@ -329,6 +329,17 @@ class RunningServer implements Server {
     await this.platform.close();
     this.stopMeasuring();
     logger.info('stopped');
+  }
+
+  private moveClients(): Promise<void> {
+    const { state } = this.engine;
+    return this.grpc.drainGradually({
+      prepare: (clients) => {
+        this.parts.logger.info('moving clients to the other members', { clients });
+        return this.engine.stepDown();
+      },
+      hasAlternative: () => state.leader() !== 0n && state.leader() !== state.memberId,
+    });
   }
 
   /** Waits for running unary calls, within a time limit. Streams end later, with the engine. */

@@ -11,6 +11,13 @@ export interface CallOptions {
   readonly timeoutMs?: number;
 }
 
+/** Marks a write whose caller sends it again after an unknown outcome. It need not wait for a silent member. */
+export const repeatable: unique symbol = Symbol.for('conclave.repeatable');
+
+export interface InternalCallOptions extends CallOptions {
+  readonly [repeatable]?: boolean;
+}
+
 /**
  * Receives what a stream of the store delivers. `error` is the last call. After `cancel` nothing is
  * delivered.

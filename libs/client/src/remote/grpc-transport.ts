@@ -62,6 +62,7 @@ class GrpcTransport implements Transport {
         userAgent: options.userAgent ?? product,
         // Proxies close connections after a number of requests or minutes. That is no failure of the member.
         replacesDrained: true,
+        onAskedToMove: options.onAskedToMove,
         ...(options.onTooManyPings === undefined ? {} : { onTooManyPings: options.onTooManyPings }),
       },
       runtime,

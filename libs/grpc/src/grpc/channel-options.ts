@@ -34,6 +34,8 @@ export interface GrpcChannelOptions {
    * ping half as often.
    */
   readonly onTooManyPings?: () => void;
+  /** Called when the server will stop soon. The connection stays usable until the owner has found another. */
+  readonly onAskedToMove?: (() => void) | undefined;
   /**
    * The largest response message in octets, even after decompression. Default 2^31 − 1, as in etcd's client.
    */
@@ -84,7 +86,7 @@ export function resolveChannelOptions(options: GrpcChannelOptions): ChannelSetti
     userAgent: options.userAgent ?? 'conclave-grpc',
     replacesDrained: options.replacesDrained ?? false,
     drive: {
-      http2: options.http2 ?? {},
+      http2: { ...options.http2, canMove: options.onAskedToMove !== undefined },
       probe: options.probe,
       keepalive: {
         intervalMs: positive('keepaliveIntervalMs', options.keepaliveIntervalMs ?? 10_000),

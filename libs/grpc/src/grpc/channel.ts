@@ -324,6 +324,10 @@ export class GrpcChannel implements ClientConnectionOwner, ClientCallOwner {
     this.options.onTooManyPings?.();
   }
 
+  connectionAskedToMove(): void {
+    this.options.onAskedToMove?.();
+  }
+
   connectionDraining(connection: ClientConnection, reason: string, isPeaceful: boolean): void {
     if (connection === this.current && isPeaceful && this.settings.replacesDrained) {
       return this.replace(connection);

@@ -17,6 +17,7 @@ describe('client connection', () => {
     const owner: ClientConnectionOwner = {
       connectionReady: () => told.push('ready'),
       connectionDraining: (_, reason) => told.push(reason),
+      connectionAskedToMove: () => undefined,
       connectionPingedTooOften: () => undefined,
       startAgain: () => undefined,
       connectionHasRoom: ignore,

@@ -13,6 +13,7 @@ import { type ClientMemory, type HeldMemory } from '../transport/client-memory.j
 import { type ReadingTurns } from '../transport/reading-turns.js';
 import { type TurnFlusher } from '../transport/turn-flusher.js';
 import { type DeadlineQueue } from './deadline-queue.js';
+import { type Guest } from './gradual-drain.js';
 import { ServerHttpExchange, type HttpExchange } from './http-exchange.js';
 import { type IncomingCallOwner, type IncomingStream } from './incoming-stream.js';
 import { type RejectRoute, type Router } from './route.js';
@@ -40,7 +41,7 @@ export interface ServerCore {
 const noBytes = Buffer.alloc(0);
 
 /** One client's connection to a gRPC server. */
-export class ServerConnection extends DrivenConnection implements IncomingCallOwner {
+export class ServerConnection extends DrivenConnection implements IncomingCallOwner, Guest {
   declare readonly connection: Connection;
   declare readonly runtime: Runtime;
   readonly deadlines: DeadlineQueue;
@@ -87,6 +88,24 @@ export class ServerConnection extends DrivenConnection implements IncomingCallOw
   /** True when no call is open. */
   get isIdle(): boolean {
     return this.openStreams === 0 && !this.connection.isClosed;
+  }
+
+  get isOpen(): boolean {
+    return !this.connection.isClosed;
+  }
+
+  get canMove(): boolean {
+    return this.connection.peerSettings.move === true;
+  }
+
+  askToMove(): void {
+    if (this.isOpen) this.connection.askToMove();
+  }
+
+  closeIfOnlyStreams(): void {
+    let hasRequests = false;
+    this.connection.forEachStream(({ context }) => (hasRequests ||= !(context instanceof StreamServerCall)));
+    if (!hasRequests) this.close(ErrorCode.NO_ERROR, 'the server is closing');
   }
 
   queued(change: number): void {

@@ -7,6 +7,7 @@ import { ClientMemory } from '../transport/client-memory.js';
 import { ReadingTurns } from '../transport/reading-turns.js';
 import { TurnFlusher } from '../transport/turn-flusher.js';
 import { DeadlineQueue } from './deadline-queue.js';
+import { drainGradually, type GradualDrainOptions } from './gradual-drain.js';
 import { Router } from './route.js';
 import { ServerConnection, type ServerCore } from './server-connection.js';
 import {
@@ -109,6 +110,11 @@ export class GrpcServer {
   /** True after the first call of `drain` or `close`. */
   get isDraining(): boolean {
     return this.draining;
+  }
+
+  /** Sends most clients away at a pace that other servers can absorb. Call it before {@link drain}. */
+  drainGradually(options: GradualDrainOptions): Promise<void> {
+    return drainGradually([...this.connections], this.runtime, options);
   }
 
   /**

@@ -130,6 +130,11 @@ export class Connection {
     return this.core.control.ping();
   }
 
+  /** Asks the client to move to another server. Unlike after a GOAWAY, it can start calls here until it has. */
+  askToMove(): void {
+    this.core.control.askToMove();
+  }
+
   /**
    * Ends the connection gracefully: open streams may finish, new ones are refused. A server first announces
    * the end, and refuses streams only after one round trip, so that no request is lost (RFC 9113 section

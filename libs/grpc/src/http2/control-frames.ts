@@ -42,7 +42,7 @@ export class ControlFrames {
 
   /** Sends the settings of this side. A client forbids server push; a server limits the client's streams. */
   settings(isClient: boolean): void {
-    const { options, output } = this;
+    const { options } = this;
     const entries: [id: number, value: number][] = [
       [SettingId.HEADER_TABLE_SIZE, options.headerTableSize],
       [SettingId.INITIAL_WINDOW_SIZE, options.initialWindowSize],
@@ -54,6 +54,16 @@ export class ControlFrames {
     ];
     if (options.advertisePingInterval)
       entries.push([SettingId.MIN_PING_INTERVAL_MS, options.minPingIntervalMs]);
+    if (options.canMove) entries.push([SettingId.MOVE, 1]);
+    this.settingsFrame(entries);
+  }
+
+  askToMove(): void {
+    this.settingsFrame([[SettingId.MOVE, 1]]);
+  }
+
+  private settingsFrame(entries: readonly (readonly [id: number, value: number])[]): void {
+    const { output } = this;
     this.begin(entries.length * 6, FrameType.SETTINGS, 0, 0);
     for (const [id, value] of entries) {
       output.position = output.chunk.writeUInt16BE(id, output.position);

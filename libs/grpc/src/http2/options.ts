@@ -85,6 +85,8 @@ export interface ConnectionOptions {
   readonly minPingIntervalMs?: number;
   /** True to send `minPingIntervalMs` to the peer as a setting. Default false. */
   readonly advertisePingInterval?: boolean;
+  /** True to tell the server that this client moves to another one on request. Default false. */
+  readonly canMove?: boolean;
   /**
    * True when `minPingIntervalMs` also applies without open streams. Otherwise two hours must pass between
    * pings. Default true.
@@ -122,6 +124,7 @@ const defaults: ResolvedOptions = {
   maxIgnoredFrames: 1_000,
   minPingIntervalMs: 0,
   advertisePingInterval: false,
+  canMove: false,
   permitPingWithoutStreams: true,
   maxPingStrikes: 2,
 };

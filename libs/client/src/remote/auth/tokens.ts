@@ -192,7 +192,7 @@ export class Tokens {
     const request = pb.AuthenticateRequest.encode({ name, password }).finish();
     const { metadata, timeoutMs } = this.options;
     try {
-      const bytes = await link.unary(authenticatePath, request, { metadata, timeoutMs });
+      const bytes = await link.unary(authenticatePath, request, { metadata, timeoutMs }, true);
       return pb.AuthenticateResponse.decode(bytes).token;
     } catch (error) {
       if (!(error instanceof TransportError)) throw error;

@@ -10,7 +10,7 @@ import {
   TimeoutError,
   TlsError,
 } from '../../base/errors.js';
-import { type CallOptions } from '../../base/kv-store.js';
+import { type CallOptions, type InternalCallOptions, repeatable } from '../../base/kv-store.js';
 import { type Runtime } from '../../base/runtime.js';
 import { type Steps } from '../../base/sliced-work.js';
 import { whenAborted } from '../../base/stop.js';
@@ -71,6 +71,7 @@ interface Attempts {
   readonly deadline: number;
   readonly signal: AbortSignal | undefined;
   readonly backoff: Backoff;
+  readonly isRepeatable: boolean;
   renewals: number;
 }
 
@@ -163,12 +164,13 @@ export class Caller {
     }
   }
 
-  private begin(call: CallOptions | undefined): Attempts {
+  private begin(call: InternalCallOptions | undefined): Attempts {
     const { runtime, retry, requestTimeoutMs } = this.options;
     return {
       deadline: runtime.clock.monotonic() + (call?.timeoutMs ?? requestTimeoutMs),
       signal: call?.signal,
       backoff: new Backoff({ ...retry, jitter: 'full' }, runtime.random),
+      isRepeatable: call?.[repeatable] === true,
       renewals: 0,
     };
   }
@@ -178,13 +180,14 @@ export class Caller {
     request: Q,
     link: Link,
     authorization: Authorization,
-    { deadline, signal }: Attempts,
+    { deadline, signal, isRepeatable }: Attempts,
   ): Promise<Uint8Array> {
-    return link.unary(codec.path, codec.encode(request), {
+    const options = {
       metadata: authorization.metadata,
       timeoutMs: Math.max(1, deadline - this.options.runtime.clock.monotonic()),
       ...(signal === undefined ? {} : { signal }),
-    });
+    };
+    return link.unary(codec.path, codec.encode(request), options, isRepeatable || codec.repeat !== 'write');
   }
 
   /** Resolves when the call is to be tried again. @throws ConclaveError (rejects) when it is not. */

@@ -6,9 +6,9 @@ import { type Failure } from '../../base/error-mapping.js';
 import { ClosedError, UnavailableError } from '../../base/errors.js';
 import { type StopSignal } from '../../base/stop.js';
 import { dialRound } from './dial-round.js';
-import { type Dialled, Dialer, type DialerOptions, type DialLimits } from './dialer.js';
+import { type Dialled, Dialer, type DialerOptions, type DialLimits, type LinkEvents } from './dialer.js';
 import { type DiscoveredMembers, Endpoints } from './endpoints.js';
-import { hasFailedOver } from './failover-check.js';
+import { checkFailover } from './failover-check.js';
 import { type Link } from './link.js';
 import { StoreIdentity } from './store-identity.js';
 
@@ -53,6 +53,11 @@ export class ClusterConnection {
   private overdue: Link | undefined;
   private lastError: Error = new UnavailableError('no endpoint was tried yet');
   private listChanged: (() => void) | undefined;
+  private readonly events: LinkEvents = {
+    lost: (link, error) => this.drop(link, error),
+    overdue: (link) => void this.onOverdue(link),
+    askedToMove: (link) => void this.onAskedToMove(link),
+  };
 
   constructor(private readonly options: ClusterConnectionOptions) {
     this.dialer = new Dialer(options);
@@ -134,11 +139,10 @@ export class ClusterConnection {
   drop(link: Link, error: Error): void {
     if (link !== this.link) return;
     this.link = undefined;
-    this.lastError = error;
     // Clients often connect during an election. Otherwise each failover would double the pause of the next.
     if (this.options.runtime.clock.monotonic() - this.connectedAt >= provenAfterMs) this.backoff.reset();
     this.endpoints.failed(link.endpoint);
-    this.states.next({ kind: 'suspended', since: this.options.runtime.clock.wall(), lastError: error });
+    this.suspend(error);
     link.retire();
     if (!this.stop.signal.aborted) void this.acquire().catch(() => undefined);
   }
@@ -160,20 +164,52 @@ export class ClusterConnection {
   private async onOverdue(link: Link): Promise<void> {
     if (link !== this.link || link === this.overdue || this.endpoints.size < 2) return;
     this.overdue = link;
-    const isSuperseded = await hasFailedOver(link, {
+    const failover = await checkFailover(link, {
       clock: this.options.runtime.clock,
       dialer: this.dialer,
-      others: () =>
-        link === this.link ? this.endpoints.round().filter((endpoint) => endpoint !== link.endpoint) : [],
+      others: () => this.alternativesTo(link),
+      dial: (endpoint, signal) => this.dialOne(endpoint, { timeoutMs: this.options.dialTimeoutMs, signal }),
     });
     if (this.overdue === link) this.overdue = undefined;
-    if (!isSuperseded) return;
-    this.drop(
+    if (failover === undefined) return;
+    const isSuperseded = failover.verdict === 'superseded';
+    const reason = isSuperseded ? 'and the cluster has a new leader' : 'while another member is';
+    this.replace(
       link,
-      new UnavailableError(`${link.endpoint} is not responding, and the cluster has a new leader`),
+      failover.witness,
+      new UnavailableError(`${link.endpoint} is not responding, ${reason}`),
     );
-    // Running calls would otherwise wait for their timeout. Reads are retried; writes have an unknown outcome.
-    link.close();
+    // Running calls would otherwise wait for their timeout. A member that is only silent may still answer a write.
+    if (isSuperseded) link.close();
+    else link.abandonRepeatable();
+  }
+
+  /** The link stays in use until another one has a valid token, and also if no other member is usable. */
+  private async onAskedToMove(link: Link): Promise<void> {
+    const next = await this.bestOf(this.alternativesTo(link));
+    if (next?.kind !== 'usable') return next?.link.close();
+    await this.options.tokens.introduce(next.link);
+    this.replace(link, next);
+  }
+
+  private alternativesTo(link: Link): readonly string[] {
+    return link === this.link ? this.endpoints.round().filter((endpoint) => endpoint !== link.endpoint) : [];
+  }
+
+  /** Switches to a member that is connected already. Without an error, the client was never suspended. */
+  private replace(link: Link, next: Dialled, error?: Error): void {
+    if (link !== this.link) return next.link.close();
+    this.endpoints.failed(link.endpoint);
+    if (error !== undefined) this.suspend(error);
+    // A subscriber may have closed the client.
+    if (this.stop.signal.aborted) next.link.close();
+    else this.use(next);
+    link.retire();
+  }
+
+  private suspend(error: Error): void {
+    this.lastError = error;
+    this.states.next({ kind: 'suspended', since: this.options.runtime.clock.wall(), lastError: error });
   }
 
   private async dial(): Promise<Link> {
@@ -221,8 +257,15 @@ export class ClusterConnection {
    * whole round: then the store was replaced.
    */
   private async tryRound(): Promise<Dialled | undefined> {
+    const best = await this.bestOf(this.endpoints.round());
+    if (!this.stop.signal.aborted) return best;
+    best?.link.close();
+    throw new ClosedError();
+  }
+
+  private bestOf(endpoints: readonly string[]): Promise<Dialled | undefined> {
     const { runtime, dialTimeoutMs } = this.options;
-    const best = await dialRound(this.endpoints.round(), {
+    return dialRound(endpoints, {
       clock: runtime.clock,
       dialTimeoutMs,
       signal: this.stop.signal,
@@ -232,22 +275,13 @@ export class ClusterConnection {
         this.lastError = new UnavailableError(`${endpoint} did not respond within ${dialTimeoutMs} ms`);
       },
     });
-    if (!this.stop.signal.aborted) return best;
-    best?.link.close();
-    throw new ClosedError();
   }
 
   /** A fallback address may lead elsewhere from here, so it neither replaces the store nor explains an outage. */
   private async dialOne(endpoint: string, limits: DialLimits): Promise<Dialled | undefined> {
     const isFallback = this.endpoints.isFallback(endpoint);
     try {
-      const dialled = await this.dialer.dial(
-        endpoint,
-        this.identity,
-        (link, error) => this.drop(link, error),
-        (link) => void this.onOverdue(link),
-        limits,
-      );
+      const dialled = await this.dialer.dial(endpoint, this.identity, this.events, limits);
       if (!isFallback || dialled.kind !== 'foreign') return dialled;
       dialled.link.close();
     } catch (error) {

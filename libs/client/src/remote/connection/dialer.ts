@@ -42,6 +42,13 @@ export interface DialLimits {
   readonly signal: StopSignal;
 }
 
+/** What can happen to a link while it is in use. */
+export interface LinkEvents {
+  lost(link: Link, error: Error): void;
+  overdue(link: Link): void;
+  askedToMove(link: Link): void;
+}
+
 export function isBetter(a: Dialled, b: Dialled | undefined): boolean {
   return b === undefined || kinds.indexOf(a.kind) < kinds.indexOf(b.kind);
 }
@@ -63,19 +70,15 @@ export class Dialer {
   async dial(
     endpoint: string,
     identity: StoreIdentity,
-    onLost: (link: Link, error: Error) => void,
-    onOverdue: (link: Link) => void,
+    events: LinkEvents,
     { timeoutMs, signal }: DialLimits,
   ): Promise<Dialled> {
     let link: Link | undefined;
     try {
       link = await this.open(endpoint, {
-        onLost: (error) => {
-          if (link !== undefined) onLost(link, error);
-        },
-        onOverdue: () => {
-          if (link !== undefined) onOverdue(link);
-        },
+        onLost: (error) => link && events.lost(link, error),
+        onOverdue: () => link && events.overdue(link),
+        onAskedToMove: () => link && events.askedToMove(link),
       });
       throwIfCancelled(signal);
       const status = await abortable(this.firstProbe(link, timeoutMs), signal);
@@ -149,7 +152,7 @@ export class Dialer {
 
   private async open(
     endpoint: string,
-    events: Pick<TransportOptions, 'onLost' | 'onOverdue'>,
+    events: Pick<TransportOptions, 'onLost' | 'onOverdue' | 'onAskedToMove'>,
   ): Promise<Link> {
     const { transports, keepalive, tls, tokens, runtime } = this.options;
     const { host, scheme } = parseEndpoint(endpoint);

@@ -1,6 +1,7 @@
 import { etcdserverpb as pb, GrpcStatus, protocolErrors } from '@conclave/protocol';
 import { describe, expect, it } from 'vitest';
 import { pause } from '../../base/cancellation.js';
+import { repeatable } from '../../base/kv-store.js';
 import { TransportError, type TransportOptions } from '../../base/transport.js';
 import { type ClientOptions, createClient } from '../../client.js';
 import { type FakeMember, FakeNetwork } from '../../testing/fake-transport.js';
@@ -35,7 +36,14 @@ async function world(options: Partial<ClientOptions> = {}) {
   };
   const put = () => outcomeOf(client.store.put(pb.PutRequest.create()));
   const delay = (ms: number) => () => pause(clock, ms, undefined);
-  return { clock, network, client, a, b, c, dialled, states, elect, put, delay };
+  const read = () => outcomeOf(client.store.range(pb.RangeRequest.create()));
+  const keepReading = async (ms: number) => {
+    for (let left = ms; left > 0; left -= 1_000) {
+      read();
+      await clock.advance(1_000);
+    }
+  };
+  return { clock, network, client, a, b, c, dialled, states, elect, put, read, delay, keepReading };
 }
 
 describe('a frozen leader', () => {
@@ -100,10 +108,95 @@ describe('a frozen leader', () => {
   });
 });
 
+describe('a frozen follower', () => {
+  it('is left without an election: reads and lock requests go on, and a plain write keeps its timeout', async () => {
+    const { clock, network, client, a, dialled, states, elect, put, read } = await world();
+    elect({ term: 3n });
+    a.mode = 'silent';
+    const success = [{ request: { $case: 'request_put' as const, value: pb.PutRequest.create() } }];
+    const claim = outcomeOf(
+      client.store.txn(pb.TxnRequest.create({ success }), { [repeatable]: true } as object),
+    );
+    const [write, range] = [put(), read()];
+    await clock.advance(2_200);
+    expect(states).toEqual(['a', 'suspended', 'b']);
+    expect(range.value).toBeDefined();
+    expect(claim.error?.code).toBe('maybe-applied');
+    expect(dialled, 'the connection of the check is kept').toHaveLength(2);
+    await clock.advance(2_700);
+    expect(write.settled).toBe(false);
+    await clock.advance(200);
+    expect(write.error?.code).toBe('maybe-applied');
+    expect(network.connections).toEqual(['b']);
+  });
+
+  it('can still acknowledge a write after the client has left', async () => {
+    const { clock, network, a, states, elect, put, delay } = await world();
+    elect({ term: 3n });
+    a.beforeResponse = delay(4_000);
+    const write = put();
+    await clock.advance(4_100);
+    expect(states).toEqual(['a', 'suspended', 'b']);
+    expect(write.value).toBeDefined();
+    expect(network.connections).toEqual(['b']);
+  });
+
+  it('is left by an idle client', async () => {
+    const { clock, a, dialled, states, elect } = await world();
+    elect({ term: 3n });
+    a.mode = 'silent';
+    dialled[0]?.onOverdue?.();
+    await clock.advance(1_600);
+    expect(states).toEqual(['a', 'suspended', 'b']);
+  });
+});
+
+describe('a member that asks the client to move', () => {
+  it('serves it until it has logged in elsewhere, and finishes its writes', async () => {
+    const { clock, network, a, b, dialled, states, put, delay } = await world({
+      auth: { username: 'u', password: 'p' },
+    });
+    b.beforeResponse = delay(400);
+    dialled[0]?.onAskedToMove?.();
+    await clock.advance(500);
+    expect(network.calls.at(-1)).toMatchObject({ endpoint: 'b', path: '/etcdserverpb.Auth/Authenticate' });
+    a.beforeResponse = delay(1_000);
+    const write = put();
+    await clock.advance(1_000);
+    expect(network.calls.filter(({ path }) => path.endsWith('/Put'))).toMatchObject([{ endpoint: 'a' }]);
+    expect(write.value).toBeDefined();
+    expect(states).toEqual(['a', 'b']);
+    expect(network.connections).toEqual(['b']);
+  });
+
+  it.each<Partial<FakeMember>>([
+    { mode: 'down' },
+    { mode: 'silent' },
+    { hasLeader: false },
+    { clusterId: 9n },
+  ])('keeps it when the others have %o', async (view) => {
+    const { clock, network, dialled, states, elect } = await world();
+    elect(view);
+    dialled[0]?.onAskedToMove?.();
+    await clock.advance(10_000);
+    expect(states).toEqual(['a']);
+    expect(network.connections).toEqual(['a']);
+  });
+
+  it('leaves no connection open when the client closes meanwhile', async () => {
+    const { clock, network, client, b, dialled, delay } = await world();
+    b.beforeResponse = delay(400);
+    dialled[0]?.onAskedToMove?.();
+    await clock.advance(100);
+    await client.close();
+    await clock.advance(1_000);
+    expect(network.connections).toEqual([]);
+  });
+});
+
 describe('no false failover', () => {
   it.each<[string, Partial<FakeMember>]>([
     ['no election', { term: 3n, leader: 1n }],
-    ['another leader in the same term', { term: 3n }],
     ['an unfinished election', { hasLeader: false }],
     ['the same leader in a newer term', { leader: 1n }],
     ['another cluster', { clusterId: 9n }],
@@ -121,21 +214,33 @@ describe('no false failover', () => {
     expect(network.connections).toEqual(['a']);
   });
 
-  it('from a loaded member that has already reported the new term', async () => {
-    const { clock, a, states, elect, put, delay } = await world();
-    elect();
-    a.term = 4n;
-    put();
-    await clock.settle();
-    a.beforeResponse = delay(4_000);
+  it('from a loaded follower that responds to other requests', async () => {
+    const { clock, a, states, elect, put, delay, keepReading } = await world();
+    elect({ term: 3n });
+    a.beforeResponse = (path) => delay(path.endsWith('/Range') ? 1 : 4_900)();
     const write = put();
-    await clock.advance(5_000);
+    await clock.advance(600);
+    await keepReading(5_000);
     expect(write.value).toBeDefined();
     expect(states).toEqual(['a']);
   });
 
-  it('from a loaded member, after an earlier election that the idle client has missed', async () => {
-    const { clock, a, states, elect, put, delay } = await world();
+  it('from a loaded member that has already reported the new term', async () => {
+    const { clock, a, states, elect, put, delay, keepReading } = await world();
+    elect();
+    a.term = 4n;
+    put();
+    await clock.settle();
+    a.beforeResponse = (path) => delay(path.endsWith('/Range') ? 1 : 4_000)();
+    const write = put();
+    await clock.advance(1_100);
+    await keepReading(5_000);
+    expect(write.value).toBeDefined();
+    expect(states).toEqual(['a']);
+  });
+
+  it('that fails a write, after an earlier election that the idle client has missed', async () => {
+    const { clock, a, elect, put, delay } = await world();
     elect();
     a.term = 4n;
     await clock.advance(60_000);
@@ -143,7 +248,6 @@ describe('no false failover', () => {
     const write = put();
     await clock.advance(5_000);
     expect(write.value).toBeDefined();
-    expect(states).toEqual(['a']);
   });
 
   it('with 200 ms of latency each way and a slow write, even after an election', async () => {
@@ -157,8 +261,9 @@ describe('no false failover', () => {
   });
 
   it('with a busy event loop, where timers fire before responses are read', async () => {
-    const { clock, a, states, put, delay } = await world();
-    a.beforeResponse = delay(1_200);
+    const { clock, a, states, elect, put, delay } = await world();
+    elect({ term: 3n });
+    a.beforeResponse = delay(4_000);
     const write = put();
     for (let stalls = 0; stalls < 4; stalls += 1) {
       await clock.advance(1);

@@ -1,11 +1,14 @@
 import { type etcdserverpb } from '@conclave/protocol';
 import { abortable, pause, pauseWithoutStalls } from '../../base/cancellation.js';
 import { type Clock } from '../../base/runtime.js';
-import { type Dialer } from './dialer.js';
+import { type StopSignal } from '../../base/stop.js';
+import { type Dialled, type Dialer } from './dialer.js';
 import { type Link } from './link.js';
 
 /** A member that responds within this time causes no connection to another member. */
 const graceMs = 500;
+/** A member is silent when it sends nothing for this long after a probe. A leader would be replaced by then too. */
+const silentMs = 1_250;
 const pollMs = 250;
 /** The next member is tried after this many polls, because this one may be partitioned too. */
 const pollsPerMember = 8;
@@ -19,13 +22,30 @@ export interface FailoverCheckOptions {
   readonly dialer: Dialer;
   /** The addresses of the other members, in the order in which to try them. */
   readonly others: () => readonly string[];
+  /** Resolves with undefined after a failure. Never rejects. */
+  readonly dial: (endpoint: string, signal: StopSignal) => Promise<Dialled | undefined>;
 }
 
+export interface Failover {
+  /**
+   * `superseded`: the cluster has elected another leader without the member. `silent`: the member does not respond,
+   * while the cluster works under another leader.
+   */
+  readonly verdict: 'superseded' | 'silent';
+  /** The member that said so. The caller owns its link. */
+  readonly witness: Dialled;
+}
+
+type Judge = (status: etcdserverpb.StatusResponse | undefined) => Failover['verdict'] | undefined;
+
 /**
- * Resolves with true when the link's member is silent and another member reports a newer term with another
- * leader. Silence alone proves nothing: the member, the network or this process may only be slow. Never rejects.
+ * Decides whether to leave a member whose response is overdue. Silence alone proves nothing, because the network or
+ * this process may be slow: another member must respond meanwhile. Never rejects.
  */
-export async function hasFailedOver(link: Link, options: FailoverCheckOptions): Promise<boolean> {
+export async function checkFailover(
+  link: Link,
+  options: FailoverCheckOptions,
+): Promise<Failover | undefined> {
   const { clock, dialer } = options;
   const stop = new AbortController();
   const { signal } = stop;
@@ -34,23 +54,56 @@ export async function hasFailedOver(link: Link, options: FailoverCheckOptions): 
   dialer.probe(link, limitMs).then(end, end);
 
   const isSupersededBy = supersession(link);
-  const poll = async (other: Link): Promise<boolean> => {
-    for (let polls = 0; polls < pollsPerMember && !signal.aborted; polls += 1) {
-      if (isSupersededBy(await abortable(dialer.authorizedStatus(other), signal))) return true;
-      await pause(clock, pollMs, signal);
-    }
-    return false;
+  const isSilent = silence(link, clock, signal);
+  const judge: Judge = (status) => {
+    if (isSupersededBy(status)) return 'superseded';
+    return isSilent() && worksWithout(status, link.header) ? 'silent' : undefined;
   };
 
   let untried: string[] = [];
   for (;;) {
     await pauseWithoutStalls(clock, graceMs, signal).catch(() => undefined);
-    if (signal.aborted) return false;
+    if (signal.aborted) return undefined;
     if (untried.length === 0) untried = [...options.others()];
     const endpoint = untried.shift();
-    if (endpoint === undefined) return false;
-    if (await dialer.withLink(endpoint, poll).catch(() => false)) return !signal.aborted;
+    if (endpoint === undefined) return undefined;
+    const witness = await options.dial(endpoint, signal);
+    if (witness === undefined) continue;
+    const verdict = await poll(witness, judge, options, signal).catch(() => undefined);
+    if (verdict !== undefined && !signal.aborted) return { verdict, witness };
+    witness.link.close();
   }
+}
+
+async function poll(
+  { link, kind, status: first }: Dialled,
+  judge: Judge,
+  { clock, dialer }: FailoverCheckOptions,
+  signal: AbortSignal,
+): Promise<Failover['verdict'] | undefined> {
+  // A client cannot stay with these.
+  if (kind === 'learner' || kind === 'foreign') return undefined;
+  for (let polls = 0; polls < pollsPerMember; polls += 1) {
+    const known = polls === 0 ? first : undefined;
+    const verdict = judge(known ?? (await abortable(dialer.authorizedStatus(link), signal)));
+    if (verdict !== undefined) return verdict;
+    await pause(clock, pollMs, signal);
+  }
+  return undefined;
+}
+
+/** The result tells whether nothing at all has arrived on the link during a whole period, or since. */
+function silence(link: Link, clock: Clock, signal: AbortSignal): () => boolean {
+  let silentAfter: number | undefined;
+  const observe = async (): Promise<void> => {
+    for (;;) {
+      const { received } = link;
+      await pauseWithoutStalls(clock, silentMs, signal);
+      silentAfter = received;
+    }
+  };
+  observe().catch(() => undefined);
+  return () => link.received === silentAfter;
 }
 
 /**
@@ -64,16 +117,18 @@ function supersession(link: Link): (status: etcdserverpb.StatusResponse | undefi
     if (status === undefined) return false;
     firstTerm ??= status.raftTerm;
     isRecent ||= status.raftTerm > firstTerm || status.leader === 0n;
-    return (isRecent || !link.hasPendingCalls) && supersedes(status, link.header);
+    const isNewer = status.raftTerm > (link.header?.raft_term ?? 0n);
+    return (isRecent || !link.hasPendingCalls) && isNewer && worksWithout(status, link.header);
   };
 }
 
-function supersedes(
-  status: etcdserverpb.StatusResponse,
+/** True when the status is from another member of the same cluster, whose leader is not the known member either. */
+function worksWithout(
+  status: etcdserverpb.StatusResponse | undefined,
   known: etcdserverpb.ResponseHeader | undefined,
 ): boolean {
-  if (known === undefined || status.header?.cluster_id !== known.cluster_id) return false;
+  if (known === undefined || status?.header?.cluster_id !== known.cluster_id) return false;
   // Two addresses can lead to the same member.
   if (status.header.member_id === known.member_id) return false;
-  return status.raftTerm > known.raft_term && status.leader !== 0n && status.leader !== known.member_id;
+  return status.leader !== 0n && status.leader !== known.member_id;
 }

@@ -1,4 +1,5 @@
 import { etcdserverpb, GrpcStatus } from '@conclave/protocol';
+import { ChurnSet } from '../../base/churn-map.js';
 import { type Clock, type Timer } from '../../base/runtime.js';
 import {
   type Metadata,
@@ -28,12 +29,15 @@ const stillOverdueMs = 2_000;
 export class Link {
   private readonly transport: Transport;
   private readonly streams = new Set<GuardedObserver>();
+  /** Rejects each running call that can be repeated elsewhere. */
+  private readonly repeatable = new ChurnSet<(error: TransportError) => void>();
   private unaryRunning = 0;
   private retired = false;
   private gone = false;
   private overdueTimer: Timer | undefined;
   private responses = 0;
   private headerAt = 0;
+  private messages = 0;
   private termHeader: etcdserverpb.ResponseHeader | undefined;
 
   constructor(
@@ -50,7 +54,13 @@ export class Link {
     return this.termHeader;
   }
 
+  /** The number of responses and stream messages so far. */
+  get received(): number {
+    return this.messages;
+  }
+
   noteHeader(header: etcdserverpb.ResponseHeader | undefined): void {
+    this.messages += 1;
     if (header === undefined || header.raft_term < (this.termHeader?.raft_term ?? 1n)) return;
     this.termHeader = header;
     this.headerAt = this.clock.monotonic();
@@ -64,12 +74,24 @@ export class Link {
     return this.unaryRunning > 0;
   }
 
-  async unary(path: string, request: Uint8Array, options: UnaryOptions): Promise<Uint8Array> {
+  async unary(
+    path: string,
+    request: Uint8Array,
+    options: UnaryOptions,
+    isRepeatable = false,
+  ): Promise<Uint8Array> {
     if (this.retired) throw replaced();
     this.unaryRunning += 1;
     if (this.overdueTimer === undefined) this.armOverdueTimer();
+    let abandon: ((error: TransportError) => void) | undefined;
     try {
-      const response = await this.transport.unary(path, request, options);
+      const call = this.transport.unary(path, request, options);
+      const response = await (isRepeatable
+        ? new Promise<Uint8Array>((resolve, reject) => {
+            this.repeatable.add((abandon = reject));
+            call.then(resolve, reject);
+          })
+        : call);
       this.responses += 1;
       return response;
     } catch (error) {
@@ -77,6 +99,7 @@ export class Link {
       // The transport may report a cancellation although the caller has cancelled nothing.
       throw new TransportError(GrpcStatus.Unavailable, 'the connection was closed', true, { cause: error });
     } finally {
+      if (abandon !== undefined) this.repeatable.delete(abandon);
       this.unaryRunning -= 1;
       if (this.retired && this.unaryRunning === 0) this.close();
     }
@@ -139,6 +162,12 @@ export class Link {
     this.retired = true;
     this.endStreams('the connection was replaced');
     if (this.unaryRunning === 0) this.close();
+  }
+
+  /** Fails the running calls that can be repeated elsewhere. Other writes keep waiting for their response. */
+  abandonRepeatable(): void {
+    for (const reject of this.repeatable.keys())
+      reject(new TransportError(GrpcStatus.Unavailable, 'the member is not responding', true));
   }
 
   close(): void {

@@ -1,0 +1,102 @@
+/** A client's connection, as a stopping server sees it. */
+export interface Guest {
+  readonly isOpen: boolean;
+  /** True when the client connects elsewhere on request, and then closes this connection. */
+  readonly canMove: boolean;
+  askToMove(): void;
+  /** Rejects new calls. */
+  drain(): void;
+  /** Closes the connection unless a request waits for its response. Streams can resume elsewhere. */
+  closeIfOnlyStreams(): void;
+}
+
+export interface GradualDrainOptions {
+  /** Runs first, if there are enough clients for a gradual drain. */
+  readonly prepare: (clients: number) => Promise<void>;
+  /** False while clients have no other server to go to. The gradual drain then ends. */
+  readonly hasAlternative: () => boolean;
+  /** How many clients can connect to the other servers at the same time. Default: 32. */
+  readonly atOnce?: number;
+}
+
+interface Clock {
+  now(): number;
+  after(ms: number, callback: () => void): unknown;
+}
+
+const tickMs = 50;
+/** A client that has not moved by then no longer holds up the next one. */
+const moveMs = 3_000;
+const movingMaxMs = 14_000;
+/**
+ * The port is closed, so a client with no other address has no connection from its batch until the restart. That must
+ * fit in what remains of a default lease.
+ */
+const closingMaxMs = 4_000;
+const closedPerTickMin = 5;
+
+/**
+ * When all clients of a server reconnect at once, their TLS handshakes keep the other servers from renewing leases in
+ * time. So clients that can move do so a few at a time, and the others are then closed in batches. All are served until
+ * their turn. It takes at most 18 s after `prepare`, and no time with few clients.
+ */
+export async function drainGradually(
+  guests: readonly Guest[],
+  clock: Clock,
+  { prepare, hasAlternative, atOnce = 32 }: GradualDrainOptions,
+): Promise<void> {
+  if (guests.length <= atOnce) return;
+  await prepare(guests.length);
+  await move(guests, clock, hasAlternative, atOnce);
+  await closeInBatches(guests, clock, hasAlternative, atOnce);
+}
+
+/** Each client that has left admits the next, so the pace follows what the other servers can absorb. */
+async function move(
+  guests: readonly Guest[],
+  clock: Clock,
+  hasAlternative: () => boolean,
+  atOnce: number,
+): Promise<void> {
+  const waiting = guests.filter((guest) => guest.canMove);
+  const askedAt = new Map<Guest, number>();
+  const startedAt = clock.now();
+  let lastMoveAt = startedAt;
+  while (hasAlternative()) {
+    const now = clock.now();
+    for (const [guest, at] of askedAt) {
+      if (!guest.isOpen) lastMoveAt = now;
+      if (!guest.isOpen || now - at >= moveMs) askedAt.delete(guest);
+    }
+    if (now - lastMoveAt >= moveMs || now - startedAt >= movingMaxMs) return;
+    for (const guest of waiting.splice(0, atOnce - askedAt.size)) {
+      guest.askToMove();
+      askedAt.set(guest, now);
+    }
+    if (askedAt.size === 0) return;
+    await tick(clock);
+  }
+}
+
+async function closeInBatches(
+  guests: readonly Guest[],
+  clock: Clock,
+  hasAlternative: () => boolean,
+  atOnce: number,
+): Promise<void> {
+  const waiting = guests.filter((guest) => guest.isOpen);
+  const deadline = clock.now() + closingMaxMs;
+  const batchSize = Math.max(closedPerTickMin, Math.ceil((waiting.length * tickMs) / closingMaxMs));
+  let closing: Guest[] = [];
+  while (waiting.length > atOnce && hasAlternative() && clock.now() < deadline) {
+    const batch = waiting.splice(0, batchSize);
+    for (const guest of batch) guest.drain();
+    await tick(clock);
+    closing = [...closing, ...batch].filter((guest) => guest.isOpen);
+    for (const guest of closing) guest.closeIfOnlyStreams();
+  }
+}
+
+function tick(clock: Clock): Promise<void> {
+  return new Promise((resolve) => void clock.after(tickMs, resolve));
+}
