@@ -7,6 +7,7 @@ import {
   type TransportStream,
   type UnaryOptions,
 } from '@conclave/client';
+import { type Guest } from '@conclave/grpc';
 import { GrpcStatus, joined } from '@conclave/protocol';
 import { administrator, requestContext } from '../clients/connection.js';
 import { type Invocation, type Outcome, type Request } from '../clients/invocation.js';
@@ -30,7 +31,12 @@ interface Waiting {
  *
  * Invariant: `waiting` and `streams` hold every call and stream that has not ended for the client.
  */
-export class MemberTransport implements Transport {
+export class MemberTransport implements Transport, Guest {
+  readonly canMove = true;
+  /** True when the client has closed the connection after the member asked it to move. */
+  hasMoved = false;
+  private wasAsked = false;
+  private isDraining = false;
   private readonly waiting = new Set<Waiting>();
   private readonly streams = new Set<MemberStream>();
   private isClosed = false;
@@ -42,11 +48,33 @@ export class MemberTransport implements Transport {
     readonly member: Member | undefined,
     private readonly options: TransportOptions,
   ) {
-    this.generation = member?.generation ?? 0;
+    this.generation =
+      member === undefined || member.closedPortOf === member.generation ? 0 : member.generation;
+  }
+
+  get isOpen(): boolean {
+    return !this.isClosed && this.isThere;
+  }
+
+  askToMove(): void {
+    const { path, number, gate } = this.parts;
+    const hear = (): void => {
+      this.wasAsked = true;
+      if (!this.isClosed) this.options.onAskedToMove?.();
+    };
+    path.at(path.arrival(), `worker ${number} is asked to move`, hear, gate);
+  }
+
+  drain(): void {
+    this.isDraining = true;
+  }
+
+  closeIfOnlyStreams(): void {
+    if (this.waiting.size === 0) this.lost();
   }
 
   private get isConnected(): boolean {
-    return !this.isClosed && this.isThere;
+    return this.isOpen && !this.isDraining;
   }
 
   /** True when the member serves, and is still the same process. */
@@ -111,6 +139,7 @@ export class MemberTransport implements Transport {
   close(): void {
     if (this.isClosed) return;
     this.isClosed = true;
+    this.hasMoved = this.wasAsked;
     this.parts.transports.delete(this);
     this.failAll(new TransportError(GrpcStatus.Unavailable, 'the connection was closed', true));
   }

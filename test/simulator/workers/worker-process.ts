@@ -47,7 +47,7 @@ export class WorkerProcess {
   readonly gate: Gate;
   readonly clock: Clock;
   readonly client: ConclaveClient;
-  private readonly transports = new Set<MemberTransport>();
+  readonly transports = new Set<MemberTransport>();
 
   constructor(parts: WorkerParts, machine: WorkerMachine, life: number) {
     const { schedule, fate, members, endpoints } = parts;

@@ -1,4 +1,5 @@
 import { type Fate } from '../world/fate.js';
+import { type Profile } from '../world/profile.js';
 import { type Deployment } from './migration.js';
 
 /** What workers do, and what goes wrong for them. */
@@ -17,6 +18,10 @@ export interface WorkerProfile {
   readonly troubleEveryMs: number;
   /** The number of further callers in each worker's client, which lock several names and use a semaphore. */
   readonly callers?: number;
+  /** True when these callers also make several claims at the same moment, which the SDK combines. */
+  readonly hasBursts?: boolean;
+  /** The mean time between two orderly stops of a member. */
+  readonly drainEveryMs?: number;
   /** When set, the workers are in the middle of a scope migration. */
   readonly deployment?: Deployment;
 }
@@ -44,6 +49,28 @@ export const slowWays: WorkerProfile = {
 
 /** Four workers that hold the lock only briefly, so that there is always a queue. */
 export const busyQueue: WorkerProfile = { ...slowWays, holdMs: 150, clogChance: 0, clogMs: 0 };
+
+/** Combined lock requests and draining members. Other clients do little, which saves time. */
+export const locksProfile: Partial<Profile> = {
+  lastsMs: 12_000,
+  operations: 10_000,
+  kvClients: 1,
+  leaseClients: 0,
+  watchClients: 1,
+  thinkMs: 1_000,
+  workers: {
+    ...slowWays,
+    workers: 3,
+    callers: 1,
+    hasBursts: true,
+    thinkMs: 300,
+    holdMs: 100,
+    clogChance: 0.01,
+    clogMs: 4_000,
+    troubleEveryMs: 4_000,
+    drainEveryMs: 3_000,
+  },
+};
 
 /** Most worlds have no workers, because production clients take as much time as the members. */
 export function drawWorkers(fate: Fate): WorkerProfile {

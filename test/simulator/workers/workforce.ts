@@ -2,6 +2,7 @@ import { ObserverCheck } from '../checks/observer-check.js';
 import { HolderCheck } from '../checks/holder-check.js';
 import { type Member } from '../world/member.js';
 import { type PathCounts } from './client-path.js';
+import { MemberDrains } from './member-drains.js';
 import { completeQueue } from './migration.js';
 import { Observer } from './observer.js';
 import { OverlappingCallers } from './overlapping-callers.js';
@@ -19,6 +20,11 @@ export interface WorkerCounts extends PathCounts {
   /** Set when the profile has further callers. */
   multiLockTurns?: number;
   semaphoreTurns?: number;
+  /** Turns whose token a turn at another name had too, because their claims were combined. */
+  combinedTurns?: number;
+  /** Set when the profile drains members. */
+  memberDrains?: number;
+  clientMoves?: number;
   /** The number of leaders and proclamations that the observer has seen. */
   leadersSeen: number;
 }
@@ -49,6 +55,7 @@ export class Workforce {
   private readonly workers: readonly Worker[];
   private readonly observerMachine: WorkerMachine;
   private readonly trouble: WorkerTrouble;
+  private readonly drains: MemberDrains;
 
   constructor(private readonly parts: WorkforceParts) {
     const { log, profile } = parts;
@@ -68,12 +75,16 @@ export class Workforce {
     this.observerMachine = machineOf(parts, 50);
     this.observer = new Observer(parts, this.observerMachine, new ObserverCheck(log));
     this.trouble = new WorkerTrouble(parts, this.workers);
+    this.drains = new MemberDrains(parts, () =>
+      this.workers.flatMap(({ process }) => [...(process?.transports ?? [])]),
+    );
   }
 
   start(): void {
     for (const worker of this.workers) worker.start();
     this.observer.start();
     this.trouble.start();
+    this.drains.start();
   }
 
   broken(member: Member): void {
@@ -99,13 +110,21 @@ export class Workforce {
   count(): WorkerCounts {
     const holderTurns = this.lock.turns + this.election.turns;
     const further = this.parts.profile.callers === undefined ? {} : this.callers.counts;
-    return { ...this.parts.counts, ...further, holderTurns, leadersSeen: this.observer.check.seen };
+    const drains = this.parts.profile.drainEveryMs === undefined ? {} : this.drains.counts;
+    return {
+      ...this.parts.counts,
+      ...further,
+      ...drains,
+      holderTurns,
+      leadersSeen: this.observer.check.seen,
+    };
   }
 
   /** There are no further faults. Every worker takes one more turn. */
   finish(): void {
     this.observerMachine.path.isCalm = true;
     this.trouble.stop();
+    this.drains.stop();
     for (const worker of this.workers) worker.finish();
   }
 }

@@ -45,6 +45,9 @@ export class Member {
   /** Distinguishes the fates of members. */
   private readonly place: number;
 
+  /** The generation that accepts no new connections of workers, because it is stopping. */
+  closedPortOf: number | undefined;
+
   constructor(private readonly parts: MemberParts) {
     this.place = (parts.identity.number - 1) << 16;
     this.store = new SimulatedStore(parts, this.place, this.prefix);
