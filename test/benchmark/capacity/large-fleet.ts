@@ -7,7 +7,7 @@ import {
   type TransportFactory,
 } from '@conclave/client';
 import { type ClusterSecurity, type ClusterTarget, pause, withCluster } from '../cluster/cluster-target.js';
-import { centerAt } from '../cluster/frozen-leader.js';
+import { centerAt } from '../cluster/frozen-member.js';
 import { type Limit } from '../cluster/limit.js';
 import { cpuTimeOf } from '../cpu-time.js';
 import { credentialsOf } from '../latency/release-delays.js';

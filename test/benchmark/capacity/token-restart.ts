@@ -1,16 +1,19 @@
+import { type ChildProcess, fork } from 'node:child_process';
 import { setTimeout as delay } from 'node:timers/promises';
 import { CenterClient } from '@conclave/center-api';
-import { type ConclaveClient, createClient, type LockHandle } from '@conclave/client';
+import { createClient } from '@conclave/client';
 import { type MemberCluster } from '../../members/member-cluster.js';
 import { type Limit } from '../cluster/limit.js';
 import { trustingFetch } from '../latency/release-delays.js';
 import { MixTarget } from '../mix/mix-target.js';
 import { thousands } from '../report.js';
 import { password } from '../secured-user.js';
+import { type HoldersRequest } from './lock-holders.js';
 
 const place = { env: 'prod', app: 'shop' };
 const root = { name: 'root', password };
 const defaultTtlMs = 15_000;
+const holdersPerProcess = 1_000;
 const keyPrefix = 'benchmark/';
 /** This share of the tokens starts with the slow hash of earlier releases. */
 const olderShare = 0.15;
@@ -20,29 +23,40 @@ export async function measureTokenRestart(tokens: number, tls: boolean): Promise
   if (!Number.isInteger(tokens) || tokens < 1) throw new Error('--tokens: pass a positive integer');
   const target = await MixTarget.start('conclave', { members: 3, tls, asUser: true });
   const { cluster } = target;
-  const clients: ConclaveClient[] = [];
+  const processes: ChildProcess[] = [];
   try {
-    for (const token of await createTokens(target, tokens)) {
-      const [username, secret] = token.split(':');
-      const client = createClient({
-        ...target.clientOptions,
-        endpoints: cluster.urls,
-        keyPrefix,
-        auth: { username, password: secret },
-        // Every client would report the outage.
-        onWarning: () => undefined,
-      });
-      clients.push(client);
+    const waiting = await createTokens(target, tokens);
+    const options = { ...target.clientOptions, endpoints: cluster.urls, keyPrefix };
+    while (waiting.length > 0) {
+      const child = fork(new URL('lock-holders.js', import.meta.url));
+      processes.push(child);
+      await ask([child], { kind: 'connect', options, tokens: waiting.splice(0, holdersPerProcess) });
     }
+    const holders = { processes, count: tokens };
     return [
-      await lostIn('a rolling restart with pauses of 10 s', clients, () => restartInTurn(cluster, 10_000)),
-      await lostIn('a rolling restart without pauses', clients, () => restartInTurn(cluster, 0)),
-      await lostIn('a restart of all members at once', clients, () => restartAtOnce(cluster)),
+      await lostIn('a rolling restart with pauses of 10 s', holders, () => restartInTurn(cluster, 10_000)),
+      await lostIn('a rolling restart without pauses', holders, () => restartInTurn(cluster, 0)),
+      await lostIn('a restart of all members at once', holders, () => restartAtOnce(cluster)),
     ];
   } finally {
-    await Promise.all(clients.map((client) => client.close()));
+    for (const child of processes) child.kill();
     await target.remove();
   }
+}
+
+/** Resolves with the number of locks that the processes have lost. */
+async function ask(processes: readonly ChildProcess[], request: HoldersRequest): Promise<number> {
+  let lost = 0;
+  for (const response of processes.map((child) => responseOf(child, request))) lost += await response;
+  return lost;
+}
+
+function responseOf(child: ChildProcess, request: HoldersRequest): Promise<number> {
+  return new Promise((resolve, reject) => {
+    child.once('message', resolve);
+    child.once('exit', () => reject(new Error('a process of lock holders has ended; see its output above')));
+    child.send(request);
+  });
 }
 
 async function restartInTurn({ members }: MemberCluster, pauseMs: number): Promise<void> {
@@ -60,22 +74,19 @@ async function restartAtOnce(cluster: MemberCluster): Promise<void> {
 
 async function lostIn(
   what: string,
-  clients: readonly ConclaveClient[],
+  { processes, count }: { readonly processes: readonly ChildProcess[]; readonly count: number },
   restart: () => Promise<void>,
 ): Promise<Limit> {
-  process.stderr.write(`  acquiring ${thousands(clients.length)} locks before ${what}\n`);
-  const locks: LockHandle[] = [];
-  for (const client of clients)
-    locks.push(await client.locks.mutex(`${what}/${locks.length}`).acquire({ wait: '30s' }));
+  process.stderr.write(`  acquiring ${thousands(count)} locks before ${what}\n`);
+  await ask(processes, { kind: 'acquire', prefix: what });
   const stoppedAt = performance.now();
   await restart();
   const seconds = (performance.now() - stoppedAt) / 1_000;
   // A lock that is held one TTL later has been renewed by the new processes.
   await delay(defaultTtlMs);
-  const lost = locks.filter((lock) => !lock.isHeld()).length;
-  for (const lock of locks) await lock.release();
+  const lost = await ask(processes, { kind: 'release' });
   return {
-    name: `lost in ${what}, of ${thousands(locks.length)} with one app token each`,
+    name: `lost in ${what}, of ${thousands(count)} with one app token each`,
     unit: 'locks',
     value: lost,
     atMost: 0,

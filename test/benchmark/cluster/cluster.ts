@@ -4,7 +4,7 @@ import { measureCatchUp } from './catch-up.js';
 import { compareClusterRequests } from './cluster-requests.js';
 import { type ClusterSecurity } from './cluster-target.js';
 import { measureFailover } from './failover.js';
-import { measureFrozenLeader } from './frozen-leader.js';
+import { measureFrozenMember } from './frozen-member.js';
 import { type Limit } from './limit.js';
 import { measurePlannedTransfer } from './planned-transfer.js';
 
@@ -32,7 +32,8 @@ export async function measureCluster(
   const comparisons = wants('cluster-requests') ? await compareClusterRequests(effort) : [];
   const limits: Limit[] = [];
   if (wants('failover')) limits.push(...(await measureFailover(effort.kills, failoverSecurity)));
-  if (wants('freeze')) limits.push(...(await measureFrozenLeader(effort.freezes, failoverSecurity)));
+  for (const role of wants('freeze') ? (['leader', 'follower'] as const) : [])
+    limits.push(...(await measureFrozenMember(role, effort.freezes, failoverSecurity)));
   if (wants('transfer')) limits.push(...(await measurePlannedTransfer(effort.transfers)));
   if (wants('catch-up')) limits.push(...(await measureCatchUp(effort.entriesBehind, effort)));
   return { comparisons, limits };

@@ -1,3 +1,5 @@
+import type * as sdk from '@conclave/client';
+import { latestRelease, releasedSdk } from '../../members/released-program.js';
 import { type Effort } from '../requests.js';
 import { alternate } from '../rounds.js';
 import {
@@ -125,6 +127,9 @@ async function uncontendedLock(stage: Stage, effort: Effort): Promise<RatioRow[]
 
 async function distinctLocks(stage: Stage, effort: Effort): Promise<RatioRow[]> {
   const [conclave, etcd] = [await stage.cluster('conclave', 'leader'), await stage.cluster('etcd', 'leader')];
+  const released = await stage.temporary(3, latestRelease);
+  await released.connectTo('leader');
+  const { createClient } = (await import(releasedSdk(latestRelease))) as typeof sdk;
   const load =
     (acquire: Acquire): Side =>
     (seconds) =>
@@ -132,6 +137,7 @@ async function distinctLocks(stage: Stage, effort: Effort): Promise<RatioRow[]> 
   const sides: Sides = {
     Conclave: [conclave, load(sdkLock(stage.client(conclave)))],
     etcd: [etcd, load(sdkLock(stage.client(etcd)))],
+    [latestRelease]: [released, load(sdkLock(stage.client(released, createClient)))],
   };
   const redis = await stage.redis();
   for (const [name, servers] of redis) sides[name] = load(servers.client());
@@ -140,6 +146,7 @@ async function distinctLocks(stage: Stage, effort: Effort): Promise<RatioRow[]> 
   const what = 'Lock cycles on distinct names, 100 callers';
   return [
     rateRow(`${what}, over etcd`, series['Conclave'], series['etcd'], 1.5),
+    rateRow(`${what}, over ${latestRelease}`, series['Conclave'], series[latestRelease], 1.5),
     ...redis.map(([name]) => redlockRow(what, series['Conclave'], series[name])),
   ];
 }

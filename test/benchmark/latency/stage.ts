@@ -54,8 +54,8 @@ export class Stage {
   }
 
   /** An SDK client with its own connection and session, for the current row. */
-  client(target: MixTarget): ConclaveClient {
-    const client = createClient(target.clientOptions);
+  client(target: MixTarget, create = createClient): ConclaveClient {
+    const client = create(target.clientOptions);
     this.afterRow(() => client.close());
     return client;
   }

@@ -19,6 +19,15 @@ const { app, env, namespace } = fleetNamespace;
 const instancesPerMember = 4;
 /** Instances are idle for at least this long before a freeze, and for up to twice as long. */
 const idleMs = 2_000;
+/** A process has stopped this long after SIGSTOP. */
+const signalMs = 20;
+
+type Role = 'leader' | 'follower';
+
+const limitsMs = {
+  leader: { write: 3_000, release: 4_000 },
+  follower: { write: 3_000, release: 5_000 },
+} as const;
 
 interface Delays {
   readonly write: number;
@@ -26,10 +35,14 @@ interface Delays {
 }
 
 /**
- * Freezes the leader with SIGSTOP, which leaves its connections open as a dead machine does. Every member has a
- * writing client and idle instances. The release is published through a follower right after the election.
+ * Freezes a member with SIGSTOP, which leaves its connections open as a dead machine does. Every member has a
+ * writing client and idle instances. The release is published through another member as soon as that accepts writes.
  */
-export function measureFrozenLeader(freezes: number, security?: ClusterSecurity): Promise<Limit[]> {
+export function measureFrozenMember(
+  role: Role,
+  freezes: number,
+  security?: ClusterSecurity,
+): Promise<Limit[]> {
   return withCluster(async (cluster) => {
     const center = centerAt(cluster, cluster.members[0].url);
     await prepareReleases(center);
@@ -40,17 +53,17 @@ export function measureFrozenLeader(freezes: number, security?: ClusterSecurity)
     const config = { app, env, cache: false, environment: {} } as const;
     const all: Delays[] = [];
     for (let freeze = 1; freeze <= freezes; freeze++) {
-      const writers = cluster.members.map((member) => cluster.client(member));
+      const writers = cluster.members.map((member) => cluster.client(member, { keyPrefix: 'benchmark/' }));
       const instances = cluster.members.flatMap((member) =>
         Array.from({ length: instancesPerMember }, (_, at) =>
           cluster.client(member, { auth, config: { ...config, instanceId: `${member.name}-${at}` } }),
         ),
       );
       try {
-        const delays = await freezeLeader(cluster, writers, instances);
+        const delays = await freezeMember(cluster, role, writers, instances);
         all.push(delays);
         process.stderr.write(
-          `  freeze ${freeze}/${freezes}: write ${delays.write.toFixed(0)} ms, release ${delays.release.toFixed(0)} ms\n`,
+          `  ${role} freeze ${freeze}/${freezes}: write ${delays.write.toFixed(0)} ms, release ${delays.release.toFixed(0)} ms\n`,
         );
       } finally {
         await Promise.all([...writers, ...instances].map((client) => client.close({ drain: 100 })));
@@ -59,14 +72,14 @@ export function measureFrozenLeader(freezes: number, security?: ClusterSecurity)
     }
     return [
       limitOf(
-        'next write of the slowest client',
+        `${role} frozen, next ${role === 'leader' ? 'write' : 'lock'} of the slowest client`,
         all.map(({ write }) => write),
-        3_000,
+        limitsMs[role].write,
       ),
       limitOf(
-        'release in the slowest idle instance',
+        `${role} frozen, release in the slowest idle instance`,
         all.map(({ release }) => release),
-        4_000,
+        limitsMs[role].release,
       ),
     ];
   }, security);
@@ -74,7 +87,7 @@ export function measureFrozenLeader(freezes: number, security?: ClusterSecurity)
 
 function limitOf(name: string, times: readonly number[], atMost: number): Limit {
   const note = `${times.length} freezes; ${Math.min(...times).toFixed(0)} to ${Math.max(...times).toFixed(0)}`;
-  return { name: `leader frozen, ${name}, median`, unit: 'ms', value: median(times), atMost, note };
+  return { name: `${name}, median`, unit: 'ms', value: median(times), atMost, note };
 }
 
 export function centerAt({ token, caFile }: ClusterTarget, url: string): CenterClient {
@@ -86,8 +99,9 @@ export function centerAt({ token, caFile }: ClusterTarget, url: string): CenterC
   });
 }
 
-async function freezeLeader(
+async function freezeMember(
   cluster: ClusterTarget,
+  role: Role,
   writers: readonly ConclaveClient[],
   instances: readonly ConclaveClient[],
 ): Promise<Delays> {
@@ -99,17 +113,23 @@ async function freezeLeader(
     });
   await Promise.all([...writers, ...instances].map((client) => client.ready()));
   const { leader, followers, term } = await cluster.roles();
+  const frozen = role === 'leader' ? leader : followers[1];
   for (const clients of [writers, instances])
-    if (!clients.some((client) => endpointOf(client) === leader.url))
-      throw new Error('no client is connected to the leader');
+    if (!clients.some((client) => endpointOf(client) === frozen.url))
+      throw new Error(`no client is connected to the ${role}`);
   const center = centerAt(cluster, followers[0].url);
   await center.editDraft(fleetNamespace, { set: { sentAt } });
   await pause(idleMs * (1 + Math.random()));
   const isOver = { value: false };
-  const written = writers.map((client) => putUntilLaterTerm(() => sdkPut(client), term, isOver));
+  let frozenAt = Infinity;
+  const written = writers.map((client, at) =>
+    role === 'leader'
+      ? putUntilLaterTerm(() => sdkPut(client), term, isOver)
+      : lockUntil(client, `frozen/${at}`, (startedAt) => startedAt > frozenAt + signalMs || isOver.value),
+  );
   await pause(100);
-  process.kill(leader.pid, 'SIGSTOP');
-  const frozenAt = performance.now();
+  process.kill(frozen.pid, 'SIGSTOP');
+  frozenAt = performance.now();
   try {
     if ((await Promise.race(written)) < frozenAt)
       throw new Error('the leader changed before the freeze; repeat the run on an idle machine');
@@ -123,7 +143,20 @@ async function freezeLeader(
     };
   } finally {
     isOver.value = true;
-    process.kill(leader.pid, 'SIGCONT');
+    process.kill(frozen.pid, 'SIGCONT');
+  }
+}
+
+/** Acquires and releases a lock in a loop. Resolves with the time of the first acquisition that counts. */
+async function lockUntil(
+  client: ConclaveClient,
+  name: string,
+  counts: (startedAt: number) => boolean,
+): Promise<number> {
+  for (;;) {
+    const isLast = counts(performance.now());
+    const acquiredAt = await client.locks.mutex(name).run(() => Promise.resolve(performance.now()));
+    if (isLast) return acquiredAt;
   }
 }
 
