@@ -5,6 +5,7 @@ import { type AppId } from '../declared/declared-builds.js';
 import { appPath, type FleetRow } from '../instance/fleet-rows.js';
 import { type MissingReport } from '../instance/missing-report.js';
 import { type Report } from '../instance/taken-releases.js';
+import { interimBuilds } from './build-changes.js';
 import { type Departure } from './departures.js';
 import { showsHealth } from './health-changes.js';
 import { trackedMax } from './journal-state.js';
@@ -14,6 +15,8 @@ import { rejectedReleases } from './rejections.js';
 export interface AppFleet {
   readonly id: AppId;
   readonly running: Map<string, Report>;
+  /** The default builds that each running process has reported before its current one. */
+  readonly interimBuilds: Map<string, readonly string[]>;
   /** The revision of the last change of `running`. */
   changedAt: Revision;
   /** The latest departure of each name, until it is recorded. */
@@ -47,6 +50,7 @@ export class AppFleets {
       this.apps.set(path, {
         id,
         running: new Map(),
+        interimBuilds: new Map(),
         changedAt: 0n,
         departures: new Map(),
         missing: new Map(),
@@ -68,6 +72,9 @@ export class AppFleets {
       const before = fleet.running.get(id.instance)?.row;
       if (isDeleted) fleet.running.delete(id.instance);
       else fleet.running.set(id.instance, { id, row });
+      const interim = isDeleted ? [] : interimBuilds(fleet.interimBuilds.get(id.instance), before, row);
+      if (interim.length === 0) fleet.interimBuilds.delete(id.instance);
+      else fleet.interimBuilds.set(id.instance, interim);
       const revision = isDeleted ? view.revision : modRevision;
       if (revision > fleet.changedAt || fleet.changedAt > view.revision) fleet.changedAt = revision;
       return before && looksSame(before, row) && !isDeleted ? [] : fleet.id;

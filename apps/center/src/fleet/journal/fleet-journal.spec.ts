@@ -1,10 +1,17 @@
 import { type LiveEvent } from '@conclave/center-api';
 import { op } from '@conclave/client';
 import { fakeConclave } from '@conclave/client/testing';
-import { encodeInstance, instanceKey, type InstanceRow, stopCapability } from '@conclave/config-model';
+import {
+  encodeInstance,
+  instanceKey,
+  type InstanceRow,
+  jobRows,
+  stopCapability,
+} from '@conclave/config-model';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { dayMs, DeletionService } from '../../editing/lifecycle/deletion.service.js';
 import { Purger } from '../../editing/lifecycle/purger.js';
+import { jobRecord, jobRun } from '../../testing/job-records.js';
 import { openTestCenter, person, type TestCenter, userWith } from '../../testing/test-center.js';
 import { stateKey } from '../instance/fleet-rows.js';
 import { missingForMs, missingMax, reportBytesMax } from '../instance/missing-report.js';
@@ -211,6 +218,51 @@ describe('fleet events', () => {
     expect(await kinds()).toEqual(['unhealthy']);
     await report('new', healthy).then(() => wait());
     expect((await events())[0]).toMatchObject({ kind: 'recovered', instances: ['new'] });
+  });
+
+  it.each([
+    ['pod', `/conclave/scopes/${env}/APP/schedules/settle/`],
+    ['replacement', 'schedules/settle/'],
+  ])('count a restart as %s as a recovery only once the failed job has succeeded', async (name, job) => {
+    const ran = (state: 'failed' | 'succeeded') => {
+      const now = Math.floor(wall());
+      const record = jobRecord(now, { entries: [jobRun(state, now)] });
+      return kv.put(jobRows.record.key(job.replace('APP', app)), record);
+    };
+    await ran('failed');
+    await report('pod', { health: { state: 'unhealthy', reason: "the job 'settle' threw Error" } });
+    await wait();
+    await end('pod', { stopping: true });
+    await report(name, healthy).then(() => wait(60));
+    expect(await kinds()).toEqual(['unhealthy']);
+    await ran('succeeded').then(() => wait(20));
+    expect(await kinds()).toEqual(['unhealthy', 'recovered']);
+  });
+
+  it('name a previous build only once it has stopped running', async () => {
+    await report('worker', { build: 'worker-1' }).then(() => wait());
+    await report('web', { build: 'web-1' }).then(() => wait(120));
+    expect(await events()).toMatchObject([{ kind: 'build', build: 'web-1' }]);
+    expect((await events())[0]).not.toHaveProperty('previousBuild');
+    await report('web', { build: 'web-2' }).then(() => wait());
+    expect((await events())[0]).toMatchObject({ build: 'web-2', previousBuild: 'web-1' });
+  });
+
+  it('ignore the default builds that a process reports while it loads its config classes', async () => {
+    const start = async (...builds: string[]) => {
+      const startedAt = Math.floor(wall());
+      for (const each of builds)
+        await report('pod', { build: each.repeat(12), startedAt }).then(() => wait(90));
+    };
+    await start('a', 'b');
+    await start('a', 'b');
+    expect(await events()).toEqual([]);
+    await start('a', 'c');
+    await start('d', 'e');
+    expect(await events()).toMatchObject([
+      { build: 'e'.repeat(12), previousBuild: 'c'.repeat(12) },
+      { build: 'c'.repeat(12), previousBuild: 'b'.repeat(12) },
+    ]);
   });
 
   it('bound the writes and rows of a fleet that flaps, crashes and changes builds for 20 minutes', async () => {

@@ -12,9 +12,11 @@ import { Tombstones } from '../../platform/store/tombstones.js';
 import { type AppId } from '../declared/declared-builds.js';
 import { appPath, FleetRows, missingKey, stateKey } from '../instance/fleet-rows.js';
 import { encodeMissing } from '../instance/missing-report.js';
+import { JobReader } from '../scheduled-jobs/job-reader.js';
 import { type AppFleet, AppFleets } from './app-fleet.js';
 import { type Departure, departures$ } from './departures.js';
 import { FleetEvents } from './fleet-events.js';
+import { blamedJob } from './health-changes.js';
 import { decodeState, emptyState, encodeState, type JournalState } from './journal-state.js';
 import { type Observation, observe } from './observation.js';
 
@@ -38,6 +40,7 @@ export class FleetJournal implements OnModuleInit {
     private readonly rows: LiveRows,
     private readonly recorded: FleetRows,
     private readonly events: FleetEvents,
+    private readonly schedules: JobReader,
     private readonly tombstones: Tombstones,
     private readonly clock: CenterClock,
     private readonly jobs: Jobs,
@@ -87,16 +90,18 @@ export class FleetJournal implements OnModuleInit {
   }
 
   private async record(fleet: AppFleet): Promise<number> {
-    const { id, stored, changedAt } = fleet;
+    const { id, stored } = fleet;
     const key = stateKey(id);
     const state = stored === undefined ? emptyState : decodeState(key, stored.text, stored.modRevision);
-    const { revision } = this.fleets;
+    const job = blamedJob(state.observed.health);
+    const isJobFailing = job !== undefined && (await this.schedules.isFailing(id, job));
+    const [{ revision }, { changedAt }] = [this.fleets, fleet];
     // A center whose watch lags would undo what another one has recorded.
     if (revision === 0n || revision < state.reportsAt) return gatherMs;
     dropDepartures(fleet, state.departuresAt);
     const departures = [...fleet.departures.values()].filter((each) => each.revision <= revision);
     const now = Math.floor(this.clock.wall());
-    const observation = observe(state.observed, fleet, departures, now);
+    const observation = observe(state.observed, fleet, departures, isJobFailing, now);
     if (observation.hasChanges) {
       // New events have a limit of their own, so the start of an incident never waits for the budget.
       if (observation.newEvents === 0 && throttledMs(state, now) > 0) return throttledMs(state, now);

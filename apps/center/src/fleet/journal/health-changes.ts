@@ -20,8 +20,25 @@ export function showsHealth({ health, namespaces }: InstanceRow): boolean {
 
 const isHealthy = ({ row }: Report): boolean => showsHealth(row);
 
-/** An instance whose health is unknown, as after a restart, keeps its previous health. */
-export function observeHealth(before: HealthState, reports: readonly Report[], now: number): HealthState {
+/** The job that the open incident's event names. The SDK reports it only as part of the reason. */
+export function blamedJob({ incident, series }: HealthState): string | undefined {
+  return incident && /^the job '(.+)' threw /.exec(series?.last.reason ?? '')?.[1];
+}
+
+/**
+ * An instance whose health is unknown, as after a restart, keeps its previous health. A new process knows nothing of
+ * a job's earlier failures, so its health is unknown while that job still fails.
+ */
+export function observeHealth(
+  before: HealthState,
+  all: readonly Report[],
+  isJobFailing: boolean,
+  now: number,
+): HealthState {
+  const unprovenSince = isJobFailing ? (before.incident?.since ?? now) : Infinity;
+  const reports = all.map((report) =>
+    isHealthy(report) && (report.row.startedAt ?? 0) >= unprovenSince ? withUnknownHealth(report) : report,
+  );
   const known = new Set(before.unhealthy);
   const wasUnhealthy = ({ id }: Report): boolean => known.size > 0 && known.has(digestOf(id.instance));
   const affected = reports.filter(wasUnhealthy);
@@ -47,6 +64,10 @@ export function observeHealth(before: HealthState, reports: readonly Report[], n
 /** When the current flapping ends, unless the health changes again. */
 export function calmAt({ series }: HealthState): number {
   return series?.last.kind === 'flapping' ? series.last.lastAt + calmMs : Infinity;
+}
+
+function withUnknownHealth({ id, row }: Report): Report {
+  return { id, row: { ...row, health: { state: 'unknown' } } };
 }
 
 function replacements({ incident }: HealthState, reports: readonly Report[], now: number): readonly Report[] {

@@ -27,6 +27,8 @@ export interface HealthState {
 export interface BuildState {
   /** The builds that ran when the app last had instances, the most recently started first. */
   readonly running: readonly string[];
+  /** Default builds that processes have reported only until they had loaded all their config classes. */
+  readonly interim?: readonly string[] | undefined;
   readonly series?: Series | undefined;
 }
 

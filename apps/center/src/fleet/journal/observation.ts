@@ -8,6 +8,9 @@ import { calmAt, observeHealth } from './health-changes.js';
 import { type Observed } from './journal-state.js';
 import { observeRejections } from './rejections.js';
 
+/** A job's success changes no report of an instance that has restarted. */
+const jobPollMs = 15_000;
+
 /** The difference between an app's instances and what is recorded about them. */
 export interface Observation {
   readonly observed: Observed;
@@ -21,11 +24,15 @@ export interface Observation {
   readonly dueAt: number;
 }
 
-/** @param departures those that are not recorded yet, the oldest first. */
+/**
+ * @param departures those that are not recorded yet, the oldest first.
+ * @param isJobFailing true while the job that began the open incident has not succeeded again.
+ */
 export function observe(
   before: Observed,
   fleet: AppFleet,
   departures: readonly Departure[],
+  isJobFailing: boolean,
   now: number,
 ): Observation {
   // Every center must reach the same result, in whatever order it has learned of the instances.
@@ -43,8 +50,8 @@ export function observe(
   const names = new Set(missing.map(({ id }) => id.instance));
   const noLongerMissing = stored.filter(({ id }) => !names.has(id.instance)).slice(0, missingMax);
   const observed = {
-    health: observeHealth(before.health, reports, now),
-    builds: observeBuilds(before.builds, reports, now),
+    health: observeHealth(before.health, reports, isJobFailing, now),
+    builds: observeBuilds(before.builds, reports, fleet.interimBuilds, now),
     rejections: observeRejections(before.rejections, reports, now),
     missing:
       lost.length === 0
@@ -52,7 +59,11 @@ export function observe(
         : withChange(before.missing, { kind: 'missing', reports: lost }, now),
   };
   const [earlier, later] = [lastEvents(before), lastEvents(observed)];
-  const deadlines = [calmAt(observed.health), ...missing.map(({ since }) => since + missingForMs)];
+  const deadlines = [
+    calmAt(observed.health),
+    isJobFailing ? now + jobPollMs : Infinity,
+    ...missing.map(({ since }) => since + missingForMs),
+  ];
   return {
     observed,
     hasChanges:

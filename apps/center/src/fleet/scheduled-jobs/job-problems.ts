@@ -68,7 +68,7 @@ function longRun(record: JobRecord, now: number): JobProblem | undefined {
 }
 
 /** Disabling a job settles what happened before, because no later run could. */
-function badOutcome(record: JobRecord): JobProblem | undefined {
+export function badOutcome(record: JobRecord): JobProblem | undefined {
   const last = lastOutcome(record);
   if (last === undefined || !isBad(last)) return undefined;
   if (!record.schedule.isEnabled && startOf(last) <= record.since) return undefined;

@@ -1,16 +1,22 @@
 import { type Entry, op, type Revision } from '@conclave/client';
 import {
+  type AppId,
   ConfigModelError,
   type JobRecord,
   type JobRequest,
   jobRows,
   lastRestoreAt,
+  type Scope,
+  scopedNamePrefix,
   withEndedRuns,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { LRUCache } from 'lru-cache';
 import { StoreClient } from '../../platform/runtime/runtime.js';
+import { tolerate } from '../../platform/store/store-errors.js';
+import { ConfiguredPrefixes } from '../coordination/configured-prefixes.js';
 import { type StoredName } from '../coordination/stored-names.js';
+import { badOutcome } from './job-problems.js';
 
 export const scheduleFolders = ['schedules'] as const;
 
@@ -41,7 +47,27 @@ export class JobReader {
     maxSize: cacheBytesMax,
   });
 
-  constructor(private readonly client: StoreClient) {}
+  constructor(
+    private readonly client: StoreClient,
+    private readonly prefixes: ConfiguredPrefixes,
+  ) {}
+
+  /** True if the last run of an app's job was no success. Reports name no scope, so the narrowest one with a record counts. */
+  async isFailing({ env, app }: AppId, name: string): Promise<boolean> {
+    const scopes: readonly Scope[] = [
+      { kind: 'app', env, app },
+      { kind: 'env', env },
+      ...['', ...(await this.prefixes.read())].map((keyPrefix) => ({ kind: 'global', keyPrefix }) as const),
+    ];
+    for (const scope of scopes) {
+      const prefix = scopedNamePrefix({ scope, folder: 'schedules', name });
+      // The user of a standalone center may have permission for /conclave/ only.
+      const row = await this.client.kv.get(jobRows.record.key(prefix)).catch(tolerate('PermissionDenied'));
+      const record = row && this.decode(prefix, row);
+      if (record) return badOutcome(record) !== undefined;
+    }
+    return false;
+  }
 
   /** In key order. Schedules without a record are left out. */
   async read(names: readonly StoredName[]): Promise<readonly StoredJob[]> {

@@ -11,6 +11,6 @@ import { ScheduledJobService } from './scheduled-job.service.js';
   imports: [CoordinationModule, StoreModule],
   controllers: [ScheduledJobController],
   providers: [JobEvents, JobMonitor, JobReader, ScheduledJobService],
-  exports: [JobEvents, ScheduledJobService],
+  exports: [JobEvents, JobReader, ScheduledJobService],
 })
 export class ScheduledJobModule {}
