@@ -136,10 +136,10 @@ export const read = {
       gcTime: 60_000,
       refetchInterval: ({ state }) => (state.data?.isIndexing === true ? indexingMs : false),
     }),
-  progress: (env: string, app?: string) =>
+  progress: (env: string, only?: string | readonly string[]) =>
     queryOptions({
-      queryKey: ['instances', env, 'progress', app],
-      queryFn: () => center().allProgress(env, app),
+      queryKey: ['instances', env, 'progress', only],
+      queryFn: () => center().allProgress(env, only),
     }),
   instances: (env: string, app?: string) =>
     queryOptions({ queryKey: ['instances', env, 'all', app], queryFn: () => center().instances(env, app) }),

@@ -245,9 +245,12 @@ export class CenterClient {
   progress(name: NamespaceName): Promise<Progress> {
     return this.get(`${pathOf(name)}/progress`);
   }
-  /** The progress of every namespace with a release in force, for one app or for all. */
-  allProgress(env: string, app?: string): Promise<readonly Progress[]> {
-    return this.get('/progress', { env, app });
+  /** The progress of every namespace with a current release: for all apps, for one, or for these `app/namespace` names. */
+  allProgress(env: string, only?: string | readonly string[]): Promise<readonly Progress[]> {
+    return this.get(
+      '/progress',
+      typeof only === 'object' ? { env, namespaces: only.join() } : { env, app: only },
+    );
   }
 
   /** The trials that run in an environment now. */

@@ -63,6 +63,8 @@ describe('the HTTP API', () => {
     expect(await ann.instances('prod', 'shop')).toEqual([]);
     expect(await ann.progress(billing)).toMatchObject({ release: '3', applied: 0 });
     expect(await ann.allProgress('prod')).toEqual([await ann.progress(billing)]);
+    expect(await ann.allProgress('prod', ['shop/other', 'shop/billing'])).toHaveLength(1);
+    expect(await ann.allProgress('prod', ['shop/other'])).toEqual([]);
     const done = await ann.activity('prod', { limit: 100 });
     expect(done.find(({ action }) => action === 'rolled-back')).toMatchObject({
       comment: 'too many',

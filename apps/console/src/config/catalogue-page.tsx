@@ -85,13 +85,13 @@ function Apps({
   readonly isFiltered: boolean;
 }) {
   const { say } = useTexts();
-  const { data, isError } = useStatus(env);
+  const { data, isError } = useStatus();
   const denialOf = useDenials();
   // Another team's app is listed for its public namespaces, and has no status.
   const issuesOf = (app: string): readonly StatusIssue[] | undefined =>
     isError || denialOf({ role: 'viewer', scope: { env, app } }) !== undefined
       ? undefined
-      : data?.envs[0]?.issues.filter((issue) => issue.app === app);
+      : data?.envs.find((each) => each.env === env)?.issues.filter((issue) => issue.app === app);
   if (apps.length === 0) {
     return <div className="sheet empty">{say(isFiltered ? 'noSuchApp' : 'noApps')}</div>;
   }

@@ -1,7 +1,7 @@
 import { useQuery } from '@tanstack/react-query';
 import { useNavigate, useParams } from '@tanstack/react-router';
 import { read } from '../center.js';
-import { useAllStatus } from '../overview/status-queries.js';
+import { useOccasionalStatus } from '../overview/status-queries.js';
 import { useTexts } from '../texts/texts.js';
 
 /**
@@ -14,7 +14,7 @@ export function EnvSelect({ env }: { readonly env: string | undefined }) {
   const navigate = useNavigate();
   const { app, namespace } = useParams({ strict: false });
   const { data: envs = [] } = useQuery(read.envs());
-  const { data: status } = useAllStatus();
+  const { data: status } = useOccasionalStatus();
   const markOf = (name: string): string => {
     const count = status?.envs.find((each) => each.env === name)?.issues.length ?? 0;
     // The page shows the selected environment's issues, and more recent ones.

@@ -12,7 +12,7 @@ import { SuspendedPurges, useSuspendedPurges } from '../lifecycle/suspended-purg
 import { useTexts } from '../texts/texts.js';
 import { FailingWebhooks, useFailingWebhooks, useWebhooks } from '../webhooks/webhook-links.js';
 import { IssueLine, issueKey } from './issue-line.js';
-import { toneOfIssues, useAllStatus, useStatus } from './status-queries.js';
+import { toneOfIssues, useStatus } from './status-queries.js';
 
 const pollMs = 10_000;
 const appsPerPage = 10;
@@ -21,15 +21,15 @@ const rowsPerApp = 6;
 /** It reports no issues only when every source has responded, and no other environment has one. */
 export function NeedsAttention({ env }: { readonly env: string }): ReactElement {
   const { say } = useTexts();
-  const [status, all, session] = [useStatus(env), useAllStatus(pollMs), useQuery(read.session())];
+  const [status, session] = [useStatus(), useQuery(read.session())];
   const cluster = useQuery(clusterQuery(pollMs));
-  const sources = [status, all, session, useQuery(deletedQuery()), useWebhooks(pollMs)].filter(
+  const sources = [status, session, useQuery(deletedQuery()), useWebhooks(pollMs)].filter(
     (each) => each.isEnabled,
   );
   const hasFailed = sources.some(({ isError, failureCount }) => isError || failureCount > 0);
   const isKnown = [...sources, cluster].every(({ isSuccess }) => isSuccess);
-  const issues = status.data?.envs[0]?.issues ?? [];
-  const others = all.data?.envs.filter((each) => each.env !== env && each.issues.length > 0) ?? [];
+  const issues = status.data?.envs.find((each) => each.env === env)?.issues ?? [];
+  const others = status.data?.envs.filter((each) => each.env !== env && each.issues.length > 0) ?? [];
   const [problems, jobs] = [
     cluster.data?.problems ?? [],
     summarizeJobs(cluster.data?.jobs).filter(isFailing),

@@ -3,15 +3,35 @@ import { useQuery, type UseQueryResult } from '@tanstack/react-query';
 import { useEffect } from 'react';
 import { center, queries } from '../center.js';
 
-/** Live events cover only releases and instances, and only in the open environment. The next poll is the retry. */
-const polled = { retry: false, staleTime: 0 } as const;
+/** The selector and the page load at nearly the same time, and share a response of this age. */
+const sharedMs = 1_000;
 
-export function useStatus(env: string): UseQueryResult<Status> {
+/** The status of all environments, as every page loads it for the environment selector. The next poll is the retry. */
+export function useOccasionalStatus(): UseQueryResult<Status> {
+  return useQuery({
+    queryKey: ['status'],
+    queryFn: () => center().incidents.status(),
+    refetchInterval: 60_000,
+    retry: false,
+    staleTime: sharedMs,
+  });
+}
+
+/**
+ * For a page that can give an all-clear. It refreshes the selector's query, so that the page has only one request, and
+ * it never starts with an old response. Live events cover only releases and instances, and only in the open environment.
+ */
+export function useStatus(): UseQueryResult<Status> {
+  const shared = useOccasionalStatus();
   const status = useQuery({
-    queryKey: ['instances', env, 'status'],
-    queryFn: () => center().incidents.status(env),
+    queryKey: ['instances', '/status'],
+    queryFn: async () => (await shared.refetch({ throwOnError: true })).data!,
+    initialData: () =>
+      shared.isSuccess && Date.now() - shared.dataUpdatedAt < sharedMs ? shared.data : undefined,
     refetchInterval: 5_000,
-    ...polled,
+    retry: false,
+    staleTime: sharedMs,
+    gcTime: 0,
   });
   const { refetch } = status;
   // A user's own review or decision must show at once.
@@ -23,16 +43,6 @@ export function useStatus(env: string): UseQueryResult<Status> {
     [refetch],
   );
   return status;
-}
-
-/** Every page loads this for the environment selector, so only a page that shows it in full polls more often. */
-export function useAllStatus(refetchInterval = 60_000): UseQueryResult<Status> {
-  return useQuery({
-    queryKey: ['status'],
-    queryFn: () => center().incidents.status(),
-    refetchInterval,
-    ...polled,
-  });
 }
 
 export function toneOfIssues(issues: EnvStatus['issues']): string {

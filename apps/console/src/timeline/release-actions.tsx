@@ -1,10 +1,14 @@
 import { type Progress, type TimelineRelease } from '@conclave/center-api';
-import { useQuery } from '@tanstack/react-query';
+import { formatRef } from '@conclave/config-model';
+import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { type ReactElement } from 'react';
 import { read } from '../center.js';
 import { ProgressBar } from '../parts/progress-bar.js';
 import { RestoreButton } from '../restore/restore-button.js';
 import { Undo } from './undo.js';
+
+/** Well below the limits of proxies for a URL. */
+const namesLengthMax = 2_000;
 
 interface Props {
   readonly env: string;
@@ -23,24 +27,30 @@ export function AppReleaseActions({ env, app, row }: Props & { readonly app: str
   );
 }
 
-/** @param inherited the timeline's inherited changes. After one, a rollback would miss the app's last change. */
+/** @param all the timeline's release rows. They share one request for their progress. */
 export function EnvReleaseActions({
   env,
   row,
-  inherited,
-}: Props & { readonly inherited: readonly TimelineRelease[] }): ReactElement | null {
-  const { data: progress } = useQuery(read.progress(env));
+  all,
+}: Props & { readonly all: readonly TimelineRelease[] }): ReactElement | null {
+  const { data: progress, isPlaceholderData } = useQuery({
+    ...read.progress(env, currentNames(all)),
+    placeholderData: keepPreviousData,
+  });
   const [first, ...others] = row.releases;
   if (first === undefined || !row.releases.every(({ isCurrent }) => isCurrent)) return null;
-  const isSuperseded = inherited.some(
-    ({ at, effective }) =>
-      at >= row.at && effective.some(({ app }) => row.releases.some((each) => each.app === app)),
+  // After an inherited change, a rollback would miss the app's last change.
+  const isSuperseded = all.some(
+    ({ at, effective, isInherited }) =>
+      isInherited &&
+      at >= row.at &&
+      effective.some(({ app }) => row.releases.some((each) => each.app === app)),
   );
   const running = furthestBehind(row, progress ?? []);
   return (
     <>
       <div className="rollout">
-        {progress && <ProgressBar progress={running} />}
+        {progress && (running || !isPlaceholderData) && <ProgressBar progress={running} />}
         {others.length > 0 && running !== undefined && (
           <div className="small dim cut" title={`${running.app} / ${running.namespace}`}>
             {running.namespace}
@@ -52,6 +62,15 @@ export function EnvReleaseActions({
       </div>
     </>
   );
+}
+
+/** The namespaces whose progress the rows show. Undefined, which selects all, if they do not fit in a URL. */
+function currentNames(rows: readonly TimelineRelease[]): readonly string[] | undefined {
+  const current = rows.flatMap(({ releases, isInherited }) =>
+    isInherited ? [] : releases.filter(({ isCurrent }) => isCurrent),
+  );
+  const names = current.map(formatRef).sort();
+  return names.join().length > namesLengthMax ? undefined : names;
 }
 
 function canUndo({ releases }: TimelineRelease): boolean {

@@ -34,9 +34,9 @@ interface Props<Row> {
   readonly row: Row;
 }
 
-interface Inherited {
-  /** The inherited changes of the whole timeline. */
-  readonly inherited: readonly TimelineRelease[];
+interface Releases {
+  /** The release rows of the whole timeline. */
+  readonly releases: readonly TimelineRelease[];
 }
 
 const appsMax = 5;
@@ -58,9 +58,9 @@ const actionTones: Readonly<Record<string, string>> = {
   'leader-stepped-down': 'warn',
 };
 
-export function TimelineLine({ scope, row, inherited }: Props<TimelineRow> & Inherited): ReactElement {
+export function TimelineLine({ scope, row, releases }: Props<TimelineRow> & Releases): ReactElement {
   const { at, kind } = row;
-  if (kind === 'release') return <Release scope={scope} row={row} inherited={inherited} />;
+  if (kind === 'release') return <Release scope={scope} row={row} releases={releases} />;
   if (kind === 'rollout') return <Rollout scope={scope} row={row} />;
   if (kind === 'request') return <Request scope={scope} row={row} />;
   if (kind === 'fleet' && row.event.kind in eventTones) return <Fleet scope={scope} row={row} />;
@@ -111,7 +111,7 @@ function AppLinks({ env, apps }: { readonly env: string; readonly apps: readonly
   ));
 }
 
-function Release({ scope: { env, app }, row, inherited }: Props<TimelineRelease> & Inherited): ReactElement {
+function Release({ scope: { env, app }, row, releases }: Props<TimelineRelease> & Releases): ReactElement {
   const denialOf = useDenials();
   const apps = [...new Set((row.isInherited ? row.effective : row.releases).map((each) => each.app))].filter(
     (each) => denialOf({ role: 'viewer', scope: { env, app: each } }) === undefined,
@@ -120,7 +120,7 @@ function Release({ scope: { env, app }, row, inherited }: Props<TimelineRelease>
   const only = app ?? (apps.length === 1 ? apps[0] : undefined);
   const actions =
     app === undefined && !row.isInherited ? (
-      <EnvReleaseActions env={env} row={row} inherited={inherited} />
+      <EnvReleaseActions env={env} row={row} all={releases} />
     ) : (
       only !== undefined && <AppReleaseActions env={env} app={only} row={row} />
     );

@@ -116,11 +116,11 @@ function Days({
   const { language } = useTexts();
   const { format } = new Intl.DateTimeFormat(language, { dateStyle: 'full' });
   const days = rows.map(({ at }) => format(at));
-  const inherited = rows.filter((row) => row.kind === 'release').filter(({ isInherited }) => isInherited);
+  const releases = rows.filter((row) => row.kind === 'release');
   return rows.map((row, at) => (
     <Fragment key={row.id}>
       {days[at] !== days[at - 1] && <h2 className="small dim">{days[at]}</h2>}
-      <TimelineLine scope={scope} row={row} inherited={inherited} />
+      <TimelineLine scope={scope} row={row} releases={releases} />
     </Fragment>
   ));
 }

@@ -33,7 +33,7 @@ export async function serveRollout(page: Page, rollout: () => Rollout): Promise<
   await page.route(/\/api\/v1\/.*rollouts/, (route) =>
     route.fulfill({ json: route.request().url().endsWith('/example') ? rollout() : [rollout()] }),
   );
-  await page.route('**/api/v1/status?*', (route) => {
+  await page.route('**/api/v1/status', (route) => {
     const issues = [{ kind: 'rollout', app: 'shop', severity: 'error', rollout: rollout() }];
     return route.fulfill({ json: { envs: [{ env: 'prod', issues }], recordsLogins: true } });
   });

@@ -109,11 +109,23 @@ export function incidentStories(ui: ProductionConsole): void {
     await ui.text('No issues.').waitFor();
   });
 
+  it('requests one status for the Overview and the selector, and only the progress that it shows', async () => {
+    const urls = new Set<string>();
+    const note = (request: { url(): string }): void =>
+      void urls.add(request.url().replace(/.*\/api\/v1/, ''));
+    ui.page.on('request', note);
+    onTestFinished(() => void ui.page.off('request', note));
+    await ui.page.reload();
+    await ui.text('No issues.').waitFor();
+    await expect.poll(() => [...urls].find((url) => url.startsWith('/progress'))).toContain('namespaces=');
+    expect([...urls].filter((url) => url.startsWith('/status'))).toEqual(['/status']);
+  });
+
   it('does not report "No issues" while a source is loading or has failed', async () => {
     ui.expectErrors(/status of 500/);
     onTestFinished(() => ui.page.unrouteAll());
     let fail: (() => Promise<void>) | undefined;
-    await ui.page.route('**/status?env=*', (route) => {
+    await ui.page.route('**/api/v1/status', (route) => {
       fail = () => route.fulfill({ status: 500, json: { code: 'defect', message: 'failed' } });
     });
     await ui.page.reload();

@@ -133,7 +133,7 @@ export class StateSamples {
     const [rows, instances] = [this.app.get(LiveRows), this.app.get(Instances)];
     const [production, other]: [(readonly Instance[])[], (readonly Instance[])[]] = [[], []];
     for (const { key, row } of ofKind(await rows.read('catalogue'), 'env')) {
-      const reports = await instances.select({ env: key.env, app: undefined }, () => true, true);
+      const reports = await instances.select({ env: key.env, app: undefined }, () => true, { missing: true });
       (row.production ? production : other).push(await instances.describe(key.env, reports));
     }
     return [...instanceSamples(production.flat(), 'true'), ...instanceSamples(other.flat(), 'false')];

@@ -45,10 +45,15 @@ export class FleetRows {
     this.views$ = client.watch.state(fleetRoot, { codec, onInvalid: () => undefined });
   }
 
-  /** Includes an instance that has only just reported again. */
-  async missing(env: string): Promise<readonly MissingReport[]> {
+  async view(): Promise<StateView<FleetRow>> {
     const view = await firstValueFrom(race(this.views$, after(this.clock, timeoutMs)));
     if (view === undefined) throw storeUnavailable();
+    return view;
+  }
+
+  /** Includes an instance that has only just reported again. */
+  async missing(env: string): Promise<readonly MissingReport[]> {
+    const view = await this.view();
     const oldest = this.clock.wall() - missingForMs;
     return [...view.entries.values()].flatMap(({ value }) =>
       value.kind === 'missing' && value.id.env === env && value.since > oldest ? value : [],

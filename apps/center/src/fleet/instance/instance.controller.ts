@@ -41,12 +41,19 @@ export class InstanceController {
 
   @Get('progress')
   @ApiQuery({ name: 'app', required: false })
+  @ApiQuery({
+    name: 'namespaces',
+    required: false,
+    description: 'List only these, as `app/namespace` separated by commas.',
+  })
   progress(
     @Caller() principal: Principal,
     @Query('env') env: string,
     @Query('app') app?: string,
+    @Query('namespaces') namespaces?: string,
   ): Promise<readonly Progress[]> {
-    return this.service.allProgress(principal, env, app);
+    const names = namespaces === undefined ? undefined : new Set(String(namespaces).split(','));
+    return this.service.allProgress(principal, env, app, names);
   }
 
   @Get('envs/:env/apps/:app/namespaces/:namespace/progress')

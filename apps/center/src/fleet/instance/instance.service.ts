@@ -10,7 +10,7 @@ import { type Principal } from '../../platform/access/principal.js';
 import { deletedError } from '../../platform/namespace/deleted.js';
 import { PublicNamespaces } from '../../platform/store/public-namespaces.js';
 import { Tombstones } from '../../platform/store/tombstones.js';
-import { Instances } from './instances.js';
+import { type InstanceFilter, Instances } from './instances.js';
 import { type InstanceScope } from './progress.js';
 import { viewFilter } from './report-messages.js';
 import { type Report } from './taken-releases.js';
@@ -29,11 +29,11 @@ export class InstanceService {
     principal: Principal,
     env: string,
     app?: string,
-    { missing = false, problems = false }: { readonly missing?: boolean; readonly problems?: boolean } = {},
+    filter: InstanceFilter = {},
   ): Promise<readonly Instance[]> {
     principal.checkAnyRole();
-    const all = await this.describe(principal, env, await this.select(principal, env, app, missing));
-    return problems ? all.filter(({ state }) => state !== 'up-to-date') : all;
+    const all = await this.describe(principal, env, await this.select(principal, env, app, filter));
+    return filter.problems ? all.filter(({ state }) => state !== 'up-to-date') : all;
   }
 
   /** A running or missing instance. Only `instance` is scoped: `row` also has namespaces that the caller cannot view. */
@@ -42,7 +42,9 @@ export class InstanceService {
     { env, app, instance: name }: InstanceId,
   ): Promise<{ readonly instance: Instance; readonly row: InstanceRow } | undefined> {
     principal.checkAnyRole();
-    const report = (await this.select(principal, env, app, true)).find(({ id }) => id.instance === name);
+    const report = (await this.select(principal, env, app, { missing: true })).find(
+      ({ id }) => id.instance === name,
+    );
     if (report === undefined) return undefined;
     const [instance] = await this.describe(principal, env, [report]);
     return { instance: instance!, row: report.row };
@@ -55,27 +57,41 @@ export class InstanceService {
     return this.instances.progress(id, await this.scopeOf(principal, id.env));
   }
 
-  /** @param app default: all apps. */
-  async allProgress(principal: Principal, env: string, app?: string): Promise<readonly Progress[]> {
+  /** The progress of the namespaces with which an instance may have a problem. */
+  async troubledProgress(principal: Principal, env: string): Promise<readonly Progress[]> {
+    principal.checkAnyRole();
+    return this.allProgress(principal, env, undefined, (await this.instances.troubles(env)).namespaces);
+  }
+
+  /**
+   * @param app default: all apps.
+   * @param names as `app/namespace`; default: all.
+   */
+  async allProgress(
+    principal: Principal,
+    env: string,
+    app?: string,
+    names?: ReadonlySet<string>,
+  ): Promise<readonly Progress[]> {
     principal.checkAnyRole();
     const deletions = await this.tombstones.read();
     const isListed = (ref: NamespaceRef): boolean =>
       (app === undefined || ref.app === app) &&
       principal.may('viewer', { env, ...ref }) &&
       !deletions.hides({ env, ...ref });
-    return this.instances.allProgress(env, isListed, await this.scopeOf(principal, env));
+    return this.instances.allProgress(env, isListed, await this.scopeOf(principal, env), names);
   }
 
   private async select(
     principal: Principal,
     env: string,
     app: string | undefined,
-    withMissing: boolean,
+    filter: InstanceFilter,
   ): Promise<readonly Report[]> {
     const deletions = await this.tombstones.read();
     const isListed = (name: string): boolean =>
       !deletions.hides({ env, app: name }) && principal.may('viewer', { env, app: name });
-    return this.instances.select({ env, app }, isListed, withMissing);
+    return this.instances.select({ env, app }, isListed, filter);
   }
 
   private async describe(

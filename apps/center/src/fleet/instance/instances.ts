@@ -33,6 +33,7 @@ import {
   type Report,
   type TakenRelease,
 } from './taken-releases.js';
+import { type Troubles, troublesOf } from './troubles.js';
 
 /** An instance that uses namespaces, directly or because another one extends them. */
 export interface ReaderReport extends Report {
@@ -41,6 +42,11 @@ export interface ReaderReport extends Report {
    * root has extended its token, or they were shared before.
    */
   readonly shared: readonly string[];
+}
+
+export interface InstanceFilter {
+  readonly missing?: boolean;
+  readonly problems?: boolean;
 }
 
 /** Selects apps by name. */
@@ -54,6 +60,7 @@ export class Instances {
   private readonly reported = new LastResults<readonly Report[]>();
   private readonly byApp = new LastResults<ReadonlyMap<string, readonly Report[]>>();
   private readonly subscribers = new LastResults<ReadonlyMap<string, readonly Report[]>>();
+  private readonly troubled = new LastResults<Troubles>();
 
   constructor(
     private readonly rows: LiveRows,
@@ -61,23 +68,31 @@ export class Instances {
     private readonly fleet: FleetRows,
   ) {}
 
-  /** The reports of these apps' running instances, followed by those of the missing ones if requested. */
+  /**
+   * The reports of these apps' running instances, followed by those of the missing ones if requested.
+   *
+   * @param problems leaves out the instances that are up to date.
+   */
   async select(
     { env, app }: { readonly env: string; readonly app: string | undefined },
     isListed: AppFilter,
-    withMissing: boolean,
+    { missing: withMissing = false, problems = false }: InstanceFilter,
   ): Promise<readonly Report[]> {
     const reports = await this.reports(env);
     const isSelected = ({ id }: Report): boolean => id.app === (app ?? id.app) && isListed(id.app);
-    const running = (
-      app === undefined
+    const reportsOf = (name: string): readonly Report[] =>
+      this.byApp.of(env, [reports], () => reportsByApp(reports)).get(name) ?? [];
+    const candidates = problems
+      ? (await this.troubles(env)).reports
+      : app === undefined
         ? reports
-        : (this.byApp.of(env, [reports], () => reportsByApp(reports)).get(app) ?? [])
-    ).filter(isSelected);
+        : reportsOf(app);
+    const running = candidates.filter(isSelected);
     const missing = withMissing ? (await this.fleet.missing(env)).filter(isSelected) : [];
     if (missing.length === 0) return running;
-    const names = new Map<string, string[]>();
-    for (const report of running) for (const name of namesOf(report)) append(names, report.id.app, name);
+    const names = new Map<string, readonly string[]>();
+    for (const owner of new Set(missing.map(({ id }) => id.app)))
+      names.set(owner, reportsOf(owner).flatMap(namesOf));
     return [...running, ...missing.filter(({ id }) => names.get(id.app)?.includes(id.instance) !== true)];
   }
 
@@ -157,16 +172,31 @@ export class Instances {
     return this.progressAmong(id, await this.inForce(id.env), readers, scope);
   }
 
-  /** The progress of every namespace with a current release. */
+  /** Compares every report once for each change of the reports or releases. It is not scoped. */
+  async troubles(env: string): Promise<Troubles> {
+    const [reports, inForce] = [await this.reports(env), await this.inForce(env)];
+    return this.troubled.of(env, [reports, inForce], () => troublesOf(reports, inForce));
+  }
+
+  /**
+   * The progress of namespaces with a current release.
+   *
+   * @param names as `app/namespace`; default: all.
+   */
   async allProgress(
     env: string,
     isListed: (ref: NamespaceRef) => boolean,
     scope: InstanceScope,
+    names?: ReadonlySet<string>,
   ): Promise<readonly Progress[]> {
     const inForce = await this.inForce(env);
     const reports = await this.reports(env);
+    const refs = [...inForce.keys()]
+      .filter((name) => names?.has(name) !== false)
+      .map(parseRef)
+      .filter(isListed);
+    if (refs.length === 0) return [];
     const users = this.subscribers.of(env, [reports, inForce], () => reportsByName(reports, inForce));
-    const refs = [...inForce.keys()].map(parseRef).filter(isListed);
     const all = refs.map(async (ref) => {
       const { readers } = await this.readersOf({ env, ...ref }, users.get(formatRef(ref)) ?? [], inForce);
       return this.progressAmong({ env, ...ref }, inForce, readers, scope);

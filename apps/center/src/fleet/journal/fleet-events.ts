@@ -4,7 +4,8 @@ import { rowVersion } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { type AppId } from '../declared/declared-builds.js';
-import { appPath } from '../instance/fleet-rows.js';
+import { appPath, type FleetRow, FleetRows } from '../instance/fleet-rows.js';
+import { decodeState, lastEvents } from './journal-state.js';
 
 export const fleetEventsRoot = '/conclave/fleet-events/';
 /** For each app in each environment. */
@@ -23,7 +24,12 @@ export interface EventRange {
 /** The stored events of each app's instances. */
 @Injectable()
 export class FleetEvents {
-  constructor(private readonly client: StoreClient) {}
+  private readonly lastTimes = new WeakMap<FleetRow, number>();
+
+  constructor(
+    private readonly client: StoreClient,
+    private readonly rows: FleetRows,
+  ) {}
 
   /** The newest first. An event keeps its `id` and `at` while later changes are merged into it. */
   async list(
@@ -43,32 +49,54 @@ export class FleetEvents {
       .map((event) => ({ id: idOf(event), ...event }));
   }
 
-  /** The newest events of several apps. It compares keys first, so that it reads only the values that it returns. */
+  /**
+   * The newest events of several apps. It compares keys first, so that it reads only the values that it returns, and it
+   * stops at the first app whose events are all older.
+   */
   async listAll(
     env: string,
     apps: readonly string[],
     { since = 0, until = Infinity, limit }: EventRange,
   ): Promise<readonly (FleetEvent & { readonly id: string; readonly app: string })[]> {
     if (limit < 1 || timeSegment(since) >= timeSegment(until)) return [];
-    const prefixes = apps.map((app) => fleetEventsRoot + appPath({ env, app }));
+    const recent = (await this.latest(env, new Set(apps))).filter(({ at }) => at >= since);
     const options = { limit, keysOnly: true, sort: { by: 'key', order: 'descend' } } as const;
-    const keys = await this.readAll(
-      prefixes.map((prefix) => ({
-        ...options,
-        key: prefix + timeSegment(since),
-        rangeEnd: prefix + timeSegment(until),
-      })),
-    );
-    const newest = keys
-      .flatMap((entries, at) =>
-        entries.map(({ key }) => ({ key, app: apps[at]!, id: key.slice(prefixes[at]!.length) })),
-      )
-      .sort((a, b) => (a.id < b.id ? 1 : -1))
-      .slice(0, limit);
+    let newest: { readonly key: string; readonly app: string; readonly id: string }[] = [];
+    for (let from = 0; from < recent.length; from += readsPerTransaction) {
+      if (recent[from]!.at < parseInt(newest[limit - 1]?.id ?? '0', 10)) break;
+      const batch = recent
+        .slice(from, from + readsPerTransaction)
+        .map(({ app }) => ({ app, prefix: fleetEventsRoot + appPath({ env, app }) }));
+      const keys = await this.readAll(
+        batch.map(({ prefix }) => ({
+          ...options,
+          key: prefix + timeSegment(since),
+          rangeEnd: prefix + timeSegment(until),
+        })),
+      );
+      const found = batch.flatMap(({ app, prefix }, at) =>
+        keys[at]!.map(({ key }) => ({ key, app, id: key.slice(prefix.length) })),
+      );
+      newest = [...newest, ...found].sort((a, b) => (a.id + a.app < b.id + b.app ? 1 : -1)).slice(0, limit);
+    }
     const rows = await this.readAll(newest.map(({ key }) => ({ key })));
     return newest.flatMap(({ app, id }, at) =>
       rows[at]!.flatMap(({ text }) => decodeEvent(text) ?? []).map((event) => ({ id, app, ...event })),
     );
+  }
+
+  /** The time of each app's last event, newest first. An app's state is written together with its events. */
+  private async latest(
+    env: string,
+    apps: ReadonlySet<string>,
+  ): Promise<readonly { readonly app: string; readonly at: number }[]> {
+    const found: { app: string; at: number }[] = [];
+    for (const { value } of (await this.rows.view()).entries.values()) {
+      if (value.kind !== 'state' || value.id.env !== env || !apps.has(value.id.app)) continue;
+      if (!this.lastTimes.has(value)) this.lastTimes.set(value, lastEventAt(value.text));
+      found.push({ app: value.id.app, at: this.lastTimes.get(value)! });
+    }
+    return found.sort((a, b) => b.at - a.at);
   }
 
   private async readAll(
@@ -99,6 +127,15 @@ export class FleetEvents {
     const excess = Math.max(0, Number(oldest.count) + added - eventsMax);
     const pruned = oldest.entries.filter(({ key }) => !rows.has(key)).slice(0, excess);
     return [...puts, ...pruned.map(({ key }) => op.delete(key))];
+  }
+}
+
+/** -1 without events. An unreadable state can have any, and the journal's job reports it. */
+function lastEventAt(state: string): number {
+  try {
+    return Math.max(...lastEvents(decodeState('', state, 0n).observed).map((event) => event?.at ?? -1));
+  } catch {
+    return Number.MAX_SAFE_INTEGER;
   }
 }
 

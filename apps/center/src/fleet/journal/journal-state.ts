@@ -63,6 +63,15 @@ export const emptyState: JournalState = {
   refilledAt: 0,
 };
 
+export function lastEvents({
+  health,
+  builds,
+  rejections,
+  missing,
+}: Observed): readonly (FleetEvent | undefined)[] {
+  return [health.series?.last, builds.series?.last, rejections?.series.last, missing?.last];
+}
+
 /** Names have up to 255 bytes, so the state stores these instead. */
 export function digestOf(instance: string): string {
   return createHash('sha256').update(instance).digest('base64url').slice(0, 6);

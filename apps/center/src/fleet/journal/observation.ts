@@ -5,7 +5,7 @@ import { observeBuilds } from './build-changes.js';
 import { type Departure } from './departures.js';
 import { withChange } from './event-series.js';
 import { calmAt, observeHealth } from './health-changes.js';
-import { type Observed } from './journal-state.js';
+import { lastEvents, type Observed } from './journal-state.js';
 import { observeRejections } from './rejections.js';
 
 /** A job's success changes no report of an instance that has restarted. */
@@ -74,8 +74,4 @@ export function observe(
     noLongerMissing,
     dueAt: Math.min(...deadlines.filter((at) => at > now)),
   };
-}
-
-function lastEvents({ health, builds, rejections, missing }: Observed): readonly (FleetEvent | undefined)[] {
-  return [health.series?.last, builds.series?.last, rejections?.series.last, missing?.last];
 }

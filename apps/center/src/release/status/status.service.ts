@@ -67,7 +67,7 @@ export class StatusService {
   private async fleet(principal: Principal, env: string): Promise<readonly StatusIssue[]> {
     const [instances, progress] = await Promise.all([
       this.instances.list(principal, env, undefined, { missing: true, problems: true }),
-      this.instances.allProgress(principal, env),
+      this.instances.troubledProgress(principal, env),
     ]);
     return fleetIssues(instances, progress);
   }

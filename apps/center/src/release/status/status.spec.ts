@@ -1,5 +1,8 @@
+import { createHash } from 'node:crypto';
 import { type Instance, type Progress } from '@conclave/center-api';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { encodeInstance, instanceKey } from '@conclave/config-model';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { Readership } from '../../platform/store/readership.js';
 import { IncidentWorld, responder } from '../../testing/incident-world.js';
 import { idOf, root } from '../../testing/teams.js';
 import { RolloutService } from '../rollout/rollout.service.js';
@@ -43,6 +46,27 @@ describe('the status', () => {
     const frozen = { format: 'yaml', content: '', problem: 'the newer draft has a syntax error' } as const;
     const blocked = { ...aborted, documents: [{ ...aborted.documents[0]!, frozen }] };
     expect(rolloutIssues([blocked], [], world.now)).toMatchObject([{ kind: 'rollout', severity: 'error' }]);
+  });
+
+  it('counts the progress of only those namespaces with which an instance has a problem', async () => {
+    const report = async (app: string, name: string, state: 'applied' | 'rejected') => {
+      const sha256 = createHash('sha256').update('retries: 3\n').digest('hex');
+      const namespaces = new Map([[name, { state, release: 1n, sha256 }]]);
+      const row = { sdk: '1', labels: {}, address: undefined, startedAt: 1, namespaces };
+      await world.client.kv.put(instanceKey({ env: 'prod', app, instance: 'pod' }), encodeInstance(row));
+      await world.conclave.settle();
+    };
+    const counted = vi.spyOn(world.center.app.get(Readership), 'among');
+    await report('shop', 'shop/main', 'applied');
+    await report('platform', 'platform/pub', 'applied');
+    expect(await issuesOf(root)).toEqual([]);
+    expect(counted).not.toHaveBeenCalled();
+    await report('platform', 'platform/pub', 'rejected');
+    expect(await issuesOf(root)).toMatchObject([{ kind: 'release', app: 'platform', state: 'rejected' }]);
+    expect(await issuesOf()).toEqual([]);
+    await report('platform', 'platform/pub', 'applied');
+    await world.publish('shop/main', 'retries: 4\n');
+    expect(await issuesOf(root)).toMatchObject([{ kind: 'release', app: 'shop', state: 'pending' }]);
   });
 
   it('gives no all-clear for an unknown environment', async () => {

@@ -16,6 +16,7 @@ import { Catalogue } from '../../catalogue/catalogue.js';
 import { InstanceService } from '../../fleet/instance/instance.service.js';
 import { FleetEvents } from '../../fleet/journal/fleet-events.js';
 import { type Principal } from '../../platform/access/principal.js';
+import { timeMax } from '../../platform/dto/query-fields.js';
 import { distinctRefs, includesRef } from '../../platform/namespace/dependents.js';
 import { LiveRows, ofKind } from '../../platform/store/live-rows.js';
 import { Tombstones } from '../../platform/store/tombstones.js';
@@ -58,7 +59,9 @@ export class EnvTimelineService {
     await this.catalogue.require({ kind: 'env', env }, principal);
     const { limit = pageDefault, only } = query;
     const range = idRangeOf(query);
-    const { limit: wanted, ...times } = timeRangeOf(range, limit);
+    const { limit: wanted, since, until } = timeRangeOf(range, limit);
+    // With both bounds, the index sorts all entries between them instead of reading the newest.
+    const times = { ...(since > 0 && { since }), ...(until <= timeMax && { until }) };
     const actions = only === 'releases' ? releaseActions : listedActions;
     const [entries, { requests }, events] = await Promise.all([
       this.activity.find(principal, env, { ...times, actions }, wanted),

@@ -7,12 +7,16 @@ import { type Moment } from '../../pipeline/changes/release-chain.js';
 import {
   certainLeaves,
   type EffectiveDifference,
+  effectiveDifference,
+  type Layer,
+  type Layers,
   type Merged,
   merged,
   mergedDifference,
   type Origin,
 } from '../../pipeline/changes/effective-values.js';
 import { type RoleHolder } from '../../platform/namespace/sharing.js';
+import { changedSections } from './changed-sections.js';
 
 const cacheBytesMax = 24 * 1024 * 1024;
 const mergesMax = 8;
@@ -31,8 +35,9 @@ export class PastDifferences {
     caller: RoleHolder,
     history: ConfigHistory,
     id: NamespaceId,
-    { before, after }: ReleaseGroup,
+    group: ReleaseGroup,
   ): Promise<EffectiveDifference> {
+    const { before, after } = group;
     const [from, to] = [
       await sideKey(caller, history, id, before),
       await sideKey(caller, history, id, after),
@@ -40,8 +45,9 @@ export class PastDifferences {
     const key = from + to;
     const known = this.cache.get(key);
     if (known !== undefined) return known;
-    const later = await this.merge(history, id, after, to);
-    const { leaves, ...rest } = mergedDifference(await this.merge(history, id, before, from), later);
+    const { leaves, ...rest } =
+      (await sectionDifference(await history.at(before)(id), await history.at(after)(id))) ??
+      (await this.wholeDifference(history, id, group, [from, to]));
     const certain = certainLeaves(leaves, rest.hasGap);
     // Parsed strings can be slices that keep their whole document in memory. A copy does not.
     const copy = serialize({
@@ -53,6 +59,16 @@ export class PastDifferences {
     return difference;
   }
 
+  private async wholeDifference(
+    history: ConfigHistory,
+    id: NamespaceId,
+    { before, after }: ReleaseGroup,
+    [from, to]: readonly [string, string],
+  ): Promise<EffectiveDifference> {
+    const later = await this.merge(history, id, after, to);
+    return mergedDifference(await this.merge(history, id, before, from), later);
+  }
+
   private async merge(history: ConfigHistory, id: NamespaceId, moment: Moment, key: string): Promise<Merged> {
     const merges = this.merges.get(history) ?? new LRUCache<string, Merged>({ max: mergesMax });
     this.merges.set(history, merges);
@@ -60,6 +76,16 @@ export class PastDifferences {
     merges.set(key, state);
     return state;
   }
+}
+
+async function sectionDifference(before?: Layer, after?: Layer): Promise<EffectiveDifference | undefined> {
+  if (before === undefined || after === undefined) return undefined;
+  const texts = changedSections(before, after);
+  const only =
+    (layer: Layer, content: string): Layers =>
+    () =>
+      Promise.resolve({ ...layer, content });
+  return texts && effectiveDifference(after.id, only(before, texts[0]), only(after, texts[1]));
 }
 
 async function sideKey(

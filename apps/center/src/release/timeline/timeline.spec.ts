@@ -1,7 +1,12 @@
 import { type Timeline, type TimelineQuery } from '@conclave/center-api';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { op } from '@conclave/client';
+import { setParseCache } from '@conclave/config-model';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { PastConfigService } from '../../activity/history/past-config.service.js';
+import { stateKey } from '../../fleet/instance/fleet-rows.js';
+import { beginEvent } from '../../fleet/journal/event-series.js';
 import { FleetEvents } from '../../fleet/journal/fleet-events.js';
+import { emptyState, encodeState } from '../../fleet/journal/journal-state.js';
 import { IncidentWorld, onBase, responder } from '../../testing/incident-world.js';
 import { idOf, root } from '../../testing/teams.js';
 import { userWith } from '../../testing/test-center.js';
@@ -98,18 +103,14 @@ describe("an environment's timeline", () => {
   const read = (query: TimelineQuery, by = responder): Promise<Timeline> =>
     world.center.app.get(EnvTimelineService).read(by, env, query);
   const becomeUnhealthy = async (app: string): Promise<void> => {
-    const event = {
-      kind: 'unhealthy',
-      at: world.now,
-      lastAt: world.now,
-      count: 1,
-      instances: ['pod'],
-    } as const;
-    const writes = await world.center.app.get(FleetEvents).writes({ env, app }, [event], 0);
+    const series = beginEvent(undefined, { kind: 'unhealthy', reports: [] }, world.now);
+    const observed = { ...emptyState.observed, health: { unhealthy: [], series } };
+    const writes = await world.center.app.get(FleetEvents).writes({ env, app }, [series.last], 0);
     await world.client.kv
       .txn()
-      .do(...writes)
+      .do(...writes, op.put(stateKey({ env, app }), encodeState({ ...emptyState, observed })))
       .commit();
+    await world.conclave.settle();
   };
 
   it("has own and inherited changes, health and actions, and nothing of another team's private work", async () => {
@@ -148,6 +149,33 @@ describe("an environment's timeline", () => {
         rows: rows.slice(at + 1, at + 2),
         hasMore: at + 2 < rows.length,
       });
+  });
+
+  it('reads the events of only those apps that can be on the page', async () => {
+    const apps = Array.from({ length: 250 }, (_, at) => `app${at}`);
+    for (const app of apps) {
+      world.now += 1;
+      await becomeUnhealthy(app);
+    }
+    const ranges = vi.spyOn(op, 'range');
+    const list = (until?: number) =>
+      world.center.app.get(FleetEvents).listAll(env, apps, { until, limit: 2 });
+    expect(await list()).toMatchObject([{ app: 'app249' }, { app: 'app248' }]);
+    expect(ranges.mock.calls.length).toBeLessThan(110);
+    ranges.mockRestore();
+    expect(await list(world.now - 200)).toMatchObject([{ app: 'app48' }, { app: 'app47' }]);
+  });
+
+  it('parses only the sections of a large document that a release has changed', async () => {
+    const section = (at: number): string => `part${at}:\n  text: ${'x'.repeat(100)}\n`;
+    const rest = Array.from({ length: 100 }, (_, at) => section(at)).join('');
+    for (const max of [1, 2]) await world.publish('shop/base', `retry:\n  max: ${max}\n${rest}`);
+    const parsed: string[] = [];
+    setParseCache({ get: (text) => void parsed.push(text), set: () => undefined });
+    expect((await read({ since: world.now })).rows).toMatchObject([
+      { changeCount: 1, effective: [{ changes: [{ path: 'retry.max', before: 1, after: 2 }] }] },
+    ]);
+    expect(new Set(parsed)).toEqual(new Set(['retry:\n  max: 1\n', 'retry:\n  max: 2\n']));
   });
 
   it('rejects an unknown environment', async () => {

@@ -1,0 +1,26 @@
+import { stateOfReport } from './report-states.js';
+import { type InForceByName, type Report, type TakenRelease } from './taken-releases.js';
+
+/** Where to look for problems. A caller who can view less finds fewer of them, and never others. */
+export interface Troubles {
+  /** The running instances that are not up to date. */
+  readonly reports: readonly Report[];
+  /** As `app/namespace`: those whose progress can have a pending or rejected instance, or one that awaits a restart. */
+  readonly namespaces: ReadonlySet<string>;
+}
+
+export function troublesOf(all: readonly Report[], inForce: InForceByName): Troubles {
+  const reports: Report[] = [];
+  const namespaces = new Set<string>();
+  for (const report of all) {
+    const { instance, taken } = stateOfReport(report, inForce);
+    if (instance.state !== 'up-to-date') reports.push(report);
+    for (const [name, release] of taken) if (!isSettled(release)) namespaces.add(name);
+  }
+  return { reports, namespaces };
+}
+
+function isSettled({ state, outcome, awaitsRestart }: TakenRelease): boolean {
+  const isOpen = outcome?.state === 'failed' || outcome?.state === 'in-progress';
+  return state === 'applied' && !isOpen && awaitsRestart === undefined;
+}
