@@ -60,5 +60,5 @@ export type * from './explain.js';
 export type * from './fleet.js';
 export { type IncidentClient } from './incident-client.js';
 export type * from './restore.js';
-export type * from './status.js';
+export * from './status.js';
 export type * from './timeline.js';

@@ -1,11 +1,15 @@
+import { type CatalogueObject } from '@conclave/config-model';
 import { type ApprovalRequest, type UnapprovedRelease } from './approval.js';
+import { type ClusterProblem, type ClusterStatus } from './cluster.js';
 import { type Queue } from './coordination.js';
 import { type RejectedLogin } from './fleet.js';
 import { type NumberedRelease } from './instance.js';
+import { type JobStatus } from './jobs.js';
 import { type EmergencyRestore } from './restore.js';
 import { type Rollout } from './rollout.js';
 import { type ScheduledJob } from './scheduled-jobs.js';
 import { type PrivateLink } from './sharing.js';
+import { type WebhookDelivery } from './webhook.js';
 
 /** An app's instances in one state. */
 export interface InstancesIssue {
@@ -60,4 +64,41 @@ export interface Status {
   readonly envs: readonly EnvStatus[];
   /** False for a standalone config center, which cannot list rejected logins. */
   readonly recordsLogins: boolean;
+  /** The issues that belong to no environment. Only root gets those of webhooks. Later versions may add kinds. */
+  readonly store?: readonly (
+    | {
+        readonly kind: 'webhook';
+        readonly severity: 'error' | 'warning';
+        readonly name: string;
+        readonly delivery: WebhookDelivery;
+      }
+    | { readonly kind: 'purge'; readonly severity: 'warning'; readonly object: CatalogueObject }
+  )[];
+}
+
+/** An issue that belongs to no environment. */
+export type StoreIssue =
+  | NonNullable<Status['store']>[number]
+  | { readonly kind: 'cluster'; readonly severity: 'error' | 'warning'; readonly problem: ClusterProblem }
+  | { readonly kind: 'background-job'; readonly severity: 'warning'; readonly jobs: readonly JobStatus[] };
+
+/** These stop writes. The others are warnings. */
+export function isOutage({ kind }: ClusterProblem): boolean {
+  return kind === 'no-leader' || kind === 'corrupt' || kind === 'no-space';
+}
+
+/**
+ * The issues that a {@link Status} cannot have, because it needs quorum. All failing jobs are one issue, because an
+ * outage makes most of them fail together.
+ */
+export function clusterIssues({ problems, jobs: all = [] }: ClusterStatus): readonly StoreIssue[] {
+  const jobs = all.filter(({ state }) => state === 'failing');
+  return [
+    ...problems.map((problem): StoreIssue => ({
+      kind: 'cluster',
+      severity: isOutage(problem) ? 'error' : 'warning',
+      problem,
+    })),
+    ...(jobs.length === 0 ? [] : [{ kind: 'background-job', severity: 'warning', jobs } as const]),
+  ];
 }

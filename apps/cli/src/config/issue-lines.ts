@@ -1,7 +1,14 @@
-import { type InstancesIssue, type Queue, type ReleaseIssue, type StatusIssue } from '@conclave/center-api';
-import { refText } from '@conclave/config-model';
+import {
+  type InstancesIssue,
+  type Queue,
+  type ReleaseIssue,
+  type StatusIssue,
+  type StoreIssue,
+} from '@conclave/center-api';
+import { objectName, refText } from '@conclave/config-model';
 import { type WallClock } from '../terminal.js';
 import { counted, namesText } from './changes.js';
+import { clusterProblemText } from './cluster-problem-text.js';
 import { summaryLine } from './rollout-lines.js';
 import { exactTime } from './times.js';
 
@@ -11,6 +18,8 @@ const releaseStates: Readonly<Record<ReleaseIssue['state'], string>> = {
   pending: 'is pending on',
   'restart-needed': 'awaits a restart of',
 };
+
+const unknownKind = 'upgrade the CLI to see this issue, or pass --output json';
 
 /** The severity, the app and a description. */
 export function issueCells(issue: StatusIssue, clock: WallClock): readonly string[] {
@@ -48,7 +57,22 @@ function issueText(issue: StatusIssue, clock: WallClock): string {
       return `job ${name}${problem ? `: ${problem.kind}, run of ${exactTime(problem.at, clock)}` : ''}`;
     }
     default:
-      return `${kind}: upgrade the CLI to see this issue, or pass --output json`;
+      return `${kind}: ${unknownKind}`;
+  }
+}
+
+export function storeIssueText(issue: StoreIssue): string {
+  switch (issue.kind) {
+    case 'cluster':
+      return clusterProblemText(issue.problem);
+    case 'background-job':
+      return `failing: ${[...new Set(issue.jobs.map(({ name }) => name))].join(', ')}`;
+    case 'webhook':
+      return `${issue.name}: ${issue.delivery.state}`;
+    case 'purge':
+      return `${objectName(issue.object)} is deleted but still in use`;
+    default:
+      return unknownKind;
   }
 }
 

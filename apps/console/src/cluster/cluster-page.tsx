@@ -1,5 +1,5 @@
 import './cluster.css';
-import { type ClusterBackup, type ClusterStatus } from '@conclave/center-api';
+import { type ClusterBackup, type ClusterStatus, isOutage } from '@conclave/center-api';
 import { useQuery } from '@tanstack/react-query';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { When } from '../parts/when.js';
@@ -10,7 +10,7 @@ import { MemberCharts } from './charts.js';
 import { clusterQuery } from './cluster-queries.js';
 import { isFailing, type JobSummary, summarizeJobs } from './job-summaries.js';
 import { MemberCard } from './member-card.js';
-import { isOutage, Problem, problemKey, WithCode } from './problem.js';
+import { Problem, problemKey, WithCode } from './problem.js';
 import { quorumText } from './quorum-text.js';
 
 /** Shows an operator which member has a problem, since when, and whether it is safe to restart one. */

@@ -1,11 +1,6 @@
 import { type ClusterProblem } from '@conclave/center-api';
 import { useTexts } from '../texts/texts.js';
 
-/** These stop writes. The others are warnings. */
-export function isOutage({ kind }: ClusterProblem): boolean {
-  return kind === 'no-leader' || kind === 'corrupt' || kind === 'no-space';
-}
-
 export function problemKey(problem: ClusterProblem): string {
   return `${problem.kind} ${'member' in problem ? problem.member : ''}`;
 }

@@ -10,7 +10,7 @@ import { useTexts } from '../texts/texts.js';
 import { exact } from '../texts/time.js';
 import { deletedQuery, ownerOf, reloadNames } from './lifecycle-queries.js';
 import { DeleteDialog } from './object-actions.js';
-import { useSuspensionText } from './suspended-purges.js';
+import { useSuspensionText } from './suspension-text.js';
 
 export function DeletedPage() {
   const { say } = useTexts();

@@ -1,18 +1,13 @@
-import { type StatusIssue } from '@conclave/center-api';
+import { clusterIssues, type StatusIssue } from '@conclave/center-api';
 import { useQuery } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
 import { Fragment, type ReactElement, useState } from 'react';
 import { read } from '../center.js';
-import { FailingJobs } from '../cluster/background-jobs.js';
 import { clusterQuery } from '../cluster/cluster-queries.js';
-import { isFailing, summarizeJobs } from '../cluster/job-summaries.js';
-import { isOutage, Problem, problemKey } from '../cluster/problem.js';
-import { deletedQuery } from '../lifecycle/lifecycle-queries.js';
-import { SuspendedPurges, useSuspendedPurges } from '../lifecycle/suspended-purges.js';
 import { useTexts } from '../texts/texts.js';
-import { FailingWebhooks, useFailingWebhooks, useWebhooks } from '../webhooks/webhook-links.js';
 import { IssueLine, issueKey } from './issue-line.js';
 import { toneOfIssues, useStatus } from './status-queries.js';
+import { StoreIssueLine } from './store-issue-line.js';
 
 const pollMs = 10_000;
 const appsPerPage = 10;
@@ -23,33 +18,24 @@ export function NeedsAttention({ env }: { readonly env: string }): ReactElement 
   const { say } = useTexts();
   const [status, session] = [useStatus(), useQuery(read.session())];
   const cluster = useQuery(clusterQuery(pollMs));
-  const sources = [status, session, useQuery(deletedQuery()), useWebhooks(pollMs)].filter(
-    (each) => each.isEnabled,
-  );
+  const sources = [status, session];
   const hasFailed = sources.some(({ isError, failureCount }) => isError || failureCount > 0);
   const isKnown = [...sources, cluster].every(({ isSuccess }) => isSuccess);
   const issues = status.data?.envs.find((each) => each.env === env)?.issues ?? [];
   const others = status.data?.envs.filter((each) => each.env !== env && each.issues.length > 0) ?? [];
-  const [problems, jobs] = [
-    cluster.data?.problems ?? [],
-    summarizeJobs(cluster.data?.jobs).filter(isFailing),
-  ];
-  const [suspended, webhooks] = [useSuspendedPurges(), useFailingWebhooks()];
-  const isEmpty = [issues, problems, jobs, suspended, webhooks].every(({ length }) => length === 0);
+  const store = [...(cluster.data ? clusterIssues(cluster.data) : []), ...(status.data?.store ?? [])];
+  const isEmpty = [issues, others, store].every(({ length }) => length === 0);
   return (
     <section className="panel" aria-label={say('needsSomebody')}>
       <h2>{say('needsSomebody')}</h2>
       <div className="list">
         {hasFailed && <div className="dim">{say('notKnown')}</div>}
         {cluster.isError && !hasFailed && <div className="dim">{say('clusterNotKnown')}</div>}
-        {isEmpty && others.length === 0 && !hasFailed && !cluster.isError && (
+        {isEmpty && !hasFailed && !cluster.isError && (
           <div className="dim">{say(isKnown ? 'allGood' : 'loading')}</div>
         )}
-        {problems.map((problem) => (
-          <Link key={problemKey(problem)} to="/-/cluster">
-            <span className={`dot ${isOutage(problem) ? 'bad' : 'warn'}`} />
-            <Problem problem={problem} />
-          </Link>
+        {store.map((issue, at) => (
+          <StoreIssueLine key={at} issue={issue} />
         ))}
         {others.map((each) => (
           <Link key={each.env} to="/$env" params={{ env: each.env }}>
@@ -59,14 +45,6 @@ export function NeedsAttention({ env }: { readonly env: string }): ReactElement 
             </strong>
           </Link>
         ))}
-        {jobs.length > 0 && (
-          <Link to="/-/cluster">
-            <span className="dot warn" />
-            <FailingJobs jobs={jobs} />
-          </Link>
-        )}
-        <SuspendedPurges suspended={suspended} />
-        <FailingWebhooks webhooks={webhooks} />
         <IssuesByApp key={env} env={env} issues={issues} />
         {session.data?.user !== undefined && status.data?.recordsLogins === false && (
           <div className="small dim">{say('loginsNotRecorded')}</div>

@@ -1,4 +1,4 @@
-import { type EnvStatus, type Status } from '@conclave/center-api';
+import { type Status, type StatusIssue } from '@conclave/center-api';
 import { useQuery, type UseQueryResult } from '@tanstack/react-query';
 import { useEffect } from 'react';
 import { center, queries } from '../center.js';
@@ -45,7 +45,7 @@ export function useStatus(): UseQueryResult<Status> {
   return status;
 }
 
-export function toneOfIssues(issues: EnvStatus['issues']): string {
+export function toneOfIssues(issues: readonly Pick<StatusIssue, 'severity'>[]): string {
   if (issues.length === 0) return 'good';
   return issues.some(({ severity }) => severity === 'error') ? 'bad' : 'warn';
 }

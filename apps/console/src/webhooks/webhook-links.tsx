@@ -1,4 +1,4 @@
-import { type ActivityEntry, attemptResult, type Webhook } from '@conclave/center-api';
+import { type ActivityEntry, type Webhook } from '@conclave/center-api';
 import { useQuery, type UseQueryResult } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
 import { type ReactElement } from 'react';
@@ -13,27 +13,6 @@ export function useWebhooks(refetchInterval: number): UseQueryResult<readonly We
   const enabled = useQuery(read.session()).data?.isAdministrator === true;
   const queryFn = (): Promise<readonly Webhook[]> => center().webhooks.list();
   return useQuery({ queryKey: ['webhooks'], queryFn, enabled, refetchInterval, staleTime: 0, gcTime: 0 });
-}
-
-export function useFailingWebhooks(): readonly Webhook[] {
-  const { data = [] } = useWebhooks(10_000);
-  return data.filter(({ delivery: { state } }) => state === 'retrying' || state === 'failed');
-}
-
-/** Rows for "Needs attention". */
-export function FailingWebhooks({ webhooks }: { readonly webhooks: readonly Webhook[] }): ReactElement[] {
-  const { say } = useTexts();
-  return webhooks.map(({ name, delivery: { state, lastAttempt, isStopped = false } }) => (
-    <Link key={name} to="/-/webhooks">
-      <span className={`dot ${state === 'failed' ? 'bad' : 'warn'}`} />
-      <span className="grow">
-        {say(isStopped ? 'webhookStoppedNotice' : 'webhookFailing', {
-          name,
-          result: attemptResult(lastAttempt),
-        })}
-      </span>
-    </Link>
-  ));
 }
 
 export function isWebhookAction(action: string): action is Action {

@@ -12,5 +12,6 @@ import { WebhookService } from './webhook.service.js';
   imports: [ChangesModule, CatalogueModule, KeysModule],
   controllers: [WebhookController],
   providers: [CredentialCipher, WebhookDriver, WebhookSender, WebhookService],
+  exports: [WebhookService],
 })
 export class WebhookModule {}

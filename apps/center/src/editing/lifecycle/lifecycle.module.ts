@@ -16,6 +16,6 @@ import { RowCopier } from './row-copier.js';
   imports: [CatalogueModule, KeysModule, MemberModule, ProtectionModule, StoreModule],
   controllers: [LifecycleController],
   providers: [CloneService, DeletionService, Purger, PurgeSteps, ReaderWatch, RowCopier],
-  exports: [PurgeSteps],
+  exports: [DeletionService, PurgeSteps],
 })
 export class LifecycleModule {}

@@ -1,5 +1,7 @@
 import { Module } from '@nestjs/common';
+import { WebhookModule } from '../../activity/webhook/webhook.module.js';
 import { CatalogueModule } from '../../catalogue/catalogue.module.js';
+import { LifecycleModule } from '../../editing/lifecycle/lifecycle.module.js';
 import { CoordinationModule } from '../../fleet/coordination/coordination.module.js';
 import { InstanceModule } from '../../fleet/instance/instance.module.js';
 import { ScheduledJobModule } from '../../fleet/scheduled-jobs/scheduled-job.module.js';
@@ -16,10 +18,12 @@ import { StatusService } from './status.service.js';
     CatalogueModule,
     CoordinationModule,
     InstanceModule,
+    LifecycleModule,
     RolloutModule,
     ScheduledJobModule,
     SharingModule,
     TokenModule,
+    WebhookModule,
   ],
   controllers: [StatusController],
   providers: [StatusService],

@@ -1,7 +1,9 @@
 import { type EnvStatus, type NameScope, type Status, type StatusIssue } from '@conclave/center-api';
 import { Injectable } from '@nestjs/common';
+import { WebhookService } from '../../activity/webhook/webhook.service.js';
 import { Catalogue } from '../../catalogue/catalogue.js';
 import { CatalogueService } from '../../catalogue/catalogue.service.js';
+import { DeletionService } from '../../editing/lifecycle/deletion.service.js';
 import { QueueService } from '../../fleet/coordination/queue.service.js';
 import { InstanceService } from '../../fleet/instance/instance.service.js';
 import { ScheduledJobService } from '../../fleet/scheduled-jobs/scheduled-job.service.js';
@@ -32,6 +34,8 @@ export class StatusService {
     private readonly logins: RejectedLoginService,
     private readonly queues: QueueService,
     private readonly jobs: ScheduledJobService,
+    private readonly webhooks: WebhookService,
+    private readonly deletions: DeletionService,
   ) {}
 
   /** @param only default: all environments that the caller can view. */
@@ -61,7 +65,25 @@ export class StatusService {
       envs.push({ env, issues });
       recordsLogins &&= isRecorded;
     }
-    return { envs, recordsLogins };
+    return { envs, recordsLogins, store: await this.store(principal) };
+  }
+
+  private async store(principal: Principal): Promise<NonNullable<Status['store']>> {
+    const [webhooks, deleted] = await Promise.all([
+      principal.isAdministrator ? this.webhooks.list(principal) : [],
+      this.deletions.list(principal),
+    ]);
+    return [
+      ...webhooks
+        .filter(({ delivery: { state } }) => state === 'retrying' || state === 'failed')
+        .map(({ name, delivery }) => {
+          const severity = delivery.state === 'failed' ? 'error' : 'warning';
+          return { kind: 'webhook', severity, name, delivery } as const;
+        }),
+      ...deleted
+        .filter(({ state }) => state === 'suspended')
+        .map(({ object }) => ({ kind: 'purge', severity: 'warning', object }) as const),
+    ];
   }
 
   private async fleet(principal: Principal, env: string): Promise<readonly StatusIssue[]> {

@@ -1,7 +1,10 @@
 import { createHash } from 'node:crypto';
-import { type Instance, type Progress } from '@conclave/center-api';
+import { type DeletedObject, type Instance, type Progress, type Webhook } from '@conclave/center-api';
 import { encodeInstance, instanceKey } from '@conclave/config-model';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { WebhookService } from '../../activity/webhook/webhook.service.js';
+import { DeletionService } from '../../editing/lifecycle/deletion.service.js';
+import { Principal } from '../../platform/access/principal.js';
 import { Readership } from '../../platform/store/readership.js';
 import { IncidentWorld, responder } from '../../testing/incident-world.js';
 import { idOf, root } from '../../testing/teams.js';
@@ -67,6 +70,22 @@ describe('the status', () => {
     await report('platform', 'platform/pub', 'applied');
     await world.publish('shop/main', 'retries: 4\n');
     expect(await issuesOf(root)).toMatchObject([{ kind: 'release', app: 'shop', state: 'pending' }]);
+  });
+
+  it('lists a suspended purge for the viewers of its object, and a failing webhook for root', async () => {
+    const deleted = { state: 'suspended', object: { kind: 'app', app: 'old' } } as DeletedObject;
+    const hook = (name: string, state: string) => ({ name, delivery: { state } }) as Webhook;
+    vi.spyOn(world.center.app.get(DeletionService), 'list').mockImplementation((by) =>
+      Promise.resolve(by === responder ? [] : [deleted, { ...deleted, state: 'waiting' }]),
+    );
+    const hooks = [hook('a', 'ok'), hook('b', 'retrying'), hook('c', 'failed')];
+    vi.spyOn(world.center.app.get(WebhookService), 'list').mockResolvedValue(hooks);
+    expect((await status.read(Principal.anybody)).store).toMatchObject([
+      { kind: 'webhook', name: 'b', severity: 'warning' },
+      { kind: 'webhook', name: 'c', severity: 'error' },
+      { kind: 'purge', object: deleted.object },
+    ]);
+    expect((await status.read(responder)).store).toEqual([]);
   });
 
   it('gives no all-clear for an unknown environment', async () => {
