@@ -37,8 +37,8 @@ export interface ReleaseIssue extends NumberedRelease {
 export type StatusIssue = {
   /** Absent for a lock or job in a wider scope. */
   readonly app?: string;
-  /** `error`: something has failed. `warning`: something waits, or may be stale. */
-  readonly severity: 'error' | 'warning';
+  /** `error`: something has failed. `warning`: something waits, or may be stale. `notice`: it may be intended. */
+  readonly severity: 'error' | 'warning' | 'notice';
 } & (
   | InstancesIssue
   | ReleaseIssue
@@ -57,6 +57,8 @@ export interface EnvStatus {
   readonly env: string;
   /** Errors come first. At most 20 are locks, and at most 100 are jobs. */
   readonly issues: readonly StatusIssue[];
+  /** These do not prevent an all-clear: locks that have been held for an hour and have no waiter. */
+  readonly notices?: readonly StatusIssue[];
 }
 
 /** What needs attention in the apps that you can view. The cluster has its own status, which needs no quorum. */

@@ -22,14 +22,16 @@ export async function status(session: ConfigSession, { env }: { readonly env?: s
   });
   const store = [...cluster, ...others].map((issue) => ({ ...issue, message: storeIssueText(issue) }));
   session.show({ envs, recordsLogins, store }, () => [
-    ...envs.flatMap(({ env: name, issues }) =>
+    ...envs.flatMap(({ env: name, issues, notices = [] }) =>
       section(
         name,
-        issues.map((issue) => issueCells(issue, terminal.wallClock)),
+        issues.length,
+        [...issues, ...notices].map((issue) => issueCells(issue, terminal.wallClock)),
       ),
     ),
     ...section(
       'store',
+      store.length,
       store.map(({ severity, kind, message }) => [severity, kind, message]),
     ),
   ]);
@@ -44,10 +46,13 @@ async function readStatus(session: ConfigSession, env: string | undefined): Prom
   return session.center.incidents.status(env).catch(tooOldFor('a status'));
 }
 
-function section(title: string, [first, ...rows]: readonly (readonly string[])[]): readonly string[] {
-  if (first === undefined) return [`${title}: no issues`];
+function section(
+  title: string,
+  count: number,
+  [first, ...rows]: readonly (readonly string[])[],
+): readonly string[] {
   return [
-    `${title}: ${counted(rows.length + 1, 'issue')}`,
-    ...tableLines(first, rows).map((line) => `  ${line}`),
+    `${title}: ${count === 0 ? 'no issues' : counted(count, 'issue')}`,
+    ...(first === undefined ? [] : tableLines(first, rows)).map((line) => `  ${line}`),
   ];
 }

@@ -109,7 +109,7 @@ function LongHeldLock({ env, lock }: { readonly env: string; readonly lock: Queu
   const since = holder === undefined ? '' : sinceText(holder.since, say, language);
   return (
     <Link to="/$env/-/locks" params={{ env }} search={{ ...(count > 0 && { contended: true }), open: id }}>
-      <span className="dot warn" />
+      <span className={`dot ${count > 0 ? 'warn' : 'wait'}`} />
       <span className="grow problem">
         <span>{say(count > 0 ? 'lockLongHeld' : 'lockLongHeldAlone', { name, count, since })}</span>
         {holder && <span className="small dim">{claimantText(holder, say)}</span>}

@@ -21,7 +21,7 @@ export function NeedsAttention({ env }: { readonly env: string }): ReactElement 
   const sources = [status, session];
   const hasFailed = sources.some(({ isError, failureCount }) => isError || failureCount > 0);
   const isKnown = [...sources, cluster].every(({ isSuccess }) => isSuccess);
-  const issues = status.data?.envs.find((each) => each.env === env)?.issues ?? [];
+  const { issues = [], notices = [] } = status.data?.envs.find((each) => each.env === env) ?? {};
   const others = status.data?.envs.filter((each) => each.env !== env && each.issues.length > 0) ?? [];
   const store = [...(cluster.data ? clusterIssues(cluster.data) : []), ...(status.data?.store ?? [])];
   const isEmpty = [issues, others, store].every(({ length }) => length === 0);
@@ -46,6 +46,8 @@ export function NeedsAttention({ env }: { readonly env: string }): ReactElement 
           </Link>
         ))}
         <IssuesByApp key={env} env={env} issues={issues} />
+        {notices.length > 0 && <div className="app-group">{say('statusNotices')}</div>}
+        <Issues env={env} issues={notices} />
         {session.data?.user !== undefined && status.data?.recordsLogins === false && (
           <div className="small dim">{say('loginsNotRecorded')}</div>
         )}

@@ -45,5 +45,6 @@ export const withLongHeldLock: Answer = (path, _, answer) => {
     claims: [{ token: '81', key: '', value: '', isHolder: true, since }],
   };
   const issues = [{ kind: 'lock', app: 'shop', severity: 'warning', lock }];
-  return path === '/status' ? { envs: [{ env: 'prod', issues }], recordsLogins: true } : answer;
+  const notices = [{ ...issues[0], severity: 'notice', lock: { ...lock, name: 'indexer', waiterCount: 0 } }];
+  return path === '/status' ? { envs: [{ env: 'prod', issues, notices }], recordsLogins: true } : answer;
 };

@@ -6,6 +6,7 @@ import { type ConclaveClient } from '@conclave/client';
 import { type FakeClientOptions, type FakeConclave, fakeConclave } from '@conclave/client/testing';
 import { centerPrefixes, decodeAudit } from '@conclave/config-model';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { StatusService } from '../../release/status/status.service.js';
 import { openTestCenter, person, type TestCenter, userWith } from '../../testing/test-center.js';
 import { DiscoveryService } from './discovery.service.js';
 import { scanFolders } from './folder-scan.js';
@@ -144,12 +145,26 @@ describe('a lock', () => {
     expect(await queues.longHeld(shopViewer, env)).toEqual([]);
   });
 
-  it('needs attention after an hour without a waiter', async () => {
+  it('is a notice after an hour without a waiter, and an issue once it has one', async () => {
     await pod('a').locks.mutex('job').acquire();
     await fake.advance('59m');
     expect(await queues.longHeld(shopViewer, env)).toEqual([]);
     await fake.advance('2m');
     expect(await queues.longHeld(shopViewer, env)).toMatchObject([{ name: 'job', waiterCount: 0 }]);
+    const status = async () => (await center.app.get(StatusService).read(shopViewer, env)).envs[0];
+    await center.catalogue.createEnv(root, { name: env });
+    expect(await status()).toMatchObject({ issues: [], notices: [{ kind: 'lock', severity: 'notice' }] });
+    await waiting(pod('b').locks.mutex('job').acquire());
+    expect(await status()).toEqual({ env, issues: [expect.objectContaining({ severity: 'warning' })] });
+  });
+
+  it('needs attention with a waiter, however many locks of other scopes are held for good', async () => {
+    const { locks } = pod('a');
+    for (let at = 0; at < 20; at++) await locks.mutex(`shard-${at}`).acquire();
+    await locks.mutex('job', { scope: 'global' }).acquire();
+    await waiting(pod('b').locks.mutex('job', { scope: 'global' }).acquire());
+    await fake.advance('61m');
+    expect((await queues.longHeld(root, env))[0]).toMatchObject({ name: 'job', waiterCount: 1 });
   });
 
   it('is listed for the instance that holds it, and not for one that waits', async () => {

@@ -20,10 +20,15 @@ const longHeldMax = 20;
 /** Every open Overview polls for long-held locks, so they share one scan for this long. */
 const rescanMs = 30_000;
 
+interface Suspect extends StoredName {
+  /** True if it had waiters at the scan. */
+  readonly blocks: boolean;
+}
+
 /** Lists locks and elections with their holders and waiters. */
 @Injectable()
 export class QueueService {
-  private readonly suspects = new LRUCache<string, { at: number; queues: readonly StoredName[] }>({
+  private readonly suspects = new LRUCache<string, { at: number; queues: readonly Suspect[] }>({
     max: 2_000,
   });
 
@@ -67,6 +72,7 @@ export class QueueService {
       suspects
         .flat()
         .filter(({ scope }) => canView(principal, scope))
+        .sort((a, b) => Number(b.blocks) - Number(a.blocks))
         .slice(0, longHeldMax)
         .map(async (queue) => {
           const { entries } = await this.client.kv.range(queue.prefix, { prefix: true, keysOnly: true });
@@ -90,7 +96,7 @@ export class QueueService {
   }
 
   /** The queues with the oldest first keys, those with waiters first. Their keys are not kept. */
-  private async suspectsIn(range: ScanRange): Promise<readonly StoredName[]> {
+  private async suspectsIn(range: ScanRange): Promise<readonly Suspect[]> {
     const known = this.suspects.get(range.prefix);
     const at = this.clock.wall();
     if (known !== undefined && Math.abs(at - known.at) < rescanMs) return known.queues;
@@ -100,7 +106,7 @@ export class QueueService {
       .filter(({ token, blocks }) => token <= (blocks ? contended : uncontended))
       .sort((a, b) => Number(b.blocks) - Number(a.blocks) || Number(a.token - b.token))
       .slice(0, longHeldMax)
-      .map(({ queue }) => ({ ...queue, entries: [] }));
+      .map(({ queue, blocks }) => ({ ...queue, entries: [], blocks }));
     this.suspects.set(range.prefix, { at, queues });
     return queues;
   }

@@ -53,7 +53,7 @@ export class StatusService {
         this.workers(principal, env),
         this.changes(principal, env),
       ]);
-      const issues = [
+      const found = [
         ...parts.flat(),
         ...logins.map((each): StatusIssue => ({
           kind: 'logins',
@@ -62,7 +62,9 @@ export class StatusService {
           logins: each,
         })),
       ].sort((a, b) => Number(b.severity === 'error') - Number(a.severity === 'error'));
-      envs.push({ env, issues });
+      const issues = found.filter(({ severity }) => severity !== 'notice');
+      const notices = found.filter(({ severity }) => severity === 'notice');
+      envs.push({ env, issues, ...(notices.length > 0 && { notices }) });
       recordsLogins &&= isRecorded;
     }
     return { envs, recordsLogins, store: await this.store(principal) };
@@ -107,7 +109,8 @@ export class StatusService {
       ...locks.map((lock): StatusIssue => ({
         kind: 'lock',
         ...ownerOf(lock.scope),
-        severity: 'warning',
+        // Some locks are meant to be held for as long as their process runs.
+        severity: lock.waiterCount > 0 ? 'warning' : 'notice',
         lock,
       })),
     ];
