@@ -1,5 +1,6 @@
 import { type App, CenterError, type Env, type NamespaceSummary } from '@conclave/center-api';
 import {
+  type AppId,
   type CurrentRow,
   type CatalogueObject,
   type DocumentFormat,
@@ -30,6 +31,8 @@ import { type Deletions, Tombstones } from '../platform/store/tombstones.js';
 export class Catalogue {
   /** Every page lists the namespaces. Callers scope the result. */
   private readonly summaries = new LastResults<readonly NamespaceSummary[]>();
+  /** Every page also lists the environments, and few rows have a name that is not declared. */
+  private readonly undeclared = new LastResults<readonly AppId[]>();
 
   constructor(
     private readonly client: StoreClient,
@@ -115,16 +118,28 @@ export class Catalogue {
     const deletions = await this.tombstones.read();
     const isListed = (place: Place): boolean => viewer.may('viewer', place) && !deletions.hides(place);
     const names = new Set([...declared.keys()].filter((name) => isListed({ [kind]: name })));
+    const catalogue = await this.catalogue();
     for (const family of ['config', 'drafts', 'instances'] as const) {
-      for (const { key } of await this.rows.read(family)) {
-        if ('id' in key && !names.has(key.id[kind]) && isListed(key.id)) names.add(key.id[kind]);
-      }
+      const rows = await this.rows.read(family);
+      const places = this.undeclared.of(`${kind} ${family}`, [catalogue, rows], () =>
+        undeclaredPlaces(kind, catalogue, rows),
+      );
+      for (const id of places) if (!names.has(id[kind]) && isListed(id)) names.add(id[kind]);
     }
     return [...names];
   }
 }
 
 type Rows = readonly LiveRow[];
+
+function undeclaredPlaces(kind: 'env' | 'app', catalogue: Rows, rows: Rows): readonly AppId[] {
+  const declared = new Set(
+    ofKind(catalogue, kind).map(({ key }) => (key.kind === 'env' ? key.env : key.app)),
+  );
+  const places: AppId[] = [];
+  for (const { key } of rows) if ('id' in key && !declared.has(key.id[kind])) places.push(key.id);
+  return places;
+}
 
 function summariesOf(
   env: string,

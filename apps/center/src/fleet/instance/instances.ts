@@ -257,7 +257,7 @@ export class Instances {
     // Before the first release, nothing shows whether another app's token has the permission.
     const isWaiting = (app: string): boolean => app === id.app || (allowed.has(app) && !isReleased);
     const readers = users.filter((each) => isWaiting(each.id.app) || hasReceived(each.row, name));
-    const others = readers.flatMap((each) => (allowed.has(each.id.app) ? [] : each.id.app));
+    const others = readers.filter((each) => !allowed.has(each.id.app)).map((each) => each.id.app);
     const denied = await this.readership.denied(id, others);
     return { readers: readers.filter((each) => !denied.has(each.id.app)), allowed };
   }

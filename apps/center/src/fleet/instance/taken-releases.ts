@@ -125,7 +125,9 @@ export function hasReceived({ namespaces, startedAt }: InstanceRow, name: string
   if (namespaces.has(name) && namespaces.get(name)?.state !== 'missing') return true;
   // An older SDK does not report its bases.
   if (startedAt === undefined) return !namespaces.has(name);
-  return [...namespaces.values()].some((running) => (running.extends?.get(name)?.release ?? 0n) > 0n);
+  for (const running of namespaces.values())
+    if ((running.extends?.get(name)?.release ?? 0n) > 0n) return true;
+  return false;
 }
 
 function extendedNamespaces(

@@ -1,7 +1,7 @@
 import { type Version } from '../../pipeline/changes/effective-values.js';
 
 /** Inside a block map, only a top-level key can begin a line like this. */
-const sectionStart = /(?<=\n)(?=[A-Za-z][\w-]*:\s)/;
+const sectionStart = /\n(?=[A-Za-z][\w-]*:\s)/;
 const blockMap = /^(?:(?: *#.*|---)?\r?\n)*[A-Za-z][\w-]*:\s/;
 
 /**
@@ -10,7 +10,7 @@ const blockMap = /^(?:(?: *#.*|---)?\r?\n)*[A-Za-z][\w-]*:\s/;
  */
 export function changedSections(before: Version, after: Version): readonly [string, string] | undefined {
   if (!hasIndependentSections(before) || !hasIndependentSections(after)) return undefined;
-  const [from, to] = [before.content.split(sectionStart), after.content.split(sectionStart)];
+  const [from, to] = [sectionsOf(before), sectionsOf(after)];
   const texts = [without(from, to), without(to, from)] as const;
   // Neighboring rows share the parsing of whole documents, so that costs only one document for each row.
   return texts[0].length + texts[1].length < after.content.length ? texts : undefined;
@@ -25,6 +25,11 @@ function hasIndependentSections({ format, content, extends: bases }: Version): b
     !content.includes('<<') &&
     blockMap.test(content)
   );
+}
+
+/** Splitting with a lookbehind would keep the line breaks too, but is many times slower. */
+function sectionsOf({ content }: Version): readonly string[] {
+  return content.split(sectionStart).map((text, at, all) => (at < all.length - 1 ? `${text}\n` : text));
 }
 
 function without(sections: readonly string[], others: readonly string[]): string {
