@@ -59,6 +59,30 @@ describe('the CLI', () => {
     expect((await client.leases.timeToLive(lease)).remainingSeconds).toBeGreaterThan(0n);
   });
 
+  it('finds the scope of a unique name, and the environment that has entries', async () => {
+    await center.createEnv({ name: 'stage' });
+    const { locks } = pod('pod-4');
+    for (const name of ['nightly', 'nightly-2']) await locks.mutex(name).acquire();
+    expect(await conclave('locks show nightly')).toContain(
+      'etcd name: /conclave/scopes/dev/shop/locks/nightly\n',
+    );
+    await locks.mutex('nightly', { scope: 'env' }).acquire();
+    expect(await conclave('locks show nightly')).toMatch(/^exit 2: .*--scope env or --app shop/s);
+    expect(await conclave('jobs show nightly')).toMatch(/^exit 2: .*'nightly'.*conclave jobs list/s);
+    expect(await conclave('locks list nightly --env stage 2>&1')).toContain(
+      'dev has 3 matches; pass --env dev',
+    );
+    expect(await conclave('locks show nightly-2 --env stage')).toMatch(/^exit 2: .*pass --env dev/s);
+    for (const group of ['locks', 'jobs'])
+      expect(await conclave(`${group} list --env stgae`)).toMatch(/^exit 2: .*no environment 'stgae'/s);
+  });
+
+  it('lists locks in an environment that is not in the catalog', async () => {
+    await fixture.client().kv.put('/conclave/scopes/lab/shop/locks/trial/1', '');
+    expect(await conclave('locks list --env lab')).toMatch(/^trial +app shop/m);
+    expect(await conclave('locks list other --env lab')).toMatch(/^NAME/);
+  });
+
   it('lists semaphores and multi-locks, and releases all names of a holder', async () => {
     const { locks } = pod('pod-3');
     for (const limit of [2, 3]) await locks.semaphore('export', { limit }).acquire();

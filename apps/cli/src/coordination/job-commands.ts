@@ -12,7 +12,9 @@ import { utcTime } from '../config/status-commands.js';
 import { timeOf } from '../config/words.js';
 import { exitCodes } from '../exit-codes.js';
 import { tableLines } from '../table.js';
-import { idOf, type ListFlags, type NameFlags, readPages, scopeText } from './queue-commands.js';
+import { type ListFlags, readPages } from './name-lists.js';
+import { findId, idOf, type NameFlags } from './name-scopes.js';
+import { scopeText } from './queue-commands.js';
 
 const pollMs = 500;
 const tooOld = tooOldFor('scheduled jobs');
@@ -23,8 +25,8 @@ export async function listJobs(
   flags: ListFlags & { readonly problems?: boolean },
 ): Promise<void> {
   const problems = flags.problems === true;
-  const page = await readPages(session, text, flags, (query) =>
-    session.center.scheduledJobs.list({ ...query, problems }).catch(tooOld),
+  const page = await readPages(session, text, flags, (query, isFiltered) =>
+    session.center.scheduledJobs.list({ ...query, problems: problems && isFiltered }).catch(tooOld),
   );
   const rows = page.items.map((job) => [
     job.name,
@@ -40,7 +42,11 @@ export async function listJobs(
 }
 
 export async function showJob(session: ConfigSession, name: string, flags: NameFlags): Promise<void> {
-  const job = await session.center.scheduledJobs.job(idOf(session, 'schedules', name, flags)).catch(tooOld);
+  const { scheduledJobs } = session.center;
+  const id = await findId(session, 'schedules', name, flags, (query) =>
+    scheduledJobs.list(query).catch(tooOld),
+  );
+  const job = await scheduledJobs.job(id).catch(tooOld);
   session.show(job, () => detailLines(job));
 }
 

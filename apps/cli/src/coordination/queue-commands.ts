@@ -1,35 +1,14 @@
-import {
-  type Claim,
-  type NamePage,
-  type NameQuery,
-  type NameScope,
-  type Queue,
-  type Since,
-} from '@conclave/center-api';
-import { type Scope, scopedNamePrefix, type ScopeFolder } from '@conclave/config-model';
-import { requireEnv } from '../config/known-names.js';
+import { type Claim, type NameScope, type Queue, type Since } from '@conclave/center-api';
+import { type ScopeFolder } from '@conclave/config-model';
 import { type ConfigSession } from '../config/session.js';
 import { utcTime } from '../config/status-commands.js';
 import { positiveInteger } from '../config/words.js';
-import { UsageError } from '../exit-codes.js';
 import { tableLines } from '../table.js';
+import { type ListFlags, readPages } from './name-lists.js';
+import { findId, idOf, type NameFlags } from './name-scopes.js';
 
-const pageMax = 100;
 /** Keeps the tables narrow. `--json` has all names. */
 const namesShown = 3;
-
-export interface ListFlags {
-  readonly app?: string;
-  readonly limit: string;
-  readonly contended?: boolean;
-}
-
-export interface NameFlags {
-  readonly app?: string;
-  readonly scope?: 'env' | 'global';
-  readonly keyPrefix?: string;
-  readonly rwlock?: boolean;
-}
 
 interface ForceFlags extends NameFlags {
   readonly token: string;
@@ -41,9 +20,9 @@ type List = (session: ConfigSession, text: string | undefined, flags: ListFlags)
 export function listQueues(kind: 'locks' | 'elections'): List {
   const titles = kind === 'locks' ? ['HOLDER', 'TOKEN', 'WAITERS'] : ['LEADER', 'TERM', 'CANDIDATES'];
   return async (session, text, flags) => {
-    const contended = flags.contended === true;
-    const page = await readPages(session, text, flags, (query) =>
-      session.center.coordination[kind]({ ...query, contended }),
+    const filter = { contended: flags.contended === true };
+    const page = await readPages(session, text, flags, (query, isFiltered) =>
+      session.center.coordination[kind]({ ...query, ...(isFiltered && filter) }),
     );
     const rows = page.items.map((queue) => {
       const holder = queue.claims.find(({ isHolder }) => isHolder);
@@ -68,12 +47,16 @@ export const listServices: List = async (session, text, flags) => {
 };
 
 export async function showLock(session: ConfigSession, name: string, flags: NameFlags): Promise<void> {
-  const lock = await session.center.coordination.lock(idOf(session, lockFolder(flags), name, flags));
+  const { coordination } = session.center;
+  const id = await findId(session, lockFolder(flags), name, flags, (query) => coordination.locks(query));
+  const lock = await coordination.lock(id);
   session.show(lock, () => queueLines(lock));
 }
 
 export async function showElection(session: ConfigSession, name: string, flags: NameFlags): Promise<void> {
-  const election = await session.center.coordination.election(idOf(session, 'elections', name, flags));
+  const { coordination } = session.center;
+  const id = await findId(session, 'elections', name, flags, (query) => coordination.elections(query));
+  const election = await coordination.election(id);
   const rows = election.formerLeaders.map(({ value, token, since, lastSeenAt }) => [
     value,
     token,
@@ -109,53 +92,8 @@ async function removeHolder(
   ]);
 }
 
-export async function readPages<Item>(
-  session: ConfigSession,
-  text: string | undefined,
-  { app, limit }: ListFlags,
-  read: (query: NameQuery) => Promise<NamePage<Item>>,
-): Promise<NamePage<Item>> {
-  const wanted = Number(positiveInteger('--limit', limit));
-  const query = {
-    env: session.env,
-    ...(app === undefined ? {} : { app }),
-    ...(text === undefined ? {} : { text }),
-  };
-  let page = await read({ ...query, limit: Math.min(pageMax, wanted) });
-  const items = [...page.items];
-  while (page.next !== undefined && items.length < wanted) {
-    page = await read({ ...query, after: page.next, limit: Math.min(pageMax, wanted - items.length) });
-    items.push(...page.items);
-  }
-  const { terminal } = session;
-  if (page.next !== undefined)
-    terminal.tell(`showing ${items.length} of ${page.total}; filter the list or raise --limit`);
-  for (const prefix of page.incomplete)
-    terminal.tell(`${prefix} is incomplete: the center may not read it, or it has too many keys`);
-  // Locks do not need an environment in the catalog, so an unknown one is only a notice.
-  if (items.length === 0)
-    await requireEnv(session, session.env).catch((error: unknown) => terminal.tell((error as Error).message));
-  return { ...page, items };
-}
-
 function lockFolder({ rwlock }: NameFlags): ScopeFolder {
   return rwlock === true ? 'rwlocks' : 'locks';
-}
-
-export function idOf({ env }: ConfigSession, folder: ScopeFolder, name: string, flags: NameFlags): string {
-  if (name === '') throw new UsageError('the name is empty; pass a name from the list');
-  return scopedNamePrefix({ scope: scopeOf(env, flags), folder, name }).slice(0, -1);
-}
-
-function scopeOf(env: string, { app, scope, keyPrefix }: NameFlags): Scope {
-  if (scope === 'global') return { kind: scope, keyPrefix: keyPrefix ?? '' };
-  if (keyPrefix !== undefined)
-    throw new UsageError('--key-prefix applies only to global names; add --scope global');
-  if (scope === 'env') return { kind: scope, env };
-  if (app !== undefined) return { kind: 'app', env, app };
-  throw new UsageError(
-    'the scope is missing; pass --app APP, --scope env, or --scope global for clients without a scope',
-  );
 }
 
 function queueLines(queue: Queue): readonly string[] {
