@@ -58,6 +58,11 @@ export function incidentStories(ui: ProductionConsole): void {
     expect(await page.getByText('No issues.').count()).toBe(0);
     expect(await obstacles(page)).toEqual([]);
     await fromOverview(topChange().getByRole('link', { name: 'orders', exact: true }));
+    const viewport = page.viewportSize()!;
+    await page.setViewportSize({ width: 390, height: 800 });
+    const topOf = async (selector: string) => (await page.locator(selector).first().boundingBox())!.y;
+    expect(await topOf('.app-summary .dot.bad')).toBeLessThan(await topOf('.timeline'));
+    await page.setViewportSize(viewport);
     await page.getByRole('heading', { name: 'orders' }).waitFor();
     await expect
       .poll(async () => (await rows().allInnerTexts()).slice(0, 2))
