@@ -19,6 +19,7 @@ import { Injectable } from '@nestjs/common';
 import { append } from '../../platform/namespace/link-graph.js';
 import { LastResults } from '../../platform/store/last-results.js';
 import { type LiveRow, LiveRows, ofKind } from '../../platform/store/live-rows.js';
+import { PublicNamespaces, type PublicRefs } from '../../platform/store/public-namespaces.js';
 import { Readership } from '../../platform/store/readership.js';
 import { FleetRows } from './fleet-rows.js';
 import { type MissingReport, namesOf } from './missing-report.js';
@@ -60,12 +61,14 @@ export class Instances {
   private readonly reported = new LastResults<readonly Report[]>();
   private readonly byApp = new LastResults<ReadonlyMap<string, readonly Report[]>>();
   private readonly subscribers = new LastResults<ReadonlyMap<string, readonly Report[]>>();
+  private readonly publicReaders = new WeakMap<readonly Report[], readonly Report[]>();
   private readonly troubled = new LastResults<Troubles>();
 
   constructor(
     private readonly rows: LiveRows,
     private readonly readership: Readership,
     private readonly fleet: FleetRows,
+    private readonly publics: PublicNamespaces,
   ) {}
 
   /**
@@ -197,8 +200,14 @@ export class Instances {
       .filter(isListed);
     if (refs.length === 0) return [];
     const users = this.subscribers.of(env, [reports, inForce], () => reportsByName(reports, inForce));
+    const publics = await this.publics.read();
     const all = refs.map(async (ref) => {
-      const { readers } = await this.readersOf({ env, ...ref }, users.get(formatRef(ref)) ?? [], inForce);
+      const readers = await this.subscribedReaders(
+        { env, ...ref },
+        users.get(formatRef(ref)) ?? [],
+        inForce,
+        publics,
+      );
       return this.progressAmong({ env, ...ref }, inForce, readers, scope);
     });
     return Promise.all(all);
@@ -239,6 +248,21 @@ export class Instances {
     for (const report of await this.reports(env))
       for (const name of namesOf(report)) byName.delete(`${report.id.app}/${name}`);
     return [...byName.values()];
+  }
+
+  /** @param users from `subscribers`, so the array is the same until a report or a release changes. */
+  private async subscribedReaders(
+    id: NamespaceId,
+    users: readonly Report[],
+    inForce: InForceByName,
+    publics: PublicRefs,
+  ): Promise<readonly Report[]> {
+    // The readers of a private namespace also depend on decisions and tokens, which are not watched.
+    const isPublic = publics.has(formatRef(id));
+    const known = isPublic ? this.publicReaders.get(users) : undefined;
+    const readers = known ?? (await this.readersOf(id, users, inForce)).readers;
+    if (isPublic && publics === (await this.publics.read())) this.publicReaders.set(users, readers);
+    return readers;
   }
 
   /** `allowed` has the apps that may read the namespace. */
