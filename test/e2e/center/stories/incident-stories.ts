@@ -58,6 +58,11 @@ export function incidentStories(ui: ProductionConsole): void {
     expect(await page.getByText('No issues.').count()).toBe(0);
     expect(await obstacles(page)).toEqual([]);
     await fromOverview(topChange().getByRole('link', { name: 'orders', exact: true }));
+    const viewport = page.viewportSize()!;
+    await page.setViewportSize({ width: 390, height: 800 });
+    const topOf = async (selector: string) => (await page.locator(selector).first().boundingBox())!.y;
+    expect(await topOf('.app-summary .dot.bad')).toBeLessThan(await topOf('.timeline'));
+    await page.setViewportSize(viewport);
     await page.getByRole('heading', { name: 'orders' }).waitFor();
     await expect
       .poll(async () => (await rows().allInnerTexts()).slice(0, 2))
@@ -109,11 +114,23 @@ export function incidentStories(ui: ProductionConsole): void {
     await ui.text('No issues.').waitFor();
   });
 
+  it('requests one status for the Overview and the selector, and only the progress that it shows', async () => {
+    const urls = new Set<string>();
+    const note = (request: { url(): string }): void =>
+      void urls.add(request.url().replace(/.*\/api\/v1/, ''));
+    ui.page.on('request', note);
+    onTestFinished(() => void ui.page.off('request', note));
+    await ui.page.reload();
+    await ui.text('No issues.').waitFor();
+    await expect.poll(() => [...urls].find((url) => url.startsWith('/progress'))).toContain('namespaces=');
+    expect([...urls].filter((url) => url.startsWith('/status'))).toEqual(['/status']);
+  });
+
   it('does not report "No issues" while a source is loading or has failed', async () => {
     ui.expectErrors(/status of 500/);
     onTestFinished(() => ui.page.unrouteAll());
     let fail: (() => Promise<void>) | undefined;
-    await ui.page.route('**/status?env=*', (route) => {
+    await ui.page.route('**/api/v1/status', (route) => {
       fail = () => route.fulfill({ status: 500, json: { code: 'defect', message: 'failed' } });
     });
     await ui.page.reload();

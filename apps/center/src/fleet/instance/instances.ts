@@ -19,6 +19,7 @@ import { Injectable } from '@nestjs/common';
 import { append } from '../../platform/namespace/link-graph.js';
 import { LastResults } from '../../platform/store/last-results.js';
 import { type LiveRow, LiveRows, ofKind } from '../../platform/store/live-rows.js';
+import { PublicNamespaces, type PublicRefs } from '../../platform/store/public-namespaces.js';
 import { Readership } from '../../platform/store/readership.js';
 import { FleetRows } from './fleet-rows.js';
 import { type MissingReport, namesOf } from './missing-report.js';
@@ -33,6 +34,7 @@ import {
   type Report,
   type TakenRelease,
 } from './taken-releases.js';
+import { type Troubles, troublesOf } from './troubles.js';
 
 /** An instance that uses namespaces, directly or because another one extends them. */
 export interface ReaderReport extends Report {
@@ -41,6 +43,11 @@ export interface ReaderReport extends Report {
    * root has extended its token, or they were shared before.
    */
   readonly shared: readonly string[];
+}
+
+export interface InstanceFilter {
+  readonly missing?: boolean;
+  readonly problems?: boolean;
 }
 
 /** Selects apps by name. */
@@ -54,30 +61,41 @@ export class Instances {
   private readonly reported = new LastResults<readonly Report[]>();
   private readonly byApp = new LastResults<ReadonlyMap<string, readonly Report[]>>();
   private readonly subscribers = new LastResults<ReadonlyMap<string, readonly Report[]>>();
+  private readonly publicReaders = new WeakMap<readonly Report[], readonly Report[]>();
+  private readonly troubled = new LastResults<Troubles>();
 
   constructor(
     private readonly rows: LiveRows,
     private readonly readership: Readership,
     private readonly fleet: FleetRows,
+    private readonly publics: PublicNamespaces,
   ) {}
 
-  /** The reports of these apps' running instances, followed by those of the missing ones if requested. */
+  /**
+   * The reports of these apps' running instances, followed by those of the missing ones if requested.
+   *
+   * @param problems leaves out the instances that are up to date.
+   */
   async select(
     { env, app }: { readonly env: string; readonly app: string | undefined },
     isListed: AppFilter,
-    withMissing: boolean,
+    { missing: withMissing = false, problems = false }: InstanceFilter,
   ): Promise<readonly Report[]> {
     const reports = await this.reports(env);
     const isSelected = ({ id }: Report): boolean => id.app === (app ?? id.app) && isListed(id.app);
-    const running = (
-      app === undefined
+    const reportsOf = (name: string): readonly Report[] =>
+      this.byApp.of(env, [reports], () => reportsByApp(reports)).get(name) ?? [];
+    const candidates = problems
+      ? (await this.troubles(env)).reports
+      : app === undefined
         ? reports
-        : (this.byApp.of(env, [reports], () => reportsByApp(reports)).get(app) ?? [])
-    ).filter(isSelected);
+        : reportsOf(app);
+    const running = candidates.filter(isSelected);
     const missing = withMissing ? (await this.fleet.missing(env)).filter(isSelected) : [];
     if (missing.length === 0) return running;
-    const names = new Map<string, string[]>();
-    for (const report of running) for (const name of namesOf(report)) append(names, report.id.app, name);
+    const names = new Map<string, readonly string[]>();
+    for (const owner of new Set(missing.map(({ id }) => id.app)))
+      names.set(owner, reportsOf(owner).flatMap(namesOf));
     return [...running, ...missing.filter(({ id }) => names.get(id.app)?.includes(id.instance) !== true)];
   }
 
@@ -157,18 +175,39 @@ export class Instances {
     return this.progressAmong(id, await this.inForce(id.env), readers, scope);
   }
 
-  /** The progress of every namespace with a current release. */
+  /** Compares every report once for each change of the reports or releases. It is not scoped. */
+  async troubles(env: string): Promise<Troubles> {
+    const [reports, inForce] = [await this.reports(env), await this.inForce(env)];
+    return this.troubled.of(env, [reports, inForce], () => troublesOf(reports, inForce));
+  }
+
+  /**
+   * The progress of namespaces with a current release.
+   *
+   * @param names as `app/namespace`; default: all.
+   */
   async allProgress(
     env: string,
     isListed: (ref: NamespaceRef) => boolean,
     scope: InstanceScope,
+    names?: ReadonlySet<string>,
   ): Promise<readonly Progress[]> {
     const inForce = await this.inForce(env);
     const reports = await this.reports(env);
+    const refs = [...inForce.keys()]
+      .filter((name) => names?.has(name) !== false)
+      .map(parseRef)
+      .filter(isListed);
+    if (refs.length === 0) return [];
     const users = this.subscribers.of(env, [reports, inForce], () => reportsByName(reports, inForce));
-    const refs = [...inForce.keys()].map(parseRef).filter(isListed);
+    const publics = await this.publics.read();
     const all = refs.map(async (ref) => {
-      const { readers } = await this.readersOf({ env, ...ref }, users.get(formatRef(ref)) ?? [], inForce);
+      const readers = await this.subscribedReaders(
+        { env, ...ref },
+        users.get(formatRef(ref)) ?? [],
+        inForce,
+        publics,
+      );
       return this.progressAmong({ env, ...ref }, inForce, readers, scope);
     });
     return Promise.all(all);
@@ -211,6 +250,21 @@ export class Instances {
     return [...byName.values()];
   }
 
+  /** @param users from `subscribers`, so the array is the same until a report or a release changes. */
+  private async subscribedReaders(
+    id: NamespaceId,
+    users: readonly Report[],
+    inForce: InForceByName,
+    publics: PublicRefs,
+  ): Promise<readonly Report[]> {
+    // The readers of a private namespace also depend on decisions and tokens, which are not watched.
+    const isPublic = publics.has(formatRef(id));
+    const known = isPublic ? this.publicReaders.get(users) : undefined;
+    const readers = known ?? (await this.readersOf(id, users, inForce)).readers;
+    if (isPublic && publics === (await this.publics.read())) this.publicReaders.set(users, readers);
+    return readers;
+  }
+
   /** `allowed` has the apps that may read the namespace. */
   private async readersOf(
     id: NamespaceId,
@@ -227,7 +281,7 @@ export class Instances {
     // Before the first release, nothing shows whether another app's token has the permission.
     const isWaiting = (app: string): boolean => app === id.app || (allowed.has(app) && !isReleased);
     const readers = users.filter((each) => isWaiting(each.id.app) || hasReceived(each.row, name));
-    const others = readers.flatMap((each) => (allowed.has(each.id.app) ? [] : each.id.app));
+    const others = readers.filter((each) => !allowed.has(each.id.app)).map((each) => each.id.app);
     const denied = await this.readership.denied(id, others);
     return { readers: readers.filter((each) => !denied.has(each.id.app)), allowed };
   }

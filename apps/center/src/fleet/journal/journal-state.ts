@@ -27,6 +27,8 @@ export interface HealthState {
 export interface BuildState {
   /** The builds that ran when the app last had instances, the most recently started first. */
   readonly running: readonly string[];
+  /** Default builds that processes have reported only until they had loaded all their config classes. */
+  readonly interim?: readonly string[] | undefined;
   readonly series?: Series | undefined;
 }
 
@@ -60,6 +62,15 @@ export const emptyState: JournalState = {
   departuresAt: 0n,
   refilledAt: 0,
 };
+
+export function lastEvents({
+  health,
+  builds,
+  rejections,
+  missing,
+}: Observed): readonly (FleetEvent | undefined)[] {
+  return [health.series?.last, builds.series?.last, rejections?.series.last, missing?.last];
+}
 
 /** Names have up to 255 bytes, so the state stores these instead. */
 export function digestOf(instance: string): string {

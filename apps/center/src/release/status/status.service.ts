@@ -1,7 +1,9 @@
 import { type EnvStatus, type NameScope, type Status, type StatusIssue } from '@conclave/center-api';
 import { Injectable } from '@nestjs/common';
+import { WebhookService } from '../../activity/webhook/webhook.service.js';
 import { Catalogue } from '../../catalogue/catalogue.js';
 import { CatalogueService } from '../../catalogue/catalogue.service.js';
+import { DeletionService } from '../../editing/lifecycle/deletion.service.js';
 import { QueueService } from '../../fleet/coordination/queue.service.js';
 import { InstanceService } from '../../fleet/instance/instance.service.js';
 import { ScheduledJobService } from '../../fleet/scheduled-jobs/scheduled-job.service.js';
@@ -32,6 +34,8 @@ export class StatusService {
     private readonly logins: RejectedLoginService,
     private readonly queues: QueueService,
     private readonly jobs: ScheduledJobService,
+    private readonly webhooks: WebhookService,
+    private readonly deletions: DeletionService,
   ) {}
 
   /** @param only default: all environments that the caller can view. */
@@ -49,7 +53,7 @@ export class StatusService {
         this.workers(principal, env),
         this.changes(principal, env),
       ]);
-      const issues = [
+      const found = [
         ...parts.flat(),
         ...logins.map((each): StatusIssue => ({
           kind: 'logins',
@@ -58,16 +62,36 @@ export class StatusService {
           logins: each,
         })),
       ].sort((a, b) => Number(b.severity === 'error') - Number(a.severity === 'error'));
-      envs.push({ env, issues });
+      const issues = found.filter(({ severity }) => severity !== 'notice');
+      const notices = found.filter(({ severity }) => severity === 'notice');
+      envs.push({ env, issues, ...(notices.length > 0 && { notices }) });
       recordsLogins &&= isRecorded;
     }
-    return { envs, recordsLogins };
+    return { envs, recordsLogins, store: await this.store(principal) };
+  }
+
+  private async store(principal: Principal): Promise<NonNullable<Status['store']>> {
+    const [webhooks, deleted] = await Promise.all([
+      principal.isAdministrator ? this.webhooks.list(principal) : [],
+      this.deletions.list(principal),
+    ]);
+    return [
+      ...webhooks
+        .filter(({ delivery: { state } }) => state === 'retrying' || state === 'failed')
+        .map(({ name, delivery }) => {
+          const severity = delivery.state === 'failed' ? 'error' : 'warning';
+          return { kind: 'webhook', severity, name, delivery } as const;
+        }),
+      ...deleted
+        .filter(({ state }) => state === 'suspended')
+        .map(({ object }) => ({ kind: 'purge', severity: 'warning', object }) as const),
+    ];
   }
 
   private async fleet(principal: Principal, env: string): Promise<readonly StatusIssue[]> {
     const [instances, progress] = await Promise.all([
       this.instances.list(principal, env, undefined, { missing: true, problems: true }),
-      this.instances.allProgress(principal, env),
+      this.instances.troubledProgress(principal, env),
     ]);
     return fleetIssues(instances, progress);
   }
@@ -85,7 +109,8 @@ export class StatusService {
       ...locks.map((lock): StatusIssue => ({
         kind: 'lock',
         ...ownerOf(lock.scope),
-        severity: 'warning',
+        // Some locks are meant to be held for as long as their process runs.
+        severity: lock.waiterCount > 0 ? 'warning' : 'notice',
         lock,
       })),
     ];

@@ -1,5 +1,11 @@
-import { type Instance, type Progress } from '@conclave/center-api';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { createHash } from 'node:crypto';
+import { type DeletedObject, type Instance, type Progress, type Webhook } from '@conclave/center-api';
+import { encodeInstance, instanceKey } from '@conclave/config-model';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { WebhookService } from '../../activity/webhook/webhook.service.js';
+import { DeletionService } from '../../editing/lifecycle/deletion.service.js';
+import { Principal } from '../../platform/access/principal.js';
+import { Readership } from '../../platform/store/readership.js';
 import { IncidentWorld, responder } from '../../testing/incident-world.js';
 import { idOf, root } from '../../testing/teams.js';
 import { RolloutService } from '../rollout/rollout.service.js';
@@ -43,6 +49,43 @@ describe('the status', () => {
     const frozen = { format: 'yaml', content: '', problem: 'the newer draft has a syntax error' } as const;
     const blocked = { ...aborted, documents: [{ ...aborted.documents[0]!, frozen }] };
     expect(rolloutIssues([blocked], [], world.now)).toMatchObject([{ kind: 'rollout', severity: 'error' }]);
+  });
+
+  it('counts the progress of only those namespaces with which an instance has a problem', async () => {
+    const report = async (app: string, name: string, state: 'applied' | 'rejected') => {
+      const sha256 = createHash('sha256').update('retries: 3\n').digest('hex');
+      const namespaces = new Map([[name, { state, release: 1n, sha256 }]]);
+      const row = { sdk: '1', labels: {}, address: undefined, startedAt: 1, namespaces };
+      await world.client.kv.put(instanceKey({ env: 'prod', app, instance: 'pod' }), encodeInstance(row));
+      await world.conclave.settle();
+    };
+    const counted = vi.spyOn(world.center.app.get(Readership), 'among');
+    await report('shop', 'shop/main', 'applied');
+    await report('platform', 'platform/pub', 'applied');
+    expect(await issuesOf(root)).toEqual([]);
+    expect(counted).not.toHaveBeenCalled();
+    await report('platform', 'platform/pub', 'rejected');
+    expect(await issuesOf(root)).toMatchObject([{ kind: 'release', app: 'platform', state: 'rejected' }]);
+    expect(await issuesOf()).toEqual([]);
+    await report('platform', 'platform/pub', 'applied');
+    await world.publish('shop/main', 'retries: 4\n');
+    expect(await issuesOf(root)).toMatchObject([{ kind: 'release', app: 'shop', state: 'pending' }]);
+  });
+
+  it('lists a suspended purge for the viewers of its object, and a failing webhook for root', async () => {
+    const deleted = { state: 'suspended', object: { kind: 'app', app: 'old' } } as DeletedObject;
+    const hook = (name: string, state: string) => ({ name, delivery: { state } }) as Webhook;
+    vi.spyOn(world.center.app.get(DeletionService), 'list').mockImplementation((by) =>
+      Promise.resolve(by === responder ? [] : [deleted, { ...deleted, state: 'waiting' }]),
+    );
+    const hooks = [hook('a', 'ok'), hook('b', 'retrying'), hook('c', 'failed')];
+    vi.spyOn(world.center.app.get(WebhookService), 'list').mockResolvedValue(hooks);
+    expect((await status.read(Principal.anybody)).store).toMatchObject([
+      { kind: 'webhook', name: 'b', severity: 'warning' },
+      { kind: 'webhook', name: 'c', severity: 'error' },
+      { kind: 'purge', object: deleted.object },
+    ]);
+    expect((await status.read(responder)).store).toEqual([]);
   });
 
   it('gives no all-clear for an unknown environment', async () => {
