@@ -8,7 +8,7 @@ import { read } from '../center.js';
 import { CleartextNotice } from '../declared/key-warnings.js';
 import { MaskedText } from '../declared/masked-text.js';
 import { AppTabs, useIsViewer } from '../home/app-tabs.js';
-import { useAppName } from '../home/home-queries.js';
+import { aboutReleases, StatusErrors } from '../overview/status-errors.js';
 import { AppSettings } from '../lifecycle/app-settings.js';
 import { Author } from '../parts/author.js';
 import { Failure, Skeleton } from '../parts/failure.js';
@@ -33,9 +33,11 @@ const publicViews: readonly NamespaceView[] = ['table', 'text'];
 
 /** A namespace has its own title and main action, so it shows the app's tabs without the app's title. */
 export function NamespacePage(): ReactElement {
+  const { env = '', app = '', namespace } = useParams({ strict: false });
   return (
     <>
-      <AppTabs {...useAppName()} />
+      <AppTabs env={env} app={app} />
+      <StatusErrors env={env} concerns={aboutReleases(app, namespace)} />
       <ConfigTab />
     </>
   );

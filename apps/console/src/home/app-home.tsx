@@ -1,6 +1,7 @@
 import './home.css';
 import { Link, Outlet } from '@tanstack/react-router';
 import { Fragment, lazy, type ReactElement, Suspense } from 'react';
+import { StatusErrors } from '../overview/status-errors.js';
 import { RestoreButton } from '../restore/restore-button.js';
 import { useTexts } from '../texts/texts.js';
 import { AppTabs, useIsViewer } from './app-tabs.js';
@@ -32,6 +33,7 @@ export function AppHome(): ReactElement {
         </Link>
         <RestoreButton {...name} />
       </div>
+      <StatusErrors env={name.env} concerns={({ kind, app }) => kind === 'release' && app === name.app} />
       <AppTabs {...name} />
       <Outlet />
     </Fragment>

@@ -16,6 +16,7 @@ import { OutcomeNote, outcomeTones } from '../instances/outcome-note.js';
 import { displayOf } from '../instances/release-state.js';
 import { RestartNote } from '../instances/restart-note.js';
 import { isSame, overriddenOf, takenBy } from '../instances/taking.js';
+import { aboutReleases, StatusErrors } from '../overview/status-errors.js';
 import { Author } from '../parts/author.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { ProgressBar } from '../parts/progress-bar.js';
@@ -86,6 +87,7 @@ export function ReleasedPage() {
       </div>
       <Failure error={back.error} />
       {back.dialog}
+      <StatusErrors env={env} concerns={aboutReleases(app, namespace)} />
       <ReleasedWith name={name} />
       {takers.length + counted === 0 && <div className="panel empty">{say('waitingForInstances')}</div>}
       {running !== undefined && takers.length + counted > 0 && <HowFar progress={running} />}

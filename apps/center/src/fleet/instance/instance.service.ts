@@ -14,6 +14,7 @@ import { type InstanceFilter, Instances } from './instances.js';
 import { type InstanceScope } from './progress.js';
 import { viewFilter } from './report-messages.js';
 import { type Report } from './taken-releases.js';
+import { failedNames } from './troubles.js';
 
 /** The instances and release progress that a caller can view. */
 @Injectable()
@@ -61,6 +62,27 @@ export class InstanceService {
   async troubledProgress(principal: Principal, env: string): Promise<readonly Progress[]> {
     principal.checkAnyRole();
     return this.allProgress(principal, env, undefined, (await this.instances.troubles(env)).namespaces);
+  }
+
+  /**
+   * The progress among missing instances, for each current release that they had failed with. A release that kills its
+   * readers must not look healthy, so it counts until a running instance works or fails with it.
+   */
+  async lostProgress(principal: Principal, env: string): Promise<readonly Progress[]> {
+    const filter = { missing: true, problems: true };
+    const lost = (await this.instances.select({ env, app: undefined }, () => true, filter)).filter(
+      (report) => 'since' in report,
+    );
+    const names = new Set(lost.flatMap(({ row }) => failedNames(row)));
+    if (names.size === 0) return [];
+    const untested = (await this.allProgress(principal, env, undefined, names)).filter(
+      ({ applied, failed, notExercised, unconfirmed = 0 }) =>
+        failed === undefined && applied === (notExercised?.instances ?? 0) + unconfirmed,
+    );
+    const scope = { isNamed: () => false, canView: () => false };
+    return Promise.all(
+      untested.map(({ app, namespace }) => this.instances.progress({ env, app, namespace }, scope, lost)),
+    );
   }
 
   /**

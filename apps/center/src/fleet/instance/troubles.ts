@@ -1,3 +1,4 @@
+import { type InstanceRow } from '@conclave/config-model';
 import { stateOfReport } from './report-states.js';
 import { type InForceByName, type Report, type TakenRelease } from './taken-releases.js';
 
@@ -23,4 +24,17 @@ export function troublesOf(all: readonly Report[], inForce: InForceByName): Trou
 function isSettled({ state, outcome, awaitsRestart }: TakenRelease): boolean {
   const isOpen = outcome?.state === 'failed' || outcome?.state === 'in-progress';
   return state === 'applied' && !isOpen && awaitsRestart === undefined;
+}
+
+/** The namespaces with whose release an instance says that it has failed. A canary's failure is left to its rollout. */
+export function failedNames({ namespaces, restart }: InstanceRow): readonly string[] {
+  const names: string[] = [];
+  for (const [asked, applied] of namespaces) {
+    const hasFailedRestart = restart === 'failed' && applied.state === 'rejected';
+    const documents = [[asked, applied] as const, ...(applied.extends ?? [])];
+    if (documents.some(([, { gray }]) => gray !== undefined)) continue;
+    for (const [name, { outcome }] of documents)
+      if (hasFailedRestart || outcome?.state === 'failed') names.push(name);
+  }
+  return names;
 }

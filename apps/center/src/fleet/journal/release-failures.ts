@@ -1,11 +1,5 @@
 import { compare, op, type StateView } from '@conclave/client';
-import {
-  currentKey,
-  encodeSegment,
-  type InstanceRow,
-  type NamespaceId,
-  parseRef,
-} from '@conclave/config-model';
+import { currentKey, encodeSegment, type NamespaceId, parseRef } from '@conclave/config-model';
 import { Injectable, type OnModuleInit } from '@nestjs/common';
 import { map } from 'rxjs';
 import { audited, centerActor } from '../../platform/audit-log/audit-entry.js';
@@ -16,6 +10,7 @@ import { type LiveRow, LiveRows, ofKind } from '../../platform/store/live-rows.j
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { appPath, fleetRoot } from '../instance/fleet-rows.js';
 import { Instances } from '../instance/instances.js';
+import { failedNames } from '../instance/troubles.js';
 
 /**
  * Audits the first failure of each current release, which also sends it to webhooks. The entry names no instance,
@@ -71,17 +66,4 @@ function suspects({ entries, changed }: StateView<LiveRow>, isFirst: boolean): r
   return ofKind(rows, 'instance').flatMap(({ key, row }) =>
     failedNames(row).map((name) => ({ env: key.id.env, ...parseRef(name) })),
   );
-}
-
-/** A canary's failure is left to its rollout. */
-function failedNames({ namespaces, restart }: InstanceRow): readonly string[] {
-  const names: string[] = [];
-  for (const [asked, applied] of namespaces) {
-    const hasFailedRestart = restart === 'failed' && applied.state === 'rejected';
-    const documents = [[asked, applied] as const, ...(applied.extends ?? [])];
-    if (documents.some(([, { gray }]) => gray !== undefined)) continue;
-    for (const [name, { outcome }] of documents)
-      if (hasFailedRestart || outcome?.state === 'failed') names.push(name);
-  }
-  return names;
 }

@@ -1,4 +1,10 @@
-import { type Approvals, type NamespaceSummary, type Rollout, type StatusIssue } from '@conclave/center-api';
+import {
+  type Approvals,
+  type NamespaceSummary,
+  type NumberedRelease,
+  type Rollout,
+  type StatusIssue,
+} from '@conclave/center-api';
 import { includesRef } from '../../platform/namespace/dependents.js';
 
 const hourMs = 3_600_000;
@@ -44,8 +50,8 @@ export function draftIssues(namespaces: readonly NamespaceSummary[], now: number
 }
 
 /**
- * Active rollouts, aborted ones whose content cannot return to a draft, and failed ones. Those stay for an hour,
- * and then for up to a day, until a user edits, releases or discards their restored drafts.
+ * Active rollouts, aborted ones whose content cannot return to a draft, and failed ones. Those stay until a later
+ * release: for an hour, and then for up to a day, until a user edits or discards their restored drafts.
  */
 export function rolloutIssues(
   rollouts: readonly Rollout[],
@@ -55,6 +61,7 @@ export function rolloutIssues(
   const needsAttention = ({ state, reason, endedAt, startedAt, documents }: Rollout): boolean => {
     if (endedAt === undefined || documents.some(({ frozen }) => frozen?.problem !== undefined)) return true;
     if (state !== 'aborted' || reason?.code === 'user' || now - endedAt > dayMs) return false;
+    if (documents.every((each) => hasRelease(namespaces, each))) return false;
     if (now - endedAt < hourMs) return true;
     const isRetried = rollouts.some(
       (other) => other.startedAt > startedAt && documents.some((name) => includesRef(other.documents, name)),
@@ -70,6 +77,11 @@ export function rolloutIssues(
     severity: rollout.state === 'aborted' ? 'error' : 'warning',
     rollout,
   }));
+}
+
+function hasRelease(namespaces: readonly NamespaceSummary[], planned: NumberedRelease): boolean {
+  const current = namespaces.find((each) => includesRef([planned], each))?.release ?? '0';
+  return BigInt(current) >= BigInt(planned.release);
 }
 
 function firstApp([first]: readonly { readonly app: string }[]): Pick<StatusIssue, 'app'> {

@@ -3,6 +3,7 @@ import {
   instanceProblems,
   type InstancesIssue,
   instanceState,
+  type NumberedRelease,
   outcomeOfRelease,
   type Progress,
   type ReleaseIssue,
@@ -14,20 +15,27 @@ const namedMax = 5;
 /** The other states are listed by namespace, with the release that they are about. */
 const listedStates = ['unhealthy', 'missing', 'from-cache'] as const;
 
-/** An instance that has failed with a release is usually unhealthy too. It is then reported once, as unhealthy. */
+/**
+ * An instance that has failed with a release is usually unhealthy too. It is then reported once, as unhealthy.
+ *
+ * @param lost the progress among missing instances.
+ */
 export function fleetIssues(
   instances: readonly Instance[],
   progress: readonly Progress[],
+  lost: readonly Progress[] = [],
 ): readonly StatusIssue[] {
   const unhealthy = instances.filter((each) => isIn(each, 'unhealthy'));
-  const failing = progress.filter(({ failed = 0 }) => failed > 0);
   return [
     ...listedStates.flatMap((state) => {
       const byApp = new Map<string, Instance[]>();
       for (const each of instances) if (isIn(each, state)) append(byApp, each.app, each);
-      return [...byApp].map(([app, own]) => instancesIssue(app, state, own, failing));
+      return [...byApp].map(([app, own]) => instancesIssue(app, state, own));
     }),
     ...progress.flatMap((each) => releaseIssues(each, each.failed ? countFailed(unhealthy, each) : 0)),
+    ...lost.flatMap((each) =>
+      releaseIssues(each, 0).filter((issue) => issue.kind === 'release' && issue.state === 'failed'),
+    ),
   ];
 }
 
@@ -38,7 +46,19 @@ function isIn(instance: Instance, state: InstancesIssue['state']): boolean {
     : instanceState(instance) === state;
 }
 
-function countFailed(instances: readonly Instance[], release: Progress): number {
+/** It includes the bases of other teams, whose progress the caller cannot read. */
+function releasesFailedOn(instances: readonly Instance[]): NonNullable<InstancesIssue['failedReleases']> {
+  const failed = new Map<string, NumberedRelease>();
+  const used = instances.flatMap(({ namespaces }) =>
+    namespaces.flatMap((each) => [each, ...(each.extends ?? [])]),
+  );
+  for (const { app, namespace, release, outcome, state } of used)
+    if (outcome?.state === 'failed' && release !== undefined && state !== 'pending')
+      failed.set(`${app}/${namespace}`, { app, namespace, release });
+  return [...failed.values()].map((each) => ({ ...each, count: countFailed(instances, each) }));
+}
+
+function countFailed(instances: readonly Instance[], release: NumberedRelease): number {
   return instances.filter(({ namespaces }) =>
     namespaces.some((running) => outcomeOfRelease(running, release)?.state === 'failed'),
   ).length;
@@ -48,17 +68,9 @@ function instancesIssue(
   app: string,
   state: InstancesIssue['state'],
   instances: readonly Instance[],
-  failing: readonly Progress[],
 ): StatusIssue {
   const unhealthy = state === 'unhealthy' ? instances : [];
-  const failedReleases = failing
-    .map((each) => ({
-      app: each.app,
-      namespace: each.namespace,
-      release: each.release,
-      count: countFailed(unhealthy, each),
-    }))
-    .filter(({ count }) => count > 0);
+  const failedReleases = releasesFailedOn(unhealthy);
   return {
     kind: 'instances',
     app,

@@ -89,11 +89,12 @@ export class StatusService {
   }
 
   private async fleet(principal: Principal, env: string): Promise<readonly StatusIssue[]> {
-    const [instances, progress] = await Promise.all([
+    const [instances, progress, lost] = await Promise.all([
       this.instances.list(principal, env, undefined, { missing: true, problems: true }),
       this.instances.troubledProgress(principal, env),
+      this.instances.lostProgress(principal, env),
     ]);
-    return fleetIssues(instances, progress);
+    return fleetIssues(instances, progress, lost);
   }
 
   private async workers(principal: Principal, env: string): Promise<readonly StatusIssue[]> {

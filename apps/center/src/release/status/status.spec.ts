@@ -1,9 +1,17 @@
 import { createHash } from 'node:crypto';
-import { type DeletedObject, type Instance, type Progress, type Webhook } from '@conclave/center-api';
+import {
+  type DeletedObject,
+  type Instance,
+  type NamespaceSummary,
+  type Progress,
+  type Webhook,
+} from '@conclave/center-api';
 import { encodeInstance, instanceKey } from '@conclave/config-model';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { WebhookService } from '../../activity/webhook/webhook.service.js';
 import { DeletionService } from '../../editing/lifecycle/deletion.service.js';
+import { missingKey } from '../../fleet/instance/fleet-rows.js';
+import { encodeMissing } from '../../fleet/instance/missing-report.js';
 import { Principal } from '../../platform/access/principal.js';
 import { Readership } from '../../platform/store/readership.js';
 import { IncidentWorld, responder } from '../../testing/incident-world.js';
@@ -49,6 +57,41 @@ describe('the status', () => {
     const frozen = { format: 'yaml', content: '', problem: 'the newer draft has a syntax error' } as const;
     const blocked = { ...aborted, documents: [{ ...aborted.documents[0]!, frozen }] };
     expect(rolloutIssues([blocked], [], world.now)).toMatchObject([{ kind: 'rollout', severity: 'error' }]);
+    const failed = { ...aborted, reason: { ...aborted.reason!, code: 'unhealthy' } } as typeof aborted;
+    const summary = (release: string) => ({ ...idOf('shop/main'), release }) as unknown as NamespaceSummary;
+    expect(rolloutIssues([failed], [summary('1')], world.now)).toHaveLength(1);
+    expect(rolloutIssues([failed], [summary('2')], world.now), 'after a later release').toEqual([]);
+  });
+
+  it('keeps the failure of a release whose readers have died, until one works or a release follows', async () => {
+    const sha256 = createHash('sha256').update('retries: 3\n').digest('hex');
+    const rowWith = (state: 'failed' | 'working') => {
+      const applied = { state: 'applied', release: 1n, sha256, outcome: { state } } as const;
+      const namespaces = new Map([['platform/pub', applied]]);
+      return { sdk: '1', labels: {}, address: undefined, startedAt: 1, namespaces };
+    };
+    const id = { env: 'prod', app: 'shop', instance: 'pod' };
+    const failures = async () => {
+      await world.conclave.settle();
+      return (await issuesOf(root))?.filter(({ kind }) => kind === 'release');
+    };
+    await world.client.kv.put(
+      missingKey(id),
+      encodeMissing({ id, since: world.now, row: rowWith('failed') }),
+    );
+    const failure = { app: 'platform', namespace: 'pub', release: '1', state: 'failed', count: 1 };
+    expect(await failures()).toMatchObject([failure]);
+    expect(
+      (await issuesOf())?.map(({ kind }) => kind),
+      'for another team',
+    ).toEqual(['instances']);
+    const next = instanceKey({ ...id, instance: 'next' });
+    await world.client.kv.put(next, encodeInstance(rowWith('working')));
+    expect(await failures()).toEqual([]);
+    await world.client.kv.delete(next);
+    expect(await failures()).toMatchObject([failure]);
+    await world.publish('platform/pub', 'retries: 4\n');
+    expect(await failures()).toEqual([]);
   });
 
   it('counts the progress of only those namespaces with which an instance has a problem', async () => {
@@ -115,6 +158,7 @@ it('reports an instance that has failed with a release once', () => {
     failedReleases: [{ ...release, count: 1 }],
   };
   expect(fleetIssues([unhealthy], progress(1))).toMatchObject([issue]);
+  expect(fleetIssues([unhealthy], []), "without the progress of another team's base").toMatchObject([issue]);
   expect(fleetIssues([unhealthy, failed('b', undefined)], progress(2))).toMatchObject([
     issue,
     { kind: 'release', state: 'failed', count: 1 },
