@@ -1,4 +1,4 @@
-import { type Actor, type NamespaceRef } from '@conclave/config-model';
+import { type Actor, type NamespaceRef, refText } from '@conclave/config-model';
 import { type ChangedSetting } from './draft-changes.js';
 import { type ChangedValue, type EffectiveChange, type Int64, type Reach } from './namespace.js';
 import { type Preflight, type PreflightOptions } from './preflight.js';
@@ -44,6 +44,8 @@ export interface ApprovalRequest {
   readonly kind: 'release' | 'rollback' | 'trial' | 'rollout' | 'restore';
   readonly state: ApprovalState;
   readonly documents: readonly ApprovalDocument[];
+  /** The other namespaces that its documents extend. Only an open request in a list has them. */
+  readonly bases?: readonly NamespaceRef[];
   /** For a rollout. */
   readonly plan?: Required<RolloutPlan>;
   /** For a restore. */
@@ -75,7 +77,16 @@ export interface ApprovalDiff {
   readonly instances?: number;
 }
 
+/** What has happened to a namespace of a request, or to a base. `discarded` includes a draft that a rollout has taken. */
+export interface OutdatedCause extends NamespaceRef {
+  readonly change: 'edited' | 'discarded' | 'released';
+  /** The user who last saved an edited draft. */
+  readonly by?: string;
+}
+
 export interface ApprovalReview extends ApprovalRequest {
+  /** For an outdated request, as far as the causes are known. */
+  readonly outdatedBy?: readonly OutdatedCause[];
   /** Empty once the drafts or releases differ from what was requested. */
   readonly diffs: readonly ApprovalDiff[];
   /** For each affected namespace that you can view. */
@@ -117,4 +128,36 @@ export function takesDraft({ kind, state, documents }: ApprovalRequest, draft: N
     kind !== 'restore' &&
     documents.some(({ app, namespace }) => app === draft.app && namespace === draft.namespace)
   );
+}
+
+/** The bases of an open request whose release makes it outdated. */
+export function basesAmong(
+  { bases = [] }: ApprovalRequest,
+  released: readonly NamespaceRef[],
+): readonly NamespaceRef[] {
+  return bases.filter((base) => released.some((each) => refText(each) === refText(base)));
+}
+
+/** What an approval covers in addition to the documents. */
+export type ApprovalTerms = Pick<
+  ApprovalRequest,
+  'kind' | 'plan' | 'target' | 'preflight' | 'allowMissingKeys'
+>;
+
+/** The values that a request's ID binds. An attempt uses the request only if they are equal. */
+export function boundTerms(terms: ApprovalTerms): {
+  readonly change: readonly unknown[];
+  readonly overrides: string | undefined;
+} {
+  return { change: [terms.kind, terms.plan, terms.target], overrides: overridesOf(terms) };
+}
+
+/** A string that is equal for equal overrides; undefined when there are none. */
+export function overridesOf({
+  preflight,
+  allowMissingKeys,
+}: Pick<ApprovalTerms, 'preflight' | 'allowMissingKeys'>): string | undefined {
+  const { override = '', acknowledge = [] } = preflight ?? {};
+  const parts = [override, allowMissingKeys?.trim() ?? '', ...[...new Set(acknowledge)].sort()];
+  return parts.every((part) => part === '') ? undefined : JSON.stringify(parts);
 }

@@ -3,6 +3,7 @@ import {
   type ApprovalReview,
   type ApprovalStep,
   type EmergencyRestore,
+  type OutdatedCause,
   requestPreflightGroupsMax,
   type RestoreOutcome,
 } from '@conclave/center-api';
@@ -13,6 +14,7 @@ import { changedSettingLines, changeLines, counted, effectiveLines } from './cha
 import { type MakeCommand } from './config-command.js';
 import { requireEnv } from './known-names.js';
 import { tooOldFor } from './older-center.js';
+import { requestInUrl, warnOfDependentRequests } from './open-requests.js';
 import { affectedAppLines, enforcementWarning, preflightLines, reportPreflight } from './preflight-flags.js';
 import { exceptionLines, secretText } from './restore-command.js';
 import { type ConfigSession } from './session.js';
@@ -34,7 +36,9 @@ export function addApprovals(
 ): void {
   const group = config.command('approval').description('protect environments, and review their requests');
   const withId = (command: Command): Command =>
-    withEnv(command).argument('<id>', 'request id, or a unique prefix');
+    withEnv(command).argument('<id>', "request id, a unique prefix, or the request's link", (word) =>
+      requestId(command, word),
+    );
   make('enable', "require a second user's approval in an environment; needs root", protect(true), group)
     .argument('<env>', 'environment name')
     .option('--allow-emergency', 'let one releaser restore an earlier state without approval')
@@ -62,6 +66,14 @@ export function addApprovals(
   withEnv(make('review', "mark another user's emergency restore as reviewed", reviewEmergency, group))
     .argument('<id>', 'emergency restore id, or a unique prefix')
     .option('-m, --message <text>', 'comment for the audit log');
+}
+
+/** A link also selects its environment, unless `--env` is given. */
+function requestId(command: Command, word: string): string {
+  const linked = requestInUrl(word);
+  if (linked !== undefined && command.getOptionValueSource('env') !== 'cli')
+    command.setOptionValueWithSource('env', linked.env, 'link');
+  return linked?.id ?? word;
 }
 
 const protect =
@@ -152,6 +164,19 @@ function runLines({ run }: Actor): readonly string[] {
 async function show(session: ConfigSession, id: string): Promise<void> {
   const review = await session.center.approvals.get({ env: session.env, id });
   session.show(review, () => reviewLines(review));
+  if (review.state !== 'outdated') return;
+  const causes = review.outdatedBy?.map(causeText).join('; ') || 'a draft or release has changed';
+  session.terminal.tell(`outdated, because ${causes}`);
+  session.terminal.tell(
+    `a request keeps no copy of its changes; to request approval again, repeat the ${review.kind}`,
+  );
+}
+
+function causeText({ change, by, ...name }: OutdatedCause): string {
+  if (change === 'edited') return `${by} edited the draft of ${refText(name)}`;
+  return change === 'released'
+    ? `${refText(name)} has a newer release`
+    : `the draft of ${refText(name)} was discarded, or is in a rollout`;
 }
 
 const decide =
@@ -163,9 +188,18 @@ const decide =
   ): Promise<void> => {
     const review = await session.center.approvals[action]({ env: session.env, id }, { comment });
     session.show(review, () => reviewLines(review));
+    if (action === 'approve') await warnOfApplying(session, review);
   };
 
+async function warnOfApplying(
+  session: ConfigSession,
+  { kind, state, documents }: ApprovalRequest,
+): Promise<void> {
+  if (kind !== 'trial' && state === 'approved') await warnOfDependentRequests(session, documents);
+}
+
 async function apply(session: ConfigSession, id: string): Promise<void> {
+  await warnOfApplying(session, await session.center.approvals.get({ env: session.env, id }));
   const result = await session.center.approvals.apply({ env: session.env, id });
   // This command has no --check to recommend, and the approval has covered any override.
   if ('preflight' in result) {

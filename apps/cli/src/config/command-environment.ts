@@ -39,6 +39,7 @@ export async function enterEnvironment(session: ConfigSession, command: Command)
 function originOf({ terminal }: ConfigSession, command: Command): string {
   const source = command.getOptionValueSource('env');
   if (source === 'cli') return '';
+  if (source === 'link') return ' (from the link)';
   if (source === 'config') return ' (from the context)';
   return terminal.environment['CONCLAVE_ENV'] === undefined
     ? ' (the default; select another with --env)'

@@ -80,7 +80,7 @@ export async function set(
     if (!(await names.has(name))) editDocument(format ?? 'yaml', '', editsOf(edit));
     await names.make(name, format === undefined ? {} : { format });
   }
-  if (secrets.length === 0) await warnOfRequests(session, name);
+  if (secrets.length === 0) await warnOfRequests(session, [name]);
   const saving =
     secrets.length > 0 ? saveSecrets(session, ref, secrets) : session.center.editDraft(name, edit);
   const draft = await saving.catch((error: unknown) => {
@@ -148,7 +148,7 @@ export async function extend(
     const message = `the draft of ${ref} is invalid or conflicts with a newer release; nothing was changed; review it with conclave config edit`;
     throw new CenterError({ code: 'conflict', message });
   }
-  await warnOfRequests(session, name);
+  await warnOfRequests(session, [name]);
   const saved = await session.center.saveDraft(name, {
     content: draft?.content ?? current?.content ?? '',
     extends: bases.map((base) => formatRef(namespaceOf(base, session.env))),
@@ -171,7 +171,7 @@ export async function edit(
     extension: format === 'text' ? 'txt' : format,
   };
   const seen = { seen: draft?.revision ?? '0', basedOn: current?.release ?? '0' };
-  await warnOfRequests(session, name);
+  await warnOfRequests(session, [name]);
   const saved = await editAndSave(session.terminal, input, (content) =>
     session.center.saveDraft(name, { content, ...seen, ...cleartextField(cleartext) }),
   );
@@ -193,7 +193,7 @@ export async function discard(
     const message = `discarding the draft of ${ref} needs the role editor; nothing was changed`;
     throw new CenterError({ code: 'forbidden', message });
   }
-  await (draft === null ? requireEnv(session, env) : warnOfRequests(session, name));
+  await (draft === null ? requireEnv(session, env) : warnOfRequests(session, [name]));
   if (draft !== null && !dryRun) await center.discardDraft(name, draft.revision);
   const { changes = [], settings = [] } = draft ?? {};
   session.show({ ...name, isDiscarded: draft !== null && !dryRun, changes, settings }, () => [

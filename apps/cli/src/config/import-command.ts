@@ -20,6 +20,7 @@ import { counted } from './changes.js';
 import { cleartextLine } from './declared-command.js';
 import { driftCounts, driftNotices, exitCodeOfDrift, releaseStates } from './import-drift.js';
 import { openSource } from './import-source.js';
+import { warnOfRequests } from './open-requests.js';
 import { progressLines } from './progress.js';
 import { type ConfigSession } from './session.js';
 
@@ -84,6 +85,10 @@ export async function importFiles(
     return reportFailure(terminal, session.isJson, { lines, exitCode: exitCodeOfRejections(plan.rejected) });
   }
   const { dryRun = false } = flags;
+  await warnOfRequests(
+    session,
+    plan.documents.filter(({ outcome }) => outcome !== 'same'),
+  );
   const result = dryRun ? plan : await writeImport(center, plan, progressLines(terminal, 'saved'));
   report(session, result, dryRun);
   const exitCode = exitCodeOfRejections(result.rejected);

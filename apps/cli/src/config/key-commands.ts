@@ -2,6 +2,7 @@ import {
   type AppKeys,
   type DataKeys,
   type KeyringStatus,
+  type NamespaceName,
   type RevealedAppKey,
   type RotatedDataKey,
   type Rewrap,
@@ -9,6 +10,7 @@ import {
 import { exitCodes, UsageError } from '../exit-codes.js';
 import { counted } from './changes.js';
 import { tooOldFor } from './older-center.js';
+import { warnOfRequests } from './open-requests.js';
 import { pipedText } from './secret-commands.js';
 import { type ConfigSession } from './session.js';
 import { namespaceOf } from './words.js';
@@ -45,8 +47,7 @@ export async function exportKeys(session: ConfigSession, ref: string): Promise<v
 /** `conclave config keys rotate` */
 export async function rotateKey(session: ConfigSession, owner: string): Promise<void> {
   const { center, env } = session;
-  if (owner.includes('/'))
-    return showRotation(session, owner, await center.secrets.rotateDataKey(namespaceOf(owner, env)));
+  if (owner.includes('/')) return rotateDataKey(session, owner, (name) => center.secrets.rotateDataKey(name));
   printAppKey(session, await center.secrets.rotateAppKey({ env, app: owner }));
   session.terminal.tell(
     `deploy it as CONCLAVE_SECRET_KEY, then run: conclave config keys retire ${owner} --env ${env}`,
@@ -80,7 +81,7 @@ export async function addReader(session: ConfigSession, ref: string, app: string
 
 /** `conclave config keys remove-reader` */
 export async function removeReader(session: ConfigSession, ref: string, app: string): Promise<void> {
-  showRotation(session, ref, await session.center.secrets.removeReader(namespaceOf(ref, session.env), app));
+  await rotateDataKey(session, ref, (name) => session.center.secrets.removeReader(name, app));
   session.terminal.tell(`${app} could read the present secrets, so change those credentials`);
 }
 
@@ -143,8 +144,15 @@ function showDataKeys(session: ConfigSession, listed: DataKeys): void {
   ]);
 }
 
-function showRotation(session: ConfigSession, ref: string, rotated: RotatedDataKey): void {
+async function rotateDataKey(
+  session: ConfigSession,
+  ref: string,
+  rotate: (name: NamespaceName) => Promise<RotatedDataKey>,
+): Promise<void> {
   const { env } = session;
+  const name = namespaceOf(ref, env);
+  await warnOfRequests(session, [name]);
+  const rotated = await rotate(name);
   session.show(rotated, () => [
     `rotated  ${ref} in '${env}' to ${rotated.id}; ${counted(rotated.reencrypted, 'secret')} encrypted again in the draft`,
     ...(rotated.reencrypted === 0 ? [] : [`to release it: conclave config release ${ref} --env ${env}`]),

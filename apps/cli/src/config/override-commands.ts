@@ -48,7 +48,7 @@ export async function removeOverrides(
         'nothing was changed; see `conclave config override list`',
     );
   }
-  await warnOfRequests(session, name);
+  await warnOfRequests(session, [name]);
   showDraft(session, ref, await center.editDraft(name, { remove }));
   for (const { path } of selected.filter(({ isRedundant }) => !isRedundant))
     terminal.tell(

@@ -89,7 +89,7 @@ export async function promote(
     if (!(error instanceof CenterError) || error.field !== 'overwrite') throw error;
     throw new CenterError({ code: error.code, message: `${error.message} with --overwrite` });
   }
-  if (plan.save !== null) await warnOfRequests(session, namespaceOf(ref, to));
+  if (plan.save !== null) await warnOfRequests(session, [namespaceOf(ref, to)]);
   const draft = dryRun ? null : await applyPromotion(session.center, plan);
   if (draft !== null) reportEncrypted(session, draft);
   const { save, ...result } = maskedComparison(plan, pair);

@@ -12,6 +12,7 @@ import { type Command } from 'commander';
 import { exitCodes, UsageError } from '../exit-codes.js';
 import { changedSettingLines, changeLines, counted, effectiveLines } from './changes.js';
 import { warnOfRelease } from './declared-command.js';
+import { warnOfDependentRequests } from './open-requests.js';
 import {
   preflightArguments,
   type PreflightFlags,
@@ -88,6 +89,7 @@ export async function release(
     const { app, namespace } = namespaceOf(ref, env);
     return { app, namespace, ...(without.length === 0 ? {} : { without }) };
   });
+  await warnOfDependentRequests(session, documents);
   if (plan !== undefined)
     return startRollout(session, { env, documents, comment, dryRun, allowMissingKeys }, plan, options);
   await warnOfRollouts(session, documents);
@@ -129,6 +131,7 @@ export async function rollback(
     comment,
     dryRun,
   };
+  await warnOfDependentRequests(session, [request]);
   await warnOfRollouts(session, [request]);
   const outcome = await withPreflight(session.terminal, preflight, (field) =>
     session.center.rollback({ ...request, ...field }),

@@ -10,6 +10,7 @@ import { type NamespaceRef, refText } from '@conclave/config-model';
 import { exitCodes, UsageError } from '../exit-codes.js';
 import { counted, pathName } from './changes.js';
 import { tooOldFor } from './older-center.js';
+import { warnOfDependentRequests } from './open-requests.js';
 import { affectedAppLines, preflightOptions, reportPreflight } from './preflight-flags.js';
 import { conclude, documentLine, documentLines, type PublishOptions, targetOf } from './release-commands.js';
 import { type WaitTarget } from './release-progress.js';
@@ -45,6 +46,7 @@ export async function restore(session: ConfigSession, app: string, options: Rest
   const preview = await center.incidents.restore({ ...request, dryRun: true }).catch(tooOldFor('restores'));
   session.showLines(previewLines(app, preview));
   warnOfLogins(session, preview);
+  await warnOfDependentRequests(session, preview.documents);
   if (options.dryRun === true || !hasEffect(preview)) {
     reportPreflight(terminal, preview, request.preflight);
     if (preview.documents.length > 0 && request.emergency === undefined)

@@ -11,6 +11,7 @@ import { type NamespaceRef, refText } from '@conclave/config-model';
 import { exitCodes, UsageError } from '../exit-codes.js';
 import { warnOfRelease, warnOfSet } from './declared-command.js';
 import { changeLines, effectiveLines } from './changes.js';
+import { warnOfDependentRequests } from './open-requests.js';
 import { type PreflightFlags, preflightOptions, reportPreflight } from './preflight-flags.js';
 import { awaitRotations, pollIntervalMs, rotationsOf } from './release-progress.js';
 import { nextLines, previewLines, stateLine, statusLines, summaryLine } from './rollout-lines.js';
@@ -154,7 +155,9 @@ export async function promoteRollout(
   { allowMissingKeys, ...flags }: PreflightFlags & Pick<PromoteRollout, 'allowMissingKeys'>,
 ): Promise<void> {
   const overrides = { preflight: preflightOptions(flags), allowMissingKeys };
-  const rollout = await session.center.rollouts.promote(await find(session, name), overrides);
+  const found = await find(session, name);
+  await warnOfDependentRequests(session, found.documents);
+  const rollout = await session.center.rollouts.promote(found, overrides);
   session.show(rollout, () => [summaryLine(rollout), ...nextLines(rollout)]);
 }
 

@@ -39,7 +39,7 @@ export async function saveSecrets(
   ref: string,
   secrets: readonly SecretValue[],
 ): Promise<SavedSecrets['draft']> {
-  await warnOfRequests(session, nameOf(session, ref));
+  await warnOfRequests(session, [nameOf(session, ref)]);
   const { draft, wasReleasedInCleartext } = await session.center.secrets.set(nameOf(session, ref), secrets);
   if (wasReleasedInCleartext) {
     session.terminal.tell(

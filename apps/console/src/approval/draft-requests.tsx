@@ -1,46 +1,48 @@
-import { type ApprovalRequest, type NamespaceName, takesDraft } from '@conclave/center-api';
+import {
+  allows,
+  type ApprovalRequest,
+  type ApprovalTerms,
+  basesAmong,
+  boundTerms,
+  type NamespaceName,
+  takesDraft,
+} from '@conclave/center-api';
+import { type NamespaceRef } from '@conclave/config-model';
+import { useQueries, useQuery } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
 import { type ReactElement, type ReactNode, useState } from 'react';
+import { read } from '../center.js';
 import { isSame } from '../instances/taking.js';
-import { EditLock, useDenial } from '../parts/write-button.js';
+import { nameOf } from '../parts/review.js';
+import { EditLock } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
 import { RequestTitle } from './approval-links.js';
-import { useApprovalsToWatch } from './approval-queries.js';
+import { approvalsQuery, useApprovalsToWatch } from './approval-queries.js';
 
 /** The open requests that take one of these drafts. */
-export function useDraftRequests(env: string, drafts: readonly NamespaceName[]): readonly ApprovalRequest[] {
-  return useApprovalsToWatch(env).requests.filter((request) =>
-    drafts.some((name) => takesDraft(request, name)),
-  );
+export function useDraftRequests(drafts: readonly NamespaceName[]): readonly ApprovalRequest[] {
+  const envs = [...new Set(drafts.map(({ env }) => env))];
+  return useQueries({ queries: envs.map(approvalsQuery) })
+    .flatMap(({ data }) => data?.requests ?? [])
+    .filter((request) => drafts.some((name) => name.env === request.env && takesDraft(request, name)));
 }
-
-type Terms = Pick<ApprovalRequest, 'kind' | 'plan' | 'preflight' | 'includeAborted'>;
 
 /** The open request that an attempt with these drafts and terms would use, instead of creating one. */
 export function useMatchingRequest(
-  env: string,
   drafts: readonly NamespaceName[],
-  terms: Terms,
+  terms: ApprovalTerms,
+  includeAborted = true,
 ): ApprovalRequest | undefined {
-  return useDraftRequests(env, drafts).find(
+  return useDraftRequests(drafts).find(
     (request) =>
-      termsKey(request) === termsKey(terms) &&
+      JSON.stringify(boundTerms(request)) === JSON.stringify(boundTerms(terms)) &&
+      // The center compares the content, which only a release can select from its drafts.
+      (request.kind !== 'release' || (request.includeAborted === true) === includeAborted) &&
       request.documents.length === drafts.length &&
       request.documents.every(
         (each) => each.without === undefined && drafts.some((name) => isSame(each, name)),
       ),
   );
-}
-
-function termsKey({ kind, plan, preflight, includeAborted }: Terms): string {
-  const acknowledged = [...(preflight?.acknowledge ?? [])].sort();
-  return JSON.stringify([
-    kind,
-    plan,
-    preflight?.override,
-    acknowledged,
-    kind === 'release' && includeAborted === true,
-  ]);
 }
 
 export function RequestLink({
@@ -60,9 +62,11 @@ export function RequestLink({
 
 export function RequestNote({
   request,
+  warning,
   children,
 }: {
   readonly request: ApprovalRequest;
+  readonly warning?: string;
   readonly children?: ReactNode;
 }): ReactElement {
   const { say } = useTexts();
@@ -76,7 +80,7 @@ export function RequestNote({
         {' · '}
         {say('approvalRequestedBy', { name: requested.by.name })}
         <br />
-        {say('approvalEditWarning')}
+        {warning ?? say('approvalEditWarning')}
       </span>
       <RequestLink request={request} />
       {children}
@@ -84,17 +88,37 @@ export function RequestNote({
   );
 }
 
-/** Shows the requests for a draft, and keeps its editors locked until the user accepts that an edit voids them. */
-export function RequestedDraft({
-  name,
+/** The open requests that a release of these namespaces makes outdated, because they extend one. */
+export function DependentRequests({
+  env,
+  released,
+}: {
+  readonly env: string;
+  readonly released: readonly NamespaceRef[];
+}): ReactElement[] {
+  const { say } = useTexts();
+  return useApprovalsToWatch(env).requests.flatMap((request) => {
+    const name = basesAmong(request, released).map(nameOf).join(say('comma'));
+    return name === '' ? (
+      []
+    ) : (
+      <RequestNote key={request.id} request={request} warning={say('approvalBaseWarning', { name })} />
+    );
+  });
+}
+
+/** Shows the requests for these drafts, and keeps their editors locked until the user accepts that an edit voids them. */
+export function RequestedDrafts({
+  names,
   children,
 }: {
-  readonly name: NamespaceName;
+  readonly names: readonly NamespaceName[];
   readonly children: ReactNode;
 }): ReactElement {
   const { say } = useTexts();
-  const requests = useDraftRequests(name.env, [name]);
-  const isEditor = useDenial({ role: 'editor', scope: name }) === undefined;
+  const requests = useDraftRequests(names);
+  const { grants = [] } = useQuery(read.session()).data ?? {};
+  const isEditor = names.some((name) => allows(grants, 'editor', name));
   const [accepted, setAccepted] = useState<readonly string[]>([]);
   const isLocked = isEditor && requests.some(({ id }) => !accepted.includes(id));
   return (
@@ -112,9 +136,7 @@ export function RequestedDraft({
           )}
         </RequestNote>
       ))}
-      <EditLock value={isLocked ? { name, reason: say('approvalEditLocked') } : undefined}>
-        {children}
-      </EditLock>
+      <EditLock value={isLocked ? say('approvalEditLocked') : undefined}>{children}</EditLock>
     </>
   );
 }

@@ -6,7 +6,7 @@ import { type ReactElement, useState } from 'react';
 import { center, read } from '../center.js';
 import { PipelineRun } from '../parts/author.js';
 import { Failure, Skeleton } from '../parts/failure.js';
-import { DocumentDiffs } from '../parts/review.js';
+import { DocumentDiffs, nameOf } from '../parts/review.js';
 import { When } from '../parts/when.js';
 import { ReasonButton, useDenial, useNeedsAll } from '../parts/write-button.js';
 import { PreflightResult } from '../preflight/preflight-panel.js';
@@ -15,6 +15,7 @@ import { type Say, useTexts } from '../texts/texts.js';
 import { exact } from '../texts/time.js';
 import { RequestTitle, tones } from './approval-links.js';
 import { reloadApprovals, reviewQuery } from './approval-queries.js';
+import { DependentRequests } from './draft-requests.js';
 
 type Action = 'approve' | 'reject' | 'withdraw' | 'apply';
 
@@ -44,13 +45,14 @@ export function ReviewPage(): ReactElement {
         </div>
         <span className={`chip ${tones[state]}`}>{say(`approvalState_${state}`)}</span>
       </div>
+      {(state === 'pending' || state === 'approved') && review.kind !== 'trial' && (
+        <DependentRequests env={env} released={review.documents} />
+      )}
       <div className="approval">
         <Terms review={review} />
         <div className="panel">
           <h2>{say('whatChanges')}</h2>
-          {diffs.length === 0 && (
-            <div className="empty">{say(state === 'used' ? 'approvalUsed' : 'approvalGone')}</div>
-          )}
+          {diffs.length === 0 && <div className="empty">{emptyText(review, say)}</div>}
           <DocumentDiffs documents={diffs} effective={effective} reach={reach} />
         </div>
         {review.restoreNotes !== undefined && <RestoreNoteList env={env} {...review.restoreNotes} />}
@@ -60,6 +62,16 @@ export function ReviewPage(): ReactElement {
         <Actions key={id} review={review} />
       </div>
     </>
+  );
+}
+
+function emptyText({ state, outdatedBy = [] }: ApprovalReview, say: Say): string {
+  if (state === 'used') return say('approvalUsed');
+  const causes = outdatedBy.map((each) =>
+    say(`approvalOutdated_${each.change}`, { name: nameOf(each), by: each.by }),
+  );
+  return [...(causes.length === 0 ? [say('approvalGone')] : causes), say('approvalNoCopy')].join(
+    say('sentenceGap'),
   );
 }
 

@@ -15,6 +15,7 @@ import {
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { Link, useNavigate, useSearch } from '@tanstack/react-router';
 import { useMemo, useState } from 'react';
+import { RequestedDrafts } from '../approval/draft-requests.js';
 import { center, queries, read } from '../center.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { WriteButton } from '../parts/write-button.js';
@@ -177,10 +178,11 @@ function Promote({ pair, rows, obstacle, onSaved }: PromoteProps) {
   });
   const isReady = obstacle === undefined && rows.length > 0 && (conflicts.length === 0 || overwrite);
   return (
-    <>
+    <RequestedDrafts names={[pair.target]}>
       <div className="row promote">
         <WriteButton
           className={isReady ? 'button primary' : 'button'}
+          needs={{ role: 'editor', scope: pair.target }}
           disabled={!isReady || promoting.isPending}
           onClick={() => promoting.mutate()}
         >
@@ -203,6 +205,6 @@ function Promote({ pair, rows, obstacle, onSaved }: PromoteProps) {
         <Failure error={promoting.error} />
       </div>
       <EncryptedNotice paths={promoting.data?.encrypted} />
-    </>
+    </RequestedDrafts>
   );
 }

@@ -1,6 +1,7 @@
 import { isEnvFile } from '@conclave/config-model';
 import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
+import { RequestedDrafts } from '../approval/draft-requests.js';
 import { center, queries } from '../center.js';
 import { Failure } from '../parts/failure.js';
 import { WriteButton } from '../parts/write-button.js';
@@ -56,7 +57,7 @@ export function ImportArchive({ env, onClose }: { readonly env: string; readonly
   });
   const importing = useMutation({
     mutationFn: async (planned: Preview): Promise<Preview> => {
-      onProgress(0, draftCount(planned));
+      onProgress(0, drafted(planned).length);
       return { ...planned, ...(await (await archives()).writeImport(center(), planned, onProgress)) };
     },
     onSettled: () => queries.invalidateQueries(),
@@ -75,7 +76,7 @@ export function ImportArchive({ env, onClose }: { readonly env: string; readonly
   const shown = importing.data ?? opening.data;
   // A click on the button also applies the field that it leaves. The earlier plan would not encrypt those secrets.
   const isOutdated = opening.variables?.secrets !== choice.secrets;
-  const count = shown === undefined ? 0 : draftCount(shown);
+  const count = shown === undefined ? 0 : drafted(shown).length;
   return (
     <section className="panel" style={{ marginBottom: 16 }} aria-label={say('importTitle')}>
       <div className="head row">
@@ -93,14 +94,16 @@ export function ImportArchive({ env, onClose }: { readonly env: string; readonly
         {opening.isPending && <p role="status">{say('importChecking', progress)}</p>}
         {shown !== undefined && <ImportPreview {...shown} />}
         {shown !== undefined && count > 0 && !importing.isSuccess && (
-          <WriteButton
-            className="button primary"
-            needs={{ role: 'editor', scope: { env } }}
-            disabled={importing.isPending || isOutdated}
-            onClick={() => importing.mutate(shown)}
-          >
-            {importing.isPending ? say('importSaving', progress) : say('importDocuments', { count })}
-          </WriteButton>
+          <RequestedDrafts names={drafted(shown)}>
+            <WriteButton
+              className="button primary"
+              needs={{ role: 'editor', scope: { env } }}
+              disabled={importing.isPending || isOutdated}
+              onClick={() => importing.mutate(shown)}
+            >
+              {importing.isPending ? say('importSaving', progress) : say('importDocuments', { count })}
+            </WriteButton>
+          </RequestedDrafts>
         )}
         {importing.isSuccess && <p role="status">{say('imported', { count })}</p>}
       </div>
@@ -108,8 +111,8 @@ export function ImportArchive({ env, onClose }: { readonly env: string; readonly
   );
 }
 
-function draftCount({ documents }: Preview): number {
-  return documents.filter(({ outcome }) => outcome !== 'same').length;
+function drafted({ documents }: Preview): Preview['documents'] {
+  return documents.filter(({ outcome }) => outcome !== 'same');
 }
 
 function FileButton({

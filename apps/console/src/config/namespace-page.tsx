@@ -3,7 +3,7 @@ import { useQuery } from '@tanstack/react-query';
 import { Link, useParams, useSearch } from '@tanstack/react-router';
 import { lazy, type ReactElement, Suspense, useState } from 'react';
 import { useIsProtected } from '../approval/approval-queries.js';
-import { RequestedDraft } from '../approval/draft-requests.js';
+import { RequestedDrafts } from '../approval/draft-requests.js';
 import { read } from '../center.js';
 import { CleartextNotice } from '../declared/key-warnings.js';
 import { MaskedText } from '../declared/masked-text.js';
@@ -131,7 +131,7 @@ function Namespace(name: Name) {
       <RolloutNotes env={name.env} app={name.app} namespaces={[name.namespace]} />
       {aborted !== undefined && <AbortedNote env={name.env} aborted={aborted} />}
       <TrialNotes trials={trials} states={[state.data]} />
-      <RequestedDraft name={name}>
+      <RequestedDrafts names={[name]}>
         {!isReadOnly && <Overrides {...name} />}
         <Views {...name} views={views} view={view} />
         {isReadOnly && <div className="notice">{say('publicReadOnly', { app: name.app })}</div>}
@@ -160,7 +160,7 @@ function Namespace(name: Name) {
           {view === 'compare' && <CompareView name={name} state={state.data} />}
           {view === 'settings' && <SettingsView name={name} state={state.data} />}
         </Suspense>
-      </RequestedDraft>
+      </RequestedDrafts>
     </div>
   );
 }

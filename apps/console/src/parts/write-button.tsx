@@ -1,5 +1,5 @@
 import './denial.css';
-import { allows, type ConfigRole, type NamespaceName, type Scope } from '@conclave/center-api';
+import { allows, type ConfigRole, type Scope } from '@conclave/center-api';
 import { useQuery } from '@tanstack/react-query';
 import { type ComponentProps, createContext, type HTMLAttributes, type ReactElement, use } from 'react';
 import { read } from '../center.js';
@@ -7,12 +7,10 @@ import { useTexts } from '../texts/texts.js';
 import { useConnection } from './connection.js';
 
 /** The permission that a control requires. The center checks it again. */
-export type Needs = 'root' | { readonly role: ConfigRole; readonly scope: Scope };
+export type Needs = 'root' | { readonly role: ConfigRole; readonly scope: Scope; readonly editsDraft?: true };
 
-/** Disables every control that edits this draft, with the reason. */
-export const EditLock = createContext<{ readonly name: NamespaceName; readonly reason: string } | undefined>(
-  undefined,
-);
+/** The reason why controls that edit a draft are disabled: those that need the role editor, or set `editsDraft`. */
+export const EditLock = createContext<string | undefined>(undefined);
 
 /** What managing an app's tokens and roles requires. */
 export function appAdmin({ env, app }: { readonly env: string; readonly app: string }): Needs {
@@ -34,9 +32,8 @@ export function useDenials(): (needs: Needs | undefined) => string | undefined {
     if (needs === undefined || session === undefined) return undefined;
     if (needs === 'root') return session.isAdministrator === true ? undefined : say('needsRoot');
     const { env = '*', app = '*', namespace = '*' } = needs.scope;
-    const isLocked = lock?.name.env === env && lock.name.app === app && lock.name.namespace === namespace;
-    if (isLocked && needs.role === 'editor') return lock.reason;
-    if (allows(session.grants, needs.role, needs.scope)) return undefined;
+    const editsDraft = needs.role === 'editor' || needs.editsDraft === true;
+    if (allows(session.grants, needs.role, needs.scope)) return editsDraft ? lock : undefined;
     return say('needsRole', { role: needs.role, place: `${env}/${app}/${namespace}` });
   };
 }

@@ -21,11 +21,7 @@ export function ReleaseButton({ env, states, preflight, includeAborted, ...props
   const isProtected = useIsProtected(env);
   const needs = useNeedsAll(useRequestRole(env), states);
   const isReleaser = useDenial(useNeedsAll('releaser', states)) === undefined;
-  const request = useMatchingRequest(env, states, {
-    kind: 'release',
-    preflight,
-    ...(includeAborted && { includeAborted }),
-  });
+  const request = useMatchingRequest(states, { kind: 'release', preflight }, includeAborted);
   const releases = !isProtected || (request?.state === 'approved' && isReleaser);
   // An attempt would release if the request has just been approved. The disabled button also stops Enter.
   if (request !== undefined && !releases) {

@@ -8,7 +8,7 @@ import {
 import { useMutation, useQueries, useQuery } from '@tanstack/react-query';
 import { useNavigate, useParams } from '@tanstack/react-router';
 import { type ReactElement, useState } from 'react';
-import { RequestNote, useDraftRequests } from '../approval/draft-requests.js';
+import { DependentRequests, RequestNote, useDraftRequests } from '../approval/draft-requests.js';
 import { center, queries, read } from '../center.js';
 import { DraftWarnings } from '../declared/key-warnings.js';
 import { takenBy } from '../instances/taking.js';
@@ -75,7 +75,7 @@ function Composer({
     released.map(({ state }) => state),
   );
   const reach = useReach(states, check);
-  const requests = useDraftRequests(env, states);
+  const requests = useDraftRequests(states);
   const changes = drafts.reduce((sum, { count }) => sum + count, 0);
   return (
     <>
@@ -88,6 +88,7 @@ function Composer({
       {requests.map((request) => (
         <RequestNote key={request.id} request={request} />
       ))}
+      <DependentRequests env={env} released={states} />
       <div className="composer">
         <Choice drafted={drafted} left={left} setLeft={setLeft} />
         <div>

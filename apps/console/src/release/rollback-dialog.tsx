@@ -3,6 +3,7 @@ import { type NamespaceRef } from '@conclave/config-model';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { type ReactElement, useState } from 'react';
 import { useIsProtected } from '../approval/approval-queries.js';
+import { DependentRequests } from '../approval/draft-requests.js';
 import { center, read } from '../center.js';
 import { Ask } from '../parts/ask.js';
 import { Failure, Skeleton } from '../parts/failure.js';
@@ -102,6 +103,7 @@ function RollbackDialog({ request, name, isProduction, confirm, onClose }: Dialo
             namespaces={undone.filter((each) => each.app === app).map(({ namespace }) => namespace)}
           />
         ))}
+        <DependentRequests env={env} released={undone} />
         {check.isPending && <Skeleton rows={2} />}
         <Failure error={check.error} />
         {check.data !== undefined && <OutcomeChanges {...check.data} />}

@@ -3,6 +3,7 @@ import { CenterError, type RestoreOverride } from '@conclave/center-api';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { useNavigate } from '@tanstack/react-router';
 import { type ReactElement } from 'react';
+import { RequestedDrafts } from '../approval/draft-requests.js';
 import { center, queries } from '../center.js';
 import { type AppName } from '../home/home-queries.js';
 import { Failure } from '../parts/failure.js';
@@ -38,7 +39,7 @@ export function Overrides({
   // The page itself reports an app that does not exist.
   const hasFailed = error !== null && !(error instanceof CenterError && error.code === 'not-found');
   if (shown.length === 0) return hasFailed ? <p className="notice">{say('overridesNotKnown')}</p> : null;
-  return (
+  const panel = (
     <section className="panel overrides" aria-label={say('overridesTitle')}>
       <div className="head row">
         <div className="grow">
@@ -73,6 +74,14 @@ export function Overrides({
         ))}
       </div>
     </section>
+  );
+  // The page of a namespace locks its draft itself.
+  return namespace === undefined ? (
+    <RequestedDrafts names={shown.map((each) => ({ env, app, namespace: each.namespace }))}>
+      {panel}
+    </RequestedDrafts>
+  ) : (
+    panel
   );
 }
 

@@ -9,6 +9,7 @@ import {
 import { keepPreviousData, useMutation, useQuery, type UseQueryResult } from '@tanstack/react-query';
 import { type ReactElement, useEffect, useRef, useState } from 'react';
 import { approvalsQuery, reloadApprovals } from '../approval/approval-queries.js';
+import { DependentRequests } from '../approval/draft-requests.js';
 import { center } from '../center.js';
 import { type AppName } from '../home/home-queries.js';
 import { Ask } from '../parts/ask.js';
@@ -92,6 +93,7 @@ function Plan({
       {isTooShort && <p>{say('restoreTooShort')}</p>}
       <Failure error={error} {...(!isTooShort && { retry })} />
       {data !== undefined && <RestorePreview plan={data} {...{ secrets, setSecrets }} />}
+      <DependentRequests env={env} released={data?.documents ?? []} />
       <Confirmation {...{ request, preview, isTyping }} {...outcomes} />
     </>
   );

@@ -152,7 +152,7 @@ function StartButton({ release: { env, states }, terms, ...button }: StartProps)
   const { say } = useTexts();
   const isProtected = useIsProtected(env);
   const isReleaser = useDenial(useNeedsAll('releaser', states)) === undefined;
-  const request = useMatchingRequest(env, states, { kind: 'rollout', ...terms });
+  const request = useMatchingRequest(states, { kind: 'rollout', ...terms });
   const starts = !isProtected || (request?.state === 'approved' && isReleaser);
   if (request !== undefined && !starts) return <RequestLink request={request} isPrimary />;
   return (

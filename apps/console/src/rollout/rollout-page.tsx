@@ -3,6 +3,7 @@ import { type PromoteRollout, type Rollout } from '@conclave/center-api';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { Link, useParams } from '@tanstack/react-router';
 import { type ReactElement, useState } from 'react';
+import { DependentRequests } from '../approval/draft-requests.js';
 import { center } from '../center.js';
 import { Ask } from '../parts/ask.js';
 import { Author } from '../parts/author.js';
@@ -48,6 +49,7 @@ export function RolloutPage() {
         </div>
       </div>
       <Failure error={error} retry={() => void refetch()} />
+      {isActive(rollout) && <DependentRequests env={env} released={rollout.documents} />}
       <div className="panel">
         <div className="list">
           <div role="status">

@@ -128,7 +128,7 @@ function DataKey({ name }: Named) {
   const actions: readonly KeyAction[] = [
     {
       label: say('dataKeyRotate'),
-      needs: admin,
+      needs: { ...admin, editsDraft: true },
       run: () => secrets.rotateDataKey(name).then(() => undefined),
     },
     {

@@ -1,6 +1,7 @@
 import {
   type ApprovalReview,
   CenterError,
+  overridesOf,
   type Preflight,
   type PreflightGroup,
   requestPreflightGroupsMax,
@@ -29,7 +30,6 @@ import {
   encodeRequest,
   isOpen,
   namespacesOf,
-  overridesOf,
   requestEvent,
   requestIds,
   requestKey,

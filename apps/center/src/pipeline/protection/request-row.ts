@@ -1,5 +1,11 @@
 import { createHash } from 'node:crypto';
-import { type ApprovalRequest, type ApprovalState, type Preflight } from '@conclave/center-api';
+import {
+  type ApprovalRequest,
+  type ApprovalState,
+  type ApprovalTerms,
+  boundTerms,
+  type Preflight,
+} from '@conclave/center-api';
 import { currentKey, encodeSegment, formatRef, type NamespaceId } from '@conclave/config-model';
 import { type AuditEvent } from '../../platform/audit-log/audit-events.js';
 import { type RowSource } from '../../platform/namespace/sharing.js';
@@ -11,11 +17,7 @@ export interface RequestRow extends Omit<ApprovalRequest, 'state'> {
   readonly preflightResult?: Preflight | undefined;
 }
 
-/** What an approval covers in addition to the documents. */
-export type Terms = Pick<
-  RequestRow,
-  'env' | 'kind' | 'plan' | 'target' | 'restore' | 'preflight' | 'allowMissingKeys'
->;
+export type Terms = ApprovalTerms & Pick<RequestRow, 'env' | 'restore'>;
 
 export const requestLifetimeMs = 7 * 86_400_000;
 
@@ -65,7 +67,8 @@ export async function requestIds(
   terms: Terms,
   documents: readonly DocumentToRelease[],
 ): Promise<readonly [string, ...string[]]> {
-  const { env, kind, plan, target } = terms;
+  const { env } = terms;
+  const { change, overrides } = boundTerms(terms);
   const parts = documents.map(async (document) => {
     const { id, format, content, extends: bases, seenCurrent, restores, plannedContent = content } = document;
     const baseRows = await Promise.all(bases.map((base) => reads.get(currentKey({ ...base, env }))));
@@ -81,19 +84,8 @@ export async function requestIds(
       text,
     ]);
   });
-  const bound = [env, kind, plan, target, (await Promise.all(parts)).sort()];
-  const overrides = overridesOf(terms);
+  const bound = [env, ...change, (await Promise.all(parts)).sort()];
   return overrides === undefined ? [hashOf(bound)] : [hashOf([...bound, overrides]), hashOf(bound)];
-}
-
-/** A string that is equal for equal overrides; undefined when there are none. */
-export function overridesOf({
-  preflight,
-  allowMissingKeys,
-}: Pick<Terms, 'preflight' | 'allowMissingKeys'>): string | undefined {
-  const { override = '', acknowledge = [] } = preflight ?? {};
-  const parts = [override, allowMissingKeys?.trim() ?? '', ...[...new Set(acknowledge)].sort()];
-  return parts.every((part) => part === '') ? undefined : JSON.stringify(parts);
 }
 
 function hashOf(bound: readonly unknown[]): string {

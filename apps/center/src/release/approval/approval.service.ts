@@ -32,10 +32,15 @@ import { StoreWriter } from '../../platform/store/store-writer.js';
 import { EmergencyService } from '../restore/emergency.service.js';
 import { RestoreLimits } from '../restore/restore-limits.js';
 import { RestorePlanner } from '../restore/restore-planner.js';
-import { requestedChange, type RequestedDocument } from './requested-change.js';
+import { basesOf, outdatedCauses, requestedChange, type RequestedDocument } from './requested-change.js';
 import { UnapprovedReleases } from './unapproved-releases.js';
 
 type RequestName = Pick<RequestRow, 'env' | 'id'>;
+
+interface StoredRequest {
+  readonly row: RequestRow;
+  readonly revision: Revision;
+}
 
 const decisions = {
   approved: { from: ['pending'], action: 'approval-granted' },
@@ -104,15 +109,21 @@ export class ApprovalService {
       .sort((a, b) => b.requested.at - a.requested.at);
     const requests = rows.map(async (stored): Promise<ApprovalRequest> => {
       const row = { ...(await this.gate.current(stored)), preflightResult: undefined };
-      const isOutdated = isOpen(row) && (await requestedChange(this.client, this.planner, row)) === undefined;
-      return isOutdated ? { ...row, state: 'outdated' } : row;
+      if (!isOpen(row)) return row;
+      const change = await requestedChange(this.client, this.planner, row);
+      if (change === undefined) return { ...row, state: 'outdated' };
+      const bases = basesOf(
+        row,
+        change.map(({ document }) => document),
+      );
+      return bases.length === 0 ? row : { ...row, bases };
     });
     return Promise.all(requests);
   }
 
   /** @throws CenterError `not-found` (rejects), also for a request that the caller cannot view completely. */
   async get(principal: Principal, name: RequestName): Promise<ApprovalReview> {
-    return this.review(principal, (await this.find(principal, name)).row);
+    return this.review(principal, await this.find(principal, name));
   }
 
   /** Repeating a decision succeeds and changes nothing. */
@@ -125,7 +136,7 @@ export class ApprovalService {
     const { row, revision } = await this.find(principal, name);
     principal.check(state === 'withdrawn' ? 'editor' : 'releaser', namespacesOf(row));
     if (principal.user === undefined) throw noLogin(row.env);
-    const review = await this.review(principal, row);
+    const review = await this.review(principal, { row, revision });
     checkDecider(principal, review, state);
     if (review.state === state) return review;
     const { from, action } = decisions[state];
@@ -150,11 +161,18 @@ export class ApprovalService {
 
   private async review(
     principal: Principal,
-    { preflightResult, ...row }: RequestRow,
+    { row: { preflightResult, ...row }, revision }: StoredRequest,
   ): Promise<ApprovalReview> {
     const { env } = row;
     const change = await requestedChange(this.client, this.planner, row);
-    if (change === undefined) return { ...row, state: isOpen(row) ? 'outdated' : row.state, diffs: [] };
+    if (change === undefined && !isOpen(row)) return { ...row, diffs: [] };
+    if (change === undefined)
+      return {
+        ...row,
+        state: 'outdated',
+        diffs: [],
+        outdatedBy: await outdatedCauses(this.client, row, revision),
+      };
     const documents = await Promise.all(change.map((each) => this.asReleased(each)));
     const diffs = change.map(async ({ stored }, at): Promise<ApprovalDiff> => {
       const { app, namespace } = stored.id;
@@ -195,10 +213,7 @@ export class ApprovalService {
     return { ...document, content: await this.secrets.restored(stored, document, 'review') };
   }
 
-  private async find(
-    principal: Principal,
-    name: RequestName,
-  ): Promise<{ row: RequestRow; revision: Revision }> {
+  private async find(principal: Principal, name: RequestName): Promise<StoredRequest> {
     principal.checkAnyRole();
     const { entries } = await this.client.kv.range(requestKey(name), { prefix: true });
     const candidates = entries.flatMap(({ text, modRevision: revision }) => {

@@ -1,7 +1,9 @@
-import { type ApprovalDocument, CenterError } from '@conclave/center-api';
-import { ConfigModelError } from '@conclave/config-model';
-import { requestIds, type RequestRow } from '../../pipeline/protection/request-row.js';
+import { type ApprovalDocument, CenterError, type OutdatedCause } from '@conclave/center-api';
+import { type Revision } from '@conclave/client';
+import { ConfigModelError, currentKey, formatRef, type NamespaceRef } from '@conclave/config-model';
+import { namespacesOf, requestIds, type RequestRow } from '../../pipeline/protection/request-row.js';
 import { type DocumentToRelease } from '../../pipeline/publishing/release-request.js';
+import { includesRef } from '../../platform/namespace/dependents.js';
 import {
   readNamespace,
   readRelease,
@@ -34,6 +36,43 @@ export async function requestedChange(
     if (error instanceof CenterError || error instanceof ConfigModelError) return undefined;
     throw error;
   }
+}
+
+/** The namespaces outside a request that these versions of its documents extend. */
+export function basesOf(
+  { documents }: RequestRow,
+  versions: readonly Pick<DocumentToRelease, 'extends'>[],
+): readonly NamespaceRef[] {
+  const bases = versions.flatMap((each) => each.extends).filter((base) => !includesRef(documents, base));
+  return [
+    ...new Map(
+      bases.map(({ app, namespace }) => [formatRef({ app, namespace }), { app, namespace }]),
+    ).values(),
+  ];
+}
+
+/** @param since the revision of an open request's row, at which the request was still valid. */
+export async function outdatedCauses(
+  client: StoreClient,
+  row: RequestRow,
+  since: Revision,
+): Promise<readonly OutdatedCause[]> {
+  const usesDrafts = row.kind !== 'rollback' && row.kind !== 'restore';
+  const all = await Promise.all(
+    namespacesOf(row).map((id) => readNamespace(client, id, { includesDeleted: true })),
+  );
+  const causes = all.flatMap(({ id: { app, namespace }, current, draft }): OutdatedCause[] => {
+    if ((current?.revision ?? 0n) > since) return [{ app, namespace, change: 'released' }];
+    if (!usesDrafts) return [];
+    if (draft === undefined) return [{ app, namespace, change: 'discarded' }];
+    return draft.revision > since ? [{ app, namespace, change: 'edited', by: draft.row.savedBy.name }] : [];
+  });
+  const versions = all.flatMap(({ current, draft }) => (usesDrafts ? draft : current)?.row ?? []);
+  for (const base of basesOf(row, versions)) {
+    const entry = await client.kv.get(currentKey({ ...base, env: row.env }));
+    if ((entry?.modRevision ?? 0n) > since) causes.push({ ...base, change: 'released' });
+  }
+  return causes;
 }
 
 async function rebuild(

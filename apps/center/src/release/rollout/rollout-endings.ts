@@ -1,9 +1,8 @@
-import { type PromoteRollout } from '@conclave/center-api';
+import { overridesOf, type PromoteRollout } from '@conclave/center-api';
 import { type Comparison, op, type Operation } from '@conclave/client';
 import { formatRef, type Actor } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { Instances } from '../../fleet/instance/instances.js';
-import { overridesOf } from '../../pipeline/protection/request-row.js';
 import { type Promotion, type Releaser } from '../../pipeline/publishing/candidate.js';
 import { ReleasePipeline } from '../../pipeline/publishing/release-pipeline.js';
 import { ReleaseConflictError, type ReleaseRequest } from '../../pipeline/publishing/release-request.js';
