@@ -4,7 +4,7 @@ export interface PreflightOptions {
   readonly block?: boolean;
   /** Releases despite all rejections and missing responses. The value is the reason, which the audit log records. */
   readonly override?: string;
-  /** Other apps whose rejections you accept. The audit log records them. */
+  /** Other apps whose rejections you accept; `:hidden` means those that you cannot view. The audit log records them. */
   readonly acknowledge?: readonly string[];
   /**
    * Lets a dry run try the resources that have opted in, as a release does that rejections would block. Each attempt
@@ -50,7 +50,10 @@ export type NotCheckedReason =
 
 /** Instances of one app with the same build, keys, namespaces and overridden paths. Two are asked, and more if those are silent. */
 export interface PreflightGroup {
+  /** `:hidden` for an app that you cannot view. `acknowledge` accepts it like a name. */
   readonly app: string;
+  /** Distinguishes the apps that you cannot view, within this result. */
+  readonly hiddenIndex?: number;
   /** True when the release has no namespace of this app. Its rejection needs only an acknowledgement. */
   readonly isOtherApp: boolean;
   /** 0 for the declared types of a build that does not run, or cannot be asked. */

@@ -82,22 +82,40 @@ function fingerprint({ path, before, after, isSecret, secretChange }: LeafChange
 export const requestPreflightGroupsMax = 20;
 
 /** `apps` is set where the group stands for several apps. Name them only if the user must acknowledge them. */
-export type MergedPreflightGroup = PreflightGroup & { readonly apps?: readonly string[] };
+export type MergedPreflightGroup = PreflightGroup & {
+  readonly apps?: readonly string[];
+  /** The number of apps, where the group stands for apps that the user cannot view. */
+  readonly hiddenApps?: number;
+};
+
+/** Stands for the apps that the user cannot view, in preflight results and in `acknowledge`. */
+export const hiddenApp = ':hidden';
+
+export function hiddenAppCount(groups: readonly PreflightGroup[]): number {
+  return new Set(groups.flatMap(({ hiddenIndex }) => hiddenIndex ?? [])).size;
+}
 
 /** Up to this many apps are easier to read in rows of their own, which also name builds and namespaces. */
 const separateAppsMax = 3;
 
-/** Merges the equal preflight results of many other apps. Merged groups come last, rejections first among them. */
+/** Merges the equal preflight results of hidden apps, and of many other apps. Merged groups come last, rejections first among them. */
 export function mergedPreflightGroups(groups: readonly PreflightGroup[]): readonly MergedPreflightGroup[] {
   const alike = new Map<string, PreflightGroup[]>();
   for (const group of groups.filter(({ isOtherApp }) => isOtherApp)) {
-    const key = JSON.stringify({ ...anonymous(group), app: '', instances: group.instances > 0 });
+    const key = JSON.stringify({
+      ...anonymous(group),
+      app: '',
+      hiddenIndex: isHidden(group),
+      instances: group.instances > 0,
+    });
     alike.set(key, [...(alike.get(key) ?? []), group]);
   }
-  const many = [...alike.values()].filter((each) => appsOf(each).length > separateAppsMax);
+  const many = [...alike.values()].filter(
+    (each) => each.some(isHidden) || appsOf(each).length > separateAppsMax,
+  );
   const merged = many.map((each) => ({
     ...anonymous(each[0]!),
-    apps: appsOf(each),
+    ...(each.some(isHidden) ? { hiddenApps: hiddenAppCount(each) } : { apps: appsOf(each) }),
     instances: each.reduce((sum, { instances }) => sum + instances, 0),
   }));
   const replaced = new Set(many.flat());
@@ -105,6 +123,10 @@ export function mergedPreflightGroups(groups: readonly PreflightGroup[]): readon
     ...groups.filter((group) => !replaced.has(group)),
     ...merged.sort((a, b) => Number(b.state === 'rejected') - Number(a.state === 'rejected')),
   ];
+}
+
+function isHidden({ hiddenIndex }: PreflightGroup): boolean {
+  return hiddenIndex !== undefined;
 }
 
 function appsOf(groups: readonly PreflightGroup[]): readonly string[] {

@@ -1,5 +1,6 @@
 import {
   CenterError,
+  hiddenApp,
   type MergedPreflightGroup,
   mergedPreflightGroups,
   type NotCheckedReason,
@@ -56,7 +57,7 @@ export function overrideArguments(command: Command): Command {
     )
     .option(
       '--acknowledge <app>',
-      'continue despite rejections by this other app; repeatable',
+      `continue despite rejections by this other app, or by those that you cannot view with ${hiddenApp}; repeatable`,
       (app, apps?: string[]) => [...(apps ?? []), app],
     );
 }
@@ -94,15 +95,18 @@ export function preflightLines({ state, groups }: Preflight): readonly string[] 
   return [`preflight: ${state.replace('-', ' ')}`, ...mergedPreflightGroups(groups).flatMap(groupLines)];
 }
 
-/** The caller may be unable to view these apps' effective changes. */
+/** These apps may read the namespaces directly, without an effective change. The reach counts hidden ones. */
 export function affectedAppLines(preflight: Preflight | undefined): readonly string[] {
-  const apps = new Set(preflight?.groups.filter(({ isOtherApp }) => isOtherApp).map(({ app }) => app));
+  const apps = new Set(
+    preflight?.groups.filter(({ isOtherApp, app }) => isOtherApp && app !== hiddenApp).map(({ app }) => app),
+  );
   return [...apps].map((app) => `affects  ${app}: it uses these namespaces, so its values can change too`);
 }
 
 function groupLines({
   app,
   apps,
+  hiddenApps,
   build,
   instances,
   state,
@@ -113,9 +117,12 @@ function groupLines({
   uncheckedKeys,
   resources = [],
 }: MergedPreflightGroup): readonly string[] {
-  const blocking =
-    apps !== undefined && (state === 'rejected' || isRequired === true) ? ` (${apps.join(', ')})` : '';
-  const subject = apps === undefined ? app : counted(apps.length, 'app') + blocking;
+  const blocking = state === 'rejected' || isRequired === true ? ` (${(apps ?? [app]).join(', ')})` : '';
+  const several =
+    hiddenApps === undefined
+      ? apps && counted(apps.length, 'app')
+      : `${counted(hiddenApps, 'app')} that you cannot view`;
+  const subject = several === undefined ? app : several + blocking;
   const name = build === undefined ? subject : `${subject}, build ${build}`;
   const isHidden = state === 'rejected' && !violations.some(({ isNew }) => isNew);
   return [
@@ -126,7 +133,7 @@ function groupLines({
         `    ${namespace === undefined ? '' : `${namespace}: `}${message}${isNew ? '' : ' (also in the current release)'}`,
     ),
     ...(isHidden
-      ? [`    only viewers of ${apps === undefined ? app : 'these apps'} can see the message`]
+      ? [`    only viewers of ${several === undefined ? app : 'these apps'} can see the message`]
       : []),
     ...resources.flatMap(resourceLines),
     ...(restartKeys === undefined ? [] : [`    ${restartText(restartKeys)}`]),

@@ -1,5 +1,5 @@
 import './approval.css';
-import { type ApprovalReview, type ApprovalStep } from '@conclave/center-api';
+import { type ApprovalReview, type ApprovalStep, hiddenApp } from '@conclave/center-api';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { useNavigate, useParams } from '@tanstack/react-router';
 import { type ReactElement, useState } from 'react';
@@ -82,7 +82,9 @@ function Terms({ review }: { readonly review: ApprovalReview }): ReactElement {
   const labels = Object.entries(plan?.labels ?? {})
     .map(([name, values]) => `${name}=${values.join('|')}`)
     .join(say('comma'));
-  const acknowledged = preflight?.acknowledge?.join(say('comma'));
+  const acknowledged = preflight?.acknowledge
+    ?.map((app) => (app === hiddenApp ? say('approvalHiddenApps') : app))
+    .join(say('comma'));
   const terms = [
     editors.length > 0 && say('approvalEditedBy', { name: editors.join(say('comma')) }),
     restore && say('restoreRequested', { app: restore.app, time: exact(restore.at, language) }),

@@ -1,5 +1,7 @@
 import './preflight.css';
 import {
+  hiddenApp,
+  hiddenAppCount,
   type MergedPreflightGroup,
   mergedPreflightGroups,
   type Preflight,
@@ -128,17 +130,23 @@ export function PreflightResult({
 
 function Group({ group }: { readonly group: MergedPreflightGroup }) {
   const { say } = useTexts();
-  const app = group.apps === undefined ? group.app : say('appCount', { count: group.apps.length });
-  const { apps, build, instances, state, reason, checkedBy, violations, isRequired } = group;
+  const { apps, hiddenApps, build, instances, state, reason, checkedBy, violations, isRequired } = group;
+  const several =
+    hiddenApps === undefined
+      ? apps && say('appCount', { count: apps.length })
+      : say('hiddenAppCount', { count: hiddenApps });
+  const app = several ?? group.app;
   const restartPaths = group.restartKeys && [...new Set(group.restartKeys.map(({ path }) => path))];
   const uncheckedPaths = group.uncheckedKeys && [...new Set(group.uncheckedKeys.map(({ path }) => path))];
   const size = instances === 0 ? say('preflightDeclared') : say('instanceCount', { count: instances });
   const names = [app, build && say('preflightBuild', { build }), size];
   const notes = [
-    group.isOtherApp && apps === undefined && say('preflightOtherApp'),
+    group.isOtherApp && several === undefined && say('preflightOtherApp'),
     reason && say(`preflightReason_${reason}`),
     isRequired && say('preflightRequired'),
-    state === 'rejected' && !violations.some(({ isNew }) => isNew) && say('preflightHidden', { app }),
+    state === 'rejected' &&
+      !violations.some(({ isNew }) => isNew) &&
+      (several === undefined ? say('preflightHidden', { app }) : say('preflightHiddenSeveral')),
     reason === undefined &&
       checkedBy.length > 0 &&
       say('preflightBy', { instances: checkedBy.join(say('listSeparator')) }),
@@ -221,7 +229,11 @@ function Acceptance({
             checked={acknowledge.includes(app)}
             onChange={({ target }) => toggle(app, target.checked)}
           />
-          {say(rejecting.includes(app) ? 'preflightAcknowledge' : 'preflightAcknowledgeSilence', { app })}
+          {app === hiddenApp
+            ? say('preflightAcknowledgeHidden', {
+                apps: say('hiddenAppCount', { count: hiddenAppCount(blocking) }),
+              })
+            : say(rejecting.includes(app) ? 'preflightAcknowledge' : 'preflightAcknowledgeSilence', { app })}
         </label>
       ))}
     </div>

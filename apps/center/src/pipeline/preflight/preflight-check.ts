@@ -9,7 +9,8 @@ import { protectionKey } from '../protection/protections.js';
 import { type Candidate, type Proposal } from '../publishing/candidate.js';
 import { type Clearance, type DocumentToRelease } from '../publishing/release-request.js';
 import { GroupChecks } from './group-checks.js';
-import { blockedError, isAccepted, isSilent, obstacles, stateOf } from './preflight-result.js';
+import { HiddenApps } from './hidden-apps.js';
+import { blockedError, isSilent, obstacles, openObstacles, stateOf } from './preflight-result.js';
 import { ResourceChecks, type UntriedReason } from './resource-checks.js';
 
 /**
@@ -48,7 +49,7 @@ export class PreflightCheck {
     if (!hasResources) return this.conclude(candidate, groups, isRequired);
     this.checked.set(candidate, { groups, isRequired });
     const untried = await whyUntried(candidate, preflight.block === true || isRequired);
-    const isObstructed = obstacles(groups).some((group) => !isAccepted(group, preflight));
+    const isObstructed = openObstacles(proposal, groups).length > 0;
     if (untried === undefined && preflight.isDryRun === true && !isObstructed) return this.connect(candidate);
     const listed = groups.map((group) => this.resources.untried(proposal, group, untried ?? 'not-requested'));
     this.conclude(candidate, listed, isRequired);
@@ -94,8 +95,9 @@ export class PreflightCheck {
 
   private conclude(candidate: Candidate, groups: readonly PreflightGroup[], isRequired: boolean): void {
     const { proposal } = candidate;
-    const { preflight = {} } = proposal;
-    const open = obstacles(groups).filter((group) => !isAccepted(group, preflight));
+    const { caller, env, preflight = {} } = proposal;
+    const hidden = new HiddenApps(caller, env);
+    const open = openObstacles(proposal, groups);
     const isBlocked = open.length > 0 && (preflight.block === true || isRequired);
     candidate.preflight = {
       state: stateOf(groups),
@@ -103,11 +105,11 @@ export class PreflightCheck {
       ...(isRequired && { isEnforced: true }),
       groups,
     };
-    preflight.onResult?.(candidate.preflight);
-    if (isBlocked && preflight.isDryRun !== true) throw blockedError(open);
+    preflight.onResult?.({ ...candidate.preflight, groups: hidden.inGroups(groups) }, groups);
+    if (isBlocked && preflight.isDryRun !== true) throw blockedError(hidden.inGroups(open));
     this.accepted.set(
       proposal,
-      obstacles(groups).filter((group) => isAccepted(group, preflight)),
+      obstacles(groups).filter((group) => !open.includes(group)),
     );
   }
 

@@ -1,5 +1,7 @@
 import {
   CenterError,
+  hiddenApp,
+  hiddenAppCount,
   type NotCheckedReason,
   type Preflight,
   type PreflightGroup,
@@ -10,6 +12,7 @@ import { refOf } from '../../fleet/instance/report-messages.js';
 import { type RoleHolder } from '../../platform/namespace/sharing.js';
 import { type Proposal } from '../publishing/candidate.js';
 import { type Verdicts } from './check-exchange.js';
+import { HiddenApps } from './hidden-apps.js';
 import { type InstanceGroup } from './instance-groups.js';
 
 /** The number of violations that an error message quotes. */
@@ -110,16 +113,37 @@ export function obstacles(groups: readonly PreflightGroup[]): readonly Preflight
   return groups.filter(({ state, isRequired }) => state === 'rejected' || isRequired === true);
 }
 
-export function isAccepted(
-  { isOtherApp, app }: PreflightGroup,
-  { override, acknowledge = [] }: PreflightOptions,
-): boolean {
-  return override !== undefined || (isOtherApp && acknowledge.includes(app));
+/** The options of a proposal, with the names of the apps that `:hidden` acknowledges among these groups. */
+export function namedOptions(
+  {
+    caller,
+    env,
+    preflight,
+  }: Pick<Proposal, 'caller' | 'env'> & { readonly preflight?: PreflightOptions | undefined },
+  groups: readonly PreflightGroup[] = [],
+): PreflightOptions | undefined {
+  return new HiddenApps(caller, env).named(preflight, obstacles(groups));
 }
 
+/** The obstacles that the proposal neither overrides nor acknowledges. */
+export function openObstacles(
+  proposal: Proposal,
+  groups: readonly PreflightGroup[],
+): readonly PreflightGroup[] {
+  const { override, acknowledge = [] } = namedOptions(proposal, groups) ?? {};
+  if (override !== undefined) return [];
+  return obstacles(groups).filter(({ isOtherApp, app }) => !isOtherApp || !acknowledge.includes(app));
+}
+
+function appsOf(groups: readonly PreflightGroup[]): string {
+  const named = groups.flatMap(({ app, hiddenIndex }) => (hiddenIndex === undefined ? app : []));
+  const count = hiddenAppCount(groups);
+  const hidden = `${count} ${count === 1 ? 'app' : 'apps'} that you cannot view (${hiddenApp})`;
+  return [...new Set(named), ...(count === 0 ? [] : [hidden])].join(', ');
+}
+
+/** @param open without the names of hidden apps. */
 export function blockedError(open: readonly PreflightGroup[]): CenterError {
-  const appsOf = (groups: readonly PreflightGroup[]): string =>
-    [...new Set(groups.map(({ app }) => app))].join(', ');
   const rejections = open.filter(({ state }) => state === 'rejected');
   const isOwn = open.some(({ isOtherApp }) => !isOtherApp);
   const subject = rejections.every(({ instances }) => instances === 0)

@@ -29,7 +29,9 @@ export class PreflightOptionsDto implements PreflightOptions {
   @MaxLength(2_000)
   readonly override?: string;
 
-  @ApiPropertyOptional({ description: 'Other apps whose rejections you accept.' })
+  @ApiPropertyOptional({
+    description: 'Other apps whose rejections you accept; `:hidden` means those that you cannot view.',
+  })
   @IsAbsentOr()
   @IsArray()
   @IsString({ each: true })

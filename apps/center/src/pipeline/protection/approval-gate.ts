@@ -1,6 +1,7 @@
 import {
   type ApprovalReview,
   CenterError,
+  hiddenApp,
   overridesOf,
   type Preflight,
   type PreflightGroup,
@@ -15,6 +16,8 @@ import { LinkedAccounts } from '../../platform/access/linked-accounts.js';
 import { audited } from '../../platform/audit-log/audit-entry.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
+import { HiddenApps } from '../preflight/hidden-apps.js';
+import { namedOptions } from '../preflight/preflight-result.js';
 import { type Candidate, type Proposal } from '../publishing/candidate.js';
 import { type Clearance } from '../publishing/release-request.js';
 import {
@@ -100,8 +103,8 @@ export class ApprovalGate {
     if (!caller.actor.verified) throw noLogin(env);
     if (restore?.emergency !== undefined) return emergencyClearance(proposal, protection);
     if (proposal.isFirstUndo === true) return this.undoClearance(proposal, protection.createRevision);
-    const { block, override, acknowledge } = proposal.preflight ?? {};
-    const terms = {
+    const { block, override, acknowledge } = namedOptions(proposal, candidate.preflight?.groups) ?? {};
+    const terms = await this.asRequested(candidate, {
       env,
       kind,
       plan,
@@ -109,7 +112,7 @@ export class ApprovalGate {
       restore: restore?.target,
       preflight: { block, override, acknowledge },
       allowMissingKeys,
-    };
+    });
     const { id, row, revision } = await this.find(candidate, terms);
     if (row?.state === 'approved') {
       if (!ids.every((each) => caller.may('releaser', each))) throw releaserRequired(row);
@@ -123,6 +126,30 @@ export class ApprovalGate {
     const created = this.rowOf(candidate, terms, id);
     await this.store(created, revision);
     throw approvalRequired(created);
+  }
+
+  /**
+   * A request may acknowledge hidden apps that do not block now. A caller who repeats it cannot name them, so
+   * `:hidden` takes their names from an open request for the same change.
+   */
+  private async asRequested({ reads, proposal }: Candidate, terms: Terms): Promise<Terms> {
+    const { caller, env, documents, preflight } = proposal;
+    if (preflight?.acknowledge?.includes(hiddenApp) !== true) return terms;
+    const hidden = new HiddenApps(caller, env);
+    const needed = terms.preflight?.acknowledge ?? [];
+    const { entries } = await this.client.kv.range(requestKey({ env, id: '' }), { prefix: true });
+    const rows = entries.flatMap(({ text }) => decodeRequest(text, this.clock.wall()) ?? []);
+    for (const row of ['approved', 'pending'].flatMap((state) =>
+      rows.filter((each) => each.state === state),
+    )) {
+      const { acknowledge = [] } = row.preflight ?? {};
+      const isCovered =
+        needed.every((app) => acknowledge.includes(app)) &&
+        acknowledge.every((app) => needed.includes(app) || hidden.has(app));
+      const requested = { ...terms, preflight: { ...terms.preflight, acknowledge } };
+      if (isCovered && (await requestIds(reads, requested, documents)).includes(row.id)) return requested;
+    }
+    return terms;
   }
 
   private async find({ reads, proposal }: Candidate, terms: Terms): Promise<Found> {

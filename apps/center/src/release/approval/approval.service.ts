@@ -10,6 +10,7 @@ import { Injectable } from '@nestjs/common';
 import { Instances } from '../../fleet/instance/instances.js';
 import { Changes } from '../../pipeline/changes/changes.js';
 import { DocumentSecrets } from '../../pipeline/keys/document-secrets.js';
+import { HiddenApps } from '../../pipeline/preflight/hidden-apps.js';
 import { visibleGroup } from '../../pipeline/preflight/preflight-result.js';
 import { ApprovalGate } from '../../pipeline/protection/approval-gate.js';
 import { noLogin, Protections } from '../../pipeline/protection/protections.js';
@@ -78,7 +79,7 @@ export class ApprovalService {
       env,
       isProtected: protection !== undefined,
       ...(protection?.allowsEmergency === true && { allowsEmergency: true }),
-      requests: protection === undefined ? [] : await this.requests(env, (row) => canView(principal, row)),
+      requests: protection === undefined ? [] : await this.requests(principal, env, () => true),
       unapproved:
         protection === undefined ? [] : await this.unapproved.list(principal, env, protection.since),
       ...(emergencies.length > 0 && { emergencies }),
@@ -90,20 +91,21 @@ export class ApprovalService {
     principal.check('viewer', [{ env, app }]);
     if ((await this.protections.since(env)) === undefined) return [];
     return this.requests(
+      principal,
       env,
-      (row) =>
-        row.state !== 'used' && row.documents.some((each) => each.app === app) && canView(principal, row),
+      (row) => row.state !== 'used' && row.documents.some((each) => each.app === app),
     );
   }
 
   private async requests(
+    principal: Principal,
     env: string,
     isListed: (row: RequestRow) => boolean,
   ): Promise<readonly ApprovalRequest[]> {
     const { entries } = await this.client.kv.range(requestKey({ env, id: '' }), { prefix: true });
     const rows = entries
       .flatMap(({ text }) => decodeRequest(text, this.clock.wall()) ?? [])
-      .filter(isListed)
+      .filter((row) => isListed(row) && canView(principal, row))
       .sort((a, b) => Number(isOpen(b)) - Number(isOpen(a)) || b.requested.at - a.requested.at)
       .slice(0, listedMax)
       .sort((a, b) => b.requested.at - a.requested.at);
@@ -118,12 +120,12 @@ export class ApprovalService {
       );
       return bases.length === 0 ? row : { ...row, bases };
     });
-    return Promise.all(requests);
+    return (await Promise.all(requests)).map((request) => shownTo(principal, request));
   }
 
   /** @throws CenterError `not-found` (rejects), also for a request that the caller cannot view completely. */
   async get(principal: Principal, name: RequestName): Promise<ApprovalReview> {
-    return this.review(principal, await this.find(principal, name));
+    return shownTo(principal, await this.review(principal, await this.find(principal, name)));
   }
 
   /** Repeating a decision succeeds and changes nothing. */
@@ -136,7 +138,7 @@ export class ApprovalService {
     const { row, revision } = await this.find(principal, name);
     principal.check(state === 'withdrawn' ? 'editor' : 'releaser', namespacesOf(row));
     if (principal.user === undefined) throw noLogin(row.env);
-    const review = await this.review(principal, { row, revision });
+    const review = shownTo(principal, await this.review(principal, { row, revision }));
     checkDecider(principal, review, state);
     if (review.state === state) return review;
     const { from, action } = decisions[state];
@@ -183,7 +185,8 @@ export class ApprovalService {
       const instances = (await this.instances.readers(env, [stored.id])).length;
       return { app, namespace, changes, settings, instances };
     });
-    const groups = preflightResult?.groups.map((group) => visibleGroup(principal, env, group)) ?? [];
+    const visible = preflightResult?.groups.map((group) => visibleGroup(principal, env, group)) ?? [];
+    const groups = new HiddenApps(principal, env).inGroups(visible);
     const editors = [...new Set([...row.editors, ...documents.flatMap((each) => each.editors ?? [])])];
     const cannotApprove = await this.gate.obstacle(principal.user ?? '', { ...row, editors });
     return {
@@ -229,6 +232,10 @@ export class ApprovalService {
 
 function canView(principal: Principal, row: RequestRow): boolean {
   return namespacesOf(row).every((id) => principal.may('viewer', id));
+}
+
+function shownTo<T extends ApprovalRequest>(principal: Principal, request: T): T {
+  return { ...request, preflight: new HiddenApps(principal, request.env).inOptions(request.preflight) };
 }
 
 function checkDecider(

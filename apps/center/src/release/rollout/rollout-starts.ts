@@ -1,5 +1,11 @@
 import { createHash } from 'node:crypto';
-import { CenterError, type Preflight, type PromoteRollout, type RolloutPlan } from '@conclave/center-api';
+import {
+  CenterError,
+  type PreflightGroup,
+  type PreflightOptions,
+  type PromoteRollout,
+  type RolloutPlan,
+} from '@conclave/center-api';
 import { compare, type Comparison, op } from '@conclave/client';
 import {
   type Actor,
@@ -56,6 +62,12 @@ export interface RolloutRequest {
   readonly overrides: PromoteRollout;
 }
 
+interface CheckedAdmission extends Admission {
+  readonly groups: readonly PreflightGroup[];
+  /** Names every acknowledged app, which the request may not have done. */
+  readonly preflight: PreflightOptions | undefined;
+}
+
 /** Starts rollouts. One transaction moves the drafts out, so that a hotfix does not release them. */
 @Injectable()
 export class RolloutStarts {
@@ -88,18 +100,20 @@ export class RolloutStarts {
    */
   async start(
     request: RolloutRequest,
-    admit: () => Promise<Admission & { readonly preflight?: Preflight | undefined }>,
+    admit: () => Promise<CheckedAdmission>,
   ): Promise<RolloutRow | undefined> {
     const documents = request.drafts.map(({ document }) => document);
     const heads = await this.headsOf(documents);
-    const empty = this.rowOf(request, heads);
-    const frozen = frozenRows(empty, request.drafts);
+    const planned = this.rowOf(request, heads);
+    const frozen = frozenRows(planned, request.drafts);
+    const reports = await this.instances.readers(request.env, planned.documents);
+    checkSize(planned, heads, frozen, new Readers(planned).of(reports));
+    const { conditions, operations, approval, groups, preflight } = await admit();
+    const empty = { ...planned, overrides: { ...request.overrides, preflight } };
     const readers = new Readers(empty);
-    checkSize(empty, heads, frozen, readers.of(await this.instances.readers(request.env, empty.documents)));
-    const { conditions, operations, approval, preflight } = await admit();
     const progress = {
       ...empty.progress,
-      restartApps: restartAppsOf(preflight),
+      restartApps: restartAppsOf(groups),
       unaffectedBuilds: await this.unaffected(request, empty, readers),
     };
     const cohort = await this.firstCohort({ ...empty, progress }, readers);
@@ -187,10 +201,8 @@ export class RolloutStarts {
   }
 }
 
-function restartAppsOf(preflight: Preflight | undefined): readonly string[] | undefined {
-  const apps = (preflight?.groups ?? []).flatMap(({ app, restartKeys }) =>
-    restartKeys === undefined ? [] : app,
-  );
+function restartAppsOf(groups: readonly PreflightGroup[]): readonly string[] | undefined {
+  const apps = groups.flatMap(({ app, restartKeys }) => (restartKeys === undefined ? [] : app));
   return apps.length === 0 ? undefined : [...new Set(apps)];
 }
 

@@ -11,6 +11,7 @@ import { op } from '@conclave/client';
 import { refText } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { Instances } from '../../fleet/instance/instances.js';
+import { namedOptions } from '../../pipeline/preflight/preflight-result.js';
 import { requestPreflight } from '../../pipeline/publishing/preflight-request.js';
 import { checkNamespaceList } from '../../pipeline/publishing/publisher.js';
 import { ReleasePipeline } from '../../pipeline/publishing/release-pipeline.js';
@@ -104,7 +105,11 @@ export class RolloutService {
     const { env, allowMissingKeys } = create;
     await this.pipeline.authorizeRequest(principal, env, create.documents);
     const plan = completePlan(create.plan);
-    const { request: preflight, response: checked } = requestPreflight({
+    const {
+      request: preflight,
+      response: checked,
+      namedGroups,
+    } = requestPreflight({
       preflight: { ...create.preflight, block: true },
     });
     return this.writer.retry('these namespaces', async () => {
@@ -134,7 +139,8 @@ export class RolloutService {
       const row = await this.starts
         .start(request, async () => ({
           ...(await this.pipeline.admit(proposal)),
-          preflight: checked.preflight,
+          groups: namedGroups(),
+          preflight: namedOptions({ caller: principal, env, preflight: create.preflight }, namedGroups()),
         }))
         .catch(replanOnConflict);
       return row && { ...(await this.views.detail(principal, row)), ...checked };
