@@ -1,5 +1,5 @@
 import { CenterError } from './failure.js';
-import { type RolloutPlan, type RolloutReason, type RolloutReasonCode } from './rollout.js';
+import { type Rollout, type RolloutPlan, type RolloutReason, type RolloutReasonCode } from './rollout.js';
 
 const stepsMax = 20;
 const labelBytesMax = 4_096;
@@ -114,4 +114,9 @@ const reasons: Readonly<Record<RolloutReasonCode, (who: string) => string>> = {
 export function rolloutReasonText({ code, instance, by, detail }: RolloutReason): string {
   const text = Object.hasOwn(reasons, code) ? reasons[code](by ?? instance ?? 'an instance') : code;
   return detail === undefined ? text : `${text}: ${detail}`;
+}
+
+/** True when the drafts have none of an aborted rollout's changes, and will not get any. */
+export function hasLeftDrafts({ documents }: Pick<Rollout, 'documents'>): boolean {
+  return documents.every(({ paths, notInDraft }) => notInDraft?.length === paths.length);
 }

@@ -125,6 +125,8 @@ export interface Rollout {
     readonly settings?: readonly ChangedSetting[];
     /** The content of an aborted rollout, until it is back in the draft. */
     readonly frozen?: FrozenDraft;
+    /** After an abort, the `paths` that the draft does not change: they were replaced, discarded or released. Not in lists. */
+    readonly notInDraft?: readonly string[];
   }[];
   /** For each affected namespace that you can view. Only an active rollout has it, and not in lists. */
   readonly effective?: readonly EffectiveChange[];

@@ -189,7 +189,7 @@ export async function warnOfRollouts(
     const affected = documents.map(refText).filter((name) => names.has(name));
     if (affected.length === 0 || state === 'promoted' || state === 'aborted') continue;
     terminal.tell(
-      `warning: rollout ${id} of ${affected.join(', ')} is in progress; a new release or rollback aborts it and returns its changes to the draft`,
+      `warning: rollout ${id} of ${affected.join(', ')} is in progress; a new release or rollback aborts it and returns its changes to the draft, except at the paths that it changes itself`,
     );
   }
 }

@@ -1,5 +1,6 @@
 import {
   type FrozenDraft,
+  hasLeftDrafts,
   type Rollout,
   type RolloutHold,
   type RolloutPreview,
@@ -7,7 +8,7 @@ import {
 } from '@conclave/center-api';
 import { refText } from '@conclave/config-model';
 import { visible } from '../table.js';
-import { changedSettingLines, changeLines, counted, effectiveLines } from './changes.js';
+import { changedSettingLines, changeLines, counted, effectiveLines, pathName } from './changes.js';
 
 const namedMax = 10;
 
@@ -97,6 +98,10 @@ function adviceLines({ id, env, state, reason, documents, plan }: Rollout): read
   const command = (name: string): string => `conclave config rollout ${name} ${id} --env ${env}`;
   if (state === 'promoted')
     return documents.map((each) => `released  ${refText(each)} in '${env}' as release ${each.release}`);
+  if (state === 'aborted' && hasLeftDrafts({ documents }))
+    return [
+      'nothing was released; the draft no longer has these changes: a release, rollback or edit overwrote them, or a user discarded or released them',
+    ];
   if (state === 'aborted') {
     const advice =
       'releases leave them out until you set them again, start another rollout, or add --include-aborted';
@@ -114,16 +119,23 @@ function adviceLines({ id, env, state, reason, documents, plan }: Rollout): read
 
 function abortedLines(documents: Rollout['documents'], statusCommand: string): readonly string[] {
   if (documents.every(({ frozen }) => frozen === undefined))
-    return ['nothing was released; the changes are in the draft again'];
+    return [`nothing was released; ${returnedText(documents)}`];
   return [
     'nothing was released',
-    ...documents.flatMap(({ frozen, ...name }) =>
-      frozen === undefined
-        ? [`${refText(name)}: the changes are in the draft again`]
-        : frozenLines(refText(name), frozen),
+    ...documents.flatMap((each) =>
+      each.frozen === undefined
+        ? [`${refText(each)}: ${returnedText([each])}`]
+        : frozenLines(refText(each), each.frozen),
     ),
     `to check again: ${statusCommand}`,
   ];
+}
+
+function returnedText(documents: Rollout['documents']): string {
+  const missing = documents.flatMap(({ notInDraft, ...name }) =>
+    notInDraft === undefined ? [] : `${notInDraft.map(pathName).join(', ')} (${refText(name)})`,
+  );
+  return `the changes are in the draft again${missing.length === 0 ? '' : `, except: ${missing.join('; ')}`}`;
 }
 
 function frozenLines(ref: string, { format, content, problem }: FrozenDraft): readonly string[] {

@@ -4,7 +4,7 @@ import { useMutation, useQuery } from '@tanstack/react-query';
 import { type ReactElement, useState } from 'react';
 import { useIsProtected } from '../approval/approval-queries.js';
 import { DependentRequests } from '../approval/draft-requests.js';
-import { center, read } from '../center.js';
+import { center, queries, read } from '../center.js';
 import { Ask } from '../parts/ask.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { OutcomeChanges } from '../parts/outcome-changes.js';
@@ -12,6 +12,7 @@ import { WriteButton } from '../parts/write-button.js';
 import { blockingGroups, PreflightPanel, releaseOptions } from '../preflight/preflight-panel.js';
 import { isPreflightFailure } from '../preflight/use-preflight.js';
 import { RolloutNotes } from '../rollout/rollout-links.js';
+import { isActive, rolloutsQuery } from '../rollout/rollout-queries.js';
 import { useTexts } from '../texts/texts.js';
 import { rollBack } from './roll-back.js';
 
@@ -33,7 +34,7 @@ interface Rollback {
   readonly dialog: ReactElement | null;
 }
 
-/** A rollback whose dialog opens in production, and after preflight has blocked it. */
+/** A rollback whose dialog opens in production, during a rollout, and after preflight has blocked it. */
 export function useRollback(
   request: Request,
   { name, isImmediate = false, onSuccess }: RollbackOptions,
@@ -49,10 +50,13 @@ export function useRollback(
     onError: (failure, sent) => setReviewed(isPreflightFailure(failure) ? sent : undefined),
     onSuccess: () => onSuccess?.(),
   });
+  const unconfirmed = useMutation({
+    mutationFn: async (sent: Request) => ((await mayAbortRollout(sent)) ? setReviewed(sent) : mutate(sent)),
+  });
   const checked = { ...request, preflight: { block: true } };
   return {
-    start: () => (isProduction && !isImmediate ? setReviewed(checked) : mutate(checked)),
-    isPending,
+    start: () => (isProduction && !isImmediate ? setReviewed(checked) : unconfirmed.mutate(checked)),
+    isPending: isPending || unconfirmed.isPending,
     isSuccess,
     error: reviewed === undefined ? error : null,
     dialog:
@@ -65,6 +69,14 @@ export function useRollback(
         />
       ),
   };
+}
+
+/** A rollback may include other namespaces of the app. If the list fails, the rollback must still be possible. */
+async function mayAbortRollout({ env, app }: Request): Promise<boolean> {
+  const rollouts = await queries
+    .fetchQuery({ ...rolloutsQuery(env), staleTime: 0, retry: false })
+    .catch(() => []);
+  return rollouts.some((each) => isActive(each) && each.documents.some((document) => document.app === app));
 }
 
 interface DialogProps {

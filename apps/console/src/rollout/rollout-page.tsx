@@ -1,5 +1,5 @@
 import './rollout.css';
-import { type PromoteRollout, type Rollout } from '@conclave/center-api';
+import { hasLeftDrafts, type PromoteRollout, type Rollout } from '@conclave/center-api';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { Link, useParams } from '@tanstack/react-router';
 import { type ReactElement, useState } from 'react';
@@ -14,7 +14,7 @@ import { When } from '../parts/when.js';
 import { useNeedsAll, WriteButton } from '../parts/write-button.js';
 import { isPreflightFailure } from '../preflight/use-preflight.js';
 import { isMissingKeys } from '../secrets/missing-keys.js';
-import { useTexts } from '../texts/texts.js';
+import { type Say, useTexts } from '../texts/texts.js';
 import { FrozenDrafts } from './frozen-drafts.js';
 import { hasFrozenContent, isActive, reloadRollouts, rolloutQuery } from './rollout-queries.js';
 import { namesOf, RolloutState, tones } from './rollout-state.js';
@@ -58,12 +58,7 @@ export function RolloutPage() {
               <RolloutState rollout={rollout} />
             </strong>
           </div>
-          {state === 'aborted' && (
-            <div className="dim">
-              {say(hasFrozenContent(rollout) ? 'rolloutNotRestored' : 'rolloutRestored')}
-              {rollout.reason?.code !== 'user' && say('sentenceGap') + say('rolloutWithheld')}
-            </div>
-          )}
+          {state === 'aborted' && <div className="dim">{abortedText(rollout, say)}</div>}
           {isActive(rollout) && <Controls rollout={rollout} />}
         </div>
       </div>
@@ -82,6 +77,23 @@ export function RolloutPage() {
       )}
     </>
   );
+}
+
+function abortedText(rollout: Rollout, say: Say): string {
+  if (hasLeftDrafts(rollout)) return say('rolloutReplaced');
+  const missing = rollout.documents.flatMap(({ notInDraft = [] }) => notInDraft);
+  const paths = missing.map((path) => path || say('abortedDocument')).join(say('listSeparator'));
+  return [
+    say(
+      hasFrozenContent(rollout)
+        ? 'rolloutNotRestored'
+        : missing.length === 0
+          ? 'rolloutRestored'
+          : 'rolloutPartlyRestored',
+      { paths },
+    ),
+    ...(rollout.reason?.code === 'user' ? [] : [say('rolloutWithheld')]),
+  ].join(say('sentenceGap'));
 }
 
 /** An action, or a promotion with overrides. */

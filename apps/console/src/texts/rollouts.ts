@@ -27,6 +27,9 @@ export const rolloutsEn = {
     'No healthy instance matches. A step that stays empty aborts the rollout at its deadline.',
   rolloutPaths: 'Changed paths',
   rolloutRestored: 'Nothing was released. The changes are in the draft again.',
+  rolloutPartlyRestored: 'Nothing was released. The changes are in the draft again, except {{paths}}.',
+  rolloutReplaced:
+    'Nothing was released. The draft no longer has these changes: a release, rollback or edit overwrote them, or a user discarded or released them.',
   rolloutNotRestored: 'Nothing was released. The content below is not back in the draft yet.',
   rolloutFrozenTitle: 'Rollout content of {{name}}',
   rolloutFrozenReturning: 'This content returns to the draft in a moment.',
@@ -119,6 +122,8 @@ export const rolloutsZh: Readonly<Record<keyof typeof rolloutsEn, string>> = {
   rolloutNoCanaries: '没有匹配的健康实例。某一步到期仍为空时，发布会中止。',
   rolloutPaths: '变更的路径',
   rolloutRestored: '未发布任何内容，变更已恢复到草稿。',
+  rolloutPartlyRestored: '未发布任何内容。除 {{paths}} 外，变更已恢复到草稿。',
+  rolloutReplaced: '未发布任何内容。这些变更已不在草稿中：已被发布、回滚或编辑覆盖，或之后被丢弃、发布。',
   rolloutNotRestored: '未发布任何内容，以下内容尚未恢复到草稿。',
   rolloutFrozenTitle: '{{name}} 的灰度内容',
   rolloutFrozenReturning: '此内容即将恢复到草稿。',

@@ -1,8 +1,10 @@
 import { type Rollout } from '@conclave/center-api';
 import { Injectable } from '@nestjs/common';
+import { problemOf } from '../../editing/draft/shown-namespace.js';
 import { Instances } from '../../fleet/instance/instances.js';
 import { Changes } from '../../pipeline/changes/changes.js';
 import { Principal } from '../../platform/access/principal.js';
+import { changedValues } from '../../platform/namespace/changed-values.js';
 import { includesRef } from '../../platform/namespace/dependents.js';
 import { currentVersion, readNamespace } from '../../platform/namespace/stored-namespace.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
@@ -10,6 +12,8 @@ import { FrozenDrafts } from './frozen-drafts.js';
 import { Readers } from './readers.js';
 import { type RolloutRow } from './rollout-row.js';
 import { rolloutView } from './rollout-view.js';
+
+type ShownDocument = Rollout['documents'][number];
 
 /** Reads what a response shows of a rollout, in addition to its row. */
 @Injectable()
@@ -30,6 +34,10 @@ export class RolloutViews {
   /** An active rollout also shows its values, because no draft and no release has them. */
   async detail(principal: Principal, row: RolloutRow): Promise<Rollout> {
     const summary = await this.summary(principal, row);
+    if (summary.state === 'aborted') {
+      const documents = summary.documents.map((each) => this.afterAbort(row.env, each));
+      return { ...summary, documents: await Promise.all(documents) };
+    }
     const content = row.end === undefined ? await this.frozen.documents(row) : undefined;
     if (content === undefined) return summary;
     const documents = summary.documents.map(async (shown) => {
@@ -42,5 +50,18 @@ export class RolloutViews {
       documents: await Promise.all(documents),
       effective: await this.changes.ofProposal(principal, row.env, content),
     };
+  }
+
+  /** The release or rollback that aborts a rollout takes precedence at its own paths, so nothing may have returned. */
+  private async afterAbort(env: string, shown: ShownDocument): Promise<ShownDocument> {
+    const { app, namespace, paths, frozen } = shown;
+    if (frozen !== undefined) return shown;
+    const stored = await readNamespace(this.client, { env, app, namespace }, { includesDeleted: true });
+    const draft = stored.draft?.row;
+    // A draft with a syntax error has no values to compare.
+    if (draft !== undefined && problemOf(draft) !== undefined) return shown;
+    const drafted = new Set(draft && changedValues(currentVersion(stored), draft).map(({ path }) => path));
+    const notInDraft = paths.filter((path) => !drafted.has(path));
+    return notInDraft.length === 0 ? shown : { ...shown, notInDraft };
   }
 }

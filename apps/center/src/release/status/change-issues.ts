@@ -54,7 +54,8 @@ export function rolloutIssues(
 ): readonly StatusIssue[] {
   const needsAttention = ({ state, reason, endedAt, startedAt, documents }: Rollout): boolean => {
     if (endedAt === undefined || documents.some(({ frozen }) => frozen?.problem !== undefined)) return true;
-    if (state !== 'aborted' || reason?.code === 'user' || now - endedAt > dayMs) return false;
+    const isIntended = reason?.code === 'user' || reason?.code === 'superseded';
+    if (state !== 'aborted' || isIntended || now - endedAt > dayMs) return false;
     if (now - endedAt < hourMs) return true;
     const isRetried = rollouts.some(
       (other) => other.startedAt > startedAt && documents.some((name) => includesRef(other.documents, name)),
