@@ -56,11 +56,19 @@ export async function printCompletions(others: readonly Command[], words: readon
   if (found.length > 0) processTerminal.printDocument(found.map((each) => each.join('\t')).join('\n'));
 }
 
-/** Reports an unknown first word that is the name of a subcommand. Returns the exit code if it is one. */
-export async function suggestSubcommand(words: readonly string[]): Promise<number | undefined> {
-  const { clientCommands, commandsNamed } = await import('./help/command-tree.js');
-  const paths = commandsNamed(clientCommands(processTerminal), words[0] ?? '');
-  if (paths.length === 0) return undefined;
+/**
+ * Reports an unknown first word that resembles a subcommand most. Returns the exit code if it does.
+ *
+ * @param others the commands that apps/cli does not define.
+ */
+export async function suggestSubcommand(
+  others: readonly Command[],
+  words: readonly string[],
+): Promise<number | undefined> {
+  const { clientCommands, commandsLike } = await import('./help/command-tree.js');
+  const paths = commandsLike([...others, ...clientCommands(processTerminal)], words[0] ?? '');
+  // Commander suggests the top-level commands itself.
+  if (!paths.some((path) => path.includes(' '))) return undefined;
   const suggestions = paths.map((path) => `\`conclave ${path}\``).join(', ');
   const lines = [
     `error: unknown command '${words[0]}'`,

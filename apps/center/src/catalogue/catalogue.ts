@@ -88,7 +88,12 @@ export class Catalogue {
     const existing = object.kind === 'env' ? await this.envs(viewer) : await this.apps(viewer);
     const name = objectName(object);
     if (existing.some((each) => each.name === name)) return;
-    throw missing(object.kind === 'env' ? 'environment' : 'app', name, existing);
+    const mayCreate = viewer.may('admin', {
+      env: '*',
+      app: object.kind === 'env' ? '*' : name,
+      namespace: '*',
+    });
+    throw missing(object.kind === 'env' ? 'environment' : 'app', name, existing, mayCreate);
   }
 
   /** @throws CenterError `not-found` (rejects) when the namespace has neither a release nor a draft. */
@@ -186,10 +191,16 @@ function undeclaredSummary(
   return { app, namespace, format, isPublic: false, isDeclared: false, draftChanges: 0 };
 }
 
-function missing(what: string, name: string, there: readonly { readonly name: string }[]): CenterError {
+function missing(
+  what: string,
+  name: string,
+  there: readonly { readonly name: string }[],
+  mayCreate: boolean,
+): CenterError {
   const names = there.map((each) => each.name);
   const known = names.length === 0 ? 'none exists yet' : `existing: ${names.slice(0, 20).join(', ')}`;
-  const remedy = isName(name) ? 'create it first' : 'names consist of a-z, 0-9, . _ and -';
+  const next = mayCreate ? 'create it first' : 'check the name';
+  const remedy = isName(name) ? next : 'names consist of a-z, 0-9, . _ and -';
   return new CenterError({
     code: 'not-found',
     message: `there is no ${what} '${name}' (${known}); ${remedy}`,

@@ -27,10 +27,14 @@ export async function enterEnvironment(session: ConfigSession, command: Command)
   if (!session.isJson) session.terminal.tell(`environment: ${env}${originOf(session, command)}`);
   if (create === true || selfChecking.test(path)) return;
   const known = await session.center.envs().catch(skipCheck);
-  if (known === undefined || known.some(({ name }) => name === env) || (await isHidden(session, env))) return;
+  if (known === undefined || known.some(({ name }) => name === env)) return;
+  const { needsLogin, grants } = await session.center.session();
+  // The list omits deleted environments and those in which the user has no role. The command's own error says so.
+  if ((needsLogin && !allows(grants, 'viewer', { env })) || (await isDeleted(session, env))) return;
+  const mayCreate = !needsLogin || allows(grants, 'admin', { env: '*', app: '*', namespace: '*' });
   const canCreate = command.options.some(({ long }) => long === '--create');
   const remedy = canCreate ? 'add --create' : `create it: ${commandLine(['config', 'env', 'create', env])}`;
-  const error = unknownEnv(env, known, remedy);
+  const error = unknownEnv(env, known, mayCreate ? remedy : undefined);
   // A watch may start before the first release.
   if (path !== 'config watch') throw error;
   session.terminal.tell(error.message);
@@ -52,12 +56,7 @@ function skipCheck(error: unknown): undefined {
   throw error;
 }
 
-/** The list omits deleted environments and those in which the user has no role. The command's own error says so. */
-async function isHidden({ center }: ConfigSession, env: string): Promise<boolean> {
-  const [{ needsLogin, grants }, deleted] = await Promise.all([
-    center.session(),
-    center.lifecycle.deleted().catch(skipCheck),
-  ]);
-  if (needsLogin && !allows(grants, 'viewer', { env })) return true;
+async function isDeleted({ center }: ConfigSession, env: string): Promise<boolean> {
+  const deleted = await center.lifecycle.deleted().catch(skipCheck);
   return deleted?.some(({ object }) => object.kind === 'env' && object.env === env) === true;
 }

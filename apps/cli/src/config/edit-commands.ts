@@ -85,9 +85,8 @@ export async function set(
     secrets.length > 0 ? saveSecrets(session, ref, secrets) : session.center.editDraft(name, edit);
   const draft = await saving.catch((error: unknown) => {
     if (!(error instanceof CenterError) || error.code !== 'not-found') throw error;
-    // The name of a deleted object is reserved, so creating it would fail too.
-    if (error.reason === 'deleted') throw new UsageError(error.message);
-    throw new UsageError(`${error.message}, or add --create`);
+    // The center recommends creating a name only if the user may do so, and no deleted object reserves it.
+    throw new UsageError(error.message.replace(/create it first$/, '$&, or add --create'));
   });
   showDraft(session, ref, draft);
   await warnOfSet(session, name, edit.set);

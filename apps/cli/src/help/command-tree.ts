@@ -1,3 +1,4 @@
+import { editDistance, nearest } from '@conclave/config-model';
 import { Command } from 'commander';
 import { configCommand } from '../config/config-command.js';
 import { coordinationCommand, coordinationNames } from '../coordination/center-commands.js';
@@ -18,15 +19,22 @@ export function clientCommands(terminal: InteractiveTerminal): readonly Command[
   ];
 }
 
-/** The commands that a user may mean by `conclave NAME`, such as `config release`. Only the shortest are listed. */
-export function commandsNamed(commands: readonly Command[], name: string): readonly string[] {
-  let level = commands.map((command) => ({ command, path: command.name() }));
-  while (level.length > 0) {
-    const found = level.filter(({ command }) => command.name() === name);
-    if (found.length > 0) return found.map(({ path }) => path);
-    level = level.flatMap(({ command, path }) =>
-      command.commands.map((child) => ({ command: child, path: `${path} ${child.name()}` })),
-    );
-  }
-  return [];
+/** The commands that a user may mean by `conclave WORD`, such as `config release`. Only the shortest are listed. */
+export function commandsLike(commands: readonly Command[], word: string): readonly string[] {
+  const all = pathsOf(commands);
+  const name = nearest(
+    word,
+    all.map((path) => path.at(-1)!),
+  );
+  if (name === undefined) return [];
+  const closest = all.filter((path) => editDistance(word, path.at(-1)!) === editDistance(word, name));
+  const depth = Math.min(...closest.map(({ length }) => length));
+  return closest.filter(({ length }) => length === depth).map((path) => path.join(' '));
+}
+
+function pathsOf(commands: readonly Command[]): readonly (readonly string[])[] {
+  return commands.flatMap((each) => [
+    [each.name()],
+    ...pathsOf(each.commands).map((path) => [each.name(), ...path]),
+  ]);
 }

@@ -1,4 +1,4 @@
-import { chineseError } from '../texts/center-errors.js';
+import { chineseError, chineseReason } from '../texts/center-errors.js';
 import { useTexts } from '../texts/texts.js';
 
 /** Shows an error with the message of the config center, which includes the remedy. */
@@ -24,6 +24,11 @@ export function ErrorText({ error }: { readonly error: unknown }): string {
   const { language } = useTexts();
   if (!(error instanceof Error)) return String(error ?? '');
   return language === 'zh' ? chineseError(error) : error.message;
+}
+
+/** Translates a reason that the center has put into a response. */
+export function useReasonText(): (reason: string) => string {
+  return useTexts().language === 'zh' ? chineseReason : (reason) => reason;
 }
 
 export function Skeleton({ rows = 6 }: { readonly rows?: number }) {

@@ -11,7 +11,7 @@ import {
   requestPreflightGroupsMax,
 } from '@conclave/center-api';
 import { type ReactElement } from 'react';
-import { ErrorText } from '../parts/failure.js';
+import { ErrorText, useReasonText } from '../parts/failure.js';
 import { NameList } from '../parts/review.js';
 import { useTexts } from '../texts/texts.js';
 import { type PreflightQuery } from './use-preflight.js';
@@ -130,6 +130,7 @@ export function PreflightResult({
 
 function Group({ group }: { readonly group: MergedPreflightGroup }) {
   const { say } = useTexts();
+  const reasonText = useReasonText();
   const { apps, hiddenApps, build, instances, state, reason, checkedBy, violations, isRequired } = group;
   const several =
     hiddenApps === undefined
@@ -159,7 +160,7 @@ function Group({ group }: { readonly group: MergedPreflightGroup }) {
         {violations.map(({ namespace, message, isNew }) => (
           <span key={`${namespace} ${message} ${isNew}`} className={isNew ? 'mono violation' : 'mono dim'}>
             {namespace !== undefined && `${namespace} · `}
-            {isNew ? message : say('preflightKnown', { message })}
+            {isNew ? reasonText(message) : say('preflightKnown', { message })}
           </span>
         ))}
         {group.resources?.map((resource) => (

@@ -13,7 +13,7 @@ import { DependentRequests } from '../approval/draft-requests.js';
 import { center } from '../center.js';
 import { type AppName } from '../home/home-queries.js';
 import { Ask } from '../parts/ask.js';
-import { Failure, Skeleton } from '../parts/failure.js';
+import { Failure, Skeleton, useReasonText } from '../parts/failure.js';
 import { WriteButton } from '../parts/write-button.js';
 import { blockingGroups, PreflightPanel, releaseOptions } from '../preflight/preflight-panel.js';
 import { useTexts } from '../texts/texts.js';
@@ -180,7 +180,9 @@ interface EmergencyProps extends NonNullable<RestoreOutcome['emergencyPath']> {
 
 function EmergencyField({ isAvailable, obstacle = '', reason, setReason }: EmergencyProps): ReactElement {
   const { say } = useTexts();
-  if (!isAvailable) return <p className="small dim">{say('emergencyUnavailable', { obstacle })}</p>;
+  const reasonText = useReasonText();
+  if (!isAvailable)
+    return <p className="small dim">{say('emergencyUnavailable', { obstacle: reasonText(obstacle) })}</p>;
   return (
     <>
       <p className="small dim">{say('emergencyHint')}</p>

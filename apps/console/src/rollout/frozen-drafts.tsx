@@ -1,11 +1,13 @@
 import { type Rollout } from '@conclave/center-api';
 import { Link } from '@tanstack/react-router';
 import { Copyable } from '../parts/copyable.js';
+import { useReasonText } from '../parts/failure.js';
 import { useTexts } from '../texts/texts.js';
 
 /** The content of an aborted rollout that is not back in its drafts yet. */
 export function FrozenDrafts({ rollout: { env, documents } }: { readonly rollout: Rollout }) {
   const { say } = useTexts();
+  const reasonText = useReasonText();
   return documents.map(({ app, namespace, frozen }) => {
     if (frozen === undefined) return null;
     const title = say('rolloutFrozenTitle', { name: `${app} / ${namespace}` });
@@ -27,7 +29,9 @@ export function FrozenDrafts({ rollout: { env, documents } }: { readonly rollout
           {frozen.problem === undefined ? (
             <p className="dim">{say('rolloutFrozenReturning')}</p>
           ) : (
-            <p className="notice rollout-wrap">{say('rolloutFrozenProblem', { problem: frozen.problem })}</p>
+            <p className="notice rollout-wrap">
+              {say('rolloutFrozenProblem', { problem: reasonText(frozen.problem) })}
+            </p>
           )}
           <Copyable text={frozen.content} />
         </div>

@@ -36,6 +36,35 @@ const messages: Readonly<Record<string, string>> = {
   "there is no rollout '{id}' in '{env}'; …": '{env} 环境中没有灰度发布 {id}。',
   'request … is outdated, because a draft or release has changed…':
     '草稿或版本已变化，此请求已过时，未做任何更改。请重新申请审批。',
+  'request … was already {state}, so it cannot be …': '此请求已被处理，未做任何更改。请刷新后查看。',
+  'another user changed request … at the same time; …':
+    '其他用户同时处理了此请求，未做任何更改。请重新检查。',
+  'you … this change…, so you cannot approve it; …': '你编辑或申请了此变更，不能批准。请由其他发布者审批。',
+  '{user} rejected this … in request {id}; …':
+    '{user} 已驳回相同的变更，未做任何更改。请修改内容，或撤回请求后重试。',
+  "'{env}' is protected, so only the user who approved this rollout can skip …":
+    '{env} 是受保护的环境，只有批准此灰度的用户才能跳过剩余步骤或检查，未做任何更改。',
+  'rollout {id} was already … to undo it, roll back the release':
+    '此灰度已全量发布，未做任何更改。如需撤销，请回滚该版本。',
+  'rollout {id} was already … its changes return to the draft': '此灰度已中止，未做任何更改。',
+  'the newer draft has a syntax error; correct or discard that draft…':
+    '较新的草稿有语法错误。请修正或丢弃该草稿。',
+  'the newer draft has another format or base release; …':
+    '较新的草稿使用了其他格式或基础版本。请发布或丢弃该草稿。',
+  'together with the newer draft it is too large; …': '与较新的草稿合并后过大。请精简或丢弃该草稿。',
+  'together with the current release it is too large; …':
+    '与当前版本合并后过大。请发布更短的文档，或回滚到更小的版本。',
+  'rollout {id} holds newer changes; let it end first…': '灰度发布 {id} 包含更新的变更，请等待其结束。',
+  'its namespace is deleted; restore it…': '命名空间已被删除，请先恢复。',
+  '{path}: the newest build declares the type {type}': '{path}：最新构建声明的类型是 {type}',
+  "root has not allowed emergency restores in '{env}'": 'root 未允许在 {env} 中紧急恢复',
+  'an emergency restore needs the role releaser for all of {place}': '需要整个 {place} 的 releaser 角色',
+  'an emergency restore cannot bring back an older secret': '紧急恢复不能恢复旧的密文',
+  'an emergency restore cannot override preflight': '紧急恢复不能跳过预检',
+  'the release that {name} had at that time has been undone; …':
+    '{name} 当时的版本已被撤销。请选择该版本之前或撤销之后的时间',
+  'the release that {name} had at that time was not approved': '{name} 当时的版本未经审批',
+  "there is no namespace '{name}' in '{env}'; …": '{env} 环境中没有命名空间 {name}，请检查名称。',
   "…: '{name}' is not a name; it has 1 to 63 of a-z, 0-9, …":
     '“{name}”不是有效的名称。名称由 1 到 63 个小写字母、数字、“.”、“_”或“-”组成，并以字母或数字开头。',
   "the user '{name}' already exists; nothing was changed": '用户 {name} 已存在，未做任何更改。',
@@ -75,12 +104,17 @@ const patterns = Object.entries(messages).map(([english, chinese]) => {
   return { pattern: new RegExp(`^${source}$`), chinese };
 });
 
-export function chineseError(error: Error): string {
-  const { message } = error;
+/** The Chinese text of a common message; any other stays as it is. */
+export function chineseReason(message: string): string {
   const known = patterns.find(({ pattern }) => pattern.test(message));
-  if (known !== undefined)
-    return message.replace(known.pattern, known.chinese.replace(/\{(\w+)\}/g, '$$<$1>'));
-  if (!(error instanceof CenterError)) return message;
+  return known === undefined
+    ? message
+    : message.replace(known.pattern, known.chinese.replace(/\{(\w+)\}/g, '$$<$1>'));
+}
+
+export function chineseError(error: Error): string {
+  const message = chineseReason(error.message);
+  if (message !== error.message || !(error instanceof CenterError)) return message;
   // A later center may have codes and reasons that this page does not know.
   const summary: string | undefined = (error.reason && summaries[error.reason]) ?? summaries[error.code];
   return summary === undefined ? message : `${summary}。详情：${message}`;

@@ -142,7 +142,8 @@ export class DraftService {
     });
     const { declared, current, draft } = stored;
     if (!canViewReleased(principal, id, declared?.public === true)) principal.check('viewer', [id]);
-    if (declared === undefined && current === undefined && draft === undefined) throw noNamespace(id);
+    if (declared === undefined && current === undefined && draft === undefined)
+      throw noNamespace(principal, id);
     if (principal.may('viewer', id)) return stored;
     const bases = await viewableBases(this.client, principal, id.env, current?.row.extends ?? []);
     const released = current && { ...current, row: { ...current.row, extends: bases } };
@@ -293,7 +294,7 @@ export class DraftService {
     const stored = await readNamespace(this.client, id);
     if (stored.current === undefined && stored.draft === undefined) {
       await this.catalogue.require({ kind: 'env', env: id.env }, principal);
-      if (stored.declared === undefined) throw noNamespace(id);
+      if (stored.declared === undefined) throw noNamespace(principal, id);
     }
     return stored;
   }
@@ -386,8 +387,9 @@ export function fittedRow(key: string, noted: DraftRow, note: ChangeNote): { row
   throw new CenterError({ code: 'invalid', message, field: 'content' });
 }
 
-function noNamespace({ env, app, namespace }: NamespaceId): CenterError {
-  const message = `there is no namespace '${app}/${namespace}' in '${env}'; create it first`;
+function noNamespace(principal: Principal, { env, app, namespace }: NamespaceId): CenterError {
+  const mayCreate = principal.may('admin', { env: '*', app, namespace: '*' });
+  const message = `there is no namespace '${app}/${namespace}' in '${env}'; ${mayCreate ? 'create it first' : 'check the name'}`;
   return new CenterError({ code: 'not-found', message, field: 'namespace' });
 }
 
