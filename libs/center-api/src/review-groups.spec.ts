@@ -86,6 +86,14 @@ describe('mergedPreflightGroups', () => {
     ]);
   });
 
+  it('counts hidden apps, and never merges them with named ones', () => {
+    const hidden = [0, 0, 1].map((hiddenIndex) => ({ ...group(':hidden'), hiddenIndex }));
+    expect(mergedPreflightGroups([...hidden, ...[...'abcd'].map((app) => group(app))])).toMatchObject([
+      { hiddenApps: 2, instances: 6 },
+      { apps: [...'abcd'], instances: 8 },
+    ]);
+  });
+
   it('leaves a few apps as they are', () => {
     const groups = [...'abc'].map((app) => group(app));
     expect(mergedPreflightGroups(groups)).toEqual(groups);

@@ -50,12 +50,47 @@ describe('approvals in the CLI', { timeout: 180_000 }, () => {
     const shown = (await as('bob', 'approval', 'show', id)).stdout.toString();
     expect(shown).toMatch(/more retries[^]*max {2}1 → 2[^]*token {2}secret added/);
     expect(JSON.stringify(await root.approvals.get({ env: 'prod', id }))).not.toMatch(/hunter2|enc:v1/);
+    const link = `${fixture.url}/console/prod/-/approvals/${id}`;
+    const linked = await fixture.config('approval', 'show', link, '--user', `bob:${password}`);
+    expect([linked.stdout.toString(), linked.stderr]).toEqual([shown, 'environment: prod (from the link)\n']);
     expect((await as('bob', 'approval', 'approve', id.slice(0, 8))).code).toBe(0);
     // The value stays the same, so the approval stays usable.
     const edited = await as('root', 'set', 'shop/main', 'max=2');
     expect(edited.stderr).toContain(`warning: the draft of shop/main is in approved request ${id} by root`);
     expect((await as('root', 'release', 'shop/main')).code).toBe(0);
     expect((await as('root', 'set', 'shop/main', 'max=3')).stderr).not.toContain('request');
+  });
+
+  it('warns of a request before an import, a key rotation and a change of its base', async () => {
+    await root.createNamespace('shop', { name: 'base' });
+    const base = { ...name, namespace: 'base' };
+    const bob = new CenterClient({ url: fixture.url, author, user: { name: 'bob', password } });
+    const request = (ref: typeof name): Promise<unknown> =>
+      expect(
+        root.release({ env: 'prod', documents: [{ app: 'shop', namespace: ref.namespace }] }),
+      ).rejects.toThrow('awaits approval');
+    for (const level of [1, 2]) {
+      await root.editDraft(base, { set: { level } });
+      await request(base);
+      await root.approvals.apply(await bob.approvals.approve(await newest()));
+    }
+    const { draft } = await root.namespace(name);
+    await root.saveDraft(name, { content: draft!.content, seen: draft!.revision, extends: ['shop/base'] });
+    await request(name);
+    const { id } = await newest();
+    const ofDraft = `warning: the draft of shop/main is in pending request ${id}`;
+    const ofBase = `warning: pending request ${id} by root extends shop/base`;
+    const imported = await fixture.script(
+      `d=$(mktemp -d); echo 'max: 4' > $d/main.yaml; conclave config import $d/main.yaml --app shop --dry-run --env prod --user 'root:${password}'; rm -r $d`,
+    );
+    expect(imported.stderr).toContain(ofDraft);
+    await root.editDraft(base, { set: { level: 3 } });
+    expect((await as('root', 'release', 'shop/base')).stderr).toContain(ofBase);
+    expect((await as('bob', 'approval', 'approve', (await newest()).id)).stderr).toContain(ofBase);
+    expect((await as('root', 'rollback', 'shop/base', '--dry-run')).stderr).toContain(ofBase);
+    const rotated = await as('root', 'keys', 'rotate', 'shop/main');
+    expect([rotated.code, rotated.stderr]).toEqual([0, expect.stringContaining(ofDraft)]);
+    expect((await as('bob', 'approval', 'show', id)).stderr).toContain('root edited the draft of shop/main');
   });
 
   it('denies writes and reveal on a center without login', async () => {

@@ -5,6 +5,8 @@ import { completions } from '../../../apps/cli/src/help/completion.js';
 import { type InteractiveTerminal } from '../../../apps/cli/src/terminal.js';
 import { CenterFixture } from '../center/center-fixture.js';
 
+const password = 'a-long-password';
+
 let fixture: CenterFixture;
 let center: CenterClient;
 
@@ -36,9 +38,12 @@ describe('help', () => {
     expect((await shell('conclave help config --all'))[1]).toMatch(/^ {2}keyring /m);
   });
 
-  it('points to the group of a subcommand', async () => {
-    const pointer = expect.stringContaining('`conclave config release`') as string;
-    expect(await shell('conclave release shop/main')).toEqual([2, '', pointer]);
+  it.each([
+    ['release', '`conclave config release`'],
+    ['relase', '`conclave config release`'],
+    ['serer', 'Did you mean server?'],
+  ])('suggests a command for %s', async (word, command) => {
+    expect(await shell(`conclave ${word} shop/main`)).toEqual([2, '', expect.stringContaining(command)]);
   });
 
   it('completes in bash', async () => {
@@ -105,11 +110,19 @@ describe('the environment', () => {
   });
 
   it('is not called unknown for a user who lacks a role in it', async () => {
-    const password = 'a-long-password';
     await center.createAdministrator({ password });
     await center.users.create({ name: 'ann', password, roles: ['config:viewer:staging/shop/*'] });
+    await center.users.create({ name: 'bob', password, roles: ['config:editor:*/shop/*'] });
     await center.enableAuthentication({ mayShutOut: 100 });
     const denied = await shell(`conclave config diff shop/main --env prod --user ann:${password}`);
     expect(denied).toEqual([1, '', expect.stringContaining('viewer')]);
   });
+
+  it.each(['diff shop/mian --env staging', 'diff shop/main --env stagin', 'set shop/mian a=1 --env staging'])(
+    'does not recommend creating a name to a user who may not: config %s',
+    async (line) => {
+      const [code, , stderr] = await shell(`conclave config ${line} --user bob:${password}`);
+      expect([code, stderr]).toEqual([2, expect.stringMatching(/; check the name\n$/)]);
+    },
+  );
 });

@@ -4,11 +4,11 @@ import { set } from './edit-commands.js';
 import { type ConfigSession } from './session.js';
 
 it.each([
-  ['missing', {}, 'not found, or add --create'],
-  ['deleted', { reason: 'deleted' }, 'not found'],
-] as const)('recommends --create only where it works: %s namespace', async (_state, more, message) => {
+  ['not found; create it first', 'not found; create it first, or add --create'],
+  ['it was deleted; restore it', 'it was deleted; restore it'],
+])('recommends --create only where it works: %s', async (reported, message) => {
   const editDraft = (): Promise<never> =>
-    Promise.reject(new CenterError({ code: 'not-found', message: 'not found', ...more }));
+    Promise.reject(new CenterError({ code: 'not-found', message: reported }));
   const approvals = { list: () => Promise.resolve({ requests: [] }) };
   const session = { env: 'prod', center: { editDraft, approvals } } as unknown as ConfigSession;
   await expect(set(session, 'shop/tmp', ['a=1'], {})).rejects.toMatchObject({ message });

@@ -1,6 +1,6 @@
 import { type Preflight } from '@conclave/center-api';
 import { expect, it } from 'vitest';
-import { affectedAppLines, reportPreflight } from './preflight-flags.js';
+import { affectedAppLines, preflightLines, reportPreflight } from './preflight-flags.js';
 
 const warning = 'preflight: not checked: no running instance reads these namespaces';
 
@@ -39,6 +39,23 @@ it.each([
 
 it('names each other app that a change affects once', () => {
   const pay = { app: 'pay', isOtherApp: true };
-  const preflight = { groups: [{ app: 'shop', isOtherApp: false }, pay, pay] };
+  const preflight = {
+    groups: [{ app: 'shop', isOtherApp: false }, pay, pay, { ...pay, app: ':hidden', hiddenIndex: 0 }],
+  };
   expect(affectedAppLines(preflight as never)).toEqual([expect.stringMatching(/^affects {2}pay: /)]);
+});
+
+it('counts the apps that the user cannot view, and says how to acknowledge them', () => {
+  const group = {
+    app: ':hidden',
+    isOtherApp: true,
+    instances: 2,
+    state: 'rejected',
+    checkedBy: [],
+    violations: [],
+  } as const;
+  const groups = [0, 1].map((hiddenIndex) => ({ ...group, hiddenIndex }));
+  expect(preflightLines({ state: 'rejected', isBlocked: true, groups })[1]).toBe(
+    '  rejected  2 apps that you cannot view (:hidden), 4 instances',
+  );
 });

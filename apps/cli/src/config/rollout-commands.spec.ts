@@ -56,3 +56,12 @@ it.each([
   expect(text).toMatch(/the draft is invalid; correct it\n.*\n {4}max: 5\n {4}mode: fast\n/);
   expect(text).not.toContain('in the draft again');
 });
+
+it.each([
+  [['max'], /the draft no longer has these changes: [^\n]*$/],
+  [['max', 'mode'], /in the draft again, except: max \(shop\/billing\)\nreleases leave them out/],
+])('says which of the changes %j the draft has lost', async (paths, expected) => {
+  const documents = [{ ...aborted().documents[0]!, paths, notInDraft: ['max'] }];
+  const { text } = await run(follow, { ...aborted(), documents });
+  expect(text).toMatch(expected);
+});

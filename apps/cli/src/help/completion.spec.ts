@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { type InteractiveTerminal } from '../terminal.js';
-import { clientCommands, commandsNamed } from './command-tree.js';
+import { clientCommands, commandsLike } from './command-tree.js';
 import { completions } from './completion.js';
 
 const commands = clientCommands({ environment: {} } as InteractiveTerminal);
@@ -27,10 +27,10 @@ it.each([
 });
 
 it('finds the subcommand that a first word may mean', () => {
-  expect(commandsNamed(commands, 'rollback')).toEqual(['config rollback']);
-  expect(commandsNamed(commands, 'promote')).toEqual(['config promote', 'member promote']);
-  expect(commandsNamed(commands, 'approve')).toEqual(['config approval approve']);
-  expect(commandsNamed(commands, 'nothing')).toEqual([]);
+  expect(commandsLike(commands, 'rollback')).toEqual(['config rollback']);
+  expect(commandsLike(commands, 'promote')).toEqual(['config promote', 'member promote']);
+  expect(commandsLike(commands, 'approve')).toEqual(['config approval approve']);
+  expect(commandsLike(commands, 'nothing')).toEqual([]);
 });
 
 it('offers --json for every command', () => {

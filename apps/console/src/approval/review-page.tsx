@@ -68,7 +68,7 @@ export function ReviewPage(): ReactElement {
 function emptyText({ state, outdatedBy = [] }: ApprovalReview, say: Say): string {
   if (state === 'used') return say('approvalUsed');
   const causes = outdatedBy.map((each) =>
-    say(`approvalOutdated_${each.change}`, { name: nameOf(each), by: each.by }),
+    say(`approvalOutdated_${each.change}`, { name: nameOf(each), by: each.by ?? '' }),
   );
   return [...(causes.length === 0 ? [say('approvalGone')] : causes), say('approvalNoCopy')].join(
     say('sentenceGap'),

@@ -1,6 +1,6 @@
 import { CenterError, type Failure } from '@conclave/center-api';
 import { expect, it } from 'vitest';
-import { chineseError } from './center-errors.js';
+import { chineseError, chineseReason } from './center-errors.js';
 
 it.each<[Failure, string]>([
   [{ code: 'login-needed', message: 'invalid username or password' }, '用户名或密码错误。'],
@@ -17,4 +17,14 @@ it.each<[Failure, string]>([
   [{ code: 'later' as never, message: 'something new' }, 'something new'],
 ])('translates %j', (failure, chinese) => {
   expect(chineseError(new CenterError(failure))).toBe(chinese);
+});
+
+it.each([
+  'the newer draft has a syntax error; correct or discard that draft; the aborted changes then return to the draft',
+  "root has not allowed emergency restores in 'prod'",
+  'you edited this change, so you cannot approve it; nothing was changed; ask another releaser',
+  'rollout 01 was already aborted; nothing was changed; its changes return to the draft',
+  'max: the newest build declares the type number',
+])('translates the reason: %s', (reason) => {
+  expect(chineseReason(reason)).not.toMatch(/[a-z] [a-z]/);
 });

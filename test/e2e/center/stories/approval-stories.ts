@@ -69,4 +69,42 @@ export function approvalStories(ui: ProductionConsole): void {
     await ui.dialog.getByRole('button', { name: /^Discard/ }).click();
     await ui.text('Approved, not applied').waitFor({ state: 'detached' });
   });
+
+  it('warns of a request before an import, a promotion, a key rotation and a change of its base', async () => {
+    const { page } = ui;
+    const { team, name } = await addBilling(ui.fixture, 'levy', 'prod');
+    const base = { ...name, namespace: 'base' };
+    await team.admin.createNamespace('levy', { name: 'base' });
+    await team.editor.editDraft(base, { set: { rate: 1 } });
+    await team.release('prod', 'base');
+    await team.editor.editDraft(base, { set: { rate: 2 } });
+    await team.editor.editDraft({ ...name, env: 'dev' }, { set: { fee: 5 } });
+    await team.release('dev', 'billing');
+    await team.editor.saveDraft(name, { content: 'tax: 1\n', seen: '0', extends: ['levy/base'] });
+    await team.editor.secrets.set(name, [{ path: 'token', value: 'hunter2' }]);
+    const documents = [{ app: name.app, namespace: name.namespace }];
+    await expect(team.editor.release({ env: 'prod', documents })).rejects.toThrow('awaits approval');
+    const [request] = (await team.approver.approvals.list('prod')).requests;
+    const expectLocked = (label: string): Promise<void> =>
+      expect.poll(() => ui.button(label).getAttribute('aria-description')).toContain('Edit anyway');
+    await ui.openAs('levy-admin', '/prod/levy/-/release');
+    await page.getByRole('checkbox', { name: 'billing' }).uncheck();
+    await ui.text('This request extends levy / base').waitFor();
+    await ui.open('/prod/levy/billing?view=settings');
+    await expectLocked('Rotate data key');
+    await ui.open('/prod/-/config?open=import');
+    const file = { name: 'billing.yaml', mimeType: '', buffer: Buffer.from('tax: 2\n') };
+    await page.getByLabel('App', { exact: true }).fill('levy');
+    await page.keyboard.press('Tab');
+    await page.locator('input[type=file]').setInputFiles(file);
+    await expectLocked('Draft 1 document');
+    await ui.open('/dev/levy/billing?view=compare&with=prod');
+    await page.getByRole('checkbox', { name: 'fee' }).check();
+    await expectLocked('Promote 1 change to prod draft');
+    await ui.button('Edit anyway').click();
+    await ui.button('Promote 1 change to prod draft').click();
+    await page.getByRole('row', { name: /fee.*In prod draft/ }).waitFor();
+    await ui.open(`/prod/-/approvals/${request!.id}`);
+    await ui.text('levy-admin edited the draft of levy / billing').waitFor();
+  });
 }

@@ -25,21 +25,19 @@ export function rollbackStories(ui: ProductionConsole): void {
     await ui.text('This release also changed').getByRole('link', { name: 'vat / billing' }).waitFor();
   });
 
-  it('says that a rollout has no instance, and that a rollback aborts it', async () => {
-    const { team, name, edit, release } = await addBilling(ui.fixture, 'duty', 'prod');
+  it('says that a rollout has no instance, and that a rollback aborts it, also outside production', async () => {
+    const { team, name, edit, release } = await addBilling(ui.fixture, 'duty');
     for (const version of [1, 2]) await release({ version });
     await edit({ version: 3 });
     const documents = [{ app: name.app, namespace: name.namespace }];
-    const start = team.releaser.rollouts.start({ env: 'prod', documents, plan: { steps: ['1'] } });
-    await expect(start).rejects.toThrow('awaits approval');
-    const { requests } = await team.approver.approvals.list('prod');
-    const request = requests.find(({ state }) => state === 'pending')!;
-    await team.approver.approvals.approve(request);
-    await team.releaser.approvals.apply(request);
-    await ui.openAs('duty-releaser', '/prod');
+    const { id } = await team.releaser.rollouts.start({ env: 'dev', documents, plan: { steps: ['1'] } });
+    await ui.openAs('duty-releaser', '/dev');
     await ui.text('waiting for a healthy instance').first().waitFor();
     await ui.button('Roll back').first().click();
     await ui.dialog.getByText('A release or rollback aborts that rollout.').waitFor();
-    await ui.button('Cancel').click();
+    await ui.dialog.getByRole('button', { name: 'Roll back' }).click();
+    await expect.poll(async () => (await team.viewer.namespace(name)).current?.release).toBe('3');
+    await ui.open(`/dev/-/rollouts/${id}`);
+    await ui.text('The draft no longer has these changes').waitFor();
   });
 }

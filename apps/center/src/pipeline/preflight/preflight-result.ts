@@ -115,11 +115,7 @@ export function obstacles(groups: readonly PreflightGroup[]): readonly Preflight
 
 /** The options of a proposal, with the names of the apps that `:hidden` acknowledges among these groups. */
 export function namedOptions(
-  {
-    caller,
-    env,
-    preflight,
-  }: Pick<Proposal, 'caller' | 'env'> & { readonly preflight?: PreflightOptions | undefined },
+  { caller, env, preflight }: Proposal,
   groups: readonly PreflightGroup[] = [],
 ): PreflightOptions | undefined {
   return new HiddenApps(caller, env).named(preflight, obstacles(groups));

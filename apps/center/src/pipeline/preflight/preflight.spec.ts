@@ -234,19 +234,19 @@ describe('preflight', () => {
     expect(purposes).toEqual(['release', 'preflight', 'preflight']);
   });
 
-  it("needs an acknowledgement for another app's rejection, and shows its message only to that app's viewers", async () => {
+  it.each(['mail', ':hidden'])("hides another team's rejection, and accepts it as %s", async (app) => {
     await draft(mail, 'other: 1\n', [shared]);
     await release(mail);
     await instance({ app: 'mail' }, upTo(5, 'main'));
     const releaser = userWith('li', 'config:releaser:prod/shop/*');
     expect((await checked(shared, 'max: 7\n'))?.groups[0]?.violations).toHaveLength(1);
-    expect((await checked(shared, 'max: 7\n', releaser))?.groups).toEqual([
-      { app: 'mail', isOtherApp: true, instances: 1, state: 'rejected', checkedBy: [], violations: [] },
-    ]);
+    const hidden = { app: ':hidden', hiddenIndex: 0, isOtherApp: true, checkedBy: [], violations: [] };
+    const { groups } = (await checked(shared, 'max: 7\n', releaser))!;
+    expect(groups).toEqual([{ ...hidden, instances: 1, state: 'rejected' }]);
     const blocked = release(shared, { preflight: { block: true, acknowledge: ['shop'] } }, releaser);
     await expect(blocked).rejects.toMatchObject({ reason: 'preflight-unacknowledged' });
-    await expect(blocked).rejects.not.toThrow('greater');
-    await release(shared, { preflight: { block: true, acknowledge: ['mail'] } }, releaser);
+    await expect(blocked).rejects.not.toThrow(/greater|mail/);
+    await release(shared, { preflight: { block: true, acknowledge: [app] } }, releaser);
     expect(await audited()).toMatchObject([{ action: 'preflight-acknowledged', detail: 'mail' }]);
   });
 

@@ -120,6 +120,7 @@ export class ApprovalGate {
         operations: [op.put(requestKey(row), encodeRequest({ ...row, state: 'used' }))],
         approval: { request: id, by: row.decided?.by.name, requestedBy: row.requested.by.name },
         comment: row.requested.comment,
+        acknowledged: terms.preflight?.acknowledge,
       };
     }
     if (row?.state === 'pending' || row?.state === 'rejected') throw approvalRequired(row);

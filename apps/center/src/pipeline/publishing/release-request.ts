@@ -49,6 +49,8 @@ export interface Clearance {
   readonly approval?: ReleaseApproval;
   /** The comment of the approved request, for a release that has none of its own. */
   readonly comment?: string;
+  /** The apps that the approved request acknowledges, including those that the caller cannot name. */
+  readonly acknowledged?: readonly string[] | undefined;
 }
 
 /** The pipeline's part of a commit. */

@@ -1,5 +1,6 @@
-import { type ApprovalRequest, type CenterError } from '@conclave/center-api';
-import { currentKey } from '@conclave/config-model';
+import { type ApprovalRequest, type CenterError, type PreflightOptions } from '@conclave/center-api';
+import { configClass } from '@conclave/client';
+import { currentKey, draftKey } from '@conclave/config-model';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Principal } from '../../platform/access/principal.js';
 import { encodeFlags, secretFlagsKey } from '../../fleet/declared/secret-flags.js';
@@ -155,6 +156,65 @@ describe('a protected environment', () => {
     expect(await approvals.get(bob, request)).toMatchObject({ state: 'outdated', diffs: [] });
     await expect(approvals.decide(cyd, request, 'approved')).rejects.toThrow('is outdated');
     expect(await requestOf(release())).not.toEqual(request);
+  });
+
+  it.each([
+    [{ namespace: 'billing', change: 'edited', by: 'cyd' }, () => edit(3, cyd)],
+    [{ namespace: 'billing', change: 'discarded' }, () => world.store.kv.delete(draftKey(billing))],
+    [{ namespace: 'billing', change: 'released' }, () => releaseWithoutGate(3)],
+    [
+      { namespace: 'limits', change: 'released' },
+      () => edit(5, ann, limits).then(() => approved(() => release(ann, [limits]))),
+    ],
+  ])('names the bases of a request, and what made it outdated: %j', async (cause, change) => {
+    await center.drafts.save(ann, billing, { content: 'version: 2\n', seen: '0', extends: ['shop/limits'] });
+    const request = await requestOf(release());
+    expect((await approvals.list(bob, env)).requests[0]?.bases).toEqual([
+      { app: 'shop', namespace: 'limits' },
+    ]);
+    await change();
+    expect((await approvals.get(bob, request)).outdatedBy).toEqual([{ app: 'shop', ...cause }]);
+  });
+
+  it.each([
+    ['by name', ann, ['mail', 'unaffected'], bob],
+    ['as hidden', ann, [':hidden'], root],
+    ['by a viewer', root, ['mail'], bob],
+  ])(
+    'applies a request that acknowledges an app %s, whoever can view it',
+    async (_, by, acknowledge, applier) => {
+      const validate = (value: Record<string, unknown>) =>
+        value['version'] === 2 ? { violations: ['no'] } : { value };
+      await world.conclave
+        .client({ config: { app: 'mail', env, instanceId: 'mail-1', report: true } })
+        .config.ref(configClass({ name: 'Strict', namespace: 'shop/billing', validate }));
+      await world.conclave.advance('2s');
+      await edit(2);
+      const attempt = (caller: Principal, preflight: PreflightOptions | undefined) =>
+        world.whileTimePasses(center.releases.release(caller, { env, documents: [billing], preflight }));
+      const request = await requestOf(attempt(by, { block: true, acknowledge }));
+      const review = await approvals.decide(cyd, request, 'approved');
+      expect(review.preflight?.acknowledge).toEqual([':hidden']);
+      expect(JSON.stringify([review, await approvals.list(cyd, env)])).not.toContain('mail');
+      await attempt(applier, (await approvals.get(applier, request)).preflight);
+      expect(await stateOf(request)).toBe('used');
+    },
+  );
+
+  it('takes no canary from an acknowledged app that the user who starts the rollout cannot view', async () => {
+    await world.startInstance('pay-1', { app: 'pay' });
+    await world.conclave.advance('2s');
+    await edit(2);
+    const start = (by: Principal, preflight: PreflightOptions | undefined) =>
+      world.whileTimePasses(
+        world.any.rollouts.start(by, { env, documents: [billing], plan: { steps: ['100%'] }, preflight }),
+      );
+    const review = await approvals.decide(
+      bob,
+      await requestOf(start(root, { acknowledge: ['pay'] })),
+      'approved',
+    );
+    expect(await start(bob, review.preflight)).toMatchObject({ selected: 2 });
   });
 
   it('masks cleartext at a path that the app declares secret', async () => {

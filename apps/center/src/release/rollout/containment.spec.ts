@@ -3,6 +3,7 @@ import { configClass } from '@conclave/client';
 import { decodeInstance, encodeInstance, instanceKey } from '@conclave/config-model';
 import { afterEach, describe, expect, it } from 'vitest';
 import { ann, billing, limits, RolloutWorld } from '../../testing/rollout-world.js';
+import { userWith } from '../../testing/test-center.js';
 
 const env = 'prod';
 const plan = { steps: ['1', '100%'], bakeMs: 30_000 };
@@ -141,6 +142,21 @@ describe('the cohort', () => {
     await startStrict('mail-1', 'mail');
     const rollout = await start({ preflight: { acknowledge: ['mail'] } });
     expect(await after('70s', rollout)).toMatchObject({ state: 'promoted', selected: 1 });
+  });
+
+  it('keeps the canaries of hidden apps that accept the content when the others are acknowledged', async () => {
+    world = await RolloutWorld.open(1);
+    await startStrict('mail-1', 'mail');
+    await world.startInstance('pay-1', { app: 'pay' });
+    await world.edit({ version: 2 }, [billing]);
+    const request = { env, documents: [billing], plan, preflight: { acknowledge: [':hidden'] } };
+    const byViewer = world.whileTimePasses(world.any.rollouts.start(ann, request));
+    await expect(byViewer).rejects.toThrow('instances of mail reject');
+    const rollout = await world.whileTimePasses(
+      world.any.rollouts.start(userWith('li', 'config:releaser:prod/shop/*'), request),
+    );
+    expect(JSON.stringify(rollout)).not.toMatch(/mail|pay/);
+    expect(await after('70s', rollout)).toMatchObject({ state: 'promoted', selected: 2 });
   });
 
   it('has no instance of an app that may not read the namespace', async () => {

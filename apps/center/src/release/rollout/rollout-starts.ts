@@ -2,7 +2,6 @@ import { createHash } from 'node:crypto';
 import {
   CenterError,
   type PreflightGroup,
-  type PreflightOptions,
   type PromoteRollout,
   type RolloutPlan,
 } from '@conclave/center-api';
@@ -62,12 +61,6 @@ export interface RolloutRequest {
   readonly overrides: PromoteRollout;
 }
 
-interface CheckedAdmission extends Admission {
-  readonly groups: readonly PreflightGroup[];
-  /** Names every acknowledged app, which the request may not have done. */
-  readonly preflight: PreflightOptions | undefined;
-}
-
 /** Starts rollouts. One transaction moves the drafts out, so that a hotfix does not release them. */
 @Injectable()
 export class RolloutStarts {
@@ -100,7 +93,7 @@ export class RolloutStarts {
    */
   async start(
     request: RolloutRequest,
-    admit: () => Promise<CheckedAdmission>,
+    admit: () => Promise<Admission & { readonly groups: readonly PreflightGroup[] }>,
   ): Promise<RolloutRow | undefined> {
     const documents = request.drafts.map(({ document }) => document);
     const heads = await this.headsOf(documents);
@@ -108,7 +101,12 @@ export class RolloutStarts {
     const frozen = frozenRows(planned, request.drafts);
     const reports = await this.instances.readers(request.env, planned.documents);
     checkSize(planned, heads, frozen, new Readers(planned).of(reports));
-    const { conditions, operations, approval, groups, preflight } = await admit();
+    const { conditions, operations, approval, groups, acknowledged } = await admit();
+    // The driver views every app, so `:hidden` would mean nothing to it.
+    const preflight = request.overrides.preflight && {
+      ...request.overrides.preflight,
+      acknowledge: acknowledged,
+    };
     const empty = { ...planned, overrides: { ...request.overrides, preflight } };
     const readers = new Readers(empty);
     const progress = {

@@ -137,11 +137,12 @@ export class RolloutService {
         comment: request.comment,
       } as const;
       const row = await this.starts
-        .start(request, async () => ({
-          ...(await this.pipeline.admit(proposal)),
-          groups: namedGroups(),
-          preflight: namedOptions({ caller: principal, env, preflight: create.preflight }, namedGroups()),
-        }))
+        .start(request, async () => {
+          const admission = await this.pipeline.admit(proposal);
+          const groups = namedGroups();
+          const acknowledged = admission.acknowledged ?? namedOptions(proposal, groups)?.acknowledge;
+          return { ...admission, groups, acknowledged };
+        })
         .catch(replanOnConflict);
       return row && { ...(await this.views.detail(principal, row)), ...checked };
     });

@@ -233,7 +233,9 @@ describe('a gray release', () => {
     world = await RolloutWorld.open(1);
     const rollout = await world.rollOut(gray, { a: 8 });
     await world.release({ a: 1 }, [billing]);
-    expect(await after('1s', rollout)).toMatchObject({ state: 'aborted' });
+    const aborted = await after('1s', rollout);
+    expect(aborted.state).toBe('aborted');
+    expect(aborted.documents.map(({ notInDraft }) => notInDraft)).toEqual([['a'], undefined]);
     const { draft } = await world.any.center.drafts.read(ann, billing);
     expect(draft).toMatchObject({ content: 'version: 2\na: 1\n', changes: [{ path: 'version' }] });
     expect(draft?.conflicts).toBeUndefined();

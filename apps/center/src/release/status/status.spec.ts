@@ -40,6 +40,7 @@ describe('the status', () => {
     await rollouts.abort(root, rollout);
     expect(await issuesOf()).toEqual([]);
     const aborted = await rollouts.get(root, rollout);
+    expect(rolloutIssues([{ ...aborted, reason: { code: 'superseded' } }], [], world.now)).toEqual([]);
     const frozen = { format: 'yaml', content: '', problem: 'the newer draft has a syntax error' } as const;
     const blocked = { ...aborted, documents: [{ ...aborted.documents[0]!, frozen }] };
     expect(rolloutIssues([blocked], [], world.now)).toMatchObject([{ kind: 'rollout', severity: 'error' }]);
