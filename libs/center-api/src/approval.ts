@@ -152,6 +152,10 @@ export function boundTerms(terms: ApprovalTerms): {
   return { change: [terms.kind, terms.plan, terms.target], overrides: overridesOf(terms) };
 }
 
+export function hasTerms(request: ApprovalRequest, terms: ApprovalTerms): boolean {
+  return JSON.stringify(boundTerms(request)) === JSON.stringify(boundTerms(terms));
+}
+
 /** A string that is equal for equal overrides; undefined when there are none. */
 export function overridesOf({
   preflight,

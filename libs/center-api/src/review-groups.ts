@@ -91,6 +91,11 @@ export type MergedPreflightGroup = PreflightGroup & {
 /** Stands for the apps that the user cannot view, in preflight results and in `acknowledge`. */
 export const hiddenApp = ':hidden';
 
+/** True for a group that stops a release, unless it is overridden or acknowledged. */
+export function isBlocking({ state, isRequired }: PreflightGroup): boolean {
+  return state === 'rejected' || isRequired === true;
+}
+
 export function hiddenAppCount(groups: readonly PreflightGroup[]): number {
   return new Set(groups.flatMap(({ hiddenIndex }) => hiddenIndex ?? [])).size;
 }

@@ -3,7 +3,7 @@ import {
   type ApprovalRequest,
   type ApprovalTerms,
   basesAmong,
-  boundTerms,
+  hasTerms,
   type NamespaceName,
   takesDraft,
 } from '@conclave/center-api';
@@ -35,7 +35,7 @@ export function useMatchingRequest(
 ): ApprovalRequest | undefined {
   return useDraftRequests(drafts).find(
     (request) =>
-      JSON.stringify(boundTerms(request)) === JSON.stringify(boundTerms(terms)) &&
+      hasTerms(request, terms) &&
       // The center compares the content, which only a release can select from its drafts.
       (request.kind !== 'release' || (request.includeAborted === true) === includeAborted) &&
       request.documents.length === drafts.length &&

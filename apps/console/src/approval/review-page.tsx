@@ -6,6 +6,7 @@ import { type ReactElement, useState } from 'react';
 import { center, read } from '../center.js';
 import { PipelineRun } from '../parts/author.js';
 import { Failure, Skeleton } from '../parts/failure.js';
+import { CommentField } from '../parts/override-field.js';
 import { DocumentDiffs, nameOf } from '../parts/review.js';
 import { When } from '../parts/when.js';
 import { ReasonButton, useDenial, useNeedsAll } from '../parts/write-button.js';
@@ -190,14 +191,7 @@ function Actions({ review }: { readonly review: ApprovalReview }): ReactElement 
     <>
       <Failure error={error} />
       <div className="panel row confirm">
-        <input
-          className="field grow"
-          aria-label={say('approvalComment')}
-          placeholder={say('approvalComment')}
-          maxLength={2_000}
-          value={comment}
-          onChange={({ target }) => setComment(target.value)}
-        />
+        <CommentField label={say('approvalComment')} value={comment} set={setComment} />
         {actions.map((action) => (
           <ReasonButton
             key={action}

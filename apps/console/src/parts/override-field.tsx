@@ -15,17 +15,32 @@ export function OverrideField({
   const [reason, setReason] = useState('');
   return (
     <>
-      <input
-        className="field grow"
-        aria-label={label}
-        placeholder={label}
-        maxLength={2_000}
-        value={reason}
-        onChange={({ target }) => setReason(target.value)}
-      />
+      <CommentField label={label} value={reason} set={setReason} />
       <WriteButton className="button" disabled={reason.trim() === ''} onClick={() => override(reason)}>
         {action}
       </WriteButton>
     </>
+  );
+}
+
+/** A comment or reason for the audit log. */
+export function CommentField({
+  label,
+  value,
+  set,
+}: {
+  readonly label: string;
+  readonly value: string;
+  readonly set: (value: string) => void;
+}): ReactElement {
+  return (
+    <input
+      className="field grow"
+      aria-label={label}
+      placeholder={label}
+      maxLength={2_000}
+      value={value}
+      onChange={({ target }) => set(target.value)}
+    />
   );
 }

@@ -2,6 +2,7 @@ import './preflight.css';
 import {
   hiddenApp,
   hiddenAppCount,
+  isBlocking,
   type MergedPreflightGroup,
   mergedPreflightGroups,
   type Preflight,
@@ -12,6 +13,7 @@ import {
 } from '@conclave/center-api';
 import { type ReactElement } from 'react';
 import { ErrorText, useReasonText } from '../parts/failure.js';
+import { CommentField } from '../parts/override-field.js';
 import { NameList } from '../parts/review.js';
 import { useTexts } from '../texts/texts.js';
 import { type PreflightQuery } from './use-preflight.js';
@@ -26,9 +28,7 @@ export interface Decision {
 
 /** The groups that need an override or acknowledgement: those that reject, and silent ones under enforcement. */
 export function blockingGroups({ data }: PreflightQuery): readonly PreflightGroup[] {
-  return (data?.preflight?.groups ?? []).filter(
-    ({ state, isRequired }) => state === 'rejected' || isRequired === true,
-  );
+  return (data?.preflight?.groups ?? []).filter(isBlocking);
 }
 
 /** The options for the release request; undefined while a group still blocks it. */
@@ -156,7 +156,7 @@ function Group({ group }: { readonly group: MergedPreflightGroup }) {
     <div>
       <div className="grow problem">
         <span>{names.filter(Boolean).join(' · ')}</span>
-        {(state === 'rejected' || isRequired === true) && <NameList names={apps ?? []} />}
+        {isBlocking(group) && <NameList names={apps ?? []} />}
         {violations.map(({ namespace, message, isNew }) => (
           <span key={`${namespace} ${message} ${isNew}`} className={isNew ? 'mono violation' : 'mono dim'}>
             {namespace !== undefined && `${namespace} · `}
@@ -212,7 +212,11 @@ function Acceptance({
         <p className="small dim">
           {say(rejecting.length > 0 ? 'preflightOverrideHint' : 'preflightSilentHint')}
         </p>
-        <ReasonField value={override} onChange={(reason) => setOptions({ ...options, override: reason })} />
+        <CommentField
+          label={say('preflightOverride')}
+          value={override}
+          set={(reason) => setOptions({ ...options, override: reason })}
+        />
       </div>
     );
   }
@@ -238,25 +242,5 @@ function Acceptance({
         </label>
       ))}
     </div>
-  );
-}
-
-function ReasonField({
-  value,
-  onChange,
-}: {
-  readonly value: string;
-  readonly onChange: (reason: string) => void;
-}) {
-  const { say } = useTexts();
-  return (
-    <input
-      className="field grow"
-      aria-label={say('preflightOverride')}
-      placeholder={say('preflightOverride')}
-      maxLength={2_000}
-      value={value}
-      onChange={({ target }) => onChange(target.value)}
-    />
   );
 }

@@ -7,12 +7,13 @@ import {
 } from '@conclave/center-api';
 import { useMutation, useQueries, useQuery } from '@tanstack/react-query';
 import { useNavigate, useParams } from '@tanstack/react-router';
-import { type ReactElement, useState } from 'react';
+import { useState } from 'react';
 import { DependentRequests, RequestNote, useDraftRequests } from '../approval/draft-requests.js';
 import { center, queries, read } from '../center.js';
 import { DraftWarnings } from '../declared/key-warnings.js';
 import { takenBy } from '../instances/taking.js';
 import { Failure, Skeleton } from '../parts/failure.js';
+import { CommentField } from '../parts/override-field.js';
 import { useNeedsAll, WriteButton } from '../parts/write-button.js';
 import { MissingKeys } from '../secrets/missing-keys.js';
 import { PreflightPanel, releaseOptions } from '../preflight/preflight-panel.js';
@@ -183,26 +184,6 @@ interface ConfirmProps {
   readonly isTried: boolean;
 }
 
-function CommentField({
-  value,
-  onChange,
-}: {
-  readonly value: string;
-  readonly onChange: (comment: string) => void;
-}): ReactElement {
-  const { say } = useTexts();
-  return (
-    <input
-      className="field grow"
-      aria-label={say('comment')}
-      placeholder={say('comment')}
-      maxLength={2_000}
-      value={value}
-      onChange={({ target }) => onChange(target.value)}
-    />
-  );
-}
-
 function Confirm({ env, states, check, includeAborted, instanceCount, readers, isTried }: ConfirmProps) {
   const { say } = useTexts();
   const [comment, setComment] = useState('');
@@ -246,7 +227,7 @@ function Confirm({ env, states, check, includeAborted, instanceCount, readers, i
           releasing.mutate(undefined);
         }}
       >
-        <CommentField value={comment} onChange={setComment} />
+        <CommentField label={say('comment')} value={comment} set={setComment} />
         <WriteButton className="button" needs={needs} disabled={isWrong} onClick={() => setIsTrying(true)}>
           {say('tryOnOne')}
         </WriteButton>

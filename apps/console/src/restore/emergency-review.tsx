@@ -7,6 +7,7 @@ import { center, read } from '../center.js';
 import { Ask } from '../parts/ask.js';
 import { Author } from '../parts/author.js';
 import { Failure, Skeleton } from '../parts/failure.js';
+import { CommentField } from '../parts/override-field.js';
 import { DocumentDiffs } from '../parts/review.js';
 import { When } from '../parts/when.js';
 import { ReasonButton, useDenial, useNeedsAll } from '../parts/write-button.js';
@@ -80,14 +81,7 @@ function ReviewDialog({ emergency, onClose }: Props & { readonly onClose: () => 
         )}
         <RestoreNoteList env={env} overrides={[]} notRestored={notRestored} />
         <Failure error={review.error ?? details.find(({ isError }) => isError)?.error} />
-        <input
-          className="field"
-          aria-label={say('approvalComment')}
-          placeholder={say('approvalComment')}
-          maxLength={2_000}
-          value={comment}
-          onChange={({ target }) => setComment(target.value)}
-        />
+        <CommentField label={say('approvalComment')} value={comment} set={setComment} />
         <div className="row">
           <button type="button" className="button" onClick={onClose}>
             {say('cancel')}

@@ -3,6 +3,7 @@ import {
   type AppPath,
   CenterError,
   type CreateRestore,
+  hasTerms,
   type PreflightOptions,
   type RestoreOutcome,
 } from '@conclave/center-api';
@@ -14,6 +15,7 @@ import { center } from '../center.js';
 import { type AppName } from '../home/home-queries.js';
 import { Ask } from '../parts/ask.js';
 import { Failure, Skeleton, useReasonText } from '../parts/failure.js';
+import { CommentField } from '../parts/override-field.js';
 import { WriteButton } from '../parts/write-button.js';
 import { blockingGroups, PreflightPanel, releaseOptions } from '../preflight/preflight-panel.js';
 import { useTexts } from '../texts/texts.js';
@@ -121,7 +123,8 @@ function Confirmation({ request, preview, isTyping, onRestored, onClose }: Confi
   const isBlocked = emergencyPath?.isAvailable === true && blockingGroups(preview).length > 0;
   const path = isBlocked ? { isAvailable: false, obstacle: say('emergencyBlocked') } : emergencyPath;
   const emergency = path?.isAvailable === true ? reason.trim() : '';
-  const needsApproval = useNeedsApproval(request) && (preview.data === undefined || documents.length > 0);
+  const needsApproval =
+    useNeedsApproval({ ...request, preflight }) && (preview.data === undefined || documents.length > 0);
   const isReady =
     preview.isSuccess &&
     !preview.isFetching &&
@@ -165,11 +168,13 @@ function Confirmation({ request, preview, isTyping, onRestored, onClose }: Confi
 }
 
 /** Repeating an approved request applies it, so the button must not promise a mere request then. */
-function useNeedsApproval({ env, app, at }: CreateRestore): boolean {
+function useNeedsApproval({ env, app, at, preflight }: CreateRestore): boolean {
   const { isProtected = false, requests = [] } = useQuery(approvalsQuery(env)).data ?? {};
   return (
     isProtected &&
-    !requests.some(({ state, restore }) => state === 'approved' && restore?.app === app && restore.at === at)
+    !requests
+      .filter((request) => hasTerms(request, { kind: 'restore', preflight }))
+      .some(({ state, restore }) => state === 'approved' && restore?.app === app && restore.at === at)
   );
 }
 
@@ -186,14 +191,7 @@ function EmergencyField({ isAvailable, obstacle = '', reason, setReason }: Emerg
   return (
     <>
       <p className="small dim">{say('emergencyHint')}</p>
-      <input
-        className="field"
-        aria-label={say('emergencyReason')}
-        placeholder={say('emergencyReason')}
-        maxLength={2_000}
-        value={reason}
-        onChange={({ target }) => setReason(target.value)}
-      />
+      <CommentField label={say('emergencyReason')} value={reason} set={setReason} />
     </>
   );
 }

@@ -1,4 +1,4 @@
-import { type PreflightGroup } from '@conclave/center-api';
+import { isBlocking, type PreflightGroup } from '@conclave/center-api';
 import { decodeEnv, envKey, formatRef, type NamespaceRef } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { DeclaredTypes } from '../../fleet/declared/declared-types.js';
@@ -10,7 +10,7 @@ import { type Candidate, type Proposal } from '../publishing/candidate.js';
 import { type Clearance, type DocumentToRelease } from '../publishing/release-request.js';
 import { GroupChecks } from './group-checks.js';
 import { HiddenApps } from './hidden-apps.js';
-import { blockedError, isSilent, obstacles, openObstacles, stateOf } from './preflight-result.js';
+import { blockedError, isSilent, openObstacles, stateOf } from './preflight-result.js';
 import { ResourceChecks, type UntriedReason } from './resource-checks.js';
 
 /**
@@ -109,7 +109,7 @@ export class PreflightCheck {
     if (isBlocked && preflight.isDryRun !== true) throw blockedError(hidden.inGroups(open));
     this.accepted.set(
       proposal,
-      obstacles(groups).filter((group) => !open.includes(group)),
+      groups.filter((group) => isBlocking(group) && !open.includes(group)),
     );
   }
 

@@ -2,6 +2,7 @@ import {
   CenterError,
   hiddenApp,
   hiddenAppCount,
+  isBlocking,
   type NotCheckedReason,
   type Preflight,
   type PreflightGroup,
@@ -108,27 +109,22 @@ export function stateOf(groups: readonly PreflightGroup[]): Preflight['state'] {
   return passed === 0 ? 'not-checked' : passed === groups.length ? 'passed' : 'partly-checked';
 }
 
-/** The groups that stop a release, unless they are overridden or acknowledged. */
-export function obstacles(groups: readonly PreflightGroup[]): readonly PreflightGroup[] {
-  return groups.filter(({ state, isRequired }) => state === 'rejected' || isRequired === true);
-}
-
 /** The options of a proposal, with the names of the apps that `:hidden` acknowledges among these groups. */
 export function namedOptions(
   { caller, env, preflight }: Proposal,
   groups: readonly PreflightGroup[] = [],
 ): PreflightOptions | undefined {
-  return new HiddenApps(caller, env).named(preflight, obstacles(groups));
+  return new HiddenApps(caller, env).named(preflight, groups.filter(isBlocking));
 }
 
-/** The obstacles that the proposal neither overrides nor acknowledges. */
+/** The blocking groups that the proposal neither overrides nor acknowledges. */
 export function openObstacles(
   proposal: Proposal,
   groups: readonly PreflightGroup[],
 ): readonly PreflightGroup[] {
   const { override, acknowledge = [] } = namedOptions(proposal, groups) ?? {};
   if (override !== undefined) return [];
-  return obstacles(groups).filter(({ isOtherApp, app }) => !isOtherApp || !acknowledge.includes(app));
+  return groups.filter(isBlocking).filter(({ isOtherApp, app }) => !isOtherApp || !acknowledge.includes(app));
 }
 
 function appsOf(groups: readonly PreflightGroup[]): string {
