@@ -10,6 +10,8 @@ it.each([
   ['config re', 'release restore'],
   ['help config rollout p', 'pause promote'],
   ['--context prod config rollb', 'rollback'],
+  ['--context status config rollb', 'rollback'],
+  ['--json config rollb', 'rollback'],
   ['config release shop/main --rollb', '--rollback-on-failure'],
   ['config release -m --output --j', '--json'],
   ['tokens revoke --js', '--json'],

@@ -63,13 +63,18 @@ export function completions(commands: readonly Command[], words: readonly string
 function advance(position: Position, word: string): Position {
   if (position.pending !== undefined) return { ...position, pending: undefined };
   if (word.startsWith('-')) {
-    const option = optionNamed(position, word);
+    // Before the command, a flag may belong to any command. Its value, as in `--env dev`, must select none.
+    const owners =
+      position.selected.length > 0
+        ? position.selected
+        : position.subcommands.flatMap((each) => each.commands);
+    const option = optionNamed({ ...position, selected: owners }, word);
     return { ...position, pending: option?.required === true ? option : undefined };
   }
   const selected = position.subcommands.filter((each) => [each.name(), ...each.aliases()].includes(word));
   if (selected.length > 0)
     return { subcommands: selected.flatMap(({ commands }) => commands), selected, hasArguments: false };
-  // Before the command, this is the value of a connection flag.
+  // Bash splits the value of a leading flag at a colon.
   return position.selected.length === 0 ? position : { ...position, subcommands: [], hasArguments: true };
 }
 

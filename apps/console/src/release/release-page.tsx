@@ -68,7 +68,8 @@ function Composer({
   const names = ticked.map(({ namespace }) => namespace);
   const trials = useTrials(env, app, names);
   const [includeAborted, setIncludeAborted] = useIncludeAborted(states);
-  const check = usePreflight(env, states, { isWanted: states.length === ticked.length, includeAborted });
+  const isLoaded = states.length === ticked.length;
+  const check = usePreflight(env, states, { isWanted: isLoaded, includeAborted });
   const drafts = states.map((state) => plannedDraft(state, check.data, includeAborted));
   const released = drafts.filter(({ count, aborted }) => count > 0 || aborted === undefined);
   const takers = readersOf(
@@ -103,7 +104,7 @@ function Composer({
         <TrialNotes trials={trials} states={states} />
       </div>
       <Confirm
-        {...{ env, states, check, includeAborted }}
+        {...{ env, states, isLoaded, check, includeAborted }}
         instanceCount={reach?.instances ?? takers.length}
         readers={readersOf(instances, states)}
         isTried={trials.length > 0}
@@ -175,6 +176,8 @@ function useShowReleased(): (outcome: ReleaseOutcome) => Promise<void> {
 interface ConfirmProps {
   readonly env: string;
   readonly states: readonly NamespaceState[];
+  /** False while `states` lacks a selected draft, which the release would leave out. */
+  readonly isLoaded: boolean;
   readonly check: PreflightQuery;
   readonly includeAborted: boolean;
   /** The number of instances that the release affects, including those that the user cannot view. */
@@ -184,7 +187,7 @@ interface ConfirmProps {
   readonly isTried: boolean;
 }
 
-function Confirm({ env, states, check, includeAborted, instanceCount, readers, isTried }: ConfirmProps) {
+function Confirm({ env, states, check, includeAborted, readers, isLoaded, ...button }: ConfirmProps) {
   const { say } = useTexts();
   const [comment, setComment] = useState('');
   const [isTrying, setIsTrying] = useState(false);
@@ -207,7 +210,8 @@ function Confirm({ env, states, check, includeAborted, instanceCount, readers, i
   const isWithholding = hasAborted(states) && !includeAborted;
   // Only the dry run knows what remains without the aborted changes.
   const hasNothing = isWithholding && (check.data?.documents.length ?? 0) === 0;
-  const isWrong = states.length === 0 || states.some(({ draft }) => draft?.problem !== undefined);
+  const isWrong =
+    !isLoaded || states.length === 0 || states.some(({ draft }) => draft?.problem !== undefined);
   return (
     <>
       {states.map((state) => (
@@ -215,7 +219,7 @@ function Confirm({ env, states, check, includeAborted, instanceCount, readers, i
       ))}
       <PreflightPanel
         query={check}
-        hasInstances={readers.length + instanceCount > 0}
+        hasInstances={readers.length + button.instanceCount > 0}
         {...{ options, setOptions }}
       />
       <Failure error={releasing.error} />
@@ -237,7 +241,7 @@ function Confirm({ env, states, check, includeAborted, instanceCount, readers, i
           disabled={isWrong || (!isWithholding && preflight === undefined)}
         />
         <ReleaseButton
-          {...{ env, states, preflight, includeAborted, instanceCount, isTried }}
+          {...{ env, states, preflight, includeAborted, ...button }}
           disabled={releasing.isPending || isWrong || hasNothing || preflight === undefined}
         />
       </form>

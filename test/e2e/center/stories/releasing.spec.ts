@@ -59,6 +59,19 @@ describe.skipIf(browserPath === undefined)('releasing in the console', () => {
       await ui.text('1 of 1 applied').waitFor();
     });
 
+    it('waits until every selected draft has loaded', async () => {
+      const { team, name, edit } = await addBilling(ui.fixture, 'slow');
+      await team.admin.createNamespace('slow', { name: 'late' });
+      await team.editor.editDraft({ ...name, namespace: 'late' }, { set: { b: 1 } });
+      await edit({ loaded: 1 });
+      const page = await ui.newPage();
+      onTestFinished(() => page.close());
+      await page.route(/\/namespaces\/late$/, () => undefined);
+      await ui.openAs('slow-releaser', '/dev/slow/-/release', page);
+      await page.getByText('+ 1').waitFor();
+      expect(await page.getByRole('button', { name: 'Release to 0 instances' }).isDisabled()).toBe(true);
+    });
+
     it('of several namespaces is rolled back as a whole', async () => {
       const { team, name } = billing;
       const together = ['billing', 'limits'].map((namespace) => ({ ...name, namespace }));
