@@ -1,4 +1,5 @@
 import { type ImportPlan, type ImportSource, type ListedFile } from '@conclave/center-api/archive';
+import { useReasonText } from '../parts/failure.js';
 import { useTexts } from '../texts/texts.js';
 
 export type Preview = ImportPlan & Pick<ImportSource, 'skipped' | 'notices'>;
@@ -6,6 +7,7 @@ export type Preview = ImportPlan & Pick<ImportSource, 'skipped' | 'notices'>;
 /** Lists every file with its result. Rejected files come first, because they need action. */
 export function ImportPreview({ documents, rejected, skipped, notices }: Preview) {
   const { say } = useTexts();
+  const reasonText = useReasonText();
   const isEmpty = documents.length + rejected.length === 0;
   const cleartext = documents.flatMap(({ cleartextSecrets = [] }) => cleartextSecrets);
   return (
@@ -24,7 +26,7 @@ export function ImportPreview({ documents, rejected, skipped, notices }: Preview
         </p>
       ))}
       <div className="sheet scroller" style={{ margin: '12px 0', maxHeight: '45vh' }} tabIndex={0}>
-        <table>
+        <table style={{ minWidth: 560 }}>
           <thead>
             <tr>
               <th style={{ width: 112 }}>{say('importResult')}</th>
@@ -44,7 +46,7 @@ export function ImportPreview({ documents, rejected, skipped, notices }: Preview
                 <td className="mono">
                   {app} / {namespace}
                 </td>
-                <td className="small dim">{details.join('; ')}</td>
+                <td className="small dim">{details.map(reasonText).join('; ')}</td>
               </tr>
             ))}
             {skipped.map((each) => (

@@ -52,7 +52,7 @@ export const approvalsEn = {
   approvalReviewChanges_other: 'Review {{count, number}} changes',
   approvalEditWarning: 'Editing the draft makes this request outdated, and needs a new approval.',
   approvalBaseWarning:
-    'This request extends {{name}}. A release or rollback of that base makes it outdated, and needs a new approval.',
+    'That request extends {{name}}. A release or rollback of that base makes it outdated, and needs a new approval.',
   approvalEditAnyway: 'Edit anyway',
   approvalEditLocked: 'This draft is in an approval request. Choose “Edit anyway” to change it.',
   approvalTrial: 'Choosing an instance requests approval, unless this trial is already approved.',
@@ -136,7 +136,7 @@ export const approvalsZh: Record<keyof typeof approvalsEn, string> = {
   approvalReviewChanges_one: '检查 {{count, number}} 项修改',
   approvalReviewChanges_other: '检查 {{count, number}} 项修改',
   approvalEditWarning: '修改草稿会使此请求过时，需要重新审批。',
-  approvalBaseWarning: '此请求继承了 {{name}}。发布或回滚该命名空间会使此请求过时，需要重新审批。',
+  approvalBaseWarning: '该请求继承了 {{name}}。发布或回滚此命名空间会使该请求过时，需要重新审批。',
   approvalEditAnyway: '仍要编辑',
   approvalEditLocked: '此草稿已提交审批。如需修改，请选择“仍要编辑”。',
   approvalTrial: '选择实例后将申请审批，已获批准的试运行则直接开始。',

@@ -89,7 +89,7 @@ export function approvalStories(ui: ProductionConsole): void {
       expect.poll(() => ui.button(label).getAttribute('aria-description')).toContain('Edit anyway');
     await ui.openAs('levy-admin', '/prod/levy/-/release');
     await page.getByRole('checkbox', { name: 'billing' }).uncheck();
-    await ui.text('This request extends levy / base').waitFor();
+    await ui.text('That request extends levy / base').waitFor();
     await ui.open('/prod/levy/billing?view=settings');
     await expectLocked('Rotate data key');
     await ui.open('/prod/-/config?open=import');
