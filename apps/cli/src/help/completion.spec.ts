@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { type InteractiveTerminal } from '../terminal.js';
-import { clientCommands, commandsNamed } from './command-tree.js';
+import { clientCommands, commandsLike } from './command-tree.js';
 import { completions } from './completion.js';
 
 const commands = clientCommands({ environment: {} } as InteractiveTerminal);
@@ -10,6 +10,8 @@ it.each([
   ['config re', 'release restore'],
   ['help config rollout p', 'pause promote'],
   ['--context prod config rollb', 'rollback'],
+  ['--context status config rollb', 'rollback'],
+  ['--json config rollb', 'rollback'],
   ['config release shop/main --rollb', '--rollback-on-failure'],
   ['config release -m --output --j', '--json'],
   ['tokens revoke --js', '--json'],
@@ -27,10 +29,10 @@ it.each([
 });
 
 it('finds the subcommand that a first word may mean', () => {
-  expect(commandsNamed(commands, 'rollback')).toEqual(['config rollback']);
-  expect(commandsNamed(commands, 'promote')).toEqual(['config promote', 'member promote']);
-  expect(commandsNamed(commands, 'approve')).toEqual(['config approval approve']);
-  expect(commandsNamed(commands, 'nothing')).toEqual([]);
+  expect(commandsLike(commands, 'rollback')).toEqual(['config rollback']);
+  expect(commandsLike(commands, 'promote')).toEqual(['config promote', 'member promote']);
+  expect(commandsLike(commands, 'approve')).toEqual(['config approval approve']);
+  expect(commandsLike(commands, 'nothing')).toEqual([]);
 });
 
 it('offers --json for every command', () => {

@@ -1,12 +1,13 @@
 import './approval.css';
-import { type ApprovalReview, type ApprovalStep } from '@conclave/center-api';
+import { type ApprovalReview, type ApprovalStep, hiddenApp } from '@conclave/center-api';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { useNavigate, useParams } from '@tanstack/react-router';
 import { type ReactElement, useState } from 'react';
 import { center, read } from '../center.js';
 import { PipelineRun } from '../parts/author.js';
 import { Failure, Skeleton } from '../parts/failure.js';
-import { DocumentDiffs } from '../parts/review.js';
+import { CommentField } from '../parts/override-field.js';
+import { DocumentDiffs, nameOf } from '../parts/review.js';
 import { When } from '../parts/when.js';
 import { ReasonButton, useDenial, useNeedsAll } from '../parts/write-button.js';
 import { PreflightResult } from '../preflight/preflight-panel.js';
@@ -15,6 +16,7 @@ import { type Say, useTexts } from '../texts/texts.js';
 import { exact } from '../texts/time.js';
 import { RequestTitle, tones } from './approval-links.js';
 import { reloadApprovals, reviewQuery } from './approval-queries.js';
+import { DependentRequests } from './draft-requests.js';
 
 type Action = 'approve' | 'reject' | 'withdraw' | 'apply';
 
@@ -44,13 +46,14 @@ export function ReviewPage(): ReactElement {
         </div>
         <span className={`chip ${tones[state]}`}>{say(`approvalState_${state}`)}</span>
       </div>
+      {(state === 'pending' || state === 'approved') && review.kind !== 'trial' && (
+        <DependentRequests env={env} released={review.documents} />
+      )}
       <div className="approval">
         <Terms review={review} />
         <div className="panel">
           <h2>{say('whatChanges')}</h2>
-          {diffs.length === 0 && (
-            <div className="empty">{say(state === 'used' ? 'approvalUsed' : 'approvalGone')}</div>
-          )}
+          {diffs.length === 0 && <div className="empty">{emptyText(review, say)}</div>}
           <DocumentDiffs documents={diffs} effective={effective} reach={reach} />
         </div>
         {review.restoreNotes !== undefined && <RestoreNoteList env={env} {...review.restoreNotes} />}
@@ -63,6 +66,16 @@ export function ReviewPage(): ReactElement {
   );
 }
 
+function emptyText({ state, outdatedBy = [] }: ApprovalReview, say: Say): string {
+  if (state === 'used') return say('approvalUsed');
+  const causes = outdatedBy.map((each) =>
+    say(`approvalOutdated_${each.change}`, { name: nameOf(each), by: each.by ?? '' }),
+  );
+  return [...(causes.length === 0 ? [say('approvalGone')] : causes), say('approvalNoCopy')].join(
+    say('sentenceGap'),
+  );
+}
+
 function Terms({ review }: { readonly review: ApprovalReview }): ReactElement {
   const { say, language } = useTexts();
   const { restore, requested, decided, editors, documents, plan, target, preflight, allowMissingKeys } =
@@ -70,7 +83,9 @@ function Terms({ review }: { readonly review: ApprovalReview }): ReactElement {
   const labels = Object.entries(plan?.labels ?? {})
     .map(([name, values]) => `${name}=${values.join('|')}`)
     .join(say('comma'));
-  const acknowledged = preflight?.acknowledge?.join(say('comma'));
+  const acknowledged = preflight?.acknowledge
+    ?.map((app) => (app === hiddenApp ? say('approvalHiddenApps') : app))
+    .join(say('comma'));
   const terms = [
     editors.length > 0 && say('approvalEditedBy', { name: editors.join(say('comma')) }),
     restore && say('restoreRequested', { app: restore.app, time: exact(restore.at, language) }),
@@ -176,14 +191,7 @@ function Actions({ review }: { readonly review: ApprovalReview }): ReactElement 
     <>
       <Failure error={error} />
       <div className="panel row confirm">
-        <input
-          className="field grow"
-          aria-label={say('approvalComment')}
-          placeholder={say('approvalComment')}
-          maxLength={2_000}
-          value={comment}
-          onChange={({ target }) => setComment(target.value)}
-        />
+        <CommentField label={say('approvalComment')} value={comment} set={setComment} />
         {actions.map((action) => (
           <ReasonButton
             key={action}

@@ -1,5 +1,8 @@
 import './preflight.css';
 import {
+  hiddenApp,
+  hiddenAppCount,
+  isBlocking,
   type MergedPreflightGroup,
   mergedPreflightGroups,
   type Preflight,
@@ -9,7 +12,8 @@ import {
   requestPreflightGroupsMax,
 } from '@conclave/center-api';
 import { type ReactElement } from 'react';
-import { ErrorText } from '../parts/failure.js';
+import { ErrorText, useReasonText } from '../parts/failure.js';
+import { CommentField } from '../parts/override-field.js';
 import { NameList } from '../parts/review.js';
 import { useTexts } from '../texts/texts.js';
 import { type PreflightQuery } from './use-preflight.js';
@@ -24,9 +28,7 @@ export interface Decision {
 
 /** The groups that need an override or acknowledgement: those that reject, and silent ones under enforcement. */
 export function blockingGroups({ data }: PreflightQuery): readonly PreflightGroup[] {
-  return (data?.preflight?.groups ?? []).filter(
-    ({ state, isRequired }) => state === 'rejected' || isRequired === true,
-  );
+  return (data?.preflight?.groups ?? []).filter(isBlocking);
 }
 
 /** The options for the release request; undefined while a group still blocks it. */
@@ -128,17 +130,24 @@ export function PreflightResult({
 
 function Group({ group }: { readonly group: MergedPreflightGroup }) {
   const { say } = useTexts();
-  const app = group.apps === undefined ? group.app : say('appCount', { count: group.apps.length });
-  const { apps, build, instances, state, reason, checkedBy, violations, isRequired } = group;
+  const reasonText = useReasonText();
+  const { apps, hiddenApps, build, instances, state, reason, checkedBy, violations, isRequired } = group;
+  const several =
+    hiddenApps === undefined
+      ? apps && say('appCount', { count: apps.length })
+      : say('hiddenAppCount', { count: hiddenApps });
+  const app = several ?? group.app;
   const restartPaths = group.restartKeys && [...new Set(group.restartKeys.map(({ path }) => path))];
   const uncheckedPaths = group.uncheckedKeys && [...new Set(group.uncheckedKeys.map(({ path }) => path))];
   const size = instances === 0 ? say('preflightDeclared') : say('instanceCount', { count: instances });
   const names = [app, build && say('preflightBuild', { build }), size];
   const notes = [
-    group.isOtherApp && apps === undefined && say('preflightOtherApp'),
+    group.isOtherApp && several === undefined && say('preflightOtherApp'),
     reason && say(`preflightReason_${reason}`),
     isRequired && say('preflightRequired'),
-    state === 'rejected' && !violations.some(({ isNew }) => isNew) && say('preflightHidden', { app }),
+    state === 'rejected' &&
+      !violations.some(({ isNew }) => isNew) &&
+      (several === undefined ? say('preflightHidden', { app }) : say('preflightHiddenSeveral')),
     reason === undefined &&
       checkedBy.length > 0 &&
       say('preflightBy', { instances: checkedBy.join(say('listSeparator')) }),
@@ -147,11 +156,11 @@ function Group({ group }: { readonly group: MergedPreflightGroup }) {
     <div>
       <div className="grow problem">
         <span>{names.filter(Boolean).join(' · ')}</span>
-        {(state === 'rejected' || isRequired === true) && <NameList names={apps ?? []} />}
+        {isBlocking(group) && <NameList names={apps ?? []} />}
         {violations.map(({ namespace, message, isNew }) => (
           <span key={`${namespace} ${message} ${isNew}`} className={isNew ? 'mono violation' : 'mono dim'}>
             {namespace !== undefined && `${namespace} · `}
-            {isNew ? message : say('preflightKnown', { message })}
+            {isNew ? reasonText(message) : say('preflightKnown', { message })}
           </span>
         ))}
         {group.resources?.map((resource) => (
@@ -203,7 +212,11 @@ function Acceptance({
         <p className="small dim">
           {say(rejecting.length > 0 ? 'preflightOverrideHint' : 'preflightSilentHint')}
         </p>
-        <ReasonField value={override} onChange={(reason) => setOptions({ ...options, override: reason })} />
+        <CommentField
+          label={say('preflightOverride')}
+          value={override}
+          set={(reason) => setOptions({ ...options, override: reason })}
+        />
       </div>
     );
   }
@@ -221,29 +234,13 @@ function Acceptance({
             checked={acknowledge.includes(app)}
             onChange={({ target }) => toggle(app, target.checked)}
           />
-          {say(rejecting.includes(app) ? 'preflightAcknowledge' : 'preflightAcknowledgeSilence', { app })}
+          {app === hiddenApp
+            ? say('preflightAcknowledgeHidden', {
+                apps: say('hiddenAppCount', { count: hiddenAppCount(blocking) }),
+              })
+            : say(rejecting.includes(app) ? 'preflightAcknowledge' : 'preflightAcknowledgeSilence', { app })}
         </label>
       ))}
     </div>
-  );
-}
-
-function ReasonField({
-  value,
-  onChange,
-}: {
-  readonly value: string;
-  readonly onChange: (reason: string) => void;
-}) {
-  const { say } = useTexts();
-  return (
-    <input
-      className="field grow"
-      aria-label={say('preflightOverride')}
-      placeholder={say('preflightOverride')}
-      maxLength={2_000}
-      value={value}
-      onChange={({ target }) => onChange(target.value)}
-    />
   );
 }

@@ -7,12 +7,13 @@ import {
 } from '@conclave/center-api';
 import { useMutation, useQueries, useQuery } from '@tanstack/react-query';
 import { useNavigate, useParams } from '@tanstack/react-router';
-import { type ReactElement, useState } from 'react';
-import { RequestNote, useDraftRequests } from '../approval/draft-requests.js';
+import { useState } from 'react';
+import { DependentRequests, RequestNote, useDraftRequests } from '../approval/draft-requests.js';
 import { center, queries, read } from '../center.js';
 import { DraftWarnings } from '../declared/key-warnings.js';
 import { takenBy } from '../instances/taking.js';
 import { Failure, Skeleton } from '../parts/failure.js';
+import { CommentField } from '../parts/override-field.js';
 import { useNeedsAll, WriteButton } from '../parts/write-button.js';
 import { MissingKeys } from '../secrets/missing-keys.js';
 import { PreflightPanel, releaseOptions } from '../preflight/preflight-panel.js';
@@ -67,7 +68,8 @@ function Composer({
   const names = ticked.map(({ namespace }) => namespace);
   const trials = useTrials(env, app, names);
   const [includeAborted, setIncludeAborted] = useIncludeAborted(states);
-  const check = usePreflight(env, states, { isWanted: states.length === ticked.length, includeAborted });
+  const isLoaded = states.length === ticked.length;
+  const check = usePreflight(env, states, { isWanted: isLoaded, includeAborted });
   const drafts = states.map((state) => plannedDraft(state, check.data, includeAborted));
   const released = drafts.filter(({ count, aborted }) => count > 0 || aborted === undefined);
   const takers = readersOf(
@@ -75,7 +77,7 @@ function Composer({
     released.map(({ state }) => state),
   );
   const reach = useReach(states, check);
-  const requests = useDraftRequests(env, states);
+  const requests = useDraftRequests(states);
   const changes = drafts.reduce((sum, { count }) => sum + count, 0);
   return (
     <>
@@ -88,6 +90,7 @@ function Composer({
       {requests.map((request) => (
         <RequestNote key={request.id} request={request} />
       ))}
+      <DependentRequests env={env} released={states} />
       <div className="composer">
         <Choice drafted={drafted} left={left} setLeft={setLeft} />
         <div>
@@ -101,7 +104,7 @@ function Composer({
         <TrialNotes trials={trials} states={states} />
       </div>
       <Confirm
-        {...{ env, states, check, includeAborted }}
+        {...{ env, states, isLoaded, check, includeAborted }}
         instanceCount={reach?.instances ?? takers.length}
         readers={readersOf(instances, states)}
         isTried={trials.length > 0}
@@ -173,6 +176,8 @@ function useShowReleased(): (outcome: ReleaseOutcome) => Promise<void> {
 interface ConfirmProps {
   readonly env: string;
   readonly states: readonly NamespaceState[];
+  /** False while `states` lacks a selected draft, which the release would leave out. */
+  readonly isLoaded: boolean;
   readonly check: PreflightQuery;
   readonly includeAborted: boolean;
   /** The number of instances that the release affects, including those that the user cannot view. */
@@ -182,27 +187,7 @@ interface ConfirmProps {
   readonly isTried: boolean;
 }
 
-function CommentField({
-  value,
-  onChange,
-}: {
-  readonly value: string;
-  readonly onChange: (comment: string) => void;
-}): ReactElement {
-  const { say } = useTexts();
-  return (
-    <input
-      className="field grow"
-      aria-label={say('comment')}
-      placeholder={say('comment')}
-      maxLength={2_000}
-      value={value}
-      onChange={({ target }) => onChange(target.value)}
-    />
-  );
-}
-
-function Confirm({ env, states, check, includeAborted, instanceCount, readers, isTried }: ConfirmProps) {
+function Confirm({ env, states, check, includeAborted, readers, isLoaded, ...button }: ConfirmProps) {
   const { say } = useTexts();
   const [comment, setComment] = useState('');
   const [isTrying, setIsTrying] = useState(false);
@@ -225,7 +210,8 @@ function Confirm({ env, states, check, includeAborted, instanceCount, readers, i
   const isWithholding = hasAborted(states) && !includeAborted;
   // Only the dry run knows what remains without the aborted changes.
   const hasNothing = isWithholding && (check.data?.documents.length ?? 0) === 0;
-  const isWrong = states.length === 0 || states.some(({ draft }) => draft?.problem !== undefined);
+  const isWrong =
+    !isLoaded || states.length === 0 || states.some(({ draft }) => draft?.problem !== undefined);
   return (
     <>
       {states.map((state) => (
@@ -233,7 +219,7 @@ function Confirm({ env, states, check, includeAborted, instanceCount, readers, i
       ))}
       <PreflightPanel
         query={check}
-        hasInstances={readers.length + instanceCount > 0}
+        hasInstances={readers.length + button.instanceCount > 0}
         {...{ options, setOptions }}
       />
       <Failure error={releasing.error} />
@@ -245,7 +231,7 @@ function Confirm({ env, states, check, includeAborted, instanceCount, readers, i
           releasing.mutate(undefined);
         }}
       >
-        <CommentField value={comment} onChange={setComment} />
+        <CommentField label={say('comment')} value={comment} set={setComment} />
         <WriteButton className="button" needs={needs} disabled={isWrong} onClick={() => setIsTrying(true)}>
           {say('tryOnOne')}
         </WriteButton>
@@ -255,7 +241,7 @@ function Confirm({ env, states, check, includeAborted, instanceCount, readers, i
           disabled={isWrong || (!isWithholding && preflight === undefined)}
         />
         <ReleaseButton
-          {...{ env, states, preflight, includeAborted, instanceCount, isTried }}
+          {...{ env, states, preflight, includeAborted, ...button }}
           disabled={releasing.isPending || isWrong || hasNothing || preflight === undefined}
         />
       </form>

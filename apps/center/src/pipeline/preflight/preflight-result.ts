@@ -1,5 +1,8 @@
 import {
   CenterError,
+  hiddenApp,
+  hiddenAppCount,
+  isBlocking,
   type NotCheckedReason,
   type Preflight,
   type PreflightGroup,
@@ -10,6 +13,7 @@ import { refOf } from '../../fleet/instance/report-messages.js';
 import { type RoleHolder } from '../../platform/namespace/sharing.js';
 import { type Proposal } from '../publishing/candidate.js';
 import { type Verdicts } from './check-exchange.js';
+import { HiddenApps } from './hidden-apps.js';
 import { type InstanceGroup } from './instance-groups.js';
 
 /** The number of violations that an error message quotes. */
@@ -105,21 +109,33 @@ export function stateOf(groups: readonly PreflightGroup[]): Preflight['state'] {
   return passed === 0 ? 'not-checked' : passed === groups.length ? 'passed' : 'partly-checked';
 }
 
-/** The groups that stop a release, unless they are overridden or acknowledged. */
-export function obstacles(groups: readonly PreflightGroup[]): readonly PreflightGroup[] {
-  return groups.filter(({ state, isRequired }) => state === 'rejected' || isRequired === true);
+/** The options of a proposal, with the names of the apps that `:hidden` acknowledges among these groups. */
+export function namedOptions(
+  { caller, env, preflight }: Proposal,
+  groups: readonly PreflightGroup[] = [],
+): PreflightOptions | undefined {
+  return new HiddenApps(caller, env).named(preflight, groups.filter(isBlocking));
 }
 
-export function isAccepted(
-  { isOtherApp, app }: PreflightGroup,
-  { override, acknowledge = [] }: PreflightOptions,
-): boolean {
-  return override !== undefined || (isOtherApp && acknowledge.includes(app));
+/** The blocking groups that the proposal neither overrides nor acknowledges. */
+export function openObstacles(
+  proposal: Proposal,
+  groups: readonly PreflightGroup[],
+): readonly PreflightGroup[] {
+  const { override, acknowledge = [] } = namedOptions(proposal, groups) ?? {};
+  if (override !== undefined) return [];
+  return groups.filter(isBlocking).filter(({ isOtherApp, app }) => !isOtherApp || !acknowledge.includes(app));
 }
 
+function appsOf(groups: readonly PreflightGroup[]): string {
+  const named = groups.flatMap(({ app, hiddenIndex }) => (hiddenIndex === undefined ? app : []));
+  const count = hiddenAppCount(groups);
+  const hidden = `${count} ${count === 1 ? 'app' : 'apps'} that you cannot view (${hiddenApp})`;
+  return [...new Set(named), ...(count === 0 ? [] : [hidden])].join(', ');
+}
+
+/** @param open without the names of hidden apps. */
 export function blockedError(open: readonly PreflightGroup[]): CenterError {
-  const appsOf = (groups: readonly PreflightGroup[]): string =>
-    [...new Set(groups.map(({ app }) => app))].join(', ');
   const rejections = open.filter(({ state }) => state === 'rejected');
   const isOwn = open.some(({ isOtherApp }) => !isOtherApp);
   const subject = rejections.every(({ instances }) => instances === 0)

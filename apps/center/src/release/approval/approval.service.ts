@@ -10,6 +10,7 @@ import { Injectable } from '@nestjs/common';
 import { Instances } from '../../fleet/instance/instances.js';
 import { Changes } from '../../pipeline/changes/changes.js';
 import { DocumentSecrets } from '../../pipeline/keys/document-secrets.js';
+import { HiddenApps } from '../../pipeline/preflight/hidden-apps.js';
 import { visibleGroup } from '../../pipeline/preflight/preflight-result.js';
 import { ApprovalGate } from '../../pipeline/protection/approval-gate.js';
 import { noLogin, Protections } from '../../pipeline/protection/protections.js';
@@ -32,10 +33,15 @@ import { StoreWriter } from '../../platform/store/store-writer.js';
 import { EmergencyService } from '../restore/emergency.service.js';
 import { RestoreLimits } from '../restore/restore-limits.js';
 import { RestorePlanner } from '../restore/restore-planner.js';
-import { requestedChange, type RequestedDocument } from './requested-change.js';
+import { basesOf, outdatedCauses, requestedChange, type RequestedDocument } from './requested-change.js';
 import { UnapprovedReleases } from './unapproved-releases.js';
 
 type RequestName = Pick<RequestRow, 'env' | 'id'>;
+
+interface StoredRequest {
+  readonly row: RequestRow;
+  readonly revision: Revision;
+}
 
 const decisions = {
   approved: { from: ['pending'], action: 'approval-granted' },
@@ -73,7 +79,7 @@ export class ApprovalService {
       env,
       isProtected: protection !== undefined,
       ...(protection?.allowsEmergency === true && { allowsEmergency: true }),
-      requests: protection === undefined ? [] : await this.requests(env, (row) => canView(principal, row)),
+      requests: protection === undefined ? [] : await this.requests(principal, env, () => true),
       unapproved:
         protection === undefined ? [] : await this.unapproved.list(principal, env, protection.since),
       ...(emergencies.length > 0 && { emergencies }),
@@ -85,34 +91,41 @@ export class ApprovalService {
     principal.check('viewer', [{ env, app }]);
     if ((await this.protections.since(env)) === undefined) return [];
     return this.requests(
+      principal,
       env,
-      (row) =>
-        row.state !== 'used' && row.documents.some((each) => each.app === app) && canView(principal, row),
+      (row) => row.state !== 'used' && row.documents.some((each) => each.app === app),
     );
   }
 
   private async requests(
+    principal: Principal,
     env: string,
     isListed: (row: RequestRow) => boolean,
   ): Promise<readonly ApprovalRequest[]> {
     const { entries } = await this.client.kv.range(requestKey({ env, id: '' }), { prefix: true });
     const rows = entries
       .flatMap(({ text }) => decodeRequest(text, this.clock.wall()) ?? [])
-      .filter(isListed)
+      .filter((row) => isListed(row) && canView(principal, row))
       .sort((a, b) => Number(isOpen(b)) - Number(isOpen(a)) || b.requested.at - a.requested.at)
       .slice(0, listedMax)
       .sort((a, b) => b.requested.at - a.requested.at);
     const requests = rows.map(async (stored): Promise<ApprovalRequest> => {
       const row = { ...(await this.gate.current(stored)), preflightResult: undefined };
-      const isOutdated = isOpen(row) && (await requestedChange(this.client, this.planner, row)) === undefined;
-      return isOutdated ? { ...row, state: 'outdated' } : row;
+      if (!isOpen(row)) return row;
+      const change = await requestedChange(this.client, this.planner, row);
+      if (change === undefined) return { ...row, state: 'outdated' };
+      const bases = basesOf(
+        row,
+        change.map(({ document }) => document),
+      );
+      return bases.length === 0 ? row : { ...row, bases };
     });
-    return Promise.all(requests);
+    return (await Promise.all(requests)).map((request) => shownTo(principal, request));
   }
 
   /** @throws CenterError `not-found` (rejects), also for a request that the caller cannot view completely. */
   async get(principal: Principal, name: RequestName): Promise<ApprovalReview> {
-    return this.review(principal, (await this.find(principal, name)).row);
+    return shownTo(principal, await this.review(principal, await this.find(principal, name)));
   }
 
   /** Repeating a decision succeeds and changes nothing. */
@@ -125,7 +138,7 @@ export class ApprovalService {
     const { row, revision } = await this.find(principal, name);
     principal.check(state === 'withdrawn' ? 'editor' : 'releaser', namespacesOf(row));
     if (principal.user === undefined) throw noLogin(row.env);
-    const review = await this.review(principal, row);
+    const review = shownTo(principal, await this.review(principal, { row, revision }));
     checkDecider(principal, review, state);
     if (review.state === state) return review;
     const { from, action } = decisions[state];
@@ -150,11 +163,18 @@ export class ApprovalService {
 
   private async review(
     principal: Principal,
-    { preflightResult, ...row }: RequestRow,
+    { row: { preflightResult, ...row }, revision }: StoredRequest,
   ): Promise<ApprovalReview> {
     const { env } = row;
     const change = await requestedChange(this.client, this.planner, row);
-    if (change === undefined) return { ...row, state: isOpen(row) ? 'outdated' : row.state, diffs: [] };
+    if (change === undefined && !isOpen(row)) return { ...row, diffs: [] };
+    if (change === undefined)
+      return {
+        ...row,
+        state: 'outdated',
+        diffs: [],
+        outdatedBy: await outdatedCauses(this.client, row, revision),
+      };
     const documents = await Promise.all(change.map((each) => this.asReleased(each)));
     const diffs = change.map(async ({ stored }, at): Promise<ApprovalDiff> => {
       const { app, namespace } = stored.id;
@@ -165,7 +185,8 @@ export class ApprovalService {
       const instances = (await this.instances.readers(env, [stored.id])).length;
       return { app, namespace, changes, settings, instances };
     });
-    const groups = preflightResult?.groups.map((group) => visibleGroup(principal, env, group)) ?? [];
+    const visible = preflightResult?.groups.map((group) => visibleGroup(principal, env, group)) ?? [];
+    const groups = new HiddenApps(principal, env).inGroups(visible);
     const editors = [...new Set([...row.editors, ...documents.flatMap((each) => each.editors ?? [])])];
     const cannotApprove = await this.gate.obstacle(principal.user ?? '', { ...row, editors });
     return {
@@ -195,10 +216,7 @@ export class ApprovalService {
     return { ...document, content: await this.secrets.restored(stored, document, 'review') };
   }
 
-  private async find(
-    principal: Principal,
-    name: RequestName,
-  ): Promise<{ row: RequestRow; revision: Revision }> {
+  private async find(principal: Principal, name: RequestName): Promise<StoredRequest> {
     principal.checkAnyRole();
     const { entries } = await this.client.kv.range(requestKey(name), { prefix: true });
     const candidates = entries.flatMap(({ text, modRevision: revision }) => {
@@ -214,6 +232,10 @@ export class ApprovalService {
 
 function canView(principal: Principal, row: RequestRow): boolean {
   return namespacesOf(row).every((id) => principal.may('viewer', id));
+}
+
+function shownTo<T extends ApprovalRequest>(principal: Principal, request: T): T {
+  return { ...request, preflight: new HiddenApps(principal, request.env).inOptions(request.preflight) };
 }
 
 function checkDecider(

@@ -1,5 +1,10 @@
 import { createHash } from 'node:crypto';
-import { CenterError, type Preflight, type PromoteRollout, type RolloutPlan } from '@conclave/center-api';
+import {
+  CenterError,
+  type PreflightGroup,
+  type PromoteRollout,
+  type RolloutPlan,
+} from '@conclave/center-api';
 import { compare, type Comparison, op } from '@conclave/client';
 import {
   type Actor,
@@ -88,18 +93,25 @@ export class RolloutStarts {
    */
   async start(
     request: RolloutRequest,
-    admit: () => Promise<Admission & { readonly preflight?: Preflight | undefined }>,
+    admit: () => Promise<Admission & { readonly groups: readonly PreflightGroup[] }>,
   ): Promise<RolloutRow | undefined> {
     const documents = request.drafts.map(({ document }) => document);
     const heads = await this.headsOf(documents);
-    const empty = this.rowOf(request, heads);
-    const frozen = frozenRows(empty, request.drafts);
+    const planned = this.rowOf(request, heads);
+    const frozen = frozenRows(planned, request.drafts);
+    const reports = await this.instances.readers(request.env, planned.documents);
+    checkSize(planned, heads, frozen, new Readers(planned).of(reports));
+    const { conditions, operations, approval, groups, acknowledged } = await admit();
+    // The driver views every app, so `:hidden` would mean nothing to it.
+    const preflight = request.overrides.preflight && {
+      ...request.overrides.preflight,
+      acknowledge: acknowledged,
+    };
+    const empty = { ...planned, overrides: { ...request.overrides, preflight } };
     const readers = new Readers(empty);
-    checkSize(empty, heads, frozen, readers.of(await this.instances.readers(request.env, empty.documents)));
-    const { conditions, operations, approval, preflight } = await admit();
     const progress = {
       ...empty.progress,
-      restartApps: restartAppsOf(preflight),
+      restartApps: restartAppsOf(groups),
       unaffectedBuilds: await this.unaffected(request, empty, readers),
     };
     const cohort = await this.firstCohort({ ...empty, progress }, readers);
@@ -187,10 +199,8 @@ export class RolloutStarts {
   }
 }
 
-function restartAppsOf(preflight: Preflight | undefined): readonly string[] | undefined {
-  const apps = (preflight?.groups ?? []).flatMap(({ app, restartKeys }) =>
-    restartKeys === undefined ? [] : app,
-  );
+function restartAppsOf(groups: readonly PreflightGroup[]): readonly string[] | undefined {
+  const apps = groups.flatMap(({ app, restartKeys }) => (restartKeys === undefined ? [] : app));
   return apps.length === 0 ? undefined : [...new Set(apps)];
 }
 

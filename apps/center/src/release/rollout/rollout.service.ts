@@ -11,6 +11,7 @@ import { op } from '@conclave/client';
 import { refText } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { Instances } from '../../fleet/instance/instances.js';
+import { namedOptions } from '../../pipeline/preflight/preflight-result.js';
 import { requestPreflight } from '../../pipeline/publishing/preflight-request.js';
 import { checkNamespaceList } from '../../pipeline/publishing/publisher.js';
 import { ReleasePipeline } from '../../pipeline/publishing/release-pipeline.js';
@@ -104,7 +105,11 @@ export class RolloutService {
     const { env, allowMissingKeys } = create;
     await this.pipeline.authorizeRequest(principal, env, create.documents);
     const plan = completePlan(create.plan);
-    const { request: preflight, response: checked } = requestPreflight({
+    const {
+      request: preflight,
+      response: checked,
+      namedGroups,
+    } = requestPreflight({
       preflight: { ...create.preflight, block: true },
     });
     return this.writer.retry('these namespaces', async () => {
@@ -132,10 +137,12 @@ export class RolloutService {
         comment: request.comment,
       } as const;
       const row = await this.starts
-        .start(request, async () => ({
-          ...(await this.pipeline.admit(proposal)),
-          preflight: checked.preflight,
-        }))
+        .start(request, async () => {
+          const admission = await this.pipeline.admit(proposal);
+          const groups = namedGroups();
+          const acknowledged = admission.acknowledged ?? namedOptions(proposal, groups)?.acknowledge;
+          return { ...admission, groups, acknowledged };
+        })
         .catch(replanOnConflict);
       return row && { ...(await this.views.detail(principal, row)), ...checked };
     });
