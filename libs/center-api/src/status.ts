@@ -53,6 +53,17 @@ export type StatusIssue = {
   | { readonly kind: 'job'; readonly job: ScheduledJob }
 );
 
+/** True for an aborted rollout of one of these namespaces. A request for them may repeat the change that failed. */
+export function isFailedRolloutOf(
+  issue: StatusIssue,
+  namespaces: readonly Pick<NumberedRelease, 'app' | 'namespace'>[],
+): boolean {
+  if (issue.kind !== 'rollout' || issue.rollout.state !== 'aborted') return false;
+  return issue.rollout.documents.some(({ app, namespace }) =>
+    namespaces.some((each) => each.app === app && each.namespace === namespace),
+  );
+}
+
 export interface EnvStatus {
   readonly env: string;
   /** Errors come first. At most 20 are locks, and at most 100 are jobs. */

@@ -2,7 +2,9 @@ import {
   type ApprovalRequest,
   type ApprovalReview,
   type ApprovalStep,
+  CenterError,
   type EmergencyRestore,
+  isFailedRolloutOf,
   type OutdatedCause,
   requestPreflightGroupsMax,
   type RestoreOutcome,
@@ -17,6 +19,7 @@ import { tooOldFor } from './older-center.js';
 import { requestInUrl, warnOfDependentRequests } from './open-requests.js';
 import { affectedAppLines, enforcementWarning, preflightLines, reportPreflight } from './preflight-flags.js';
 import { exceptionLines, secretText } from './restore-command.js';
+import { summaryLine } from './rollout-lines.js';
 import { type ConfigSession } from './session.js';
 import { restoredText, utcTime } from './status-commands.js';
 
@@ -164,12 +167,23 @@ function runLines({ run }: Actor): readonly string[] {
 async function show(session: ConfigSession, id: string): Promise<void> {
   const review = await session.center.approvals.get({ env: session.env, id });
   session.show(review, () => reviewLines(review));
+  if (review.state === 'pending' || review.state === 'approved') await warnOfFailedRollouts(session, review);
   if (review.state !== 'outdated') return;
   const causes = review.outdatedBy?.map(causeText).join('; ') || 'a draft or release has changed';
   session.terminal.tell(`outdated, because ${causes}`);
   session.terminal.tell(
     `a request keeps no copy of its changes; to request approval again, repeat the ${review.kind}`,
   );
+}
+
+async function warnOfFailedRollouts(session: ConfigSession, { documents }: ApprovalRequest): Promise<void> {
+  const status = await session.center.incidents.status(session.env).catch((error: unknown) => {
+    // An older center has no status.
+    if (!(error instanceof CenterError)) throw error;
+  });
+  for (const issue of status?.envs[0]?.issues ?? [])
+    if (issue.kind === 'rollout' && isFailedRolloutOf(issue, documents))
+      session.terminal.tell(`warning: this may repeat the change of rollout ${summaryLine(issue.rollout)}`);
 }
 
 function causeText({ change, by, ...name }: OutdatedCause): string {

@@ -1,9 +1,10 @@
 import './approval.css';
-import { type ApprovalReview, type ApprovalStep, hiddenApp } from '@conclave/center-api';
+import { type ApprovalReview, type ApprovalStep, hiddenApp, isFailedRolloutOf } from '@conclave/center-api';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { useNavigate, useParams } from '@tanstack/react-router';
 import { type ReactElement, useState } from 'react';
 import { center, read } from '../center.js';
+import { StatusErrors } from '../overview/status-errors.js';
 import { PipelineRun } from '../parts/author.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { CommentField } from '../parts/override-field.js';
@@ -47,7 +48,10 @@ export function ReviewPage(): ReactElement {
         <span className={`chip ${tones[state]}`}>{say(`approvalState_${state}`)}</span>
       </div>
       {(state === 'pending' || state === 'approved') && review.kind !== 'trial' && (
-        <DependentRequests env={env} released={review.documents} />
+        <>
+          <StatusErrors env={env} concerns={(issue) => isFailedRolloutOf(issue, review.documents)} />
+          <DependentRequests env={env} released={review.documents} />
+        </>
       )}
       <div className="approval">
         <Terms review={review} />

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import {
   type DeletedObject,
   type Instance,
+  isFailedRolloutOf,
   type NamespaceSummary,
   type Progress,
   type Webhook,
@@ -60,7 +61,9 @@ describe('the status', () => {
     expect(rolloutIssues([blocked], [], world.now)).toMatchObject([{ kind: 'rollout', severity: 'error' }]);
     const failed = { ...aborted, reason: { ...aborted.reason!, code: 'unhealthy' } } as typeof aborted;
     const summary = (release: string) => ({ ...idOf('shop/main'), release }) as unknown as NamespaceSummary;
-    expect(rolloutIssues([failed], [summary('1')], world.now)).toHaveLength(1);
+    const [issue] = rolloutIssues([failed], [summary('1')], world.now);
+    const concerned = ['shop/main', 'platform/pub'].map((name) => isFailedRolloutOf(issue!, [idOf(name)]));
+    expect(concerned).toEqual([true, false]);
     expect(rolloutIssues([failed], [summary('2')], world.now), 'after a later release').toEqual([]);
   });
 
