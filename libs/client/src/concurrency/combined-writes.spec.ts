@@ -42,10 +42,10 @@ const held = (claims: { value?: { isHeld(): boolean } | undefined }[]) =>
 describe('claims that a session makes at the same moment', () => {
   it('share requests within the limit of a transaction, and so do their releases', async () => {
     const { writes, acquire, keys } = await open();
-    const claims = await acquire(names(100));
+    const claims = await acquire(names(40));
     expect(held(claims)).not.toContain(false);
     await Promise.all(claims.map(({ value }) => value!.release()));
-    expect(writes).toEqual(['+64 -0', '+36 -0', '+0 -64', '+0 -36']);
+    expect(writes).toEqual(['+25 -0', '+15 -0', '+0 -25', '+0 -15']);
     expect(await keys()).toBe(0);
   });
 

@@ -5,8 +5,11 @@ import { op } from '../kv/operations.js';
 import { type TxnBuilder, type TxnResult } from '../kv/txn.js';
 import { type ClaimKey, type ClaimKeys } from './claim-keys.js';
 
-/** Nested operations count toward the store's limit of 128, together with the largest transaction among them. */
-const writesMax = 64;
+/**
+ * With several requests in flight, the client and the members work at the same time. Nested operations also count
+ * toward the store's limit of 128.
+ */
+const writesMax = 25;
 
 interface Write {
   readonly key: ClaimKey;
@@ -99,5 +102,7 @@ function settle(write: Write, { revision, clusterId, results }: TxnResult, at: n
 
 /** The prefix `a/` also covers the queue `a/b/`, and a migration merges the queues of one name in two scopes. */
 function shareQueue(a: ClaimKey, b: ClaimKey): boolean {
-  return a.name === b.name || a.prefix.startsWith(b.prefix) || b.prefix.startsWith(a.prefix);
+  if (a.name === b.name || a.prefix === b.prefix) return true;
+  const [short, long] = a.prefix.length < b.prefix.length ? [a.prefix, b.prefix] : [b.prefix, a.prefix];
+  return short.length < long.length && long.startsWith(short);
 }
