@@ -1,4 +1,10 @@
-import { type ActivityEntry, type ActivityRelease, CenterError, maskedChanges } from '@conclave/center-api';
+import {
+  type ActivityEntry,
+  type ActivityRelease,
+  CenterError,
+  hiddenApp,
+  maskedChanges,
+} from '@conclave/center-api';
 import { type Entry, op } from '@conclave/client';
 import {
   auditKeysUntil,
@@ -207,6 +213,7 @@ function scopedEntry(
     id,
     comment,
     ...fields,
+    ...scopedDetail(principal, row),
     ...(drafts === undefined ? {} : { drafts: drafts.filter(canView) }),
     ...(releases === undefined ? {} : { namespaces: visible.map(([name]) => parseRef(name)) }),
   };
@@ -215,6 +222,16 @@ function scopedEntry(
     // A purged name reuses its release numbers.
     .filter((release) => !deletions.hides(release.id) && row.at > deletions.lastPurge(release.id));
   return { entry, kept };
+}
+
+/** An override or acknowledgement lists the apps that blocked the release, which can belong to other teams. */
+function scopedDetail(
+  principal: Principal,
+  { action, env = '', detail }: AuditRow,
+): Pick<ActivityEntry, 'detail'> {
+  if (detail === undefined || !/^preflight-(overridden|acknowledged)$/.test(action)) return {};
+  const apps = detail.split(', ').map((app) => (principal.may('viewer', { env, app }) ? app : hiddenApp));
+  return { detail: [...new Set(apps)].join(', ') };
 }
 
 /** Skips a row that this program cannot read. */

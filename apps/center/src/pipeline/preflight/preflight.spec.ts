@@ -248,6 +248,7 @@ describe('preflight', () => {
     await expect(blocked).rejects.not.toThrow(/greater|mail/);
     await release(shared, { preflight: { block: true, acknowledge: [app] } }, releaser);
     expect(await audited()).toMatchObject([{ action: 'preflight-acknowledged', detail: 'mail' }]);
+    expect(JSON.stringify(await center.activity.list(releaser, 'prod'))).not.toContain('mail');
   });
 
   it('cannot be acknowledged for the released app, or started without the role releaser', async () => {
