@@ -220,8 +220,7 @@ describe('preflight', () => {
   });
 
   it('runs asynchronous validators, and validates a new base that the instance does not read yet', async () => {
-    const { config } = connect({});
-    const purposes: string[] = [];
+    const [{ config }, purposes] = [connect({}), [] as string[]];
     config.addValidator((documents, { purpose }) => {
       purposes.push(purpose);
       return Promise.resolve(documents.get('billing')?.tree['max'] === 1 ? ['inherited 1'] : []);
