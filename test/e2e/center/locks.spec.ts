@@ -73,6 +73,9 @@ describe('the CLI', () => {
       'dev has 3 matches; pass --env dev',
     );
     expect(await conclave('locks show nightly-2 --env stage')).toMatch(/^exit 2: .*pass --env dev/s);
+    expect(await conclave('locks show nightly --app shop --env stgae 2>&1')).toMatch(
+      /pass --env dev.*warning: there is no environment 'stgae'/s,
+    );
     for (const group of ['locks', 'jobs'])
       expect(await conclave(`${group} list --env stgae`)).toMatch(/^exit 2: .*no environment 'stgae'/s);
   });

@@ -5,7 +5,7 @@ import {
   type KeyChange,
   MaybeAppliedError,
 } from '@conclave/client';
-import { filter, firstValueFrom, map } from 'rxjs';
+import { BehaviorSubject, filter, firstValueFrom, map } from 'rxjs';
 import { afterEach, describe, expect, it } from 'vitest';
 import { MemberCluster } from '../../members/member-cluster.js';
 import { type MemberKind } from '../../members/member-process.js';
@@ -68,6 +68,23 @@ async function remove(address: string, id: bigint): Promise<void> {
     }
   }
 }
+
+it('a stopping member moves its clients, which keep their locks', async () => {
+  const cluster = await start('conclave');
+  const { leaderId, memberId } = await connect({ endpoints: cluster.urls }).cluster.status(cluster.urls[0]);
+  const follower = cluster.members[leaderId === memberId ? 1 : 0];
+  const endpoints = new BehaviorSubject<readonly string[]>([follower.url]);
+  const clients = Array.from({ length: 40 }, () => connect({ endpoints }));
+  const locks = await Promise.all(clients.map(({ locks }, at) => locks.mutex(`moved/${at}`).acquire()));
+  endpoints.next(cluster.urls);
+  const suspended = new Set<ConclaveClient>();
+  for (const client of clients)
+    client.connection$.subscribe(({ kind }) => kind === 'suspended' && suspended.add(client));
+  await follower.stop();
+  expect(suspended.size, 'clients that lost their connection').toBeLessThan(clients.length);
+  expect(await Promise.all(clients.map(connectedTo))).not.toContain(follower.url);
+  expect(locks.filter((lock) => !lock.isHeld())).toEqual([]);
+});
 
 describe.each(quickTargets)('a cluster of %s', (kind) => {
   it('is found through one of its members, and used without that one', async () => {

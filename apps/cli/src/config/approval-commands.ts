@@ -202,7 +202,9 @@ const decide =
   ): Promise<void> => {
     const review = await session.center.approvals[action]({ env: session.env, id }, { comment });
     session.show(review, () => reviewLines(review));
-    if (action === 'approve') await warnOfApplying(session, review);
+    if (action !== 'approve') return;
+    await warnOfFailedRollouts(session, review);
+    await warnOfApplying(session, review);
   };
 
 async function warnOfApplying(

@@ -1,4 +1,4 @@
-import { CenterError, type NameScope } from '@conclave/center-api';
+import { CenterError, type NameQuery, type NameScope } from '@conclave/center-api';
 import { type Scope, scopedNamePrefix, type ScopeFolder } from '@conclave/config-model';
 import { type ConfigSession } from '../config/session.js';
 import { commandLine } from '../config/words.js';
@@ -35,9 +35,12 @@ export async function findId(
   flags: NameFlags,
   read: ReadPage<Named>,
 ): Promise<string> {
-  if (name === '' || (flags.app ?? flags.scope ?? flags.keyPrefix) !== undefined)
-    return idOf(session, folder, name, flags);
   const query = { env: session.env, text: name };
+  if (name === '' || (flags.app ?? flags.scope ?? flags.keyPrefix) !== undefined) {
+    const id = idOf(session, folder, name, flags);
+    if (flags.scope !== 'global') await warnOfEnvironment(session, query, read);
+    return id;
+  }
   const page = await readUpTo(searchedMax, query, read);
   if (page.next !== undefined) throw missingScope();
   const found = page.items.filter(
@@ -58,6 +61,20 @@ export async function findId(
   const list = commandLine([group, 'list', '--env', session.env]);
   const message = `'${name}' is not among the current ${group} that you can view; check the name: ${list}`;
   throw new CenterError({ code: 'not-found', reason: 'unknown-name', message });
+}
+
+/** A free lock leaves no trace, so in a wrong environment a held one would look free. Scripts rely on the exit code. */
+async function warnOfEnvironment(
+  session: ConfigSession,
+  query: NameQuery,
+  read: ReadPage<Named>,
+): Promise<void> {
+  try {
+    await explainEmpty(session, query, await readUpTo(searchedMax, query, read), read);
+  } catch (error) {
+    if (!(error instanceof CenterError)) throw error;
+    if (error.code === 'not-found') session.terminal.tell(`warning: ${error.message}`);
+  }
 }
 
 function flagsOf({ kind, app, keyPrefix }: NameScope): string {

@@ -33,11 +33,11 @@ const publicViews: readonly NamespaceView[] = ['table', 'text'];
 
 /** A namespace has its own title and main action, so it shows the app's tabs without the app's title. */
 export function NamespacePage(): ReactElement {
-  const { env = '', app = '', namespace } = useParams({ strict: false });
+  const { env = '', app = '' } = useParams({ strict: false });
   return (
     <>
       <AppTabs env={env} app={app} />
-      <StatusErrors env={env} concerns={aboutReleases(app, namespace)} />
+      <StatusErrors env={env} concerns={aboutReleases(app)} />
       <ConfigTab />
     </>
   );

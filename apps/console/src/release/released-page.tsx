@@ -87,7 +87,7 @@ export function ReleasedPage() {
       </div>
       <Failure error={back.error} />
       {back.dialog}
-      <StatusErrors env={env} concerns={aboutReleases(app, namespace)} />
+      <StatusErrors env={env} concerns={aboutReleases(app, counted === 0 ? undefined : namespace)} />
       <ReleasedWith name={name} />
       {takers.length + counted === 0 && <div className="panel empty">{say('waitingForInstances')}</div>}
       {running !== undefined && takers.length + counted > 0 && <HowFar progress={running} />}

@@ -333,13 +333,12 @@ class RunningServer implements Server {
 
   private moveClients(): Promise<void> {
     const { state } = this.engine;
-    return this.grpc.drainGradually({
-      prepare: (clients) => {
-        this.parts.logger.info('moving clients to the other members', { clients });
-        return this.engine.stepDown();
-      },
-      hasAlternative: () => state.leader() !== 0n && state.leader() !== state.memberId,
-    });
+    const hasAlternative = (): boolean => state.leader() !== 0n && state.leader() !== state.memberId;
+    const prepare = async (clients: number): Promise<void> => {
+      await this.engine.stepDown();
+      if (hasAlternative()) this.parts.logger.info('moving clients to the other members', { clients });
+    };
+    return this.grpc.drainGradually({ prepare, hasAlternative });
   }
 
   /** Waits for running unary calls, within a time limit. Streams end later, with the engine. */
