@@ -142,8 +142,7 @@ async function distinctLocks(stage: Stage, effort: Effort): Promise<RatioRow[]> 
   const redis = await stage.redis();
   for (const [name, servers] of redis) sides[name] = load(servers.client());
   // Concurrent requests share batches, so the code that runs once per batch needs more cycles to warm up.
-  const warmer = { ...effort, warmUpSeconds: 2 * effort.warmUpSeconds };
-  const series = await measure(stage, 'names', sides, warmer, (cycles) => cycles / 25);
+  const series = await measure(stage, 'names', sides, effort, (cycles) => cycles / 10);
   const what = 'Lock cycles on distinct names, 100 callers';
   return [
     rateRow(`${what}, over etcd`, series['Conclave'], series['etcd'], 1.5),

@@ -21,7 +21,10 @@ export class MemberDrains {
     const draw = fate.draw('drain of a member', 0, ++this.strokes);
     schedule.after(draw.below(2 * profile.drainEveryMs), 'a member is told to stop', () => {
       if (this.isOver) return;
-      const member = draw.pick(members);
+      const used = this.transports().flatMap(({ member }) => member ?? []);
+      // A member with a single worker stops at once.
+      const shared = used.filter((each, at) => used.indexOf(each) !== at);
+      const member = draw.pick(shared.length > 0 ? shared : members);
       member.enter(() => void this.drain(member).catch((error: unknown) => schedule.fail(error)));
       this.start();
     });

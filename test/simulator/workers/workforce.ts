@@ -20,8 +20,6 @@ export interface WorkerCounts extends PathCounts {
   /** Set when the profile has further callers. */
   multiLockTurns?: number;
   semaphoreTurns?: number;
-  /** Turns whose token a turn at another name had too, because their claims were combined. */
-  combinedTurns?: number;
   /** Set when the profile drains members. */
   memberDrains?: number;
   clientMoves?: number;

@@ -5,8 +5,9 @@ import { type Entry } from '../base/entry.js';
 import { asConclaveError } from '../base/error-mapping.js';
 import { ConclaveError, LeaseExpiredError } from '../base/errors.js';
 import { type Value } from '../base/key-range.js';
+import { type InternalCallOptions, repeatable } from '../base/kv-store.js';
 import { type StopSignal } from '../base/stop.js';
-import { rangeResult, type TxnBuilder, type TxnResult } from '../kv/txn.js';
+import { rangeResult, type TxnResult } from '../kv/txn.js';
 import { aborted$ } from '../watch/aborted.js';
 import { delayed$ } from '../watch/delayed.js';
 import {
@@ -17,7 +18,6 @@ import {
   standingTxn,
   withdrawTxn,
 } from './claim-keys.js';
-import { CombinedWrites, type SessionWrites } from './combined-writes.js';
 import { type ConcurrencyContext } from './context.js';
 import {
   type Ahead,
@@ -30,6 +30,8 @@ import { type LiveSession } from './live-session.js';
 
 /** A claim watches its own key only after this time, because a watch costs more than a short wait or hold. */
 export const watchOwnKeyAfterMs = 50;
+
+const sentAgain: InternalCallOptions = { [repeatable]: true };
 
 /**
  * The claim is first in the queue but must queue again at the end, because the last leader resigned in favour
@@ -54,7 +56,6 @@ export class StandBack extends Error {}
  */
 export class Claim {
   readonly key: string;
-  private readonly writes: SessionWrites;
   private created = 0n;
   private confirmed = 0n;
   private cluster = 0n;
@@ -75,7 +76,6 @@ export class Claim {
     private readonly onOtherLimit?: (limit: number) => void,
   ) {
     this.key = keys[0].key;
-    this.writes = session.writes ??= sessionWrites(context, session);
   }
 
   /**
@@ -123,7 +123,7 @@ export class Claim {
   async enqueue(stop: StopSignal): Promise<boolean> {
     const { context, keys, value, session } = this;
     const result = await this.repeat(stop, true, () =>
-      this.writes.puts.commit(keys, enqueueTxn(context.kv.txn(), keys, value, session.leaseId)),
+      enqueueTxn(context.kv.txn(), keys, value, session.leaseId).commit(sentAgain),
     );
     if (!result.succeeded) return this.recover(result);
     this.cluster = result.clusterId;
@@ -142,7 +142,7 @@ export class Claim {
       return this.positionIn(queues, 0) === undefined && this.enqueue(stop);
     }
     const result = await this.repeat(stop, true, () =>
-      this.writes.puts.commit(keys, enqueueIfFreeTxn(context.kv.txn(), keys, value, session.leaseId)),
+      enqueueIfFreeTxn(context.kv.txn(), keys, value, session.leaseId).commit(sentAgain),
     );
     this.cluster = result.clusterId;
     if (result.succeeded) {
@@ -214,8 +214,8 @@ export class Claim {
     const backoff = this.context.newBackoff();
     while (this.session.isAlive()) {
       try {
-        const txn = withdrawTxn(() => kv.txn(), this.keys, this.created, this.session.leaseId);
-        await this.writes.deletes.commit(this.keys, txn);
+        const options = { ...sentAgain, timeoutMs: Math.max(1, this.session.remainingMs()) };
+        await withdrawTxn(() => kv.txn(), this.keys, this.created, this.session.leaseId).commit(options);
         return;
       } catch {
         // Deleting again does no harm: the condition names the create revision of this claim's key.
@@ -364,14 +364,6 @@ export class Claim {
     const reason = this.session.lease.lossReason ?? 'lease-expired-server';
     return new LeaseExpiredError(`the session of ${this.key} is lost: ${reason}`, reason);
   }
-}
-
-function sessionWrites({ kv }: ConcurrencyContext, session: LiveSession): SessionWrites {
-  const newTxn = (): TxnBuilder => kv.txn();
-  return {
-    puts: new CombinedWrites(newTxn),
-    deletes: new CombinedWrites(newTxn, () => Math.max(1, session.remainingMs())),
-  };
 }
 
 /** Calls `tell` only when the count differs from the last one. */

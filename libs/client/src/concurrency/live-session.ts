@@ -4,7 +4,6 @@ import { LeaseExpiredError } from '../base/errors.js';
 import { type Holder, type Release } from '../base/process-hold.js';
 import { type LeaseState } from '../lease/lease.js';
 import { type LiveLease } from '../lease/live-lease.js';
-import { type SessionWrites } from './combined-writes.js';
 import { type Session } from './session.js';
 
 /**
@@ -12,8 +11,6 @@ import { type Session } from './session.js';
  * retired session closes when none is left.
  */
 export class LiveSession implements Session {
-  /** Set by the first claim. */
-  writes: SessionWrites | undefined;
   private uses = 0;
   private isRetired = false;
   private release: Release | undefined;

@@ -1,4 +1,4 @@
-import { isMultiLockKey, unblockedClaims } from '@conclave/config-model';
+import { unblockedClaims } from '@conclave/config-model';
 import { map, type Observable } from 'rxjs';
 import { type LeaseId } from '../base/entry.js';
 import { type ConcurrencyContext } from './context.js';
@@ -73,25 +73,23 @@ function waitersOf(
   { location, further, readers }: LockQueue,
   entries: readonly QueueEntry[],
 ): readonly Waiter[] {
-  const waiters = new Map<string, Waiter>();
-  for (const place of [location, ...further]) {
-    for (const prefix of prefixesOf(place)) {
-      const claims = mergedByToken(entries.filter(({ key }) => key.startsWith(prefix)));
-      const unblocked = new Set(
-        readers === undefined
-          ? unblockedClaims(claims)
-          : readersOrWriter(claims, prefix + readers.slice(location.prefix.length)),
-      );
-      for (const claim of claims) {
-        const { key, leaseId, token, text } = claim;
-        // Separate claims on different names can have the same token.
-        const id = isMultiLockKey(key) ? `${token}` : `${token} ${place.name}`;
-        const isHolder = unblocked.has(claim) && waiters.get(id)?.isHolder !== false;
-        waiters.set(id, { key, leaseId, token, text, isHolder });
-      }
-    }
+  const blocked = new Set<FencingToken>();
+  for (const prefix of prefixesOf(location, ...further)) {
+    const claims = mergedByToken(entries.filter(({ key }) => key.startsWith(prefix)));
+    const unblocked = new Set(
+      readers === undefined
+        ? unblockedClaims(claims)
+        : readersOrWriter(claims, prefix + readers.slice(location.prefix.length)),
+    );
+    for (const claim of claims) if (!unblocked.has(claim)) blocked.add(claim.token);
   }
-  return [...waiters.values()].sort((a, b) => Number(a.token - b.token));
+  return mergedByToken(entries).map(({ key, leaseId, token, text }) => ({
+    key,
+    leaseId,
+    token,
+    text,
+    isHolder: !blocked.has(token),
+  }));
 }
 
 function readersOrWriter(claims: readonly QueueEntry[], readers: string): readonly QueueEntry[] {

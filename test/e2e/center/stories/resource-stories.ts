@@ -59,7 +59,7 @@ export function resourceStories(ui: ProductionConsole): void {
     await ui.open('/dev');
     await ui.text('2 instances are failing with vault / billing').waitFor();
     await ui.text('2 of 2 failing').first().waitFor();
-    await ui.open('/dev/vault/main');
+    await ui.open('/dev/vault/billing');
     await page
       .getByRole('region', { name: 'Needs attention' })
       .getByText('failing with vault / billing')

@@ -130,6 +130,26 @@ describe('a frozen follower', () => {
     expect(network.connections).toEqual(['b']);
   });
 
+  it('delays neither the release of a lock nor the next one', async () => {
+    const { clock, network, client, a, b, elect } = await world();
+    a.answer = b.answer = (path) => {
+      const header = { cluster_id: 1n, member_id: 0n, revision: 11n, raft_term: 0n };
+      const range = { response: { $case: 'response_range' as const, value: pb.RangeResponse.create() } };
+      return Promise.resolve(
+        path.endsWith('/LeaseGrant')
+          ? pb.LeaseGrantResponse.encode({ header, ID: 7n, TTL: 15n, error: '' }).finish()
+          : pb.TxnResponse.encode({ header, succeeded: true, responses: [range] }).finish(),
+      );
+    };
+    const lock = await client.locks.mutex('a').acquire();
+    elect({ term: 3n });
+    a.mode = 'silent';
+    const [released, next] = [outcomeOf(lock.release()), outcomeOf(client.locks.mutex('b').acquire())];
+    await clock.advance(3_000);
+    expect([released.settled, next.value?.isHeld()]).toEqual([true, true]);
+    expect(network.connections).toEqual(['b']);
+  });
+
   it('can still acknowledge a write after the client has left', async () => {
     const { clock, network, a, states, elect, put, delay } = await world();
     elect({ term: 3n });
