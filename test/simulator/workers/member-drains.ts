@@ -40,6 +40,8 @@ export class MemberDrains {
     const { schedule } = this.parts;
     const { engine, generation } = member;
     if (engine === undefined || this.isOver || member.closedPortOf === generation) return;
+    // Without a leader, a stop is like the crashes that every world has.
+    if (engine.state.leader() === 0n) return;
     member.closedPortOf = generation;
     this.stopping.add(member);
     const isStopping = (): boolean => !this.isOver && member.engine === engine;

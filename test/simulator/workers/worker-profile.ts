@@ -65,7 +65,7 @@ export const locksProfile: Partial<Profile> = {
     clogChance: 0.01,
     clogMs: 4_000,
     troubleEveryMs: 4_000,
-    drainEveryMs: 3_000,
+    drainEveryMs: 1_000,
   },
 };
 
