@@ -19,7 +19,7 @@ export class MemberDrains {
     const { fate, schedule, profile, members } = this.parts;
     if (profile.drainEveryMs === undefined) return;
     const draw = fate.draw('drain of a member', 0, ++this.strokes);
-    schedule.after(draw.below(2 * profile.drainEveryMs), 'a member is told to stop', () => {
+    schedule.after(draw.below(2 * profile.drainEveryMs), 'a member receives SIGTERM', () => {
       if (this.isOver) return;
       const used = this.transports().flatMap(({ member }) => member ?? []);
       // A member with a single worker stops at once.
@@ -30,7 +30,7 @@ export class MemberDrains {
     });
   }
 
-  /** Members that are draining go on serving. */
+  /** Members that are draining continue to serve. */
   stop(): void {
     this.isOver = true;
     for (const member of this.stopping) member.closedPortOf = undefined;

@@ -180,26 +180,23 @@ describe('a protected environment', () => {
     ['by name', ann, ['mail', 'unaffected'], bob],
     ['as hidden', ann, [':hidden'], root],
     ['by a viewer', root, ['mail'], bob],
-  ])(
-    'applies a request that acknowledges an app %s, whoever can view it',
-    async (_, by, acknowledge, applier) => {
-      const validate = (value: Record<string, unknown>) =>
-        value['version'] === 2 ? { violations: ['no'] } : { value };
-      await world.conclave
-        .client({ config: { app: 'mail', env, instanceId: 'mail-1', report: true } })
-        .config.ref(configClass({ name: 'Strict', namespace: 'shop/billing', validate }));
-      await world.conclave.advance('2s');
-      await edit(2);
-      const attempt = (caller: Principal, preflight: PreflightOptions | undefined) =>
-        world.whileTimePasses(center.releases.release(caller, { env, documents: [billing], preflight }));
-      const request = await requestOf(attempt(by, { block: true, acknowledge }));
-      const review = await approvals.decide(cyd, request, 'approved');
-      expect(review.preflight?.acknowledge).toEqual([':hidden']);
-      expect(JSON.stringify([review, await approvals.list(cyd, env)])).not.toContain('mail');
-      await attempt(applier, (await approvals.get(applier, request)).preflight);
-      expect(await stateOf(request)).toBe('used');
-    },
-  );
+  ])('applies a request that acknowledges an app %s, for any viewer', async (_, by, acknowledge, applier) => {
+    const validate = (value: Record<string, unknown>) =>
+      value['version'] === 2 ? { violations: ['no'] } : { value };
+    await world.conclave
+      .client({ config: { app: 'mail', env, instanceId: 'mail-1', report: true } })
+      .config.ref(configClass({ name: 'Strict', namespace: 'shop/billing', validate }));
+    await world.conclave.advance('2s');
+    await edit(2);
+    const attempt = (caller: Principal, preflight: PreflightOptions | undefined) =>
+      world.whileTimePasses(center.releases.release(caller, { env, documents: [billing], preflight }));
+    const request = await requestOf(attempt(by, { block: true, acknowledge }));
+    const review = await approvals.decide(cyd, request, 'approved');
+    expect(review.preflight?.acknowledge).toEqual([':hidden']);
+    expect(JSON.stringify([review, await approvals.list(cyd, env)])).not.toContain('mail');
+    await attempt(applier, (await approvals.get(applier, request)).preflight);
+    expect(await stateOf(request)).toBe('used');
+  });
 
   it('takes no canary from an acknowledged app that the user who starts the rollout cannot view', async () => {
     await world.startInstance('pay-1', { app: 'pay' });

@@ -184,7 +184,7 @@ export class ClusterConnection {
     else link.abandonRepeatable();
   }
 
-  /** The link stays in use until another one has a valid token, and also if no other member is usable. */
+  /** The link stays in use if no other member is usable. After a failed login there, the next call logs in again. */
   private async onAskedToMove(link: Link): Promise<void> {
     const next = await this.bestOf(this.alternativesTo(link));
     if (next?.kind !== 'usable') return next?.link.close();

@@ -109,7 +109,7 @@ describe('a frozen leader', () => {
 });
 
 describe('a frozen follower', () => {
-  it('is left without an election: reads and lock requests go on, and a plain write keeps its timeout', async () => {
+  it('is left without an election: reads and lock requests retry, and a plain write keeps its timeout', async () => {
     const { clock, network, client, a, dialled, states, elect, put, read } = await world();
     elect({ term: 3n });
     a.mode = 'silent';

@@ -7,7 +7,7 @@ import { type Link } from './link.js';
 
 /** A member that responds within this time causes no connection to another member. */
 const graceMs = 500;
-/** A member is silent when it sends nothing for this long after a probe. A leader would be replaced by then too. */
+/** A member is silent when it sends nothing for this long after a probe. */
 const silentMs = 1_250;
 const pollMs = 250;
 /** The next member is tried after this many polls, because this one may be partitioned too. */
@@ -69,6 +69,7 @@ export async function checkFailover(
     if (endpoint === undefined) return undefined;
     const witness = await options.dial(endpoint, signal);
     if (witness === undefined) continue;
+    // A witness that fails proves nothing. The next one is tried, and the pending calls report their own errors.
     const verdict = await poll(witness, judge, options, signal).catch(() => undefined);
     if (verdict !== undefined && !signal.aborted) return { verdict, witness };
     witness.link.close();
@@ -102,6 +103,7 @@ function silence(link: Link, clock: Clock, signal: AbortSignal): () => boolean {
       silentAfter = received;
     }
   };
+  // It rejects only when the check ends.
   observe().catch(() => undefined);
   return () => link.received === silentAfter;
 }
