@@ -15,6 +15,7 @@ const serving = { secret: firstSecret, status: 200 };
 const hasServers = postgresPrograms !== undefined && hasProgram('redis-server') && hasMariaDb;
 
 let app: ReferenceApp;
+let pods: readonly string[] = [];
 
 /** The steps of one story: each needs those before it. */
 describe.runIf(hasServers)(
@@ -182,6 +183,7 @@ describe.runIf(hasServers)(
 
     it('keeps two of three instances serving when a restart has a wrong password, and recovers by itself', async () => {
       const ports = await freePorts(3);
+      pods = ports.map((port) => `pod-${port}`);
       const run = 'npx conclave run --restart --pass-credentials --settle 1s --instance-id "pod-$LOCAL_PORT"';
       for (const port of ports)
         app.shell(`${run} -- sh -c 'PORT=$LOCAL_PORT exec node dist/main.js'`, { LOCAL_PORT: String(port) });
@@ -212,7 +214,7 @@ describe.runIf(hasServers)(
       const logins = await Logins.start(app);
       await Promise.all([addResources(app), logins.add('user0')]);
       await app.release({});
-      await app.forgetInstances();
+      await app.forgetInstances(pods);
       const urls = await Promise.all([1, 2, 3].map(() => app.preloaded('dist/main.js', { PORT: '0' }).url()));
       await app.reports('up-to-date', 'up-to-date', 'up-to-date');
       const stop = traffic(urls, 4);

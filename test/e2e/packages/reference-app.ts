@@ -99,17 +99,18 @@ export class ReferenceApp extends AdoptedApp {
     return client;
   }
 
-  /** Earlier steps have killed their instances, which would stay missing for an hour. */
-  async forgetInstances(): Promise<void> {
-    const listed = (): Promise<readonly unknown[]> =>
-      this.conclaveServer.center.instances('dev', this.name, { missing: true });
-    await expect.poll(() => this.instances(), { timeout: 60_000 }).toEqual([]);
-    await expect
-      .poll(
-        () => this.conclave(`del --prefix /conclave/fleet/dev/${this.name}/_missing/`).exits(0).then(listed),
-        { timeout: 60_000 },
-      )
-      .toEqual([]);
+  /**
+   * Earlier steps have killed their instances, which would stay missing for an hour. The center records them in order,
+   * some time after their reports have expired, so this first waits for those that were killed last.
+   */
+  async forgetInstances(killedLast: readonly string[]): Promise<void> {
+    const missing = async (): Promise<readonly string[]> => {
+      const listed = await this.conclaveServer.center.instances('dev', this.name, { missing: true });
+      return listed.flatMap(({ instance, state }) => (state === 'missing' ? instance : []));
+    };
+    await expect.poll(missing, { timeout: 120_000 }).toEqual(expect.arrayContaining([...killedLast]));
+    await this.conclave(`del --prefix /conclave/fleet/dev/${this.name}/_missing/`).exits(0);
+    await expect.poll(missing).toEqual([]);
   }
 
   /** Returns a function that runs PM2. Its daemon and workers are stopped after the test. */

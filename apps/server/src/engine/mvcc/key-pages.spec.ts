@@ -66,6 +66,7 @@ describe('the memory of KeyPages', () => {
     const { heapUsed, arrayBuffers } = process.memoryUsage();
     return heapUsed + arrayBuffers;
   };
+  const median = (values: number[]): number => values.sort((a, b) => a - b)[values.length >> 1]!;
   /** Like a decoded key, and unlike a concatenation, it shares no memory with other strings. */
   const flat = (text: string): string => Buffer.from(text, 'latin1').toString('latin1');
 
@@ -81,17 +82,21 @@ describe('the memory of KeyPages', () => {
     const txn = store.begin();
     for (let at = 0; at < ranges * rows; at++) txn.put(name(at, '/holder'), Buffer.alloc(50), 0n);
     txn.end();
-    for (let at = 0; at < ranges; at++) {
-      const page = reader.read(name(at, '/'), name(at, '0'), store.currentRevision, 100);
-      if (rows > 0) page.addValues(new KvParts(), store.view, 0, rows);
-      pages.keep(page);
-    }
-    for (let at = 0; at < ranges * writes; at++) pages.changed(name(at % ranges, `/${at}`));
-    const filled = usedBytes();
-    pages.clear();
-    const ratio = (filled - usedBytes()) / bytesMax;
+    const fillAndClear = (): number => {
+      for (let at = 0; at < ranges; at++) {
+        const page = reader.read(name(at, '/'), name(at, '0'), store.currentRevision, 100);
+        if (rows > 0) page.addValues(new KvParts(), store.view, 0, rows);
+        pages.keep(page);
+      }
+      for (let at = 0; at < ranges * writes; at++) pages.changed(name(at % ranges, `/${at}`));
+      const filled = usedBytes();
+      pages.clear();
+      return (filled - usedBytes()) / bytesMax;
+    };
+    // The closure keeps the store alive. A collection can still free what earlier tests have left, hence the median.
+    const ratio = median(Array.from({ length: 5 }, fillAndClear));
     expect(ratio).toBeGreaterThan(0.2);
-    // The margin allows for other garbage, and for other versions of V8.
+    // The margin allows for other versions of V8.
     expect(ratio).toBeLessThan(1.2);
   });
 });
