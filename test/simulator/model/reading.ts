@@ -1,4 +1,5 @@
 import { etcdserverpb } from '@conclave/protocol';
+import { Violation } from '../world/violation.js';
 import { type History, keyRange, type Version } from './history.js';
 import { rangeText, versionText } from './texts.js';
 
@@ -48,6 +49,9 @@ function filtered(rows: Version[], request: etcdserverpb.RangeRequest): Version[
 /** Sorts only by fields that never have equal values here, because the order of equal ones is undefined. */
 function sorted(rows: Version[], request: etcdserverpb.RangeRequest): Version[] {
   if (request.sort_order === Order.NONE) return rows;
+  // Only queues are read in this order.
+  if (request.sort_target === Target.CREATE && new Set(rows.map(({ create }) => create)).size < rows.length)
+    throw new Violation('M2', `two claims have the same place in the queue ${request.key.toString()}`);
   const by = (row: Version): string | number => {
     if (request.sort_target === Target.CREATE) return row.create;
     return request.sort_target === Target.VALUE ? row.value : row.key;

@@ -175,3 +175,35 @@ export function furtherNamesIgnored(transports: TransportFactory): TransportFact
 export function leasesCounted(transports: TransportFactory): TransportFactory {
   return changeQueues(transports, (kvs) => [...new Map(kvs.map((kv) => [kv.lease, kv])).values()]);
 }
+
+/** Planted bug: the client combines all transactions of one moment, also two claims of one queue. */
+export function oneQueueCombined(transports: TransportFactory): TransportFactory {
+  return wrap(transports, (inner) => {
+    let gathered:
+      | { readonly requests: etcdserverpb.TxnRequest[]; readonly response: Promise<Uint8Array> }
+      | undefined;
+    return {
+      unary: async (path, bytes, options) => {
+        const request = path.endsWith('/Txn') ? TxnRequest.decode(bytes) : undefined;
+        if (request === undefined || !hasPut(request)) return inner.unary(path, bytes, options);
+        const requests = gathered?.requests ?? [];
+        const send = (): Promise<Uint8Array> => {
+          gathered = undefined;
+          const success = requests.map((value) => ({ request: { $case: 'request_txn' as const, value } }));
+          return inner.unary(path, TxnRequest.encode(TxnRequest.create({ success })).finish(), options);
+        };
+        gathered ??= { requests, response: Promise.resolve().then(send) };
+        const at = requests.push(request) - 1;
+        const { header, responses } = TxnResponse.decode(await gathered.response);
+        const own = responses[at].response!.value as etcdserverpb.TxnResponse;
+        return TxnResponse.encode({ ...own, header }).finish();
+      },
+    };
+  });
+}
+
+function hasPut({ success }: etcdserverpb.TxnRequest): boolean {
+  return success.some(({ request }) =>
+    request?.$case === 'request_txn' ? hasPut(request.value) : request?.$case === 'request_put',
+  );
+}

@@ -3,10 +3,11 @@ import {
   formerQueueIgnored,
   furtherNamesIgnored,
   leasesCounted,
+  oneQueueCombined,
   ownKeyNotReadAgain,
 } from './client-transports.js';
 import { ForgivingDisk, UnsyncedDisk } from './disk-wrappers.js';
-import { busyQueue, slowWays } from '../workers/worker-profile.js';
+import { busyQueue, locksProfile, slowWays } from '../workers/worker-profile.js';
 import { jobBugs } from './job-bugs.js';
 import { type PlantedBug } from './planted-bug.js';
 import { compactionForgotten, markAhead, markBehind, revisionOfSurvivors } from './store-restarts.js';
@@ -103,6 +104,14 @@ export const plantedBugs: readonly PlantedBug[] = [
     members: 3,
     profile: { workers: { ...busyQueue, workers: 2, callers: 4 } },
     transports: (transports) => leasesCounted(transports),
+  },
+  {
+    name: 'one-queue-combined',
+    story: 'a client sends two claims of one queue in one transaction, so both get the same place',
+    members: 3,
+    profile: locksProfile,
+    violates: 'M2',
+    transports: (transports) => oneQueueCombined(transports),
   },
   ...jobBugs,
 ];

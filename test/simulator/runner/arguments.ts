@@ -21,7 +21,7 @@ export const usage = `Runs the member of a seed through simulated faults and che
   npm run sim -- --seeds=1..50 --members=3 --mutant=<name>   with an engine that a patch of mutants/ was applied to
   npm run sim -- --seeds=1..100 --members=3 --profile=small   20 s and 1,000 operations each
   npm run sim -- --seeds=1..100 --members=3 --profile=jobs    scheduled jobs across a daylight saving change
-  npm run sim -- --seeds=1..100 --members=3 --profile=locks   locks while members drain
+  npm run sim -- --seeds=1..100 --members=3 --profile=locks   simultaneous claims and draining members
   npm run sim -- --seed=42 --members=3 --shrink   the smallest world in which the same fails, as a scenario
   npm run sim -- --scenario=<file>     runs a scenario; --seeds=1..50 beside it runs its world with other seeds
   npm run sim -- --seeds=1..150 --mutant=all   looks for each of them, and prints a table

@@ -23,7 +23,7 @@ export interface CallerTurn {
 /** Turns at locks on one to three names and at a semaphore, with a check for each name. */
 export class OverlappingCallers {
   readonly checks = new Map<string, HolderCheck>();
-  readonly counts = { multiLockTurns: 0, semaphoreTurns: 0 };
+  readonly counts = { multiLockTurns: 0, semaphoreTurns: 0, burstTurns: 0 };
 
   constructor(
     log: CommittedLog,
@@ -52,6 +52,18 @@ export class OverlappingCallers {
       // Longer turns keep the semaphore full.
       return turn.process.pause(turn.draw.below(limit * this.profile.holdMs));
     });
+  }
+
+  /** Claims every name and the semaphore twice, all at the same moment. */
+  async burst(turn: CallerTurn): Promise<void> {
+    const lockOne = (name: string): Promise<void> =>
+      this.hold(turn, turn.process.client.locks.mutex(name, turn.options), async (handle) => {
+        this.counts.burstTurns++;
+        await handle.guardTxn((txn) => txn.do(op.put(`/guarded${name}`, `${handle.token}`)));
+      });
+    const turns = [...accounts.map(lockOne), this.useSemaphore(turn), this.useSemaphore(turn)];
+    for (const outcome of await Promise.allSettled(turns))
+      if (outcome.status === 'rejected') throw outcome.reason;
   }
 
   private async hold(

@@ -18,6 +18,8 @@ export interface WorkerProfile {
   readonly troubleEveryMs: number;
   /** The number of further callers in each worker's client, which lock several names and use a semaphore. */
   readonly callers?: number;
+  /** True when these callers also make several claims at the same moment. */
+  readonly hasBursts?: boolean;
   /** The mean time between two orderly stops of a member. */
   readonly drainEveryMs?: number;
   /** When set, the workers are in the middle of a scope migration. */
@@ -48,7 +50,7 @@ export const slowWays: WorkerProfile = {
 /** Four workers that hold the lock only briefly, so that there is always a queue. */
 export const busyQueue: WorkerProfile = { ...slowWays, holdMs: 150, clogChance: 0, clogMs: 0 };
 
-/** Workers whose members stop and move them. Other clients do little, which saves time. */
+/** Simultaneous claims and draining members. Other clients do little, which saves time. */
 export const locksProfile: Partial<Profile> = {
   lastsMs: 12_000,
   operations: 10_000,
@@ -58,8 +60,9 @@ export const locksProfile: Partial<Profile> = {
   thinkMs: 1_000,
   workers: {
     ...slowWays,
-    workers: 4,
+    workers: 3,
     callers: 1,
+    hasBursts: true,
     thinkMs: 300,
     holdMs: 100,
     clogChance: 0.01,

@@ -18,7 +18,7 @@ export interface WorkShare {
   readonly callers: OverlappingCallers;
 }
 
-type TurnKind = 'lock' | 'election' | 'names' | 'semaphore';
+type TurnKind = 'lock' | 'election' | 'names' | 'semaphore' | 'burst';
 
 /**
  * A client that takes a lock or campaigns again and again, with the production SDK. Its process is stopped
@@ -67,10 +67,11 @@ export class Worker {
   }
 
   private async live(process: WorkerProcess): Promise<void> {
-    const { callers = 0 } = this.share.profile;
+    const { callers = 0, hasBursts = false } = this.share.profile;
     await Promise.all([
       this.takeTurns(process, ['lock', 'election']),
       ...Array.from({ length: callers }, () => this.takeTurns(process, ['names', 'semaphore'])),
+      ...(hasBursts ? [this.takeTurns(process, ['burst', 'burst'])] : []),
     ]);
     await process.client.close();
     this.isOver = true;
@@ -95,6 +96,7 @@ export class Worker {
       if (kind === 'lock') await this.lock(process, draw);
       else if (kind === 'election') await this.lead(process, draw);
       else if (kind === 'names') await this.share.callers.lockNames(this.callerTurn(process, draw));
+      else if (kind === 'burst') await this.share.callers.burst(this.callerTurn(process, draw));
       else await this.share.callers.useSemaphore(this.callerTurn(process, draw));
       return true;
     } catch (error) {

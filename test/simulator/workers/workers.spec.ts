@@ -57,8 +57,8 @@ describe('locks and elections of the production client in the simulator', () => 
     900_000,
   );
 
-  it('keep them while members drain', async () => {
-    const totals = { memberDrains: 0, clientMoves: 0 };
+  it('keep them with simultaneous claims while members drain', async () => {
+    const totals = { burstTurns: 0, memberDrains: 0, clientMoves: 0 };
     const seeds = process.env.CONCLAVE_FULL === '1' ? 200 : 6;
     for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
       const result = await runSeed(seed, { members: 3, profile: locksProfile });

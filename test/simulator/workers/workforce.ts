@@ -20,6 +20,7 @@ export interface WorkerCounts extends PathCounts {
   /** Set when the profile has further callers. */
   multiLockTurns?: number;
   semaphoreTurns?: number;
+  burstTurns?: number;
   /** Set when the profile drains members. */
   memberDrains?: number;
   clientMoves?: number;
