@@ -124,7 +124,7 @@ describe('the report of an instance', () => {
     ['an abort', 1_000, 1n],
   ])('waits while %s is delivered to a large fleet', async (change, canaries, release) => {
     const center = await withCanary(canaries);
-    if (change === 'a release') center.publish({ billing: { content: 'a: 3', spreadMs: 500 } });
+    if (change === 'a release') center.publish({ billing: { content: 'a: 3', spreadMs: 100 } });
     center.remove(canaryKey);
     await center.clock.advance(499);
     expect((await reported(center))?.namespaces.get('shop/billing')?.release).toBe(2n);

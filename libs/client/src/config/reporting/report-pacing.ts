@@ -6,6 +6,8 @@ import { type LoadedRelease } from '../receiving/release-content.js';
 const spreadDefaultMs = 1_000;
 const spreadMaxMs = 60_000;
 const quietMaxMs = 1_000;
+/** The spread is a fifth of a millisecond per instance. With TLS, a delivery can take a whole one. */
+const quietPerSpread = 5;
 /** No caller waits for the reports after an abort, so they are slower than those of a release. */
 const formerCanariesPerMs = 2;
 
@@ -14,7 +16,7 @@ const formerCanariesPerMs = 2;
  * while a change is still being delivered, and then spreads its reports.
  */
 export class ReportPacing {
-  private change = { at: 0, fleetMs: 0 };
+  private change = { quietUntil: 0, fleetMs: 0 };
 
   /** @param releases returns the releases that the instance has received, one per namespace. */
   constructor(
@@ -28,13 +30,15 @@ export class ReportPacing {
     const hasLeftGray = before?.gray !== undefined && after?.gray === undefined;
     const left = hasLeftGray ? (before.head as GrayRow) : undefined;
     const canaries = left?.cohort?.size ?? left?.match.instances?.length ?? 0;
-    const fleetMs = Math.max(after?.head.spreadMs ?? 0, Math.floor(canaries / formerCanariesPerMs));
-    this.change = { at: this.clock.monotonic(), fleetMs };
+    const spreadMs = after?.head.spreadMs ?? 0;
+    const fleetMs = Math.max(spreadMs, Math.floor(canaries / formerCanariesPerMs));
+    const quietMs = Math.min(Math.max(spreadMs * quietPerSpread, fleetMs), quietMaxMs);
+    this.change = { quietUntil: this.clock.monotonic() + quietMs, fleetMs };
   }
 
   delayMs(random: () => number): number {
-    const { at, fleetMs } = this.change;
-    const quietMs = Math.max(0, at + Math.min(fleetMs, quietMaxMs) - this.clock.monotonic());
+    const { quietUntil, fleetMs } = this.change;
+    const quietMs = Math.max(0, quietUntil - this.clock.monotonic());
     const newest = this.releases().reduce(
       (a, b) => ((b?.modRevision ?? 0n) > (a?.modRevision ?? 0n) ? b : a),
       undefined,
