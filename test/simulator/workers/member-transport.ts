@@ -32,7 +32,7 @@ interface Waiting {
  * Invariant: `waiting` and `streams` hold every call and stream that has not ended for the client.
  */
 export class MemberTransport implements Transport, Guest {
-  readonly canMove = true;
+  canMove = true;
   /** True when the client has closed the connection after the member asked it to move. */
   hasMoved = false;
   private wasAsked = false;
@@ -60,7 +60,7 @@ export class MemberTransport implements Transport, Guest {
     const { path, number, gate } = this.parts;
     const hear = (): void => {
       this.wasAsked = true;
-      if (!this.isClosed) this.options.onAskedToMove?.();
+      if (!this.isClosed) this.options.onAskedToMove?.(() => void (this.canMove = this.wasAsked = false));
     };
     path.at(path.arrival(), `worker ${number} is asked to move`, hear, gate);
   }

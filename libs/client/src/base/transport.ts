@@ -102,8 +102,8 @@ export interface TransportOptions {
   readonly onTooManyPings?: () => void;
   /** Called when a response is late. The connection stays open. */
   readonly onOverdue?: () => void;
-  /** Called when the member will stop soon. The connection stays usable. */
-  readonly onAskedToMove?: () => void;
+  /** Called when the member will stop soon. The connection stays usable. `decline` tells it that the client stays. */
+  readonly onAskedToMove?: (decline: () => void) => void;
   /** Called at most once, when the connection ends by itself. */
   readonly onLost: (error: TransportError) => void;
 }

@@ -34,8 +34,8 @@ export interface GrpcChannelOptions {
    * ping half as often.
    */
   readonly onTooManyPings?: () => void;
-  /** Called when the server will stop soon. The connection stays usable until the owner has found another. */
-  readonly onAskedToMove?: (() => void) | undefined;
+  /** Called when the server will stop soon. The connection stays usable until the owner has found another, or declines. */
+  readonly onAskedToMove?: ((decline: () => void) => void) | undefined;
   /**
    * The largest response message in octets, even after decompression. Default 2^31 − 1, as in etcd's client.
    */

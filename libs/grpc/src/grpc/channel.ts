@@ -324,8 +324,8 @@ export class GrpcChannel implements ClientConnectionOwner, ClientCallOwner {
     this.options.onTooManyPings?.();
   }
 
-  connectionAskedToMove(): void {
-    this.options.onAskedToMove?.();
+  connectionAskedToMove(decline: () => void): void {
+    this.options.onAskedToMove?.(decline);
   }
 
   connectionDraining(connection: ClientConnection, reason: string, isPeaceful: boolean): void {

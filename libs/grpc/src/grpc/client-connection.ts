@@ -24,7 +24,7 @@ export interface ClientConnectionOwner {
   connectionDraining(connection: ClientConnection, reason: string, isPeaceful: boolean): void;
   /** The server ends the connection because of too many pings. */
   connectionPingedTooOften(): void;
-  connectionAskedToMove(): void;
+  connectionAskedToMove(decline: () => void): void;
   /**
    * The server has not processed the call, but did process others on this connection. The call can start
    * again elsewhere.
@@ -104,7 +104,8 @@ export class ClientConnection extends DrivenConnection {
 
   override settings(): void {
     super.settings();
-    if (this.connection.peerSettings.move === true) this.owner.connectionAskedToMove();
+    if (this.connection.peerSettings.move === true)
+      this.owner.connectionAskedToMove(() => this.connection.declineMove());
     if (this.isReady) return;
     this.isReady = true;
     this.owner.connectionReady(this);

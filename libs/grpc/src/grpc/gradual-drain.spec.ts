@@ -2,14 +2,15 @@ import { describe, expect, it } from 'vitest';
 import { GrpcPair, string, text } from '../testing/grpc-pair.js';
 import { GrpcChannel } from './channel.js';
 
-/** Clients with an open stream. With `moveMs`, each leaves that long after it was asked. */
-async function fleet(count: number, moveMs?: number) {
+/** Clients with an open stream. With `moveMs`, each leaves that long after it was asked, except the first `declining`. */
+async function fleet(count: number, moveMs?: number, declining = 0) {
   const pair = await GrpcPair.create();
   const { runtime, server } = pair;
   const askedAt: number[] = [];
   const endedAt: number[] = [];
-  const channels = Array.from({ length: count }, () => {
-    const onAskedToMove = () => {
+  const channels = Array.from({ length: count }, (_, at) => {
+    const onAskedToMove = (decline: () => void) => {
+      if (at < declining) return decline();
       askedAt.push(runtime.now());
       runtime.after(moveMs!, () => void channel.close());
     };
@@ -90,6 +91,15 @@ describe('a gradual drain', () => {
     await runtime.advance(5_000);
     expect(askedAt).toHaveLength(32);
     expect(state.tookMs).toBeLessThan(5_000);
+  });
+
+  it('moves the other clients at full pace when many decline', async () => {
+    const { runtime, server, askedAt, drain } = await fleet(200, 100, 136);
+    drain();
+    await runtime.advance(700);
+    expect(askedAt).toHaveLength(64);
+    await runtime.advance(4_000);
+    expect(server.stats.connectionsOpen).toBeLessThanOrEqual(32);
   });
 
   it('ends when the clients have nowhere to go', async () => {

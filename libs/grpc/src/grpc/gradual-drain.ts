@@ -1,7 +1,7 @@
 /** A client's connection, as a stopping server sees it. */
 export interface Guest {
   readonly isOpen: boolean;
-  /** True when the client connects elsewhere on request, and then closes this connection. */
+  /** True when the client connects elsewhere on request, and then closes this connection. False once it has declined. */
   readonly canMove: boolean;
   askToMove(): void;
   /** Rejects new calls. */
@@ -51,7 +51,7 @@ export async function drainGradually(
   await closeInBatches(guests, clock, hasAlternative, atOnce);
 }
 
-/** Each client that has left admits the next, so the pace follows what the other servers can absorb. */
+/** Each client that has left or declined admits the next, so the pace follows what the other servers can absorb. */
 async function move(
   guests: readonly Guest[],
   clock: Clock,
@@ -61,14 +61,15 @@ async function move(
   const waiting = guests.filter((guest) => guest.canMove);
   const askedAt = new Map<Guest, number>();
   const startedAt = clock.now();
-  let lastMoveAt = startedAt;
+  let lastResponseAt = startedAt;
   while (hasAlternative()) {
     const now = clock.now();
     for (const [guest, at] of askedAt) {
-      if (!guest.isOpen) lastMoveAt = now;
-      if (!guest.isOpen || now - at >= moveMs) askedAt.delete(guest);
+      const hasResponded = !guest.isOpen || !guest.canMove;
+      if (hasResponded) lastResponseAt = now;
+      if (hasResponded || now - at >= moveMs) askedAt.delete(guest);
     }
-    if (now - lastMoveAt >= moveMs || now - startedAt >= movingMaxMs) return;
+    if (now - lastResponseAt >= moveMs || now - startedAt >= movingMaxMs) return;
     for (const guest of waiting.splice(0, atOnce - askedAt.size)) {
       guest.askToMove();
       askedAt.set(guest, now);

@@ -132,7 +132,12 @@ export class Connection {
 
   /** Asks the client to move to another server. Unlike after a GOAWAY, it can start calls here until it has. */
   askToMove(): void {
-    this.core.control.askToMove();
+    this.core.control.move(1);
+  }
+
+  /** Tells the server that this client stays, so that it asks the next one. */
+  declineMove(): void {
+    if (!this.isClosed) this.core.control.move(0);
   }
 
   /**

@@ -58,8 +58,8 @@ export class ControlFrames {
     this.settingsFrame(entries);
   }
 
-  askToMove(): void {
-    this.settingsFrame([[SettingId.MOVE, 1]]);
+  move(value: 0 | 1): void {
+    this.settingsFrame([[SettingId.MOVE, value]]);
   }
 
   private settingsFrame(entries: readonly (readonly [id: number, value: number])[]): void {

@@ -12,7 +12,7 @@ export const SettingId = {
   MAX_HEADER_LIST_SIZE: 0x6,
   /** A private extension, which other peers ignore. Like pings, settings do not pass through HTTP/2 proxies. */
   MIN_PING_INTERVAL_MS: 0xf0c1,
-  /** Private too. A client sets it to 1 if it can move to another server, and a server to ask for that. */
+  /** Private too. A client sets it to 1 while it can move to another server, and a server to ask for that. */
   MOVE: 0xf0c2,
 } as const;
 

@@ -56,7 +56,7 @@ export class ClusterConnection {
   private readonly events: LinkEvents = {
     lost: (link, error) => this.drop(link, error),
     overdue: (link) => void this.onOverdue(link),
-    askedToMove: (link) => void this.onAskedToMove(link),
+    askedToMove: (link, decline) => void this.onAskedToMove(link, decline),
   };
 
   constructor(private readonly options: ClusterConnectionOptions) {
@@ -185,9 +185,12 @@ export class ClusterConnection {
   }
 
   /** The link stays in use if no other member is usable. After a failed login there, the next call logs in again. */
-  private async onAskedToMove(link: Link): Promise<void> {
+  private async onAskedToMove(link: Link, decline: () => void): Promise<void> {
     const next = await this.bestOf(this.alternativesTo(link));
-    if (next?.kind !== 'usable') return next?.link.close();
+    if (next?.kind !== 'usable') {
+      next?.link.close();
+      return decline();
+    }
     await this.options.tokens.introduce(next.link);
     this.replace(link, next);
   }

@@ -1,5 +1,5 @@
 import { etcdserverpb as pb, GrpcStatus, protocolErrors } from '@conclave/protocol';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { pause } from '../../base/cancellation.js';
 import { repeatable } from '../../base/kv-store.js';
 import { TransportError, type TransportOptions } from '../../base/transport.js';
@@ -177,7 +177,7 @@ describe('a member that asks the client to move', () => {
       auth: { username: 'u', password: 'p' },
     });
     b.beforeResponse = delay(400);
-    dialled[0]?.onAskedToMove?.();
+    dialled[0]?.onAskedToMove?.(() => undefined);
     await clock.advance(500);
     expect(network.calls.at(-1)).toMatchObject({ endpoint: 'b', path: '/etcdserverpb.Auth/Authenticate' });
     a.beforeResponse = delay(1_000);
@@ -197,8 +197,10 @@ describe('a member that asks the client to move', () => {
   ])('keeps it when the others have %o', async (view) => {
     const { clock, network, dialled, states, elect } = await world();
     elect(view);
-    dialled[0]?.onAskedToMove?.();
+    const decline = vi.fn();
+    dialled[0]?.onAskedToMove?.(decline);
     await clock.advance(10_000);
+    expect(decline).toHaveBeenCalledOnce();
     expect(states).toEqual(['a']);
     expect(network.connections).toEqual(['a']);
   });
@@ -206,7 +208,7 @@ describe('a member that asks the client to move', () => {
   it('leaves no connection open when the client closes meanwhile', async () => {
     const { clock, network, client, b, dialled, delay } = await world();
     b.beforeResponse = delay(400);
-    dialled[0]?.onAskedToMove?.();
+    dialled[0]?.onAskedToMove?.(() => undefined);
     await clock.advance(100);
     await client.close();
     await clock.advance(1_000);
