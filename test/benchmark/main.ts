@@ -82,7 +82,7 @@ const usage = `npm run bench -- [options]
   --tls                        mix, latency, failover, freeze, fleet, lock-names and token-restart go over TLS
   --user                       those, and profile, start and sizes run as a user with 20 permissions
   --rounds=N                   alternating rounds per figure, default 5; for latency, freeze and fleet 7;
-                               for jobs, the minutes to measure
+                               for token-restart 1; for jobs, the minutes to measure
   --seconds=N                  length of a round, default 5; for latency and --against 1, for headline 0.5
   --keys=N                     keys of the parts keys and start, default 1000000
   --kills=N                    kills of a leader, default 50
@@ -243,10 +243,11 @@ async function capacityFigures(parts: readonly string[]): Promise<void> {
   }
   if (parts.includes('soak'))
     process.stdout.write(`${limitTable(await measureSoak(values.quick ? 100 : 5_000), 'with churn')}\n\n`);
-  if (parts.includes('token-restart'))
-    process.stdout.write(
-      `${limitTable(await measureTokenRestart(values.quick ? 20 : Number(values.tokens), values.tls))}\n\n`,
-    );
+  if (parts.includes('token-restart')) {
+    const { rounds } = effortOf({ rounds: 1, seconds: 0 });
+    const tokens = values.quick ? 20 : Number(values.tokens);
+    process.stdout.write(`${limitTable(await measureTokenRestart({ ...values, tokens, rounds }))}\n\n`);
+  }
 }
 
 async function importFigures(): Promise<void> {

@@ -7,6 +7,7 @@ import { type Limit } from '../cluster/limit.js';
 import { trustingFetch } from '../latency/release-delays.js';
 import { MixTarget } from '../mix/mix-target.js';
 import { thousands } from '../report.js';
+import { median } from '../rounds.js';
 import { password } from '../secured-user.js';
 import { type HoldersRequest } from './lock-holders.js';
 
@@ -18,8 +19,30 @@ const keyPrefix = 'benchmark/';
 /** This share of the tokens starts with the slow hash of earlier releases. */
 const olderShare = 0.15;
 
+const restarts: Readonly<Record<string, (cluster: MemberCluster) => Promise<void>>> = {
+  'a rolling restart with pauses of 10 s': (cluster) => restartInTurn(cluster, 10_000),
+  'a rolling restart without pauses': (cluster) => restartInTurn(cluster, 0),
+  'a restart of all members at once': restartAtOnce,
+};
+
+interface RestartSetting {
+  readonly tokens: number;
+  readonly tls: boolean;
+  readonly rounds: number;
+  /** Selects the restarts whose name contains it. */
+  readonly shape: string;
+}
+
+interface Loss {
+  readonly lost: number;
+  readonly seconds: number;
+}
+
 /** Restarts three members while each client holds one lock with an app token of its own. */
-export async function measureTokenRestart(tokens: number, tls: boolean): Promise<Limit[]> {
+export async function measureTokenRestart({ tokens, tls, rounds, shape }: RestartSetting): Promise<Limit[]> {
+  const names = Object.keys(restarts).filter((name) => name.includes(shape));
+  if (names.length === 0)
+    throw new Error(`--shape: pass a part of one of: ${Object.keys(restarts).join('; ')}`);
   if (!Number.isInteger(tokens) || tokens < 1) throw new Error('--tokens: pass a positive integer');
   const target = await MixTarget.start('conclave', { members: 3, tls, asUser: true });
   const { cluster } = target;
@@ -32,12 +55,16 @@ export async function measureTokenRestart(tokens: number, tls: boolean): Promise
       processes.push(child);
       await ask([child], { kind: 'connect', options, tokens: waiting.splice(0, holdersPerProcess) });
     }
-    const holders = { processes, count: tokens };
-    return [
-      await lostIn('a rolling restart with pauses of 10 s', holders, () => restartInTurn(cluster, 10_000)),
-      await lostIn('a rolling restart without pauses', holders, () => restartInTurn(cluster, 0)),
-      await lostIn('a restart of all members at once', holders, () => restartAtOnce(cluster)),
-    ];
+    const limits: Limit[] = [];
+    for (const name of names) {
+      const losses: Loss[] = [];
+      while (losses.length < rounds)
+        losses.push(
+          await lostIn(`${name}, round ${losses.length + 1}`, processes, () => restarts[name](cluster)),
+        );
+      limits.push(limitOf(`lost in ${name}, of ${thousands(tokens)} with one app token each`, losses));
+    }
+    return limits;
   } finally {
     for (const child of processes) child.kill();
     await target.remove();
@@ -74,10 +101,10 @@ async function restartAtOnce(cluster: MemberCluster): Promise<void> {
 
 async function lostIn(
   what: string,
-  { processes, count }: { readonly processes: readonly ChildProcess[]; readonly count: number },
+  processes: readonly ChildProcess[],
   restart: () => Promise<void>,
-): Promise<Limit> {
-  process.stderr.write(`  acquiring ${thousands(count)} locks before ${what}\n`);
+): Promise<Loss> {
+  process.stderr.write(`  acquiring the locks before ${what}\n`);
   await ask(processes, { kind: 'acquire', prefix: what });
   const stoppedAt = performance.now();
   await restart();
@@ -85,13 +112,15 @@ async function lostIn(
   // A lock that is held one TTL later has been renewed by the new processes.
   await delay(defaultTtlMs);
   const lost = await ask(processes, { kind: 'release' });
-  return {
-    name: `lost in ${what}, of ${thousands(count)} with one app token each`,
-    unit: 'locks',
-    value: lost,
-    atMost: 0,
-    note: `the restart took ${seconds.toFixed(1)} s`,
-  };
+  process.stderr.write(`  ${thousands(lost)} lost; the restart took ${seconds.toFixed(1)} s\n`);
+  return { lost, seconds };
+}
+
+function limitOf(name: string, losses: readonly Loss[]): Limit {
+  const lost = losses.map((each) => each.lost);
+  const seconds = median(losses.map((each) => each.seconds));
+  const note = `by round: ${lost.join(', ')}; a restart took ${seconds.toFixed(1)} s`;
+  return { name: `${name}, worst round`, unit: 'locks', value: Math.max(...lost), atMost: 0, note };
 }
 
 /** Also enables authentication. */

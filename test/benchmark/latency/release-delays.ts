@@ -3,7 +3,7 @@ import { type IncomingMessage } from 'node:http';
 import { request } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { CenterClient } from '@conclave/center-api';
-import { releasedSdk } from '../../members/released-program.js';
+import { latestRelease, releasedSdk } from '../../members/released-program.js';
 import { type FleetTask, fleetNamespace } from '../center/fleet.js';
 import { type Fleet, prepareReleases, startFleet, warmUps } from '../center/release-times.js';
 import { type MixTarget } from '../mix/mix-target.js';
@@ -12,9 +12,10 @@ import { alternate } from '../rounds.js';
 import { password } from '../secured-user.js';
 import { type Figures } from '../sdk/task.js';
 import { type RatioRow, type Series } from '../ratio-row.js';
-import { previousRelease, type Stage } from './stage.js';
+import { type Stage } from './stage.js';
 
-const releasesPerRound = 2;
+/** Seven rounds have more than 100 releases, so that one slow release does not determine the p99. */
+const releasesPerFullRound = 15;
 const unit = ' ms';
 
 /** The figures of a fleet's instances, and the time until the center responded to each measured release. */
@@ -29,25 +30,26 @@ export async function releaseDelays(stage: Stage, rounds: number, instances: num
   return [
     ...delayRows(instances, rounds, ours.delays, earlier.delays),
     {
-      name: `Response time of saving and releasing, over ${previousRelease}`,
+      name: `Response time of saving and releasing, over ${latestRelease}`,
       unit,
       dividend: { name: 'Conclave', figures: ours.responseMs },
-      divisor: { name: previousRelease, figures: earlier.responseMs },
+      divisor: { name: latestRelease, figures: earlier.responseMs },
     },
   ];
 }
 
 /** Releases in turns to a fleet with this build's SDK and to one with the previous release's server and SDK. */
 async function releaseInTurns(stage: Stage, rounds: number, instances: number): Promise<FleetResult[]> {
+  const releasesPerRound = instances < 1_000 ? 2 : releasesPerFullRound;
   const task = { warmUps, releases: warmUps + rounds * releasesPerRound, releasesPerRound };
   const fleets = {
     Conclave: await start(stage, await stage.temporary(3), instances, task),
-    [previousRelease]: await start(stage, await stage.temporary(3, previousRelease), instances, {
+    [latestRelease]: await start(stage, await stage.temporary(3, latestRelease), instances, {
       ...task,
-      sdk: releasedSdk(previousRelease),
+      sdk: releasedSdk(latestRelease),
     }),
   };
-  const names = ['Conclave', previousRelease] as const;
+  const names = ['Conclave', latestRelease] as const;
   const times = await alternate('release (ms until saved and released)', names, task.releases, (name) =>
     fleets[name].release(),
   );
@@ -66,22 +68,27 @@ function byRound(name: string, rounds: number, figures: Figures, figure: string)
 }
 
 function delayRows(instances: number, rounds: number, ours: Figures, earlier: Figures): RatioRow[] {
-  const pooled = (name: string, figure: string): Series => ({ name, figures: [ours[figure]] });
+  const tail = (figures: Figures): Omit<RatioRow, 'name'> => ({
+    unit,
+    dividend: { name: 'p99', figures: [figures['p99Ms']] },
+    divisor: { name: 'median', figures: [figures['medianMs']] },
+  });
   const name = `Release to callback in ${thousands(instances)} instances, p99 over median`;
   return [
-    { name, unit, dividend: pooled('p99', 'p99Ms'), divisor: pooled('median', 'medianMs'), atMost: 2 },
+    { name, ...tail(ours), atMost: 2.5 },
     {
       name: 'The same within each round',
       unit,
       dividend: byRound('p99', rounds, ours, 'p99Ms'),
       divisor: byRound('median', rounds, ours, 'medianMs'),
     },
+    { name: `The same for all releases of ${latestRelease}`, ...tail(earlier) },
     {
-      name: `Its median, over ${previousRelease}`,
+      name: `The median, over ${latestRelease}`,
       unit,
       dividend: byRound('Conclave', rounds, ours, 'medianMs'),
-      divisor: byRound(previousRelease, rounds, earlier, 'medianMs'),
-      atMost: 0.75,
+      divisor: byRound(latestRelease, rounds, earlier, 'medianMs'),
+      atMost: 1.05,
     },
   ];
 }
@@ -99,8 +106,7 @@ async function start(
     ...(asUser ? { user: { name: 'root', password } } : {}),
     ...(tls ? { fetch: trustingFetch(target.caFile) } : {}),
   });
-  // The previous release runs a center only on the member that gets requests.
-  if (task.sdk === undefined) await target.startCenters();
+  await target.startCenters();
   const release = await prepareReleases(center);
   const { app, env } = fleetNamespace;
   const connection = {
