@@ -51,7 +51,7 @@ export class MemberDrains {
       after: (ms: number, run: () => void) => schedule.after(ms, `m${member.number} drains`, run),
     };
     await drainGradually(guests, clock, {
-      prepare: () => engine.stepDown(),
+      prepare: () => engine.prepareMoves(),
       hasAlternative: () => isStopping() && ![0n, member.id].includes(engine.state.leader()),
       atOnce: 1,
     });

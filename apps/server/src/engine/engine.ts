@@ -72,8 +72,8 @@ export interface Engine {
   readonly ready: Promise<void>;
   /** Resolves with the cause when the member cannot continue. The process must end then. */
   readonly failed: Promise<Error>;
-  /** Transfers leadership if another member can take it. The member keeps serving. */
-  stepDown(): Promise<void>;
+  /** Prepares for its clients to leave: reports the progress of watches, and transfers leadership. It keeps serving. */
+  prepareMoves(): Promise<void>;
   /** Ends the requests that wait, and steps down. */
   drain(): Promise<void>;
   /** Ends all streams, flushes the applied state, and closes everything. Idempotent. */
@@ -158,7 +158,12 @@ class RunningEngine implements Engine {
     await this.stepDown();
   }
 
-  async stepDown(): Promise<void> {
+  prepareMoves(): Promise<void> {
+    this.parts.hub.reportProgress();
+    return this.stepDown();
+  }
+
+  private async stepDown(): Promise<void> {
     if (!this.replica.leads) return;
     const candidate = this.parts.transfer.candidate();
     if (candidate === undefined) return;

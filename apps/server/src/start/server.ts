@@ -68,6 +68,8 @@ export interface ServerDependencies {
 const messageSlackBytes = 512 * 1024;
 /** How long running requests may take when the server stops. */
 const drainGraceMs = 5_000;
+/** That time ends this long after the stop began, at the latest, because the process kills itself after 30 s. */
+const lastGraceMs = 26_000;
 
 /** How long sending the last answers over HTTP may take. */
 const answerGraceMs = 500;
@@ -306,6 +308,7 @@ class RunningServer implements Server {
   private async shutDown(): Promise<void> {
     const { logger } = this.parts;
     logger.info('stopping: no new connections, finishing requests in flight');
+    const graceEndsAt = this.platform.clock.now() + lastGraceMs;
     // The ports are released at once. The promise resolves when the last connection is closed.
     const portsClosed = this.ports.client.close();
     this.front.drain();
@@ -316,7 +319,7 @@ class RunningServer implements Server {
     await Promise.all([this.center?.stop(), this.moveClients()]);
     const drained = this.grpc.drain(drainGraceMs + 1_000);
     await this.engine.drain();
-    await this.unaryCallsDone();
+    await this.unaryCallsDone(graceEndsAt);
     await this.application?.close();
     await this.engine.close();
     await this.ports.peer.close();
@@ -335,16 +338,16 @@ class RunningServer implements Server {
     const { state } = this.engine;
     const hasAlternative = (): boolean => state.leader() !== 0n && state.leader() !== state.memberId;
     const prepare = async (clients: number): Promise<void> => {
-      await this.engine.stepDown();
+      await this.engine.prepareMoves();
       if (hasAlternative()) this.parts.logger.info('moving clients to the other members', { clients });
     };
     return this.grpc.drainGradually({ prepare, hasAlternative });
   }
 
   /** Waits for running unary calls, within a time limit. Streams end later, with the engine. */
-  private async unaryCallsDone(): Promise<void> {
+  private async unaryCallsDone(latest: number): Promise<void> {
     const { clock } = this.platform;
-    const deadline = clock.now() + drainGraceMs;
+    const deadline = Math.min(clock.now() + drainGraceMs, latest);
     while (unaryCallsInFlight(this.grpc.stats) > 0 && clock.now() < deadline) {
       await new Promise<void>((resolve) => void clock.after(5, resolve));
     }

@@ -27,7 +27,7 @@ interface Clock {
 const tickMs = 50;
 /** A client that has not moved by then no longer holds up the next one. */
 const moveMs = 3_000;
-const movingMaxMs = 14_000;
+const movingMaxMs = 18_000;
 /**
  * The port is closed, so a client with no other address has no connection from its batch until the restart. That must
  * fit in what remains of a default lease.
@@ -38,7 +38,7 @@ const closedPerTickMin = 5;
 /**
  * When all clients of a server reconnect at once, their TLS handshakes keep the other servers from renewing leases in
  * time. So clients that can move do so a few at a time, and the others are then closed in batches. All are served until
- * their turn. It takes at most 18 s after `prepare`, and no time with few clients.
+ * their turn. It takes at most 22 s after `prepare`, and no time with few clients.
  */
 export async function drainGradually(
   guests: readonly Guest[],

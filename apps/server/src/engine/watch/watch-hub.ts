@@ -132,6 +132,11 @@ export class WatchHub {
     return stream;
   }
 
+  /** Lets clients resume elsewhere from the current revision. Otherwise each quiet watch would read minutes of log there. */
+  reportProgress(): void {
+    for (const stream of [...this.streams]) stream.reportProgress();
+  }
+
   /** Must be called after every transaction, before the next one begins. */
   notify(set: ChangeSet): void {
     if (set.count === 0) return;

@@ -304,6 +304,17 @@ describe('progress', () => {
     expect(shown(client)).toEqual(['0 r3']);
   });
 
+  it('is reported at once before a member stops, also after events', () => {
+    const bench = new WatchBench();
+    const client = bench.open();
+    client.create({ key: bytes('a'), progress_notify: true });
+    client.create({ key: bytes('c') });
+    bench.put('a');
+    bench.put('b');
+    bench.hub.reportProgress();
+    expect(shown(client)).toEqual(['0 r1 created', '1 r1 created', '0 r2 a@2', '0 r3']);
+  });
+
   it('comes after the interval plus up to a tenth of it', () => {
     const bounds: number[] = [];
     const random = {

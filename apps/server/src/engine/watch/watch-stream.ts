@@ -120,6 +120,15 @@ export class WatchStream {
     this.sendControl({ id: invalidId }, revision);
   }
 
+  /** Notifies the watches with `progress_notify` now, also if they have had events in this interval. */
+  reportProgress(): void {
+    for (const watcher of [...this.watchers.values()]) {
+      if (!watcher.progressNotify || watcher.isClosed) continue;
+      watcher.wasSent = false;
+      this.notifyProgress(watcher);
+    }
+  }
+
   /** Ends the watches that the caller may not have any more. Nothing is sent to them after this. */
   reauthorize(): void {
     for (const watcher of [...this.watchers.values()]) {

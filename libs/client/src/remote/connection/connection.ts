@@ -51,6 +51,8 @@ export class ClusterConnection {
   private checking = false;
   /** The link for which a failover check is running. */
   private overdue: Link | undefined;
+  /** The member that last asked this client to move. In a rolling restart, it is one that will not stop again. */
+  private movedFrom: string | undefined;
   private lastError: Error = new UnavailableError('no endpoint was tried yet');
   private listChanged: (() => void) | undefined;
   private readonly events: LinkEvents = {
@@ -186,12 +188,14 @@ export class ClusterConnection {
 
   /** The link stays in use if no other member is usable. After a failed login there, the next call logs in again. */
   private async onAskedToMove(link: Link, decline: () => void): Promise<void> {
-    const next = await this.bestOf(this.alternativesTo(link));
+    const rank = (endpoint: string): number => Number(endpoint !== this.movedFrom);
+    const next = await this.bestOf([...this.alternativesTo(link)].sort((a, b) => rank(a) - rank(b)));
     if (next?.kind !== 'usable') {
       next?.link.close();
       return decline();
     }
     await this.options.tokens.introduce(next.link);
+    this.movedFrom = link.endpoint;
     this.replace(link, next);
   }
 

@@ -205,6 +205,15 @@ describe('a member that asks the client to move', () => {
     expect(network.connections).toEqual(['a']);
   });
 
+  it('sends it back to the member that it left before, which has restarted already', async () => {
+    const { clock, dialled, states } = await world();
+    for (let move = 0; move < 2; move++) {
+      dialled.at(-1)?.onAskedToMove?.(() => undefined);
+      await clock.advance(1_000);
+    }
+    expect(states).toEqual(['a', 'b', 'a']);
+  });
+
   it('leaves no connection open when the client closes meanwhile', async () => {
     const { clock, network, client, b, dialled, delay } = await world();
     b.beforeResponse = delay(400);
