@@ -121,6 +121,16 @@ describe('tokens', () => {
     expect(puts()).toHaveLength(1);
   });
 
+  it('renews a token that has expired before any call used it', async () => {
+    const { clock, door, client } = world();
+    await client.ready();
+    await clock.advance(2_000);
+    expect(door.logins).toHaveLength(1);
+    door.valid.clear();
+    await client.kv.put('a', '1');
+    expect(door.logins).toHaveLength(2);
+  });
+
   it('retries a write while users or roles keep changing', async () => {
     const { clock, door, client } = world();
     await client.kv.put('a', '1');

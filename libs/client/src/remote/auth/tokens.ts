@@ -10,6 +10,8 @@ import { type Credentials, type LoginSecret, secretOf, withoutLineEnding } from 
 const authenticatePath = '/etcdserverpb.Auth/Authenticate';
 const firstHoldMs = 1_000;
 const longestHoldMs = 30_000;
+/** An older token can have expired before any call has used it, because streams and connecting also log in. */
+const justIssuedMs = 1_000;
 
 /** The token and the metadata that authorize a call. Compared by identity. */
 export interface Authorization {
@@ -49,6 +51,7 @@ interface Refusal {
 export class Tokens {
   private current: Authorization | undefined;
   private proven: Authorization | undefined;
+  private issuedAt = 0;
   private renewing: Promise<Authorization> | undefined;
   private refusal: Refusal | undefined;
   private lastRefusedToken: string | undefined;
@@ -119,9 +122,8 @@ export class Tokens {
     this.lastRefusedToken = used.token;
     // After a change of users and roles the old token is outdated, although it was valid before. An empty
     // token was not refused either: there was none. In both cases a new login helps.
-    return reason === 'AuthOldRevision' || used.token === '' || used === this.proven
-      ? 'renewable'
-      : 'refused';
+    if (reason === 'AuthOldRevision' || used.token === '' || used === this.proven) return 'renewable';
+    return this.options.clock.monotonic() - this.issuedAt < justIssuedMs ? 'refused' : 'renewable';
   }
 
   private renewed(link: Link): Promise<Authorization> {
@@ -146,7 +148,8 @@ export class Tokens {
     this.refusal = undefined;
     // Streams belong to an authorization. They go on while members still let everybody in.
     if (token === '' && this.current?.token === '') return this.current;
-    const { metadata } = this.options;
+    const { metadata, clock } = this.options;
+    this.issuedAt = clock.monotonic();
     this.current = { token, metadata: token === '' ? metadata : { ...metadata, token } };
     return this.current;
   }
