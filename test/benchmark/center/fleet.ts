@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import * as currentSdk from '@conclave/client';
 import { type Figures } from '../sdk/task.js';
 
@@ -5,6 +6,8 @@ export const fleetNamespace = { env: 'prod', app: 'shop', namespace: 'billing' }
 
 /** Hundreds of TLS handshakes at once in one process can exceed the dial timeout, and then all of them start over. */
 const waveSize = 25;
+/** Closing hundreds of clients would delay the last release in the other processes. */
+const lingerMs = 5_000;
 
 export interface FleetTask {
   readonly kind: 'fleet';
@@ -51,6 +54,7 @@ export async function followReleases(address: string, task: FleetTask): Promise<
     await Promise.all(wave.map((client) => client.ready()));
   }
   await over;
+  await sleep(lingerMs);
   await Promise.all(clients.map((client) => client.close()));
   const figures = percentiles(delays, '');
   const perRound = size * (task.releasesPerRound ?? Infinity);
