@@ -69,7 +69,7 @@ const messageSlackBytes = 512 * 1024;
 /** How long running requests may take when the server stops. */
 const drainGraceMs = 5_000;
 /** That time ends this long after the stop began, at the latest, because the process kills itself after 30 s. */
-const lastGraceMs = 26_000;
+const lastGraceMs = 27_000;
 
 /** How long sending the last answers over HTTP may take. */
 const answerGraceMs = 500;

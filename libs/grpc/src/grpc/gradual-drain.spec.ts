@@ -102,6 +102,20 @@ describe('a gradual drain', () => {
     expect(server.stats.connectionsOpen).toBeLessThanOrEqual(32);
   });
 
+  it.each([
+    { declining: 0, movingMs: 25_000, open: 400 },
+    { declining: 100, movingMs: 21_000, open: 50 },
+  ])('ends after 25 s, of which closing gets 4 s if $declining clients need that', async (row) => {
+    const { runtime, server, askedAt, state, drain } = await fleet(1_000, 1_000, row.declining);
+    const start = runtime.now();
+    drain();
+    await runtime.advance(25_100);
+    expect(state.tookMs).toBeLessThanOrEqual(25_050);
+    expect(askedAt.at(-1)! - start).toBeGreaterThan(row.movingMs - 1_200);
+    expect(askedAt.at(-1)! - start).toBeLessThan(row.movingMs + 50);
+    expect(server.stats.connectionsOpen).toBeLessThan(row.open);
+  });
+
   it('ends when the clients have nowhere to go', async () => {
     const { runtime, state, drain } = await fleet(200, 1_000);
     drain();

@@ -27,7 +27,7 @@ interface Clock {
 const tickMs = 50;
 /** A client that has not moved by then no longer holds up the next one. */
 const moveMs = 3_000;
-const movingMaxMs = 18_000;
+const drainMaxMs = 25_000;
 /**
  * The port is closed, so a client with no other address has no connection from its batch until the restart. That must
  * fit in what remains of a default lease.
@@ -38,7 +38,7 @@ const closedPerTickMin = 5;
 /**
  * When all clients of a server reconnect at once, their TLS handshakes keep the other servers from renewing leases in
  * time. So clients that can move do so a few at a time, and the others are then closed in batches. All are served until
- * their turn. It takes at most 22 s after `prepare`, and no time with few clients.
+ * their turn. It takes at most 25 s, and no time with few clients.
  */
 export async function drainGradually(
   guests: readonly Guest[],
@@ -46,30 +46,33 @@ export async function drainGradually(
   { prepare, hasAlternative, atOnce = 32 }: GradualDrainOptions,
 ): Promise<void> {
   if (guests.length <= atOnce) return;
+  const endsAt = clock.now() + drainMaxMs;
   await prepare(guests.length);
-  await move(guests, clock, hasAlternative, atOnce);
-  await closeInBatches(guests, clock, hasAlternative, atOnce);
+  // Closing is no faster than moving, and interrupts renewals, so it gets time only for clients that cannot move.
+  const closingMs = (): number =>
+    guests.filter((guest) => guest.isOpen && !guest.canMove).length > atOnce ? closingMaxMs : 0;
+  await move(guests, clock, () => hasAlternative() && clock.now() < endsAt - closingMs(), atOnce);
+  await closeInBatches(guests, clock, () => hasAlternative() && clock.now() < endsAt, atOnce);
 }
 
 /** Each client that has left or declined admits the next, so the pace follows what the other servers can absorb. */
 async function move(
   guests: readonly Guest[],
   clock: Clock,
-  hasAlternative: () => boolean,
+  mayContinue: () => boolean,
   atOnce: number,
 ): Promise<void> {
   const waiting = guests.filter((guest) => guest.canMove);
   const askedAt = new Map<Guest, number>();
-  const startedAt = clock.now();
-  let lastResponseAt = startedAt;
-  while (hasAlternative()) {
+  let lastResponseAt = clock.now();
+  while (mayContinue()) {
     const now = clock.now();
     for (const [guest, at] of askedAt) {
       const hasResponded = !guest.isOpen || !guest.canMove;
       if (hasResponded) lastResponseAt = now;
       if (hasResponded || now - at >= moveMs) askedAt.delete(guest);
     }
-    if (now - lastResponseAt >= moveMs || now - startedAt >= movingMaxMs) return;
+    if (now - lastResponseAt >= moveMs) return;
     for (const guest of waiting.splice(0, atOnce - askedAt.size)) {
       guest.askToMove();
       askedAt.set(guest, now);
@@ -82,14 +85,14 @@ async function move(
 async function closeInBatches(
   guests: readonly Guest[],
   clock: Clock,
-  hasAlternative: () => boolean,
+  mayContinue: () => boolean,
   atOnce: number,
 ): Promise<void> {
   const waiting = guests.filter((guest) => guest.isOpen);
   const deadline = clock.now() + closingMaxMs;
   const batchSize = Math.max(closedPerTickMin, Math.ceil((waiting.length * tickMs) / closingMaxMs));
   let closing: Guest[] = [];
-  while (waiting.length > atOnce && hasAlternative() && clock.now() < deadline) {
+  while (waiting.length > atOnce && mayContinue() && clock.now() < deadline) {
     const batch = waiting.splice(0, batchSize);
     for (const guest of batch) guest.drain();
     await tick(clock);
