@@ -23,3 +23,4 @@ export * from './range-response.js';
 export * from './watch-response.js';
 export { MalformedMessageError } from './wire-reader.js';
 export { hasRandomPassword, withRandomPassword } from './random-password.js';
+export { addressNumber } from './address-number.js';

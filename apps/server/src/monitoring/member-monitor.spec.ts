@@ -1,5 +1,5 @@
 import { GrpcError, type MethodStats } from '@conclave/grpc';
-import { etcdserverpb, GrpcStatus } from '@conclave/protocol';
+import { addressNumber, etcdserverpb, GrpcStatus } from '@conclave/protocol';
 import { beforeEach, expect, it } from 'vitest';
 import { ManualClock } from '../engine/platform/manual-clock.js';
 import { MetricRegistry } from '../metrics/registry.js';
@@ -52,6 +52,22 @@ it('measures rate and latency per interval, without time spent waiting for locks
   expect(Math.abs(Math.log2((busy?.latencyP99Ms ?? 0) / 100))).toBeLessThan(0.5);
   expect(idle?.requestsPerSecond).toBe(0);
   expect(idle).not.toHaveProperty('latencyP99Ms');
+});
+
+it('collects the connections of the other voters, except unreachable and older ones', async () => {
+  monitor.connections = () => 7;
+  const members = [1n, 2n, 3n, 4n, 5n].map((ID) =>
+    etcdserverpb.Member.fromPartial({ ID, clientURLs: [`https://m${ID}:2379`], isLearner: ID === 5n }),
+  );
+  const stopping = new MemberMonitor({
+    ...monitor['options'],
+    members: () => Promise.resolve(members),
+    requestReport: (id, request) =>
+      id === 3n
+        ? Promise.reject(new Error('down'))
+        : monitor.encodedReport(id === 4n ? Uint8Array.of() : request),
+  });
+  expect([...(await stopping.loads())]).toEqual([[addressNumber('m2:2379'), 7]]);
 });
 
 it('retains one hour of samples, and stops its timer', async () => {

@@ -16,7 +16,7 @@ import {
   type MemberReport,
 } from '@conclave/center-api';
 import { GrpcError, type GrpcServer } from '@conclave/grpc';
-import { type etcdserverpb, GrpcStatus } from '@conclave/protocol';
+import { addressNumber, type etcdserverpb, GrpcStatus } from '@conclave/protocol';
 import { type Clock, type Timer } from '../engine/platform/clock.js';
 import { type Logger } from '../engine/platform/logger.js';
 import { type MetricRegistry } from '../metrics/registry.js';
@@ -32,6 +32,7 @@ const withJobs = Uint8Array.of(1);
 const onlyRejectedLogins = Uint8Array.of(2);
 const onlyTime = Uint8Array.of(3);
 const onlyMasterKeys = Uint8Array.of(4);
+const onlyConnections = Uint8Array.of(5);
 
 export interface MemberMonitorOptions {
   readonly registry: MetricRegistry;
@@ -61,6 +62,8 @@ export class MemberMonitor implements ClusterSource {
   centerJobs: () => readonly JobStatus[] | undefined = () => undefined;
   /** Returns the fingerprints in this member's keyring. Unset if it has no config center. */
   masterKeys: (() => Promise<readonly string[]>) | undefined;
+  /** Returns the number of this member's client connections. */
+  connections: (() => number) | undefined;
   /** The time of the first sample without a connection, by member id. */
   private readonly disconnectedAt = new Map<string, number>();
   private readonly startedAt: number;
@@ -112,6 +115,7 @@ export class MemberMonitor implements ClusterSource {
 
   async encodedReport(request: Uint8Array): Promise<Uint8Array> {
     if (request[0] === onlyMasterKeys[0]) return encode({ masterKeys: await this.masterKeys?.() });
+    if (request[0] === onlyConnections[0]) return encode({ connections: this.connections?.() });
     if (request[0] === onlyTime[0]) return encode({ time: this.options.clock.wall() });
     if (request[0] === onlyRejectedLogins[0])
       return encode({ rejectedLogins: this.options.state.rejectedLogins() });
@@ -157,6 +161,25 @@ export class MemberMonitor implements ClusterSource {
           : { member: name, keys: await this.masterKeysOf(ID) },
       ),
     );
+  }
+
+  /** The client connections of the other voters that tell them, by {@link addressNumber}. Never rejects. */
+  async loads(): Promise<ReadonlyMap<number, number>> {
+    const { state, members, requestReport } = this.options;
+    const loadOf = async ({
+      ID,
+      clientURLs,
+      isLearner,
+    }: etcdserverpb.Member): Promise<[number, number][]> => {
+      if (ID === state.memberId || isLearner || clientURLs.length === 0) return [];
+      const response = await requestReport(ID, onlyConnections, memberTimeoutMs).catch(() => encode({}));
+      const { connections } = JSON.parse(new TextDecoder().decode(response)) as { connections?: number };
+      return connections === undefined ? [] : [[addressNumber(clientURLs[0]), connections]];
+    };
+    const all = await members()
+      .then((list) => Promise.all(list.map(loadOf)))
+      .catch(() => []);
+    return new Map(all.flat());
   }
 
   private async masterKeysOf(member: bigint): Promise<MemberKeyring['keys']> {

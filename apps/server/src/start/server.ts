@@ -225,6 +225,7 @@ class RunningServer implements Server {
     this.ownGrpc = new GrpcServer(grpcOptions);
     bindMethods(this.ownGrpc, engine.methods, true);
     monitor.serve(this.ownGrpc);
+    monitor.connections = () => this.grpc.stats.connectionsOpen;
     this.stopMeasuring = this.registerMetrics();
     this.backups = startScheduledBackups(options, engine, platform, () => memberNames(engine));
     ports.client.serve((pipe, head) => this.grpc.serve(pipe, head));
@@ -341,7 +342,7 @@ class RunningServer implements Server {
       await this.engine.prepareMoves();
       if (hasAlternative()) this.parts.logger.info('moving clients to the other members', { clients });
     };
-    return this.grpc.drainGradually({ prepare, hasAlternative });
+    return this.grpc.drainGradually({ prepare, loads: () => this.monitor.loads(), hasAlternative });
   }
 
   /** Waits for running unary calls, within a time limit. Streams end later, with the engine. */

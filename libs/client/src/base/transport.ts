@@ -102,8 +102,11 @@ export interface TransportOptions {
   readonly onTooManyPings?: () => void;
   /** Called when a response is late. The connection stays open. */
   readonly onOverdue?: () => void;
-  /** Called when the member will stop soon. The connection stays usable. `decline` tells it that the client stays. */
-  readonly onAskedToMove?: (decline: () => void) => void;
+  /**
+   * Called when the member will stop soon. The connection stays usable. `decline` tells it that the client stays, and
+   * `destination` is a hash of the address that it suggests.
+   */
+  readonly onAskedToMove?: (decline: () => void, destination?: number) => void;
   /** Called at most once, when the connection ends by itself. */
   readonly onLost: (error: TransportError) => void;
 }

@@ -35,7 +35,7 @@ export interface GrpcChannelOptions {
    */
   readonly onTooManyPings?: () => void;
   /** Called when the server will stop soon. The connection stays usable until the owner has found another, or declines. */
-  readonly onAskedToMove?: ((decline: () => void) => void) | undefined;
+  readonly onAskedToMove?: ((decline: () => void, destination: number) => void) | undefined;
   /**
    * The largest response message in octets, even after decompression. Default 2^31 − 1, as in etcd's client.
    */

@@ -324,8 +324,8 @@ export class GrpcChannel implements ClientConnectionOwner, ClientCallOwner {
     this.options.onTooManyPings?.();
   }
 
-  connectionAskedToMove(decline: () => void): void {
-    this.options.onAskedToMove?.(decline);
+  connectionAskedToMove(decline: () => void, destination: number): void {
+    this.options.onAskedToMove?.(decline, destination);
   }
 
   connectionDraining(connection: ClientConnection, reason: string, isPeaceful: boolean): void {

@@ -24,7 +24,7 @@ export interface ClientConnectionOwner {
   connectionDraining(connection: ClientConnection, reason: string, isPeaceful: boolean): void;
   /** The server ends the connection because of too many pings. */
   connectionPingedTooOften(): void;
-  connectionAskedToMove(decline: () => void): void;
+  connectionAskedToMove(decline: () => void, destination: number): void;
   /**
    * The server has not processed the call, but did process others on this connection. The call can start
    * again elsewhere.
@@ -104,8 +104,8 @@ export class ClientConnection extends DrivenConnection {
 
   override settings(): void {
     super.settings();
-    if (this.connection.peerSettings.move === true)
-      this.owner.connectionAskedToMove(() => this.connection.declineMove());
+    const { move = 0 } = this.connection.peerSettings;
+    if (move > 0) this.owner.connectionAskedToMove(() => this.connection.declineMove(), move);
     if (this.isReady) return;
     this.isReady = true;
     this.owner.connectionReady(this);

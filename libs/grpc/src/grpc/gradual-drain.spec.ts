@@ -8,10 +8,12 @@ async function fleet(count: number, moveMs?: number, declining = 0) {
   const { runtime, server } = pair;
   const askedAt: number[] = [];
   const endedAt: number[] = [];
+  const destinations: number[] = [];
   const channels = Array.from({ length: count }, (_, at) => {
-    const onAskedToMove = (decline: () => void) => {
+    const onAskedToMove = (decline: () => void, destination: number) => {
       if (at < declining) return decline();
       askedAt.push(runtime.now());
+      destinations.push(destination);
       runtime.after(moveMs!, () => void channel.close());
     };
     const channel: GrpcChannel = new GrpcChannel(
@@ -23,16 +25,17 @@ async function fleet(count: number, moveMs?: number, declining = 0) {
   });
   await runtime.advance(10);
   const state = { prepared: 0, hasAlternative: true, tookMs: NaN };
-  const drain = () => {
+  const drain = (loads = new Map<number, number>()) => {
     const start = runtime.now();
     void server
       .drainGradually({
         prepare: (clients) => Promise.resolve(void (state.prepared = clients)),
+        loads: () => Promise.resolve(loads),
         hasAlternative: () => state.hasAlternative,
       })
       .then(() => (state.tookMs = runtime.now() - start));
   };
-  return { pair, runtime, server, channels, askedAt, endedAt, state, drain };
+  return { pair, runtime, server, channels, askedAt, endedAt, destinations, state, drain };
 }
 
 const mostWithin = (times: number[], ms: number) =>
@@ -54,6 +57,13 @@ describe('a gradual drain', () => {
     expect(state.prepared).toBe(200);
     expect(mostWithin(askedAt, moveMs)).toBe(32);
     expect(server.stats.connectionsOpen).toBe(0);
+  });
+
+  it('evens out the clients of the other servers', async () => {
+    const { runtime, destinations, drain } = await fleet(100, 100);
+    drain(new Map().set(0xffff_ffff, 70).set(7, 10));
+    await runtime.advance(1_000);
+    expect([0xffff_ffff, 7].map((to) => destinations.filter((each) => each === to).length)).toEqual([20, 80]);
   });
 
   it('serves new calls of a client that is moving', async () => {

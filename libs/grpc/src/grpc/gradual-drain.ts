@@ -3,7 +3,7 @@ export interface Guest {
   readonly isOpen: boolean;
   /** True when the client connects elsewhere on request, and then closes this connection. False once it has declined. */
   readonly canMove: boolean;
-  askToMove(): void;
+  askToMove(destination?: number): void;
   /** Rejects new calls. */
   drain(): void;
   /** Closes the connection unless a request waits for its response. Streams can resume elsewhere. */
@@ -13,6 +13,11 @@ export interface Guest {
 export interface GradualDrainOptions {
   /** Runs first, if there are enough clients for a gradual drain. */
   readonly prepare: (clients: number) => Promise<void>;
+  /**
+   * The clients of each other server, by the number that names it to a client. Moves even them out. Otherwise the last
+   * server of a rolling restart would have almost all clients.
+   */
+  readonly loads?: () => Promise<ReadonlyMap<number, number>>;
   /** False while clients have no other server to go to. The gradual drain then ends. */
   readonly hasAlternative: () => boolean;
   /** How many clients can connect to the other servers at the same time. Default: 32. */
@@ -43,15 +48,16 @@ const closedPerTickMin = 5;
 export async function drainGradually(
   guests: readonly Guest[],
   clock: Clock,
-  { prepare, hasAlternative, atOnce = 32 }: GradualDrainOptions,
+  { prepare, loads, hasAlternative, atOnce = 32 }: GradualDrainOptions,
 ): Promise<void> {
   if (guests.length <= atOnce) return;
   const endsAt = clock.now() + drainMaxMs;
   await prepare(guests.length);
+  const clients = new Map(await loads?.());
   // Closing is no faster than moving, and interrupts renewals, so it gets time only for clients that cannot move.
   const closingMs = (): number =>
     guests.filter((guest) => guest.isOpen && !guest.canMove).length > atOnce ? closingMaxMs : 0;
-  await move(guests, clock, () => hasAlternative() && clock.now() < endsAt - closingMs(), atOnce);
+  await move(guests, clock, () => hasAlternative() && clock.now() < endsAt - closingMs(), atOnce, clients);
   await closeInBatches(guests, clock, () => hasAlternative() && clock.now() < endsAt, atOnce);
 }
 
@@ -61,6 +67,7 @@ async function move(
   clock: Clock,
   mayContinue: () => boolean,
   atOnce: number,
+  clients: Map<number, number>,
 ): Promise<void> {
   const waiting = guests.filter((guest) => guest.canMove);
   const askedAt = new Map<Guest, number>();
@@ -74,12 +81,18 @@ async function move(
     }
     if (now - lastResponseAt >= moveMs) return;
     for (const guest of waiting.splice(0, atOnce - askedAt.size)) {
-      guest.askToMove();
+      guest.askToMove(addToEmptiest(clients));
       askedAt.set(guest, now);
     }
     if (askedAt.size === 0) return;
     await tick(clock);
   }
+}
+
+function addToEmptiest(clients: Map<number, number>): number | undefined {
+  const emptiest = [...clients].sort(([, a], [, b]) => a - b).at(0);
+  if (emptiest !== undefined) clients.set(emptiest[0], emptiest[1] + 1);
+  return emptiest?.[0];
 }
 
 async function closeInBatches(

@@ -95,11 +95,11 @@ export class ServerConnection extends DrivenConnection implements IncomingCallOw
   }
 
   get canMove(): boolean {
-    return this.connection.peerSettings.move === true;
+    return this.connection.peerSettings.move === 1;
   }
 
-  askToMove(): void {
-    if (this.isOpen) this.connection.askToMove();
+  askToMove(destination?: number): void {
+    if (this.isOpen) this.connection.askToMove(destination);
   }
 
   closeIfOnlyStreams(): void {

@@ -131,8 +131,8 @@ export class Connection {
   }
 
   /** Asks the client to move to another server. Unlike after a GOAWAY, it can start calls here until it has. */
-  askToMove(): void {
-    this.core.control.move(1);
+  askToMove(destination = 1): void {
+    this.core.control.move(destination);
   }
 
   /** Tells the server that this client stays, so that it asks the next one. */

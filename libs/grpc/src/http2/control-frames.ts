@@ -58,7 +58,7 @@ export class ControlFrames {
     this.settingsFrame(entries);
   }
 
-  move(value: 0 | 1): void {
+  move(value: number): void {
     this.settingsFrame([[SettingId.MOVE, value]]);
   }
 

@@ -12,7 +12,7 @@ export const SettingId = {
   MAX_HEADER_LIST_SIZE: 0x6,
   /** A private extension, which other peers ignore. Like pings, settings do not pass through HTTP/2 proxies. */
   MIN_PING_INTERVAL_MS: 0xf0c1,
-  /** Private too. A client sets it to 1 while it can move to another server, and a server to ask for that. */
+  /** Private too. A client sets it to 1 while it can move to another server, and a server to ask for that. A higher value also names a destination. */
   MOVE: 0xf0c2,
 } as const;
 
@@ -28,7 +28,7 @@ export interface PeerSettings {
   /** The shortest interval between pings that the peer allows, if it advertises one. */
   readonly minPingIntervalMs?: number;
   /** See {@link SettingId.MOVE}. */
-  readonly move?: boolean;
+  readonly move?: number;
 }
 
 /** The settings before the peer's first SETTINGS frame. */
@@ -67,7 +67,7 @@ export function applySettings(
     else if (id === SettingId.MAX_CONCURRENT_STREAMS) next.maxConcurrentStreams = value;
     else if (id === SettingId.MAX_HEADER_LIST_SIZE) next.maxHeaderListSize = value;
     else if (id === SettingId.MIN_PING_INTERVAL_MS) next.minPingIntervalMs = value;
-    else if (id === SettingId.MOVE) next.move = value === 1;
+    else if (id === SettingId.MOVE) next.move = value;
     else if (id === SettingId.ENABLE_PUSH) {
       if (value > (fromServer ? 0 : 1)) return protocolError(`ENABLE_PUSH ${value}`);
     } else if (id === SettingId.INITIAL_WINDOW_SIZE) {

@@ -1,3 +1,4 @@
+import { addressNumber } from '@conclave/protocol';
 import { BehaviorSubject, type Observable } from 'rxjs';
 import { Backoff, type BackoffOptions } from '../../base/backoff.js';
 import { abortable, pause } from '../../base/cancellation.js';
@@ -51,14 +52,12 @@ export class ClusterConnection {
   private checking = false;
   /** The link for which a failover check is running. */
   private overdue: Link | undefined;
-  /** The member that last asked this client to move. In a rolling restart, it is one that will not stop again. */
-  private movedFrom: string | undefined;
   private lastError: Error = new UnavailableError('no endpoint was tried yet');
   private listChanged: (() => void) | undefined;
   private readonly events: LinkEvents = {
     lost: (link, error) => this.drop(link, error),
     overdue: (link) => void this.onOverdue(link),
-    askedToMove: (link, decline) => void this.onAskedToMove(link, decline),
+    askedToMove: (link, decline, destination) => void this.onAskedToMove(link, decline, destination),
   };
 
   constructor(private readonly options: ClusterConnectionOptions) {
@@ -187,15 +186,14 @@ export class ClusterConnection {
   }
 
   /** The link stays in use if no other member is usable. After a failed login there, the next call logs in again. */
-  private async onAskedToMove(link: Link, decline: () => void): Promise<void> {
-    const rank = (endpoint: string): number => Number(endpoint !== this.movedFrom);
+  private async onAskedToMove(link: Link, decline: () => void, destination?: number): Promise<void> {
+    const rank = (endpoint: string): number => Number(addressNumber(endpoint) !== destination);
     const next = await this.bestOf([...this.alternativesTo(link)].sort((a, b) => rank(a) - rank(b)));
     if (next?.kind !== 'usable') {
       next?.link.close();
       return decline();
     }
     await this.options.tokens.introduce(next.link);
-    this.movedFrom = link.endpoint;
     this.replace(link, next);
   }
 

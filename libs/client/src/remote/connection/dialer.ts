@@ -46,7 +46,7 @@ export interface DialLimits {
 export interface LinkEvents {
   lost(link: Link, error: Error): void;
   overdue(link: Link): void;
-  askedToMove(link: Link, decline: () => void): void;
+  askedToMove(link: Link, decline: () => void, destination?: number): void;
 }
 
 export function isBetter(a: Dialled, b: Dialled | undefined): boolean {
@@ -78,7 +78,8 @@ export class Dialer {
       link = await this.open(endpoint, {
         onLost: (error) => link && events.lost(link, error),
         onOverdue: () => link && events.overdue(link),
-        onAskedToMove: (decline) => (link === undefined ? decline() : events.askedToMove(link, decline)),
+        onAskedToMove: (decline, to) =>
+          link === undefined ? decline() : events.askedToMove(link, decline, to),
       });
       throwIfCancelled(signal);
       const status = await abortable(this.firstProbe(link, timeoutMs), signal);

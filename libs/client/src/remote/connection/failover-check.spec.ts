@@ -1,4 +1,4 @@
-import { etcdserverpb as pb, GrpcStatus, protocolErrors } from '@conclave/protocol';
+import { addressNumber, etcdserverpb as pb, GrpcStatus, protocolErrors } from '@conclave/protocol';
 import { describe, expect, it, vi } from 'vitest';
 import { pause } from '../../base/cancellation.js';
 import { repeatable } from '../../base/kv-store.js';
@@ -205,13 +205,14 @@ describe('a member that asks the client to move', () => {
     expect(network.connections).toEqual(['a']);
   });
 
-  it('sends it back to the member that it left before, which has restarted already', async () => {
+  it.each([
+    ['https://c:2379', 'c'],
+    ['https://unknown:2379', 'b'],
+  ])('suggests %s, and the client moves to %s', async (url, endpoint) => {
     const { clock, dialled, states } = await world();
-    for (let move = 0; move < 2; move++) {
-      dialled.at(-1)?.onAskedToMove?.(() => undefined);
-      await clock.advance(1_000);
-    }
-    expect(states).toEqual(['a', 'b', 'a']);
+    dialled[0]?.onAskedToMove?.(() => undefined, addressNumber(url));
+    await clock.advance(1_000);
+    expect(states).toEqual(['a', endpoint]);
   });
 
   it('leaves no connection open when the client closes meanwhile', async () => {
