@@ -12,10 +12,14 @@ const outcome = {
 const none = { ...name, release: '2', applied: 0, pending: 0, rejected: 0, laggards: [] };
 const unavailable = new CenterError({ code: 'unavailable', message: 'restarting' });
 
+let told: string[] = [];
+
 /** The last response is repeated. Time passes only while the command waits. */
 function wait(...responses: (Progress | Error)[]) {
   let now = 0;
-  const terminal = { now: () => now, wait: async (ms: number) => void (now += ms), tell: () => undefined };
+  told = [];
+  const tell = (line: string) => void told.push(line);
+  const terminal = { now: () => now, wait: async (ms: number) => void (now += ms), tell };
   const progress = () => {
     const response = responses.length > 1 ? responses.shift()! : responses[0]!;
     return response instanceof Error ? Promise.reject(response) : Promise.resolve(response);
@@ -35,6 +39,16 @@ it('outlasts a restart of the center', async () => {
 
 it('returns the pending instances at the timeout', async () => {
   expect(await wait({ ...none, pending: 1 })).toMatchObject([{ pending: 1 }]);
+});
+
+it('waits for a pending instance whose report has expired, and warns if it stays away', async () => {
+  const before = { ...none, applied: 2, pending: 1 };
+  const away = (polls: number) => Array.from({ length: polls }, () => ({ ...none, applied: 2 }));
+  const failed = { ...none, applied: 2, rejected: 1 };
+  expect(await wait(before, ...away(30), failed)).toEqual([failed]);
+  expect(told).toEqual(['shop/billing: applied 2 of 3']);
+  expect(await wait(before, ...away(50), failed)).toEqual(away(1));
+  expect(told.at(-1)).toMatch(/^warning: 1 instance stopped reporting during the wait/);
 });
 
 it('reports that the release was published when the center stays unreachable', async () => {

@@ -7,6 +7,8 @@ import {
 } from '@conclave/center-api';
 import { refText } from '@conclave/config-model';
 import { type Terminal } from '../terminal.js';
+import { Absences } from './absences.js';
+import { counted } from './changes.js';
 import { causeText, outcomeDetail } from './outcome-text.js';
 import { rotationsSince } from './rotation-lines.js';
 
@@ -17,6 +19,9 @@ const listedMax = 10;
 const restartMaxMs = 10 * 60_000;
 /** Twice the default drain time of a resource. */
 const rotationMs = 60_000;
+const unknownProgress =
+  'the release was published, but the config center did not report its progress in time; ' +
+  'check it with `conclave config instances`';
 
 interface WaitContext {
   readonly center: Pick<CenterClient, 'progress'>;
@@ -50,6 +55,7 @@ export async function waitForInstances(
 ): Promise<readonly Progress[]> {
   const { fraction } = target;
   const deadline = new Deadline(target, terminal.now());
+  const absences = new Absences();
   let closedPolls = 0;
   for (let printed = ''; ; await terminal.wait(pollIntervalMs)) {
     const progress = await readProgress(center, outcome);
@@ -60,19 +66,22 @@ export async function waitForInstances(
     // An instance that has just vanished is in neither list of the center for a moment, so one result is not enough.
     closedPolls = rotations.length > 0 && draining === 0 ? closedPolls + 1 : 0;
     const isClosed = rotations.length === 0 || closedPolls > 1;
-    if (progress !== undefined && (isExpired || (isClosed && isDecided(progress, fraction)))) return progress;
-    if (isExpired) {
-      const message =
-        'the release was published, but the config center did not report its progress in time; ' +
-        'check it with `conclave config instances`';
-      throw new CenterError({ code: 'unavailable', message });
+    const awaited = progress === undefined ? [] : absences.include(progress, terminal.now());
+    if (progress !== undefined && (isExpired || (isClosed && isDecided(awaited, fraction)))) {
+      if (absences.count > 0) terminal.tell(absenceWarning(absences.count));
+      return progress;
     }
+    if (isExpired) throw new CenterError({ code: 'unavailable', message: unknownProgress });
     const note = draining > 0 ? `; previous resources are draining on ${draining}` : '';
     const line =
-      progress === undefined ? 'waiting for the config center' : progress.map(progressLine).join('; ') + note;
+      progress === undefined ? 'waiting for the config center' : awaited.map(progressLine).join('; ') + note;
     if (line !== printed) terminal.tell(line);
     printed = line;
   }
+}
+
+function absenceWarning(count: number): string {
+  return `warning: ${counted(count, 'instance')} stopped reporting during the wait, and may not work with the release; check \`conclave config status\``;
 }
 
 /** After a promotion, waits only if canaries have rebuilt a resource. Otherwise it resolves to an empty list. */
