@@ -108,7 +108,9 @@ export class PeerPorts {
         http2: (pipe, head) => this.http2(pipe, head),
         http1: (pipe, head) => this.http1(pipe, head),
         failed: warn,
+        // Closing the port interrupts the handshakes of peers that are reconnecting.
         handshakeFailed: ({ address }, reason) =>
+          this.isListening &&
           this.handshakeLog.warn(
             `${address} ${reason}`,
             'TLS handshake of an incoming peer connection failed',
