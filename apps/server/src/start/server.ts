@@ -6,7 +6,6 @@ import {
   type GrpcServerOptions,
   nodeRuntime,
   type Pipe,
-  type ServerStats,
 } from '@conclave/grpc';
 import { type ScheduledBackups, startScheduledBackups } from '../backup/scheduled-backups.js';
 import { CenterSupervisor } from '../supervisor/center-supervisor.js';
@@ -36,6 +35,7 @@ import { GrpcPeerTransport } from '../peer/grpc-peer-transport.js';
 import { ensureOwnCertificate } from '../certificates/own-certificate.js';
 import { AdministratorLinkFile, administratorLinkOf } from './administrator-link.js';
 import { registerCertificateMetrics } from './certificate-expiry.js';
+import { ClientDrain, drainGraceMs } from './client-drain.js';
 import { ClientPorts } from './client-ports.js';
 import { connectionLimits } from './connection-limits.js';
 import { engineOptionsOf } from './engine-settings.js';
@@ -66,10 +66,6 @@ export interface ServerDependencies {
  * gets etcd's own error.
  */
 const messageSlackBytes = 512 * 1024;
-/** How long running requests may take when the server stops. */
-const drainGraceMs = 5_000;
-/** That time ends this long after the stop began, at the latest, because the process kills itself after 30 s. */
-const lastGraceMs = 27_000;
 
 /** How long sending the last answers over HTTP may take. */
 const answerGraceMs = 500;
@@ -309,7 +305,8 @@ class RunningServer implements Server {
   private async shutDown(): Promise<void> {
     const { logger } = this.parts;
     logger.info('stopping: no new connections, finishing requests in flight');
-    const graceEndsAt = this.platform.clock.now() + lastGraceMs;
+    const { grpc, engine, monitor, platform } = this;
+    const clients = new ClientDrain({ grpc, engine, monitor, clock: platform.clock, logger });
     // The ports are released at once. The promise resolves when the last connection is closed.
     const portsClosed = this.ports.client.close();
     this.front.drain();
@@ -317,10 +314,10 @@ class RunningServer implements Server {
     this.wakeUp?.cancel();
     this.monitor.stop();
     const backupsStopped = this.backups.stop();
-    await Promise.all([this.center?.stop(), this.moveClients()]);
+    await Promise.all([this.center?.stop(), clients.moveClients()]);
     const drained = this.grpc.drain(drainGraceMs + 1_000);
     await this.engine.drain();
-    await this.unaryCallsDone(graceEndsAt);
+    await clients.unaryCallsDone();
     await this.application?.close();
     await this.engine.close();
     await this.ports.peer.close();
@@ -333,25 +330,6 @@ class RunningServer implements Server {
     await this.platform.close();
     this.stopMeasuring();
     logger.info('stopped');
-  }
-
-  private moveClients(): Promise<void> {
-    const { state } = this.engine;
-    const hasAlternative = (): boolean => state.leader() !== 0n && state.leader() !== state.memberId;
-    const prepare = async (clients: number): Promise<void> => {
-      await this.engine.prepareMoves();
-      if (hasAlternative()) this.parts.logger.info('moving clients to the other members', { clients });
-    };
-    return this.grpc.drainGradually({ prepare, loads: () => this.monitor.loads(), hasAlternative });
-  }
-
-  /** Waits for running unary calls, within a time limit. Streams end later, with the engine. */
-  private async unaryCallsDone(latest: number): Promise<void> {
-    const { clock } = this.platform;
-    const deadline = Math.min(clock.now() + drainGraceMs, latest);
-    while (unaryCallsInFlight(this.grpc.stats) > 0 && clock.now() < deadline) {
-      await new Promise<void>((resolve) => void clock.after(5, resolve));
-    }
   }
 
   private grpcOptions(): GrpcServerOptions {
@@ -433,12 +411,4 @@ function throwDefect(error: unknown, where: string): void {
   queueMicrotask(() => {
     throw new Error(`defect in ${where}`, { cause: error });
   });
-}
-
-function unaryCallsInFlight(stats: ServerStats): number {
-  let inFlight = 0;
-  for (const { kind, started, handledByCode } of stats.methods.values()) {
-    if (kind === 'unary') inFlight += started - handledByCode.reduce((sum, count) => sum + count, 0);
-  }
-  return inFlight;
 }

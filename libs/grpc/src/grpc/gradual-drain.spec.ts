@@ -33,7 +33,7 @@ async function fleet(count: number, moveMs?: number, declining = 0) {
         loads: () => Promise.resolve(loads),
         hasAlternative: () => state.hasAlternative,
       })
-      .then(() => (state.tookMs = runtime.now() - start));
+      .then((counts) => Object.assign(state, counts, { tookMs: runtime.now() - start }));
   };
   return { pair, runtime, server, channels, askedAt, endedAt, destinations, state, drain };
 }
@@ -57,6 +57,13 @@ describe('a gradual drain', () => {
     expect(state.prepared).toBe(200);
     expect(mostWithin(askedAt, moveMs)).toBe(32);
     expect(server.stats.connectionsOpen).toBe(0);
+  });
+
+  it('counts the clients that have moved, and those that have not', async () => {
+    const { runtime, state, drain } = await fleet(100, 100, 7);
+    drain();
+    await runtime.advance(1_000);
+    expect(state).toMatchObject({ moved: 93, remaining: 7 });
   });
 
   it('evens out the clients of the other servers', async () => {

@@ -24,6 +24,13 @@ export interface GradualDrainOptions {
   readonly atOnce?: number;
 }
 
+export interface DrainCounts {
+  /** The clients that left while they could move. */
+  readonly moved: number;
+  /** The clients whose connection the server closes. */
+  readonly remaining: number;
+}
+
 interface Clock {
   now(): number;
   after(ms: number, callback: () => void): unknown;
@@ -49,8 +56,8 @@ export async function drainGradually(
   guests: readonly Guest[],
   clock: Clock,
   { prepare, loads, hasAlternative, atOnce = 32 }: GradualDrainOptions,
-): Promise<void> {
-  if (guests.length <= atOnce) return;
+): Promise<DrainCounts> {
+  if (guests.length <= atOnce) return { moved: 0, remaining: guests.length };
   const endsAt = clock.now() + drainMaxMs;
   await prepare(guests.length);
   const clients = new Map(await loads?.());
@@ -58,7 +65,9 @@ export async function drainGradually(
   const closingMs = (): number =>
     guests.filter((guest) => guest.isOpen && !guest.canMove).length > atOnce ? closingMaxMs : 0;
   await move(guests, clock, () => hasAlternative() && clock.now() < endsAt - closingMs(), atOnce, clients);
+  const remaining = guests.filter((guest) => guest.isOpen).length;
   await closeInBatches(guests, clock, () => hasAlternative() && clock.now() < endsAt, atOnce);
+  return { moved: guests.length - remaining, remaining };
 }
 
 /** Each client that has left or declined admits the next, so the pace follows what the other servers can absorb. */

@@ -7,7 +7,7 @@ import { ClientMemory } from '../transport/client-memory.js';
 import { ReadingTurns } from '../transport/reading-turns.js';
 import { TurnFlusher } from '../transport/turn-flusher.js';
 import { DeadlineQueue } from './deadline-queue.js';
-import { drainGradually, type GradualDrainOptions } from './gradual-drain.js';
+import { type DrainCounts, drainGradually, type GradualDrainOptions } from './gradual-drain.js';
 import { Router } from './route.js';
 import { ServerConnection, type ServerCore } from './server-connection.js';
 import {
@@ -113,7 +113,7 @@ export class GrpcServer {
   }
 
   /** Sends most clients away at a pace that other servers can absorb. Call it before {@link drain}. */
-  drainGradually(options: GradualDrainOptions): Promise<void> {
+  drainGradually(options: GradualDrainOptions): Promise<DrainCounts> {
     return drainGradually([...this.connections], this.runtime, options);
   }
 
