@@ -1,4 +1,6 @@
 import { drainGradually } from '@conclave/grpc';
+import { addressNumber } from '@conclave/protocol';
+import { clientUrlOf } from '../world/identity.js';
 import { type Member } from '../world/member.js';
 import { type MemberTransport } from './member-transport.js';
 import { type WorkforceParts } from './workforce.js';
@@ -52,6 +54,7 @@ export class MemberDrains {
     };
     await drainGradually(guests, clock, {
       prepare: () => engine.prepareMoves(),
+      loads: () => Promise.resolve(this.loadsExcept(member)),
       hasAlternative: () => isStopping() && ![0n, member.id].includes(engine.state.leader()),
       atOnce: 1,
     });
@@ -59,5 +62,15 @@ export class MemberDrains {
     this.counts.memberDrains++;
     this.counts.clientMoves += guests.filter((guest) => guest.hasMoved).length;
     member.crash('stop');
+  }
+
+  /** Includes members that are down, as a report can be outdated by the time a client moves. */
+  private loadsExcept(stopping: Member): ReadonlyMap<number, number> {
+    const open = this.transports().filter(({ isOpen }) => isOpen);
+    const loadOf = (member: Member): [number, number] => [
+      addressNumber(clientUrlOf(member.number)),
+      open.filter((transport) => transport.member === member).length,
+    ];
+    return new Map(this.parts.members.filter((member) => member !== stopping).map(loadOf));
   }
 }

@@ -56,11 +56,12 @@ export class MemberTransport implements Transport, Guest {
     return !this.isClosed && this.isThere;
   }
 
-  askToMove(): void {
+  askToMove(destination?: number): void {
     const { path, number, gate } = this.parts;
     const hear = (): void => {
       this.wasAsked = true;
-      if (!this.isClosed) this.options.onAskedToMove?.(() => void (this.canMove = this.wasAsked = false));
+      if (!this.isClosed)
+        this.options.onAskedToMove?.(() => void (this.canMove = this.wasAsked = false), destination);
     };
     path.at(path.arrival(), `worker ${number} is asked to move`, hear, gate);
   }
