@@ -157,6 +157,18 @@ export interface Instance {
   readonly namespaces: readonly InstanceNamespace[];
 }
 
+/** An instance whose report ended without an announced stop, and that had not applied the current release. */
+export interface MissingReader {
+  /** Absent when it is the app of the namespace. */
+  readonly app?: string;
+  /** Absent when you cannot view its app. */
+  readonly instance?: string;
+  /** The time since its report ended. */
+  readonly ageMs: number;
+  /** True when its last report names the release. */
+  readonly hasReceived: boolean;
+}
+
 /**
  * The progress of a release: the states of all instances that use the namespace, directly or because another
  * namespace extends it.
@@ -190,6 +202,8 @@ export interface Progress {
   readonly overridden?: { readonly instances: number; readonly paths: readonly string[] };
   /** The paths that resources have followed, newest first; at most 20. */
   readonly rotations?: readonly Rotation[];
+  /** The newest hundred. They are not in the numbers above, and only the progress of a single namespace has them. */
+  readonly missing?: readonly MissingReader[];
   /** The instances that do not run the release yet, at most a hundred. */
   readonly laggards: readonly {
     /** The app of the instance; absent when it is the app of the namespace. */

@@ -224,7 +224,7 @@ export async function conclude(
 }
 
 function warnOfFailures({ terminal, env }: ConfigSession, progress: readonly Progress[]): void {
-  for (const each of progress.filter(({ failed }) => failed !== undefined))
+  for (const each of progress.filter(({ failed, missing }) => (failed ?? missing) !== undefined))
     terminal.tell(
       `warning: release ${each.release} stays current, so an instance that starts gets it too; correct it, or run \`conclave config rollback ${refText(each)} --env ${env} --if-current ${each.release}\``,
     );

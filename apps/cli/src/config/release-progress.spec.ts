@@ -1,6 +1,6 @@
 import { CenterError, type Progress, type Rotation } from '@conclave/center-api';
-import { expect, it } from 'vitest';
-import { progressLines, waitForInstances } from './release-progress.js';
+import { describe, expect, it } from 'vitest';
+import { hasApplied, progressLines, waitForInstances } from './release-progress.js';
 import { rotationLines } from './rotation-lines.js';
 
 const name = { app: 'shop', namespace: 'billing' };
@@ -41,14 +41,39 @@ it('returns the pending instances at the timeout', async () => {
   expect(await wait({ ...none, pending: 1 })).toMatchObject([{ pending: 1 }]);
 });
 
-it('waits for a pending instance whose report has expired, and warns if it stays away', async () => {
-  const before = { ...none, applied: 2, pending: 1 };
-  const away = (polls: number) => Array.from({ length: polls }, () => ({ ...none, applied: 2 }));
-  const failed = { ...none, applied: 2, rejected: 1 };
-  expect(await wait(before, ...away(30), failed)).toEqual([failed]);
-  expect(told).toEqual(['shop/billing: applied 2 of 3']);
-  expect(await wait(before, ...away(50), failed)).toEqual(away(1));
-  expect(told.at(-1)).toMatch(/^warning: 1 instance stopped reporting during the wait/);
+describe('an instance that goes missing', () => {
+  const before = (polls: number) =>
+    Array.from({ length: polls }, () => ({ ...none, applied: 2, pending: 1 }));
+  const without = { ...none, applied: 2 };
+  const away = (polls: number, hasReceived = false) =>
+    Array.from({ length: polls }, (_, at) => ({
+      ...without,
+      missing: [{ instance: 'a', ageMs: at * 500, hasReceived }],
+    }));
+
+  it('is awaited for 20 s', async () => {
+    const returned = { ...none, applied: 3 };
+    expect(await wait(...before(24), ...away(39), returned)).toEqual([returned]);
+    expect(told).toEqual(['shop/billing: applied 2 of 3', 'shop/billing: applied 2 of 3, 1 missing']);
+  });
+
+  it('then fails the wait by name, also if the center briefly lists it nowhere', async () => {
+    const [progress] = await wait(...before(24), without, ...away(100));
+    expect(progress.missing).toMatchObject([{ ageMs: 20_000 }]);
+    expect(hasApplied(progress, 1)).toBe(false);
+    expect(progressLines(progress)).toContain('  missing  a');
+  });
+
+  it('fails the wait if it was the only one', async () => {
+    const alone = away(100, true).map((each) => ({ ...each, applied: 0 }));
+    const [progress] = await wait({ ...none, pending: 1 }, ...alone);
+    expect(hasApplied(progress, 0.5)).toBe(false);
+  });
+
+  it('does not count if it had ended before the release', async () => {
+    expect(await wait(...before(10), ...away(100))).toEqual([without]);
+    expect(await wait({ ...without, missing: [{ ageMs: 60_000, hasReceived: true }] })).toEqual([without]);
+  });
 });
 
 it('reports that the release was published when the center stays unreachable', async () => {

@@ -7,8 +7,7 @@ import {
 } from '@conclave/center-api';
 import { refText } from '@conclave/config-model';
 import { type Terminal } from '../terminal.js';
-import { Absences } from './absences.js';
-import { counted } from './changes.js';
+import { awaitedCount, lostDuringWait } from './lost-instances.js';
 import { causeText, outcomeDetail } from './outcome-text.js';
 import { rotationsSince } from './rotation-lines.js';
 
@@ -55,33 +54,29 @@ export async function waitForInstances(
 ): Promise<readonly Progress[]> {
   const { fraction } = target;
   const deadline = new Deadline(target, terminal.now());
-  const absences = new Absences();
-  let closedPolls = 0;
+  const startedAt = terminal.now();
+  let isConfirming = false;
+  let lastTotal = 0;
   for (let printed = ''; ; await terminal.wait(pollIntervalMs)) {
-    const progress = await readProgress(center, outcome);
+    const read = await readProgress(center, outcome);
+    const progress = read?.map((each) => lostDuringWait(each, terminal.now() - startedAt));
     const isExpired = deadline.hasPassed(progress ?? [], terminal.now());
     const isApplied = progress?.every((each) => hasApplied(each, 1)) === true;
     const rotations = isApplied && fraction === 1 ? rotationsOf(outcome, progress).flat() : [];
     const draining = Math.max(0, ...rotations.map(({ open }) => open));
-    // An instance that has just vanished is in neither list of the center for a moment, so one result is not enough.
-    closedPolls = rotations.length > 0 && draining === 0 ? closedPolls + 1 : 0;
-    const isClosed = rotations.length === 0 || closedPolls > 1;
-    const awaited = progress === undefined ? [] : absences.include(progress, terminal.now());
-    if (progress !== undefined && (isExpired || (isClosed && isDecided(awaited, fraction)))) {
-      if (absences.count > 0) terminal.tell(absenceWarning(absences.count));
-      return progress;
-    }
+    const total = progress?.reduce((sum, each) => sum + totalOf(each), 0) ?? lastTotal;
+    const isDone = progress !== undefined && draining === 0 && isDecided(progress, fraction);
+    // An instance that has just vanished is in neither list of the center for a moment, so one result may not be enough.
+    const isCertain = total >= lastTotal && (isConfirming || rotations.length === 0);
+    if (progress !== undefined && (isExpired || (isDone && isCertain))) return progress;
     if (isExpired) throw new CenterError({ code: 'unavailable', message: unknownProgress });
+    [isConfirming, lastTotal] = [isDone, total];
     const note = draining > 0 ? `; previous resources are draining on ${draining}` : '';
     const line =
-      progress === undefined ? 'waiting for the config center' : awaited.map(progressLine).join('; ') + note;
+      progress === undefined ? 'waiting for the config center' : progress.map(progressLine).join('; ') + note;
     if (line !== printed) terminal.tell(line);
     printed = line;
   }
-}
-
-function absenceWarning(count: number): string {
-  return `warning: ${counted(count, 'instance')} stopped reporting during the wait, and may not work with the release; check \`conclave config status\``;
 }
 
 /** After a promotion, waits only if canaries have rebuilt a resource. Otherwise it resolves to an empty list. */
@@ -143,38 +138,51 @@ async function readProgress(
 
 function isDecided(progress: readonly Progress[], fraction: number): boolean {
   // An instance that rejects a release does not apply it later.
-  const atBest = progress.map((each) => ({ ...each, applied: each.applied + each.pending, pending: 0 }));
-  return (
-    progress.every((each) => hasApplied(each, fraction)) || atBest.some((each) => !hasApplied(each, fraction))
-  );
+  const isOutOfReach = (each: Progress): boolean =>
+    (each.applied + each.pending + awaitedCount(each)) / totalOf(each) < fraction;
+  return progress.every((each) => hasApplied(each, fraction)) || progress.some(isOutOfReach);
 }
 
-export function hasApplied({ applied, pending, rejected }: Progress, fraction: number): boolean {
-  const total = applied + pending + rejected;
-  return total === 0 || applied / total >= fraction;
+export function hasApplied(progress: Progress, fraction: number): boolean {
+  const total = totalOf(progress);
+  return total === 0 || progress.applied / total >= fraction;
+}
+
+function totalOf({ applied, pending, rejected, missing = [] }: Progress): number {
+  return applied + pending + rejected + missing.length;
 }
 
 export function progressLine(progress: Progress): string {
-  const { applied, pending, rejected, failed = 0, restarting, unconfirmed } = progress;
+  const { applied, rejected, failed = 0, restarting, unconfirmed, missing } = progress;
   const { restartNeeded, overridden, notExercised } = progress;
   const notes = [
     restartNeeded && `restart needed on ${restartNeeded.instances}`,
     overridden && `local overrides on ${overridden.instances}`,
     rejected > failed && `${rejected - failed} rejected`,
     failed > 0 && `${failed} failed`,
+    missing && `${missing.length} missing`,
     restarting && `${restarting} restarting`,
     notExercised && `not exercised on ${notExercised.instances}`,
     unconfirmed && `unconfirmed on ${unconfirmed}`,
   ];
-  return [
-    `${refText(progress)}: applied ${applied} of ${applied + pending + rejected}`,
-    ...notes.filter(Boolean),
-  ].join(', ');
+  return [`${refText(progress)}: applied ${applied} of ${totalOf(progress)}`, ...notes.filter(Boolean)].join(
+    ', ',
+  );
 }
 
 function laggardLine({ instance, state, error, outcome }: Progress['laggards'][number]): string {
   const detail = (outcome && outcomeDetail(outcome)) ?? error;
   return `  ${outcome?.state.replace('-', ' ') ?? state}  ${instance}${detail === undefined ? '' : `: ${detail}`}`;
+}
+
+function missingLines({ missing }: Progress): readonly string[] {
+  if (missing === undefined) return [];
+  return [
+    ...missing
+      .flatMap(({ instance }) => (instance === undefined ? [] : `  missing  ${instance}`))
+      .slice(0, listedMax),
+    '  a missing instance has crashed, frozen or lost the store, or has stopped without closing its client; check its log',
+  ];
 }
 
 function outcomeNotes({ laggards, failed = 0, notExercised, unconfirmed }: Progress): readonly string[] {
@@ -204,5 +212,12 @@ export function progressLines(progress: Progress): readonly string[] {
   const overrides = overridden
     ? [`  local overrides of ${overridden}; \`conclave config explain APP --path PATH\` lists the instances`]
     : [];
-  return [progressLine(progress), ...laggards, ...restart, ...overrides, ...outcomeNotes(progress)];
+  return [
+    progressLine(progress),
+    ...laggards,
+    ...missingLines(progress),
+    ...restart,
+    ...overrides,
+    ...outcomeNotes(progress),
+  ];
 }

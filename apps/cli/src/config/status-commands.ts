@@ -3,6 +3,7 @@ import { refText } from '@conclave/config-model';
 import { tableLines } from '../table.js';
 import { changedSettingLines, changeLines, effectiveLines } from './changes.js';
 import { requireEnv } from './known-names.js';
+import { lostDuringWait } from './lost-instances.js';
 import { pollIntervalMs, progressLine } from './release-progress.js';
 import { type ConfigSession } from './session.js';
 import { namespaceOf, positiveInteger } from './words.js';
@@ -88,7 +89,8 @@ export async function watch(session: ConfigSession, ref: string): Promise<void> 
     session.terminal.tell(error.message);
   });
   for (let told = ''; !session.terminal.isOutputClosed; await session.terminal.wait(pollIntervalMs)) {
-    const progress = await session.center.progress(name);
+    // Instances that are already missing say nothing about the next release.
+    const progress = lostDuringWait(await session.center.progress(name), -Infinity);
     const line = `release ${progress.release}  ${progressLine(progress)}`;
     if (line !== told) session.show(progress, () => [line]);
     told = line;

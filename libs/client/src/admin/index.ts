@@ -97,6 +97,7 @@ export {
   type LiveEvent,
   type NamePage,
   type NameQuery,
+  type MissingReader,
   type NameScope,
   type NamespaceName,
   type NamespaceState,

@@ -55,7 +55,10 @@ export class InstanceService {
     principal.check('viewer', [id]);
     const [deleted] = (await this.tombstones.read()).around(id);
     if (deleted !== undefined) throw deletedError(deleted.object, deleted.row);
-    return this.instances.progress(id, await this.scopeOf(principal, id.env));
+    const scope = await this.scopeOf(principal, id.env);
+    const progress = await this.instances.progress(id, scope);
+    const missing = await this.instances.missingReaders(id, scope);
+    return missing.length === 0 ? progress : { ...progress, missing };
   }
 
   /** The progress of the namespaces with which an instance may have a problem. */

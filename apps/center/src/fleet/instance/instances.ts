@@ -3,6 +3,7 @@ import {
   type InstanceNamespace,
   instanceProblems,
   instanceState,
+  type MissingReader,
   type Progress,
 } from '@conclave/center-api';
 import {
@@ -17,11 +18,13 @@ import {
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { append } from '../../platform/namespace/link-graph.js';
+import { CenterClock } from '../../platform/runtime/runtime.js';
 import { LastResults } from '../../platform/store/last-results.js';
 import { type LiveRow, LiveRows, ofKind } from '../../platform/store/live-rows.js';
 import { PublicNamespaces, type PublicRefs } from '../../platform/store/public-namespaces.js';
 import { Readership } from '../../platform/store/readership.js';
 import { FleetRows } from './fleet-rows.js';
+import { missingReaders } from './missing-readers.js';
 import { type MissingReport, namesOf } from './missing-report.js';
 import { type InstanceScope, progressOf } from './progress.js';
 import { messageSources, type NamespaceFilter, shownMessage } from './report-messages.js';
@@ -69,6 +72,7 @@ export class Instances {
     private readonly readership: Readership,
     private readonly fleet: FleetRows,
     private readonly publics: PublicNamespaces,
+    private readonly clock: CenterClock,
   ) {}
 
   /**
@@ -173,6 +177,15 @@ export class Instances {
   async progress(id: NamespaceId, scope: InstanceScope, reports?: readonly Report[]): Promise<Progress> {
     const readers = await this.readers(id.env, [id], reports);
     return this.progressAmong(id, await this.inForce(id.env), readers, scope);
+  }
+
+  /** The readers that have ended unannounced, without having applied the current release. */
+  async missingReaders(id: NamespaceId, { isNamed }: InstanceScope): Promise<readonly MissingReader[]> {
+    const ended = await this.vanished(id.env);
+    if (ended.length === 0) return [];
+    const inForce = await this.inForce(id.env);
+    const { readers } = await this.readersOf(id, ended, inForce);
+    return missingReaders(id, inForce, readers, { isNamed, now: this.clock.wall() });
   }
 
   /** Compares every report once for each change of the reports or releases. It is not scoped. */

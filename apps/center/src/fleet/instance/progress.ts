@@ -8,6 +8,7 @@ import { type InForceByName, type Report, type TakenRelease } from './taken-rele
 const laggardsMax = 100;
 
 type Laggard = Progress['laggards'][number];
+type CountedState = Laggard['state'] | 'applied' | 'unknown';
 
 /** What a caller may know about instances. */
 export interface InstanceScope {
@@ -71,24 +72,26 @@ function errorOf(
 }
 
 /** Earlier CLIs read only `applied`, `pending` and `rejected`, so every outcome counts in one of those too. */
+export function countedState({ state, outcome }: TakenRelease): CountedState {
+  if (state === 'unknown') return state;
+  if (state === 'rejected' || outcome?.state === 'failed') return 'rejected';
+  return state !== 'applied' || outcome?.state === 'in-progress' ? 'pending' : state;
+}
+
 class Tally {
   private readonly counts = { applied: 0, pending: 0, rejected: 0 };
   private readonly parts = { unknown: 0, failed: 0, restarting: 0, unconfirmed: 0 };
   private readonly untested: string[] = [];
   private readonly awaited: (readonly string[])[] = [];
 
-  add({ state, outcome, awaitsRestart }: TakenRelease): Laggard['state'] | 'applied' | 'unknown' {
+  add(taken: TakenRelease): CountedState {
     const { counts, parts } = this;
-    if (state === 'unknown') {
+    const { outcome, awaitsRestart } = taken;
+    const counted = countedState(taken);
+    if (counted === 'unknown') {
       parts.unknown += 1;
-      return state;
+      return counted;
     }
-    const isRejected = state === 'rejected' || outcome?.state === 'failed';
-    const counted = isRejected
-      ? 'rejected'
-      : state !== 'applied' || outcome?.state === 'in-progress'
-        ? 'pending'
-        : state;
     counts[counted] += 1;
     if (outcome?.state === 'failed') parts.failed += 1;
     if (counted === 'pending' && outcome?.cause === 'restart') parts.restarting += 1;

@@ -1,0 +1,58 @@
+import { type NamespaceName } from '@conclave/center-api';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { CenterClock } from '../../platform/runtime/runtime.js';
+import { startPooled } from '../../testing/pooled-instance.js';
+import { billing, pay, root, SecretWorld, shared } from '../../testing/secret-world.js';
+import { InstanceService } from './instance.service.js';
+import { Instances } from './instances.js';
+
+let world: SecretWorld;
+beforeEach(async () => {
+  world = await SecretWorld.open();
+  vi.spyOn(world.center.app.get(CenterClock), 'wall').mockImplementation(() => world.conclave.clock.wall());
+});
+afterEach(() => world.close());
+
+async function release(name: NamespaceName, password?: string) {
+  if (password !== undefined)
+    await world.center.drafts.edit(root, name, { set: { 'db.password': password } });
+  const releasing = world.center.releases.release(root, { env: 'prod', documents: [name] });
+  await Promise.all([releasing, world.conclave.advance('4s')]);
+  await world.conclave.advance('2s');
+}
+
+const start = (id: string, options = {}) => startPooled(world.conclave, id, { preflight: false, ...options });
+const progress = (name: NamespaceName = billing) =>
+  world.center.app.get(InstanceService).progress(root, name);
+
+it('lists the readers that ended without applying the release, and whether it had reached them', async () => {
+  await release(billing, 'one');
+  const [before, after] = [await start('before'), await start('after')];
+  before.clock.suspend();
+  await release(billing, 'slow');
+  after.clock.suspend();
+  for (let second = 0; second < 20; second++) await world.conclave.advance('1s');
+  const { missing, ...counts } = await progress();
+  expect(counts).toMatchObject({ applied: 0, pending: 0, rejected: 0 });
+  expect(missing).toMatchObject([
+    { instance: 'after', hasReceived: true },
+    { instance: 'before', hasReceived: false },
+  ]);
+  await world.conclave.advance('10s');
+  expect((await progress()).missing![0].ageMs).toBe(missing![0].ageMs + 10_000);
+});
+
+it('does not list one that had applied it, and hides the names of other teams', async () => {
+  await world.center.drafts.save(root, pay, { content: 'name: pay', extends: ['shop/shared'], seen: '0' });
+  await release(shared, 'one');
+  await release(pay);
+  (await start('pay-1', { app: 'pay', namespace: 'main' })).clock.suspend();
+  await world.conclave.advance('20s');
+  expect(await progress(shared)).not.toHaveProperty('missing');
+  await release(shared, 'two');
+  expect((await progress(shared)).missing).toMatchObject([{ app: 'pay', instance: 'pay-1' }]);
+  const scope = { isNamed: () => false, canView: () => false };
+  expect(await world.center.app.get(Instances).missingReaders(shared, scope)).toEqual([
+    { ageMs: expect.any(Number), hasReceived: false },
+  ]);
+});
