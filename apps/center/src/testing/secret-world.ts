@@ -31,8 +31,11 @@ export class SecretWorld {
   center!: TestCenter;
   private readonly closers: { close(): Promise<void> }[] = [];
 
-  static async open(): Promise<SecretWorld> {
-    const world = new SecretWorld();
+  /** @param usesFakeTime makes the center's jobs and wall clock follow `conclave.advance`. */
+  constructor(private readonly usesFakeTime = false) {}
+
+  static async open({ usesFakeTime = false } = {}): Promise<SecretWorld> {
+    const world = new SecretWorld(usesFakeTime);
     world.addMasterKey();
     const { catalogue } = (world.center = await world.openCenter(world.keyring));
     for (const name of ['dev', 'prod']) await catalogue.createEnv(root, { name });
@@ -56,7 +59,9 @@ export class SecretWorld {
 
   async openCenter(file: string | undefined): Promise<TestCenter> {
     const keyring = file === undefined ? undefined : { file };
-    const center = await openTestCenter(this.client, { wall: () => 1_800_000_000_000, keyring });
+    const { clock } = this.conclave;
+    const time = this.usesFakeTime ? { clock, wall: () => clock.wall() } : { wall: () => 1_800_000_000_000 };
+    const center = await openTestCenter(this.client, { ...time, keyring });
     this.closers.push(center);
     return center;
   }

@@ -1,16 +1,12 @@
 import { type NamespaceName } from '@conclave/center-api';
-import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { CenterClock } from '../../platform/runtime/runtime.js';
+import { afterEach, beforeEach, expect, it } from 'vitest';
 import { startPooled } from '../../testing/pooled-instance.js';
 import { billing, pay, root, SecretWorld, shared } from '../../testing/secret-world.js';
 import { InstanceService } from './instance.service.js';
 import { Instances } from './instances.js';
 
 let world: SecretWorld;
-beforeEach(async () => {
-  world = await SecretWorld.open();
-  vi.spyOn(world.center.app.get(CenterClock), 'wall').mockImplementation(() => world.conclave.clock.wall());
-});
+beforeEach(async () => void (world = await SecretWorld.open({ usesFakeTime: true })));
 afterEach(() => world.close());
 
 async function release(name: NamespaceName, password?: string) {
@@ -31,7 +27,7 @@ it('lists the readers that ended without applying the release, and whether it ha
   before.clock.suspend();
   await release(billing, 'slow');
   after.clock.suspend();
-  for (let second = 0; second < 20; second++) await world.conclave.advance('1s');
+  await world.conclave.advance('20s');
   const { missing, ...counts } = await progress();
   expect(counts).toMatchObject({ applied: 0, pending: 0, rejected: 0 });
   expect(missing).toMatchObject([
