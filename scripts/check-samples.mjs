@@ -17,6 +17,9 @@ const nestPages = [
   'docs/guides/config-center.md',
 ];
 
+/** Pages with further files of the same program. */
+const continuations = new Map([['docs/guides/fencing.md', 'examples/fencing/README.md']]);
+
 const nodeNext = {
   module: 'nodenext',
   moduleResolution: 'nodenext',
@@ -58,7 +61,10 @@ function writeSamples(folder, pages) {
   for (const page of pages) {
     const own = join(folder, basename(page, '.md'));
     mkdirSync(own, { recursive: true });
-    const samples = [...readFileSync(join(root, page), 'utf8').matchAll(/^```ts\n([^]*?)^```$/gm)];
+    const text = [page, continuations.get(page) ?? []]
+      .flat()
+      .map((path) => readFileSync(join(root, path), 'utf8'));
+    const samples = [...text.join('').matchAll(/^```ts\n([^]*?)^```$/gm)];
     if (samples.length === 0) throw new Error(`${page} has no samples`);
     for (const [at, [, code]] of samples.entries()) writeFileSync(join(own, nameOf(code, at + 1)), code);
   }

@@ -12,9 +12,11 @@ export class PageFiles {
 
   /**
    * @param use separates folders. Node caches imported modules by path, even if the file is written again.
+   * @param continuation a page with further files of the same program.
    */
-  constructor(page: string, use = 'all') {
-    const text = readFileSync(join(repositoryRoot, page), 'utf8');
+  constructor(page: string, use = 'all', continuation?: string) {
+    const read = (path: string): string => readFileSync(join(repositoryRoot, path), 'utf8');
+    const text = read(page) + (continuation === undefined ? '' : read(continuation));
     this.files = [...text.matchAll(/^```ts\n\/\/ (\S+)\n([^]*?)^```$/gm)].map(
       ([, name = '', code = '']) => [name, code] as const,
     );
