@@ -11,6 +11,7 @@ import { MetricRegistry } from '../../../apps/server/src/metrics/registry.js';
 import { openLogger } from '../../../apps/server/src/start/open-logger.js';
 import { openDiskHome } from '../../../apps/server/src/start/member-home.js';
 import { type Server } from '../../../apps/server/src/start/server.js';
+import { documentedMetrics } from '../../docs/documented-metrics.js';
 import { freePorts, repositoryRoot } from '../../members/member-process.js';
 import { startMember } from '../../security/tls-member.js';
 import { parseExposition } from './exposition.js';
@@ -236,8 +237,7 @@ async function loseLogLines(seen: Observations): Promise<void> {
 it.skipIf(process.platform !== 'linux')('every metric moves when it should', async () => {
   const seen = new Observations();
   await Promise.all([useOne(seen), loseMajority(seen), loseLogLines(seen)]);
-  const page = readFileSync(join(repositoryRoot, 'docs/reference/metrics.md'), 'utf8');
-  const documented = [...page.matchAll(/^\| `(\w+)`/gm)].map(([, name = '']) => name);
+  const documented = documentedMetrics().map(({ name }) => name);
   const moved = documented.filter((name) => seen.has(name) && !seen.still.includes(name));
   const judged = new Set([...moved, ...constant, ...Object.values(elsewhere).flat()]);
   expect(documented.filter((name) => !judged.has(name))).toEqual([]);
