@@ -99,6 +99,7 @@ export const overrides = {
     'test/e2e/center/import.spec.ts',
     'test/e2e/center/index.spec.ts',
     'test/e2e/center/layout.spec.ts',
+    'test/e2e/center/leaving.spec.ts',
     'test/e2e/center/proxies.spec.ts',
     'test/e2e/center/recover-namespace.spec.ts',
     'test/e2e/center/sign-in-on-etcd.spec.ts',
