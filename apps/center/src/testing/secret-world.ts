@@ -8,7 +8,7 @@ import { fakeConclave } from '@conclave/client/testing';
 import { AppKeyService } from '../editing/secret/app-key.service.js';
 import { DataKeyService } from '../editing/secret/data-key.service.js';
 import { SecretService } from '../editing/secret/secret.service.js';
-import { openTestCenter, person, type TestCenter } from './test-center.js';
+import { openTestCenter, person, type TestCenter, type TestCenterOptions } from './test-center.js';
 
 export const root = person('Root');
 export const billing = { env: 'prod', app: 'shop', namespace: 'billing' };
@@ -29,13 +29,22 @@ export class SecretWorld {
   readonly folder = mkdtempSync(join(tmpdir(), 'conclave-keyring-'));
   readonly keyring = join(this.folder, 'master.keys');
   center!: TestCenter;
+  private time: Pick<TestCenterOptions, 'clock' | 'wall'> = { wall: () => 1_800_000_000_000 };
   private readonly closers: { close(): Promise<void> }[] = [];
 
-  /** @param usesFakeTime makes the center's jobs and wall clock follow `conclave.advance`. */
-  constructor(private readonly usesFakeTime = false) {}
+  static open(): Promise<SecretWorld> {
+    return SecretWorld.fill(new SecretWorld());
+  }
 
-  static async open({ usesFakeTime = false } = {}): Promise<SecretWorld> {
-    const world = new SecretWorld(usesFakeTime);
+  /** The center's jobs and wall clock follow `conclave.advance`. */
+  static openWithFakeTime(): Promise<SecretWorld> {
+    const world = new SecretWorld();
+    const { clock } = world.conclave;
+    world.time = { clock, wall: () => clock.wall() };
+    return SecretWorld.fill(world);
+  }
+
+  private static async fill(world: SecretWorld): Promise<SecretWorld> {
     world.addMasterKey();
     const { catalogue } = (world.center = await world.openCenter(world.keyring));
     for (const name of ['dev', 'prod']) await catalogue.createEnv(root, { name });
@@ -59,9 +68,7 @@ export class SecretWorld {
 
   async openCenter(file: string | undefined): Promise<TestCenter> {
     const keyring = file === undefined ? undefined : { file };
-    const { clock } = this.conclave;
-    const time = this.usesFakeTime ? { clock, wall: () => clock.wall() } : { wall: () => 1_800_000_000_000 };
-    const center = await openTestCenter(this.client, { ...time, keyring });
+    const center = await openTestCenter(this.client, { ...this.time, keyring });
     this.closers.push(center);
     return center;
   }

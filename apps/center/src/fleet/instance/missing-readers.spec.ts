@@ -6,7 +6,7 @@ import { InstanceService } from './instance.service.js';
 import { Instances } from './instances.js';
 
 let world: SecretWorld;
-beforeEach(async () => void (world = await SecretWorld.open({ usesFakeTime: true })));
+beforeEach(async () => void (world = await SecretWorld.openWithFakeTime()));
 afterEach(() => world.close());
 
 async function release(name: NamespaceName, password?: string) {
