@@ -157,7 +157,7 @@ export interface Instance {
   readonly namespaces: readonly InstanceNamespace[];
 }
 
-/** An instance whose report ended without an announced stop, and that had not applied the current release. */
+/** An instance that has reported its crash, or whose report ended unannounced before it had applied the current release. */
 export interface MissingReader {
   /** Absent when it is the app of the namespace. */
   readonly app?: string;
@@ -166,7 +166,9 @@ export interface MissingReader {
   /** The time since its report ended. */
   readonly ageMs: number;
   /** True when its last report names the release. */
-  readonly hasReceived: boolean;
+  readonly hasReportedRelease: boolean;
+  /** Set when it reported its crash, as `conclave run` does. Other reports end 10 to 15 s after their process. */
+  readonly crashed?: true;
 }
 
 /**

@@ -168,6 +168,17 @@ describe.concurrent('restarts', () => {
     await run.prints(/cannot wait for other instances \(.*permission/);
   });
 
+  it('reports the crash of a command that had settled, so that a wait can count it', async (test) => {
+    const namespace = await fixture.namespace('late-crash', 'mode: one');
+    const run = fixture.run(test, `shop/late-crash ${restarting}`, service);
+    await namespace.reports({ applied: 1 });
+    run.child.stdin.end();
+    test.expect(await run.status).toBe(6);
+    await test.expect
+      .poll(() => fixture.center.progress(namespace.name))
+      .toMatchObject({ applied: 0, missing: [{ crashed: true }] });
+  });
+
   it('aborts a rollout whose canary crashes', async (test) => {
     const namespace = await fixture.namespace('canary', 'mode: one');
     const run = fixture.run(test, `shop/canary ${restarting} --health true`, service);

@@ -15,6 +15,8 @@ export interface PooledInstance {
   readonly clock: ProcessClock;
   /** The passwords that it has tried in preflight. */
   readonly tried: readonly string[];
+  /** Closes its client as after a fatal error. */
+  crash(): Promise<void>;
 }
 
 /** An instance in `prod` with a pool for `db.password`. A login fails with `wrong`, and hangs with `slow`. */
@@ -44,5 +46,5 @@ export async function startPooled(
         },
       });
   await conclave.advance('2s');
-  return { pool, clock, tried };
+  return { pool, clock, tried, crash: () => config.close({ crashed: true }) };
 }

@@ -37,7 +37,7 @@ const reasons: Readonly<Record<NotCheckedReason, string>> = {
 
 const untried: Readonly<Record<NonNullable<PreflightResource['reason']>, string>> = {
   'not-requested': 'a release with --check tries it, or `check --connect` where no approval is needed',
-  'not-permitted': 'a release with --check tries it, after any approval',
+  'not-permitted': 'a release with --check or --rollback-on-failure tries it, after any approval',
   'other-app': "its values come from another app's namespace",
   timeout: 'the attempt timed out',
   'no-response': 'the instance did not respond in time',

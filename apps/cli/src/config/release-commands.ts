@@ -238,8 +238,9 @@ async function rollBackOwnRelease(
   { center, env, terminal }: ConfigSession,
   failed: readonly Progress[],
 ): Promise<ReleaseOutcome | undefined> {
-  for (const { app, namespace, release: seenRelease, failed: count } of failed) {
-    const comment = `automatic rollback: ${count === undefined ? 'too few instances applied' : `${counted(count, 'instance')} failed with`} the release`;
+  for (const progress of failed) {
+    const { app, namespace, release: seenRelease } = progress;
+    const comment = `automatic rollback: ${rollbackCause(progress)} the release`;
     const request: CreateRollback = { env, app, namespace, seenRelease, comment };
     try {
       return await center
@@ -258,6 +259,13 @@ async function rollBackOwnRelease(
     }
   }
   return undefined;
+}
+
+function rollbackCause({ failed, missing }: Progress): string {
+  if (failed !== undefined) return `${counted(failed, 'instance')} failed with`;
+  return missing === undefined
+    ? 'too few instances applied'
+    : `${counted(missing.length, 'instance')} went missing after`;
 }
 
 export function documentLine(env: string, document: ReleasedDocument, verb: string): string {

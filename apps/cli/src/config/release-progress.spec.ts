@@ -45,10 +45,10 @@ describe('an instance that goes missing', () => {
   const before = (polls: number) =>
     Array.from({ length: polls }, () => ({ ...none, applied: 2, pending: 1 }));
   const without = { ...none, applied: 2 };
-  const away = (polls: number, hasReceived = false) =>
+  const away = (polls: number, hasReportedRelease = false) =>
     Array.from({ length: polls }, (_, at) => ({
       ...without,
-      missing: [{ instance: 'a', ageMs: at * 500, hasReceived }],
+      missing: [{ instance: 'a', ageMs: at * 500, hasReportedRelease }],
     }));
 
   it('is awaited for 20 s', async () => {
@@ -70,9 +70,17 @@ describe('an instance that goes missing', () => {
     expect(hasApplied(progress, 0.5)).toBe(false);
   });
 
+  it('fails the wait at once if it has reported its crash', async () => {
+    const crash = { ageMs: 0, hasReportedRelease: false, crashed: true } as const;
+    const [progress] = await wait(...before(1), { ...without, missing: [crash] }, { ...none, applied: 3 });
+    expect(hasApplied(progress, 1)).toBe(false);
+  });
+
   it('does not count if it had ended before the release', async () => {
     expect(await wait(...before(10), ...away(100))).toEqual([without]);
-    expect(await wait({ ...without, missing: [{ ageMs: 60_000, hasReceived: true }] })).toEqual([without]);
+    expect(await wait({ ...without, missing: [{ ageMs: 60_000, hasReportedRelease: true }] })).toEqual([
+      without,
+    ]);
   });
 });
 

@@ -14,7 +14,7 @@ const namedMax = 10;
 
 const holds: Readonly<Record<RolloutHold, string>> = {
   'store-outage': 'after a store outage',
-  'driver-changed': 'after a change of the driving center',
+  'driver-changed': 'after another config center took over',
   'fleet-failing': 'because other instances fail too',
 };
 

@@ -14,12 +14,12 @@ export async function runTask({ conclaveTask: task }: ThreadData): Promise<void>
 
 async function removeReports({ rows }: ExitTask): Promise<void> {
   const { createClient } = await import('../client.js');
-  const { markStopping } = await import('../config/reporting/row-placement.js');
+  const { markEnding } = await import('../config/reporting/row-placement.js');
   const client = createClient({ onWarning: () => undefined });
   await client.ready({ timeout: connectMs });
   for (const { key, lease } of rows) {
     const row = await client.kv.get(key);
-    if (row !== null) await markStopping(client.kv, key, row.text, lease);
+    if (row !== null) await markEnding(client.kv, { key, lease }, row.text, 'stopping');
     await client.leases.revoke(lease);
   }
 }

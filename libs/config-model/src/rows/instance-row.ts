@@ -115,6 +115,8 @@ export interface InstanceRow {
   readonly restart?: 'in-progress' | 'failed' | undefined;
   /** Distinguishes a clean shutdown from a crash. Without {@link stopCapability}, it is set only during a rollout. */
   readonly stopping?: true | undefined;
+  /** Set just before a client that has failed deletes its row. Other unannounced rows end up to a TTL after their process. */
+  readonly crashed?: true | undefined;
   /** Scope, lock leases and declared names. Absent for older SDKs, and for instances that use none. */
   readonly coordination?: Coordination | undefined;
   /** Only while the instance has a gray release. */
@@ -155,6 +157,7 @@ export function encodeInstance(row: InstanceRow): string {
     restart: row.restart,
     jobs: row.jobs,
     stopping: row.stopping,
+    crashed: row.crashed,
     sharedId,
     capabilities: row.capabilities,
     build: row.build,
@@ -202,6 +205,7 @@ export function decodeInstance(text: string): InstanceRow {
     ...canaryJobsOf(row.raw('jobs')),
     ...(restart === 'in-progress' || restart === 'failed' ? { restart } : {}),
     ...(row.raw('stopping') === true ? { stopping: true } : {}),
+    ...(row.raw('crashed') === true ? { crashed: true } : {}),
     ...(row.has('sharedId') ? sharedIdOf(row.object('sharedId')) : {}),
     ...(coordination === undefined ? {} : { coordination }),
     ...(row.has('capabilities') ? { capabilities: row.strings('capabilities') } : {}),

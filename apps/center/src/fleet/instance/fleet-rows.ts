@@ -7,7 +7,6 @@ import { after } from '../../platform/runtime/timing.js';
 import { storeUnavailable } from '../../platform/store/store-errors.js';
 import { type AppId } from '../declared/declared-builds.js';
 import { decodeMissing, missingForMs, type MissingReport } from './missing-report.js';
-import { type Report } from './taken-releases.js';
 
 export const fleetRoot = '/conclave/fleet/';
 const timeoutMs = 5_000;
@@ -34,7 +33,7 @@ export function missingKey(id: InstanceId): string {
 @Injectable()
 export class FleetRows {
   /** The instances that have ended unannounced, and whose row the journal has not written yet. The journal sets it. */
-  unrecorded: () => readonly Report[] = () => [];
+  unrecorded: () => readonly MissingReport[] = () => [];
   readonly views$: Observable<StateView<FleetRow>>;
 
   constructor(

@@ -179,7 +179,6 @@ export class Instances {
     return this.progressAmong(id, await this.inForce(id.env), readers, scope);
   }
 
-  /** The readers that have ended unannounced, without having applied the current release. */
   async missingReaders(id: NamespaceId, { isNamed }: InstanceScope): Promise<readonly MissingReader[]> {
     const ended = await this.vanished(id.env);
     if (ended.length === 0) return [];
@@ -252,7 +251,7 @@ export class Instances {
   }
 
   /** The missing instances, from the moment at which their report ends. A frozen process keeps its connections. */
-  private async vanished(env: string): Promise<readonly Report[]> {
+  private async vanished(env: string): Promise<readonly MissingReport[]> {
     const ended = [...this.fleet.unrecorded(), ...(await this.fleet.missing(env))].filter(
       ({ id }) => id.env === env,
     );
@@ -279,11 +278,11 @@ export class Instances {
   }
 
   /** `allowed` has the apps that may read the namespace. */
-  private async readersOf(
+  private async readersOf<T extends Report>(
     id: NamespaceId,
-    reports: readonly Report[],
+    reports: readonly T[],
     inForce: InForceByName,
-  ): Promise<{ readonly readers: readonly Report[]; readonly allowed: ReadonlySet<string> }> {
+  ): Promise<{ readonly readers: readonly T[]; readonly allowed: ReadonlySet<string> }> {
     const name = formatRef(id);
     const users = reports.filter((report) => isTaker(report, name, inForce));
     const allowed = await this.readership.among(

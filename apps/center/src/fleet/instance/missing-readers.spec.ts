@@ -31,11 +31,24 @@ it('lists the readers that ended without applying the release, and whether it ha
   const { missing, ...counts } = await progress();
   expect(counts).toMatchObject({ applied: 0, pending: 0, rejected: 0 });
   expect(missing).toMatchObject([
-    { instance: 'after', hasReceived: true },
-    { instance: 'before', hasReceived: false },
+    { instance: 'after', hasReportedRelease: true },
+    { instance: 'before', hasReportedRelease: false },
   ]);
   await world.conclave.advance('10s');
   expect((await progress()).missing![0].ageMs).toBe(missing![0].ageMs + 10_000);
+});
+
+it('lists a reported crash at once, and with its true age although the journal limits its writes', async () => {
+  await release(billing, 'one');
+  const count = 20;
+  const instances = [];
+  for (let at = 0; at < count; at++) instances.push(await start(`pod-${at}`));
+  for (const instance of instances) await Promise.all([instance.crash(), world.conclave.advance('3s')]);
+  const ages = async () => (await progress()).missing!.map(({ ageMs }) => Math.round(ageMs / 1_000));
+  expect((await progress()).missing![0]).toMatchObject({ instance: 'pod-19', crashed: true });
+  expect(await ages()).toEqual(Array.from({ length: count }, (_, at) => 3 * (at + 1)));
+  await world.conclave.advance('60s');
+  expect(await ages()).toEqual(Array.from({ length: count }, (_, at) => 60 + 3 * (at + 1)));
 });
 
 it('does not list one that had applied it, and hides the names of other teams', async () => {
@@ -49,6 +62,6 @@ it('does not list one that had applied it, and hides the names of other teams', 
   expect((await progress(shared)).missing).toMatchObject([{ app: 'pay', instance: 'pay-1' }]);
   const scope = { isNamed: () => false, canView: () => false };
   expect(await world.center.app.get(Instances).missingReaders(shared, scope)).toEqual([
-    { ageMs: expect.any(Number), hasReceived: false },
+    { ageMs: expect.any(Number), hasReportedRelease: false },
   ]);
 });

@@ -38,7 +38,7 @@ export function namesOf({ id, row }: Report): readonly string[] {
 /** An oversized report keeps what identifies the instance, and the namespaces that fit. */
 export function boundedReport(row: InstanceRow): InstanceRow {
   if (fits(row)) return row;
-  const { sdk, address, startedAt, build, health } = row;
+  const { sdk, address, startedAt, build, health, crashed } = row;
   const namespaces = new Map<string, AppliedRelease>();
   const bounded: InstanceRow = {
     sdk: sdk.slice(0, textMax),
@@ -47,6 +47,7 @@ export function boundedReport(row: InstanceRow): InstanceRow {
     namespaces,
     ...(startedAt === undefined ? {} : { startedAt }),
     ...(build === undefined ? {} : { build: build.slice(0, textMax) }),
+    ...(crashed && { crashed }),
     health: health && { ...health, ...(health.reason && { reason: health.reason.slice(0, textMax) }) },
   };
   for (const [name, applied] of [...row.namespaces].slice(0, namespacesMax)) {

@@ -37,9 +37,11 @@ export class AppFleets {
   }
 
   /** The last reports of unannounced departures that are not recorded yet. */
-  get unrecorded(): readonly Report[] {
+  get unrecorded(): readonly MissingReport[] {
     return [...this.apps.values()].flatMap(({ departures }) =>
-      [...departures.values()].flatMap(({ id, lastReport: row }) => (row === undefined ? [] : { id, row })),
+      [...departures.values()].flatMap(({ id, lastReport: row, seenAt }) =>
+        row === undefined ? [] : { id, row, since: seenAt },
+      ),
     );
   }
 

@@ -20,16 +20,20 @@ const replayedRevisions = 10_000n;
 export interface Departure {
   readonly id: InstanceId;
   readonly revision: Revision;
+  /** When this center learned of it. The journal's write limit can delay the record by much more. */
+  readonly seenAt: number;
   /** The last report, only if its SDK announces stops and did not. */
   readonly lastReport?: InstanceRow;
 }
 
 /** Emits the departures of each revision, beginning with the recent history. */
-export function departures$(client: StoreClient): Observable<readonly Departure[]> {
+export function departures$(client: StoreClient, wall: () => number): Observable<readonly Departure[]> {
   const options = { prefix: true, filter: ['delete'], prevKv: true, trackKeys: false } as const;
   return defer(() => replayStart(client)).pipe(
     switchMap((start) => client.watch.events(instanceRoot, { ...options, fromRevision: start + 1n })),
-    map(({ revision, changes }) => changes.flatMap((change) => departuresOf(change, revision))),
+    map(({ revision, changes }) =>
+      changes.flatMap((change) => departuresOf(change, revision, Math.floor(wall()))),
+    ),
   );
 }
 
@@ -52,7 +56,11 @@ async function replayStart({ kv }: StoreClient): Promise<Revision> {
   return high;
 }
 
-function departuresOf({ type, key, prev }: KeyChange, revision: Revision): readonly Departure[] {
+function departuresOf(
+  { type, key, prev }: KeyChange,
+  revision: Revision,
+  seenAt: number,
+): readonly Departure[] {
   if (type !== 'delete' || prev === undefined) return [];
   try {
     const parsed = parseKey(key);
@@ -60,10 +68,12 @@ function departuresOf({ type, key, prev }: KeyChange, revision: Revision): reado
     const { id } = parsed;
     const row = decodeInstance(new TextDecoder().decode(prev));
     const isUnannounced = row.capabilities?.includes(stopCapability) === true && row.stopping !== true;
-    const departure = { id, revision, ...(isUnannounced && { lastReport: boundedReport(row) }) };
+    const departure = { id, revision, seenAt, ...(isUnannounced && { lastReport: boundedReport(row) }) };
     // A client that has moved back from its alias deleted that row without ending.
     const alias = row.sharedId?.alias.slice(0, 255) ?? id.instance;
-    return alias === id.instance ? [departure] : [{ id: { ...id, instance: alias }, revision }, departure];
+    return alias === id.instance
+      ? [departure]
+      : [{ id: { ...id, instance: alias }, revision, seenAt }, departure];
   } catch (error) {
     if (error instanceof ConfigModelError) return [];
     throw error;

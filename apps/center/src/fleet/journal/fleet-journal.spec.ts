@@ -114,7 +114,7 @@ describe('missing instances', () => {
     expect(live).toEqual([[{ kind: 'instances', app }], []]);
     const id = { env, app, instance: 'crashed' };
     expect(await instances.find(users[0], id)).toMatchObject({
-      instance: { state: 'missing', missingSince: (await events())[0].at },
+      instance: { state: 'missing', missingSince: (await events())[0].at - 1_000 },
       row: { address: '10.0.0.7' },
     });
     expect(await instances.find(users[1], id)).toBeUndefined();

@@ -61,7 +61,9 @@ export class FleetJournal implements OnModuleInit {
     const apps$ = merge(
       this.rows.views$('instances').pipe(map((view) => fleets.updateReports(view))),
       this.recorded.views$.pipe(map((view) => fleets.updateRecorded(view))),
-      departures$(this.client).pipe(map((all) => all.map((each) => fleets.addDeparture(each)))),
+      departures$(this.client, () => this.clock.wall()).pipe(
+        map((all) => all.map((each) => fleets.addDeparture(each))),
+      ),
     ).pipe(
       mergeAll(),
       groupBy(appPath, { duration: () => after(this.clock, gatherMs) }),

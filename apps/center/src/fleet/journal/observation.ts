@@ -39,8 +39,8 @@ export function observe(
   const reports = [...fleet.running.keys()].sort().map((name) => fleet.running.get(name)!);
   const running = new Set(reports.flatMap(namesOf));
   const departed = new Set(departures.map(({ id }) => id.instance));
-  const lost = departures.flatMap(({ id, lastReport: row }) =>
-    row === undefined || running.has(id.instance) ? [] : { id, row, since: now },
+  const lost = departures.flatMap(({ id, lastReport: row, seenAt }) =>
+    row === undefined || running.has(id.instance) ? [] : { id, row, since: seenAt },
   );
   const stored = [...fleet.missing.values()].sort((a, b) => a.since - b.since);
   const remaining = stored.filter(

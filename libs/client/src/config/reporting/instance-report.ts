@@ -149,6 +149,7 @@ export class InstanceReport {
   async close(isClean: boolean): Promise<void> {
     this.isStopAnnounced ||= isClean;
     if (isClean) await this.reportStop(lastReportMs);
+    else await settledWithin(this.context.clock, lastReportMs, this.reportCrash());
     this.pause();
     this.closePredecessor();
     await this.lease?.revoke();
@@ -172,11 +173,20 @@ export class InstanceReport {
     if (lease?.isAlive() !== true) return;
     const attempt = async (): Promise<void> => {
       if (!this.stopping.signal.aborted) await this.write();
-      else if (told !== undefined) await placement.markIfOwn(told, lease.id);
+      else if (told !== undefined) await placement.markIfOwn(told, lease.id, 'stopping');
     };
     // A change of leader can leave the first outcome unknown.
     await settledWithin(this.context.clock, limitMs, attempt().catch(attempt));
     this.hasReportedStop = true;
+  }
+
+  /** Marks the last row, because a new one could report a release as applied that the application has not survived. */
+  private async reportCrash(): Promise<void> {
+    await this.writing;
+    this.pause();
+    const { lease, told } = this;
+    if (lease?.isAlive() === true && told !== undefined)
+      await this.placement.markIfOwn(told, lease.id, 'crashed');
   }
 
   private closePredecessor(): void {

@@ -14,6 +14,8 @@ export interface PlacementDependencies {
 }
 
 /** Where the rows of a report go. */
+type Ending = 'stopping' | 'crashed';
+
 export type Placement = Pick<RowPlacement, 'key' | 'name' | 'isSettled' | 'write' | 'markIfOwn' | 'close'>;
 
 /** A name has at most 255 bytes, and the suffix of an alias up to 17. */
@@ -74,7 +76,7 @@ export class RowPlacement {
     const { succeeded } = await kv
       .txn()
       .if(holder === undefined || this.isDisplaced ? compare.missing(key) : compare.lease(key).equals(holder))
-      .do(op.put(key, row, { lease }), op.put(aliasKey, asStopping(row), { lease }))
+      .do(op.put(key, row, { lease }), op.put(aliasKey, marked(row, 'stopping'), { lease }))
       .else(op.put(aliasKey, row, { lease }))
       .commit({ signal });
     // A second revision, because a row that ends without `stopping` counts as a missing instance.
@@ -82,9 +84,9 @@ export class RowPlacement {
     this.hasAliasRow = !succeeded;
   }
 
-  /** Marks the row as stopping, unless a successor has replaced it. */
-  markIfOwn(row: string, lease: LeaseId): Promise<void> {
-    return markStopping(this.context.kv, this.keyOf(this.name), row, lease);
+  /** Records how the row ends, unless a successor has replaced it. */
+  markIfOwn(row: string, lease: LeaseId, ending: Ending): Promise<void> {
+    return markEnding(this.context.kv, { key: this.keyOf(this.name), lease }, row, ending);
   }
 
   close(): void {
@@ -120,16 +122,21 @@ export class RowPlacement {
 }
 
 /** Does nothing unless the key is attached to the lease. */
-export async function markStopping(kv: Kv, key: string, row: string, lease: LeaseId): Promise<void> {
+export async function markEnding(
+  kv: Kv,
+  { key, lease }: { readonly key: string; readonly lease: LeaseId },
+  row: string,
+  ending: Ending,
+): Promise<void> {
   await kv
     .txn()
     .if(compare.lease(key).equals(lease))
-    .do(op.put(key, asStopping(row), { lease }))
+    .do(op.put(key, marked(row, ending), { lease }))
     .commit();
 }
 
-function asStopping(row: string): string {
-  return JSON.stringify({ ...(JSON.parse(row) as object), stopping: true });
+function marked(row: string, ending: Ending): string {
+  return JSON.stringify({ ...(JSON.parse(row) as object), [ending]: true });
 }
 
 /** Lease ids are unique in a cluster, so no other client has this name. */
