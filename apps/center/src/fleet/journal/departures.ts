@@ -29,16 +29,30 @@ export interface Departure {
 /** Emits the departures of each revision, beginning with the recent history. */
 export function departures$(client: StoreClient, wall: () => number): Observable<readonly Departure[]> {
   const options = { prefix: true, filter: ['delete'], prevKv: true, trackKeys: false } as const;
-  return defer(() => replayStart(client)).pipe(
-    switchMap((start) => client.watch.events(instanceRoot, { ...options, fromRevision: start + 1n })),
-    map(({ revision, changes }) =>
-      changes.flatMap((change) => departuresOf(change, revision, Math.floor(wall()))),
+  return defer(() => replayedRange(client)).pipe(
+    switchMap(({ start, end }) =>
+      client.watch.events(instanceRoot, { ...options, fromRevision: start + 1n }).pipe(
+        map(({ revision, changes }) => {
+          const departures = changes.flatMap((change) => departuresOf(change, revision, Math.floor(wall())));
+          return revision > end ? departures : departures.map(undated);
+        }),
+      ),
     ),
   );
 }
 
+/** `crashed` says that the process ended when its row did. For a replayed departure, that time is unknown. */
+function undated(departure: Departure): Departure {
+  const { lastReport } = departure;
+  return lastReport?.crashed
+    ? { ...departure, lastReport: { ...lastReport, crashed: undefined } }
+    : departure;
+}
+
 /** Finds the oldest revision to replay that is not compacted, by binary search. */
-async function replayStart({ kv }: StoreClient): Promise<Revision> {
+async function replayedRange({
+  kv,
+}: StoreClient): Promise<{ readonly start: Revision; readonly end: Revision }> {
   const isRetained = (revision: Revision): Promise<boolean> =>
     kv.range(instanceRoot, { revision }).then(
       () => true,
@@ -47,13 +61,14 @@ async function replayStart({ kv }: StoreClient): Promise<Revision> {
         throw error;
       },
     );
-  let high = (await kv.range(instanceRoot)).revision;
+  const { revision: end } = await kv.range(instanceRoot);
+  let high = end;
   let low = high > replayedRevisions ? high - replayedRevisions : 1n;
   for (let probe = low; low < high; probe = (low + high) / 2n) {
     if (await isRetained(probe)) high = probe;
     else low = probe + 1n;
   }
-  return high;
+  return { start: high, end };
 }
 
 function departuresOf(

@@ -13,7 +13,7 @@ import { dayMs, DeletionService } from '../../editing/lifecycle/deletion.service
 import { Purger } from '../../editing/lifecycle/purger.js';
 import { jobRecord, jobRun } from '../../testing/job-records.js';
 import { openTestCenter, person, type TestCenter, userWith } from '../../testing/test-center.js';
-import { stateKey } from '../instance/fleet-rows.js';
+import { FleetRows, stateKey } from '../instance/fleet-rows.js';
 import { missingForMs, missingMax, reportBytesMax } from '../instance/missing-report.js';
 import { LiveService } from '../live/live.service.js';
 import { eventsMax, FleetEvents } from './fleet-events.js';
@@ -95,6 +95,19 @@ it('records each release that instances reject once, without their message', asy
 });
 
 describe('missing instances', () => {
+  it('keep the mark of a reported crash only if a center saw it happen', async () => {
+    await stopCenters();
+    await end('earlier', { crashed: true });
+    await startCenters();
+    await end('later', { crashed: true });
+    await wait();
+    const rows = (await centers[0].app.get(FleetRows).missing(env)).filter(({ id }) => id.app === app);
+    expect(rows.map(({ id, row }) => [id.instance, row.crashed])).toEqual([
+      ['earlier', undefined],
+      ['later', true],
+    ]);
+  });
+
   it('are those that ended unannounced, and only their team sees them', async () => {
     const [{ instances, app: nest }] = centers;
     const users = [app, 'other'].map((name) => userWith(name, `config:viewer:${env}/${name}/*`));
