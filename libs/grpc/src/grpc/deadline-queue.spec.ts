@@ -60,6 +60,18 @@ describe('DeadlineQueue', () => {
     expect(runtime.pendingTimers).toBeLessThanOrEqual(1);
   });
 
+  it('keeps few settled entries, although their deadlines are far away', () => {
+    const runtime = new VirtualRuntime();
+    const queue = new DeadlineQueue(runtime);
+    for (let i = 0; i < 1_000; i++) {
+      const entry = new Entry(runtime, queue, runtime.now() + 5_000);
+      queue.add(entry);
+      entry.settle();
+      expect(queue.size).toBeLessThan(100);
+    }
+    queue.close();
+  });
+
   it('keeps live entries through sweeps', async () => {
     const runtime = new VirtualRuntime();
     const queue = new DeadlineQueue(runtime);

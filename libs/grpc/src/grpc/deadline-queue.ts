@@ -16,8 +16,11 @@ export interface Expiring {
   expire(): void;
 }
 
-/** A queue with fewer entries is never swept, because the memory is not worth the work. */
-const sweepEntriesMin = 1_024;
+/**
+ * A queue with fewer entries is never swept. A settled call keeps its request and response alive, so with a high
+ * minimum, every minor garbage collection would copy megabytes.
+ */
+const sweepEntriesMin = 64;
 
 /**
  * Keeps the deadlines of all calls of a server or channel with a single timer. It is a binary heap from which

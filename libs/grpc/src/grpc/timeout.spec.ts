@@ -19,12 +19,16 @@ describe('grpc-timeout', () => {
     expect(parseTimeout(value)).toBeUndefined();
   });
 
-  it('writes the finest unit that fits', () => {
+  it('writes microseconds up to a second, and otherwise the finest unit that fits', () => {
     expect(formatTimeout(1.5)).toBe('1500u');
     expect(formatTimeout(100_000)).toBe('100000m');
     expect(formatTimeout(0)).toBe('0u');
     expect(formatTimeout(-5)).toBe('0u');
     expect(formatTimeout(Number.MAX_VALUE)).toBe('99999999H');
+  });
+
+  it('writes the same value for calls that start within a millisecond of their timeout being set', () => {
+    expect([5_000, 4_999.98, 4_999.01].map(formatTimeout)).toEqual(['5000m', '5000m', '5000m']);
   });
 
   it('never shortens what was asked, and lengthens by less than a thousandth and a microsecond', () => {

@@ -13,6 +13,12 @@ const millisecondsOfUnit: Readonly<Record<string, number>> = {
 const writtenUnits = ['u', 'm', 'S', 'M', 'H'] as const;
 const valueMax = 99_999_999;
 
+/**
+ * Longer timeouts are rounded up to milliseconds. Calls with the same timeout then have identical header blocks,
+ * which the server decodes and routes only once.
+ */
+const exactMsMax = 1_000;
+
 /** Returns milliseconds with a fraction, or undefined when the value is malformed. */
 export function parseTimeout(value: string): number | undefined {
   if (value.length < 2 || value.length > 9) return undefined;
@@ -33,6 +39,7 @@ export function parseTimeout(value: string): number | undefined {
  */
 export function formatTimeout(timeoutMs: number): string {
   for (const unit of writtenUnits) {
+    if (unit === 'u' && timeoutMs > exactMsMax) continue;
     const value = Math.ceil(Math.max(timeoutMs, 0) / (millisecondsOfUnit[unit] as number));
     if (value <= valueMax) return `${value}${unit}`;
   }

@@ -1,4 +1,4 @@
-import { Buffer } from 'node:buffer';
+import { type Buffer } from 'node:buffer';
 import { type HeaderBlock } from './header-block.js';
 
 const slots = 32;
@@ -10,7 +10,8 @@ const blockBytesMax = 512;
 export const anyGeneration = -1;
 
 interface Entry {
-  readonly bytes: Buffer;
+  /** Not a Buffer: a slice of Node's pool would keep 8 kB alive for as long as the connection. */
+  readonly bytes: Uint8Array;
   readonly generation: number;
   readonly block: HeaderBlock;
 }
@@ -52,7 +53,7 @@ export class BlockCache {
       this.offered[slot] = this.hash;
       return;
     }
-    const entry = { bytes: Buffer.from(buffer.subarray(start, end)), generation, block };
+    const entry = { bytes: new Uint8Array(buffer.subarray(start, end)), generation, block };
     this.slots[slot] = entry;
     this.last = entry;
   }
