@@ -31,7 +31,11 @@ export function namesOf<T>(): <const N>(names: N & ExactNames<N, T>) => N {
 
 /** The test on hot paths: it allocates nothing. False means that {@link OptionWarnings.check} must look closer. */
 export function areKnown(options: unknown, names: Names): boolean {
-  for (const option in options as object) if (names[option] !== true) return false;
+  for (const option in options as object) {
+    const known = names[option];
+    if (known === true) continue;
+    if (typeof known !== 'object' || !areKnown(Reflect.get(options as object, option), known)) return false;
+  }
   return true;
 }
 

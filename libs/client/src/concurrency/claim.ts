@@ -214,7 +214,7 @@ export class Claim {
     const backoff = this.context.newBackoff();
     while (this.session.isAlive()) {
       try {
-        const options = { ...sentAgain, timeoutMs: Math.max(1, this.session.remainingMs()) };
+        const options = { [repeatable]: true, timeoutMs: Math.max(1, this.session.remainingMs()) };
         await withdrawTxn(() => kv.txn(), this.keys, this.created, this.session.leaseId).commit(options);
         return;
       } catch {

@@ -1,3 +1,4 @@
+import { type Subscription } from 'rxjs';
 import { settledWithin } from '../base/cancellation.js';
 import { isConclaveError, LockLostError, type LossReason } from '../base/errors.js';
 import { type Clock } from '../base/runtime.js';
@@ -25,7 +26,7 @@ export async function runGuarded<T>(
       running = false;
     });
   work.catch(() => undefined);
-  await endOrLoss(clock, held.signal, work, graceMs);
+  await endOrLoss(clock, held, work, graceMs);
   if (running) {
     const reason = lossReasonOf(held.signal.reason);
     throw new LockLostError(`${what} is lost (${reason}) and its function still runs`, reason, true);
@@ -36,20 +37,24 @@ export async function runGuarded<T>(
   return result;
 }
 
+/** Uses `validity$`, so that the handle makes its signal only if the function reads it. */
 async function endOrLoss(
   clock: Clock,
-  signal: AbortSignal,
+  { validity$ }: Held,
   work: Promise<unknown>,
   graceMs: number,
 ): Promise<void> {
-  let onAbort = (): void => undefined;
-  const lost = new Promise<void>((resolve) => {
-    onAbort = resolve;
-    signal.addEventListener('abort', onAbort, { once: true });
+  let isLost = false;
+  let subscription: Subscription | undefined;
+  await new Promise<unknown>((resolve) => {
+    work.then(resolve, resolve);
+    subscription = validity$.subscribe(({ kind }) => {
+      isLost = kind === 'lost';
+      if (isLost) resolve(undefined);
+    });
   });
-  if (!signal.aborted) await Promise.race([work.catch(() => undefined), lost]);
-  signal.removeEventListener('abort', onAbort);
-  if (signal.aborted) await settledWithin(clock, graceMs, work);
+  subscription?.unsubscribe();
+  if (isLost) await settledWithin(clock, graceMs, work);
 }
 
 function lossReasonOf(error: unknown): LossReason {

@@ -7,6 +7,7 @@ import { type ClientWarning } from '../base/host.js';
 import { type CallOptions } from '../base/kv-store.js';
 import { heldUntil } from '../base/process-hold.js';
 import { type Timer } from '../base/runtime.js';
+import { Stop } from '../base/stop.js';
 import { compare, type Comparison, op } from '../kv/operations.js';
 import { type TxnBuilder, type TxnResult } from '../kv/txn.js';
 import { type WatchSignal } from '../watch/resuming-watch.js';
@@ -45,7 +46,16 @@ function unwatched(what: string, key: string, cause: unknown): ClientWarning {
  * local queue is free, its watch is closed, and it no longer uses its session.
  */
 export abstract class HeldClaim implements Held {
-  private readonly abort = new AbortController();
+  /** The signal is made on first use, because short holders rarely read it. It is an own property, so `{ ...handle }` has it. */
+  private static readonly lazySignal: PropertyDescriptor = {
+    configurable: true,
+    enumerable: true,
+    get(this: HeldClaim): AbortSignal {
+      return this.loss.signal;
+    },
+  };
+
+  private readonly loss = new Stop();
   private readonly validity = new ReplaySubject<Validity>(1);
   private readonly subscriptions: Subscription[] = [];
   private watchTimer: Timer | undefined;
@@ -54,7 +64,7 @@ export abstract class HeldClaim implements Held {
   private over: 'released' | LossReason | undefined;
   private releasing: Promise<void> | undefined;
 
-  readonly signal: AbortSignal = this.abort.signal;
+  declare readonly signal: AbortSignal;
   readonly validity$: Observable<Validity>;
 
   constructor(
@@ -63,6 +73,7 @@ export abstract class HeldClaim implements Held {
     private readonly kind: HeldKind,
     private readonly onOver: () => void,
   ) {
+    Object.defineProperty(this, 'signal', HeldClaim.lazySignal);
     this.validity$ = this.validity.asObservable();
   }
 
@@ -233,7 +244,7 @@ export abstract class HeldClaim implements Held {
     this.stopListening();
     this.validity.next({ kind: 'lost', reason });
     this.validity.complete();
-    this.abort.abort(this.lossError(reason));
+    this.loss.abort(this.lossError(reason));
     this.ended(reason);
     // When one of several keys was deleted, the others would block their queues for as long as the session lives.
     // The next local caller may use the same keys, so it has to wait for their deletion.

@@ -142,6 +142,18 @@ describe('mutex', () => {
     expect(() => handle.assertHeld()).toThrow(LockLostError);
   });
 
+  it('has one signal, whether it is first read before the loss, after it, or from a copy', async () => {
+    const world = new FakeWorld();
+    const { locks } = world.client();
+    const [early, late] = [await locks.mutex('a').acquire(), await locks.mutex('b').acquire()];
+    const { signal } = early;
+    for (const { key } of [early, late]) world.store.deleteKey(key);
+    await world.clock.advance(100);
+    expect([signal.aborted, late.signal.aborted]).toEqual([true, true]);
+    expect(early.signal).toBe(signal);
+    expect({ ...late }.signal).toBe(late.signal);
+  });
+
   it('opens no watch for a short hold, and misses no deletion from before its watch', async () => {
     const world = new FakeWorld();
     const mutex = world.client().locks.mutex('m');

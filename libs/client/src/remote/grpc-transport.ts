@@ -4,6 +4,7 @@ import {
   GrpcError,
   nodeRuntime,
   type Runtime as GrpcRuntime,
+  type UnaryResult,
 } from '@conclave/grpc';
 import { GrpcStatus } from '@conclave/protocol';
 import {
@@ -77,12 +78,8 @@ class GrpcTransport implements Transport {
     };
   }
 
-  async unary(path: string, request: Uint8Array, options: UnaryOptions): Promise<Uint8Array> {
-    try {
-      return (await this.channel.unary(path, request, options)).message;
-    } catch (error) {
-      throw toTransportError(error);
-    }
+  unary(path: string, request: Uint8Array, options: UnaryOptions): Promise<Uint8Array> {
+    return this.channel.unary(path, request, options).then(messageOf, throwTransportError);
   }
 
   stream(path: string, options: StreamOptions, observer: TransportObserver): TransportStream {
@@ -141,6 +138,14 @@ class GrpcTransport implements Transport {
     this.channel.onState = undefined;
     void this.channel.close();
   }
+}
+
+function messageOf({ message }: UnaryResult): Uint8Array {
+  return message;
+}
+
+function throwTransportError(error: unknown): never {
+  throw toTransportError(error);
 }
 
 function toTransportError(error: unknown): TransportError {

@@ -70,8 +70,9 @@ interface Attempts {
   /** The time on the monotonic clock at which the call gives up. */
   readonly deadline: number;
   readonly signal: AbortSignal | undefined;
-  readonly backoff: Backoff;
   readonly isRepeatable: boolean;
+  /** Undefined until an attempt has failed. */
+  backoff: Backoff | undefined;
   renewals: number;
 }
 
@@ -165,12 +166,12 @@ export class Caller {
   }
 
   private begin(call: InternalCallOptions | undefined): Attempts {
-    const { runtime, retry, requestTimeoutMs } = this.options;
+    const { runtime, requestTimeoutMs } = this.options;
     return {
       deadline: runtime.clock.monotonic() + (call?.timeoutMs ?? requestTimeoutMs),
       signal: call?.signal,
-      backoff: new Backoff({ ...retry, jitter: 'full' }, runtime.random),
       isRepeatable: call?.[repeatable] === true,
+      backoff: undefined,
       renewals: 0,
     };
   }
@@ -179,14 +180,11 @@ export class Caller {
     codec: MessageCodec<Q, S>,
     request: Q,
     link: Link,
-    authorization: Authorization,
+    { metadata }: Authorization,
     { deadline, signal, isRepeatable }: Attempts,
   ): Promise<Uint8Array> {
-    const options = {
-      metadata: authorization.metadata,
-      timeoutMs: Math.max(1, deadline - this.options.runtime.clock.monotonic()),
-      ...(signal === undefined ? {} : { signal }),
-    };
+    const timeoutMs = Math.max(1, deadline - this.options.runtime.clock.monotonic());
+    const options = signal === undefined ? { metadata, timeoutMs } : { metadata, timeoutMs, signal };
     return link.unary(codec.path, codec.encode(request), options, isRepeatable || codec.repeat !== 'write');
   }
 
@@ -198,7 +196,7 @@ export class Caller {
     used: Authorization | undefined,
     attempts: Attempts,
   ): Promise<void> {
-    const { runtime, tokens, budget } = this.options;
+    const { runtime, tokens, budget, retry } = this.options;
     // The member checks the token before it does anything, so repeating is safe for writes as well.
     if (
       used !== undefined &&
@@ -209,6 +207,7 @@ export class Caller {
       return;
     }
     this.failed(codec, link, error, attempts.signal);
+    attempts.backoff ??= new Backoff({ ...retry, jitter: 'full' }, runtime.random);
     const delayMs = attempts.backoff.next();
     const isLate = runtime.clock.monotonic() + delayMs >= attempts.deadline;
     if (isLate || !budget.take()) throw toConclaveError(error, link.endpoint);
@@ -255,10 +254,9 @@ export class Caller {
   }
 
   /** Waits for a link until the deadline. Nothing was sent so far, so a failure here is always retryable. */
-  private async linkBefore(path: string, attempts: Attempts): Promise<Link> {
+  private linkBefore(path: string, attempts: Attempts): Link | Promise<Link> {
     return (
-      this.connection.current() ??
-      (await this.before(path, attempts, (signal) => this.connection.acquire(signal)))
+      this.connection.current() ?? this.before(path, attempts, (signal) => this.connection.acquire(signal))
     );
   }
 

@@ -74,35 +74,32 @@ export class Link {
     return this.unaryRunning > 0;
   }
 
-  async unary(
-    path: string,
-    request: Uint8Array,
-    options: UnaryOptions,
-    isRepeatable = false,
-  ): Promise<Uint8Array> {
-    if (this.retired) throw replaced();
-    this.unaryRunning += 1;
-    if (this.overdueTimer === undefined) this.armOverdueTimer();
-    let abandon: ((error: TransportError) => void) | undefined;
-    try {
-      const call = this.transport.unary(path, request, options);
-      const response = await (isRepeatable
-        ? new Promise<Uint8Array>((resolve, reject) => {
-            this.repeatable.add((abandon = reject));
-            call.then(resolve, reject);
-          })
-        : call);
-      this.responses += 1;
-      return response;
-    } catch (error) {
-      if (!this.gone || options.signal?.aborted === true) throw error;
-      // The transport may report a cancellation although the caller has cancelled nothing.
-      throw new TransportError(GrpcStatus.Unavailable, 'the connection was closed', true, { cause: error });
-    } finally {
-      if (abandon !== undefined) this.repeatable.delete(abandon);
-      this.unaryRunning -= 1;
-      if (this.retired && this.unaryRunning === 0) this.close();
-    }
+  unary(path: string, request: Uint8Array, options: UnaryOptions, isRepeatable = false): Promise<Uint8Array> {
+    return new Promise((resolve, reject) => {
+      if (this.retired) throw replaced();
+      const response = this.transport.unary(path, request, options);
+      let isRunning = true;
+      const end = (): void => {
+        if (!isRunning) return;
+        isRunning = false;
+        if (isRepeatable) this.repeatable.delete(fail);
+        this.unaryRunning -= 1;
+        if (this.retired && this.unaryRunning === 0) this.close();
+      };
+      const fail = (error: unknown): void => {
+        // The transport may report a cancellation although the caller has cancelled nothing.
+        reject(this.gone && options.signal?.aborted !== true ? closed(error) : error);
+        end();
+      };
+      this.unaryRunning += 1;
+      if (this.overdueTimer === undefined) this.armOverdueTimer();
+      if (isRepeatable) this.repeatable.add(fail);
+      response.then((bytes) => {
+        this.responses += 1;
+        resolve(bytes);
+        end();
+      }, fail);
+    });
   }
 
   /** On a retired link the stream ends at once, but not inside this call. */
@@ -195,6 +192,10 @@ export class Link {
     for (const observer of [...this.streams])
       observer.end(new TransportError(GrpcStatus.Unavailable, message, true));
   }
+}
+
+function closed(cause: unknown): TransportError {
+  return new TransportError(GrpcStatus.Unavailable, 'the connection was closed', true, { cause });
 }
 
 function replaced(): TransportError {
