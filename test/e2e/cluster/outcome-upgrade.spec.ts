@@ -24,7 +24,7 @@ async function startInstance(sdk: typeof currentSdk, address: string, instanceId
 }
 
 it.runIf(hasRelease(previousCommit))(
-  `shows a failed handler to the center and the CLI of ${previousCommit}`,
+  `shows a failed handler and a reported crash to the center and the CLI of ${previousCommit}`,
   { timeout: 400_000 },
   async () => {
     const member = await MemberProcess.create('conclave');
@@ -71,5 +71,12 @@ it.runIf(hasRelease(previousCommit))(
       .poll(async () => JSON.stringify(await olderCenter.activity('prod')), patience)
       .toContain('release-failed');
     expect(await olderCenter.instances('prod', 'shop', { missing: true })).toHaveLength(2);
+
+    // The older center does not know the field `crashed`, and must not mistake the end for a clean stop.
+    await config.close({ crashed: true });
+    for (const each of [olderCenter, center])
+      await expect
+        .poll(() => each.instances('prod', 'shop', { missing: true }), patience)
+        .toContainEqual(expect.objectContaining({ instance: 'new', state: 'missing' }));
   },
 );
