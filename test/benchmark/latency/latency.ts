@@ -141,8 +141,10 @@ async function distinctLocks(stage: Stage, effort: Effort): Promise<RatioRow[]> 
   };
   const redis = await stage.redis();
   for (const [name, servers] of redis) sides[name] = load(servers.client());
+  // A member flushes every two seconds. In shorter rounds, another side would pay for this one's flush.
+  const longRounds = { ...effort, seconds: 5 * effort.seconds };
   // Concurrent requests share batches, so the code that runs once per batch needs more cycles to warm up.
-  const series = await measure(stage, 'names', sides, effort, (cycles) => cycles / 10);
+  const series = await measure(stage, 'names', sides, longRounds, (cycles) => cycles / 10);
   const what = 'Lock cycles on distinct names, 100 callers';
   return [
     rateRow(`${what}, over etcd`, series['Conclave'], series['etcd'], 1.5),
