@@ -304,6 +304,18 @@ describe('the fake store answers like a real member', () => {
     expect(await keysOf(pb.RangeRequest_SortOrder.DESCEND)).toBe('cab');
   });
 
+  it('gives a watch the entry of the previous revision when a transaction writes a key twice', async () => {
+    const key = bytes('a');
+    const put = { request: { $case: 'request_put', value: pb.PutRequest.create({ key }) } } as const;
+    const all = pb.DeleteRangeRequest.create({ key, range_end: bytes('\0') });
+    const remove = { request: { $case: 'request_delete_range', value: all } } as const;
+    const steps = [[put, remove], [put], [put, remove], [put], [remove, put]].map((success) => {
+      const request = pb.TxnRequest.create({ success });
+      return new Step('txn', request, (store) => store.txn(request));
+    });
+    await compareOver(steps, [{ at: 0, request: pb.WatchCreateRequest.create({ key, prev_kv: true }) }]);
+  });
+
   const numRuns = process.env['CONCLAVE_FULL'] === '1' ? 500 : 25;
 
   it(

@@ -4,7 +4,7 @@ import { checkDelete, checkPut, checkRange, checkTxn, covers } from './fake-requ
 
 type KeyValue = mvccpb.KeyValue;
 
-/** One committed event, with the entry before it. */
+/** One committed event, with the entry that its key had at the previous revision. */
 export interface FakeEvent {
   readonly revision: bigint;
   readonly type: mvccpb.Event_EventType;
@@ -80,7 +80,8 @@ export class FakeMvcc {
       lease: request.ignore_lease ? (prev?.lease ?? 0n) : request.lease,
     };
     this.current.set(name, kv);
-    written.events.push({ revision, type: mvccpb.Event_EventType.PUT, kv, prev });
+    const before = prev === undefined ? undefined : committedEntry(prev, written);
+    written.events.push({ revision, type: mvccpb.Event_EventType.PUT, kv, prev: before });
     return { header: undefined, prev_kv: request.prev_kv ? prev : undefined };
   }
 
@@ -159,7 +160,12 @@ export class FakeMvcc {
     const revision = this.revision + 1n;
     this.current.delete(prev.key.toString('latin1'));
     const kv: KeyValue = { ...mvccpb.KeyValue.create(), key: prev.key, mod_revision: revision };
-    written.events.push({ revision, type: mvccpb.Event_EventType.DELETE, kv, prev });
+    written.events.push({
+      revision,
+      type: mvccpb.Event_EventType.DELETE,
+      kv,
+      prev: committedEntry(prev, written),
+    });
   }
 
   private decide(request: pb.TxnRequest): Branch {
@@ -251,6 +257,12 @@ interface Branch {
   readonly succeeded: boolean;
   readonly ops: readonly pb.RequestOp[];
   readonly inner: readonly (Branch | undefined)[];
+}
+
+/** The entry that a key had before the running command, which may have written the key already. */
+function committedEntry(current: KeyValue, { events }: Written): KeyValue | undefined {
+  if (current.mod_revision !== events[0]?.revision) return current;
+  return events.find(({ kv }) => kv.key.equals(current.key))?.prev;
 }
 
 function noHeader(): pb.ResponseHeader {
