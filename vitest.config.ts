@@ -40,7 +40,7 @@ export default defineConfig({
     expect: { poll: { timeout: 30_000 } },
     // No command that a test starts may find the developer's own contexts and sessions.
     env: { XDG_CONFIG_HOME: join(import.meta.dirname, 'node_modules/.cache/test-config') },
-    setupFiles: ['test/wait-timeout.ts'],
+    setupFiles: ['test/wait-timeout.ts', 'test/property-seed.ts'],
     projects: tiers.map((name) => ({
       extends: true,
       test: {
