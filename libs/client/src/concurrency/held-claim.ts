@@ -53,6 +53,9 @@ export abstract class HeldClaim implements Held {
     get(this: HeldClaim): AbortSignal {
       return this.loss.signal;
     },
+    set(this: HeldClaim, value: AbortSignal): void {
+      Object.defineProperty(this, 'signal', { value, writable: true });
+    },
   };
 
   private readonly loss = new Stop();

@@ -154,6 +154,13 @@ describe('mutex', () => {
     expect({ ...late }.signal).toBe(late.signal);
   });
 
+  it('lets a test double replace the signal', async () => {
+    const handle = await new FakeWorld().client().locks.mutex('a').acquire();
+    const signal = AbortSignal.abort();
+    Object.assign(handle, { signal });
+    expect({ ...handle }.signal).toBe(signal);
+  });
+
   it('opens no watch for a short hold, and misses no deletion from before its watch', async () => {
     const world = new FakeWorld();
     const mutex = world.client().locks.mutex('m');
