@@ -1,5 +1,5 @@
 import { getEventListeners } from 'node:events';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { GrpcStatus } from '../status.js';
 import { GrpcPair, string, text } from '../testing/grpc-pair.js';
 import { type GrpcError } from './error.js';
@@ -32,6 +32,17 @@ describe('unary calls', () => {
       Promise.all(Array.from({ length: 500 }, (_, i) => pair.channel.unary('/t.T/Echo', text(`m${i}`)))),
     );
     expect(answers.map((answer) => string(answer.message))).toEqual(answers.map((_, i) => `m${i}`));
+  });
+
+  it('lets the server reuse decoded headers, although each call has a slightly different time left', async () => {
+    const pair = await GrpcPair.create();
+    const now = pair.runtime.now.bind(pair.runtime);
+    let [readings, elapsed] = [0, 0];
+    vi.spyOn(pair.runtime, 'now').mockImplementation(() => now() + (elapsed += ++readings / 5_000));
+    for (let call = 0; call < 20; call++)
+      await pair.outcome(pair.channel.unary('/t.T/Echo', text('x'), { timeoutMs: 5_000 }));
+    const [connection] = pair.server['connections'];
+    expect(connection.stats.cachedHeaderBlocks).toBeGreaterThan(15);
   });
 
   it('carries a message of 4 MiB through small windows', async () => {
