@@ -76,6 +76,11 @@ export class MemberStream implements TransportStream {
   cancel(): void {
     if (this.isOver) return;
     this.isOver = true;
+    this.cancelAtMember();
+  }
+
+  /** The member also cancels a stream when its connection closes. */
+  cancelAtMember(): void {
     this.enter('cancels', () => this.requests?.cancel());
   }
 

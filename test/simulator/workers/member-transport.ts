@@ -142,6 +142,7 @@ export class MemberTransport implements Transport, Guest {
     this.isClosed = true;
     this.hasMoved = this.wasAsked;
     this.parts.transports.delete(this);
+    for (const stream of this.streams) stream.cancelAtMember();
     this.failAll(new TransportError(GrpcStatus.Unavailable, 'the connection was closed', true));
   }
 

@@ -198,6 +198,8 @@ export class LeaderLink {
   private takeQuery({ from, term, request, boot, caller, method, payload }: Query): void {
     if (!this.host.isMember(from)) return;
     const reply: QueryDone = (error, body) => {
+      // A renewal was dropped for its age. If its client still waits, a retry with the same number follows.
+      if (method === 'lease-keep-alive' && error?.reason === 'Canceled') return;
       const { member } = this.host.proposer;
       const name = error === undefined ? undefined : (error.reason ?? 'NotLeader');
       const answer = {

@@ -110,6 +110,69 @@ describe('leases in a cluster', () => {
     expect(questions).toBeGreaterThan(1);
   });
 
+  it('are renewed through a follower whose round trip to the leader is longer than its retry interval', async () => {
+    const [follower] = cluster.followers;
+    await grant(follower, 7n, 60n);
+    cluster.network.fateOf = ({ kind }) => (kind === 'query' || kind === 'query-reply' ? [400] : delivered);
+    expect(await renew(follower, 7n)).toBe(60);
+    expect(await remaining(follower, 7n)).toBeGreaterThan(57);
+  });
+
+  describe.each(['leader', 'follower'])(
+    'with a renewal at the %s that cannot be confirmed for 3 s',
+    (role) => {
+      async function startRenewal() {
+        const member = role === 'leader' ? cluster.leader : cluster.followers[0];
+        await grant(member, 7n, 60n);
+        await cluster.run(10_000);
+        // The replies keep the leader in office, but confirm no read.
+        cluster.network.fateOf = (message) => {
+          if (message.kind === 'heartbeat-reply') Object.assign(message, { readSequence: 0 });
+          return delivered;
+        };
+        const stream = member.open('Lease/LeaseKeepAlive', LeaseKeepAliveResponse);
+        stream.requests.message(LeaseKeepAliveRequest.encode({ ID: 7n }).finish());
+        await cluster.run(100);
+        return stream;
+      }
+
+      async function confirmLate() {
+        await cluster.run(2_900);
+        cluster.network.fateOf = () => delivered;
+        await cluster.run(1_000);
+      }
+
+      it('are renewed if the client still waits', async () => {
+        const stream = await startRenewal();
+        await confirmLate();
+        expect(stream.answers.map(({ TTL }) => TTL)).toEqual([60n]);
+        expect(await remaining(cluster.leader, 7n)).toBeGreaterThan(57);
+      });
+
+      it('are not renewed if the client has gone', async () => {
+        const stream = await startRenewal();
+        stream.requests.cancel();
+        await confirmLate();
+        expect(await remaining(cluster.leader, 7n)).toBeLessThan(47);
+      });
+    },
+  );
+
+  it('are renewed by a client that does not wait for the response', async () => {
+    for (const [ID, member] of [
+      [7n, cluster.leader],
+      [8n, cluster.followers[0]],
+    ] as const) {
+      await grant(member, ID, 60n);
+      await cluster.run(10_000);
+      const stream = member.open('Lease/LeaseKeepAlive', LeaseKeepAliveResponse);
+      stream.requests.message(LeaseKeepAliveRequest.encode({ ID }).finish());
+      stream.requests.cancel();
+      await cluster.run(100);
+      expect(await remaining(member, ID)).toBeGreaterThan(57);
+    }
+  });
+
   it('are not renewed by a member that cannot confirm its leadership', async () => {
     await grant(cluster.leader, 7n, 60n);
     const old = cluster.leader;

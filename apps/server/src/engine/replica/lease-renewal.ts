@@ -13,6 +13,8 @@ export type RenewalDone = (error: ProtocolError | undefined, ttlSeconds: number)
 const checkpointsPerCommand = 1_000;
 /** How often to check which leases need a checkpoint, unless the interval of checkpoints is shorter. */
 const lookEveryMs = 5_000;
+/** A renewal that has waited longer than this takes effect only if its client is known to wait for it. */
+const unattendedMs = 1_000;
 
 export interface RenewalDependencies {
   readonly replica: Replica;
@@ -39,10 +41,16 @@ export class LeaseRenewal {
 
   /**
    * Renews a lease after a confirmed read index. So a former leader cannot promise time that its successor
-   * does not know of. NotLeader means that nothing was done.
+   * does not know of. NotLeader and Canceled mean that nothing was done.
+   *
+   * A late renewal of a client that has gone is canceled, because it would keep that client's locks for another
+   * TTL. Forwarded renewals have no `isAwaited`: the follower repeats them while their client waits.
    */
-  renew(id: bigint, done: RenewalDone): void {
-    this.parts.replica.linearizable((error) => {
+  renew(id: bigint, isAwaited: (() => boolean) | undefined, done: RenewalDone): void {
+    const { replica, clock } = this.parts;
+    const lateAt = clock.now() + unattendedMs;
+    replica.linearizable((error) => {
+      if (clock.now() > lateAt && isAwaited?.() !== true) return done(ProtocolError.of('Canceled'), 0);
       if (error !== undefined) return done(error, 0);
       this.renewNow(id, done);
     });

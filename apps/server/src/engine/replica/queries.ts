@@ -23,6 +23,8 @@ export interface Question {
   readonly caller: Caller;
   readonly method: QueryMethod;
   readonly payload: Uint8Array;
+  /** Returns false once the client has gone. The question is then not sent again. */
+  readonly isAwaited?: () => boolean;
 }
 
 interface Asked extends Question {
@@ -43,7 +45,8 @@ interface Asked extends Question {
  * said that it did not begin the change. If the former leader is silent, it may have begun, and the caller
  * gets "leader changed".
  *
- * Invariant: a request number is used for one message only, so that a late answer belongs to one question.
+ * Invariant: a request number belongs to one question and one term. Retries in that term keep the number, so
+ * that a response still counts when it takes longer than the retry interval.
  */
 export class Queries {
   private readonly asked = new Map<number, Asked>();
@@ -108,7 +111,7 @@ export class Queries {
         (isRepeatable(question.method) && nowMs - question.sentAt >= repeatAfterMs)
       ) {
         this.asked.delete(request);
-        this.put(question, known, nowMs);
+        this.put(question, known, nowMs, question.term === known.term ? request : undefined);
       }
     }
   }
@@ -137,9 +140,10 @@ export class Queries {
     this.asked.set(++this.sequence, { ...question, term: 0, sentAt: nowMs, formerUntil: never });
   }
 
-  private put(question: Asked, { leader, term }: KnownLeader, nowMs: number): void {
+  private put(question: Asked, { leader, term }: KnownLeader, nowMs: number, retried?: number): void {
+    if (question.isAwaited?.() === false) return question.done(ProtocolError.of('Canceled'), undefined);
     if (leader === 0n || leader === this.member) return this.wait(question, nowMs);
-    const request = ++this.sequence;
+    const request = retried ?? ++this.sequence;
     this.asked.set(request, { ...question, term, sentAt: nowMs, formerUntil: never });
     const { member: from, boot } = this;
     const { caller, method, payload } = question;

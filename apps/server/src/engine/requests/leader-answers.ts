@@ -3,7 +3,7 @@ import { etcdserverpb, membershippb, ProtocolError, WireWriter } from '@conclave
 import { type RenewalDone } from '../replica/lease-renewal.js';
 import { type Answerer } from '../replica/leader-link.js';
 import { decodeMemberId, type QueryMethod } from '../replica/peer-message.js';
-import { type QueryDone } from '../replica/queries.js';
+import { type QueryDone, type Question } from '../replica/queries.js';
 import { type NeededAccess } from '../auth/access-check.js';
 import { type Caller } from '../auth/caller.js';
 import { neededForKeepAlive, neededForTimeToLive } from './lease/lease-access.js';
@@ -33,13 +33,14 @@ const neededFor: Readonly<Record<QueryMethod, (payload: Uint8Array) => NeededAcc
 
 /** Answers the questions of other members, and of this one, to the leader. */
 export function leaderAnswers(parts: MemberComponents): Answerer {
-  return ({ caller, method, payload }, reply) => {
+  return (question, reply) => {
+    const { caller, method, payload } = question;
     try {
       const refusal = parts.machine.access.refusalOf(caller, neededFor[method](payload));
       if (refusal !== undefined) return reply(refusal, undefined);
       switch (method) {
         case 'lease-keep-alive':
-          return keepAlive(parts, payload, reply);
+          return keepAlive(parts, question, reply);
         case 'lease-time-to-live':
           return timeToLive(parts, caller, payload, reply);
         case 'member-add': {
@@ -73,33 +74,36 @@ export function leaderAnswers(parts: MemberComponents): Answerer {
   };
 }
 
+/** The client that renews a lease. */
+export type Renewer = Required<Pick<Question, 'caller' | 'isAwaited'>>;
+
 /** Renews a lease at the leader, whichever member that is. */
 export function leaderKeepAlive(
   parts: MemberComponents,
-  caller: Caller,
+  client: Renewer,
   id: bigint,
   done: RenewalDone,
 ): void {
   if (parts.replica.leads) {
-    return parts.renewal.renew(id, (error, ttlSeconds) => {
-      if (error?.reason === 'NotLeader') askKeepAlive(parts, caller, id, done);
+    return parts.renewal.renew(id, client.isAwaited, (error, ttlSeconds) => {
+      if (error?.reason === 'NotLeader') askKeepAlive(parts, client, id, done);
       else done(error, ttlSeconds);
     });
   }
-  askKeepAlive(parts, caller, id, done);
+  askKeepAlive(parts, client, id, done);
 }
 
-function askKeepAlive(parts: MemberComponents, caller: Caller, id: bigint, done: RenewalDone): void {
+function askKeepAlive(parts: MemberComponents, client: Renewer, id: bigint, done: RenewalDone): void {
   const payload = etcdserverpb.LeaseKeepAliveRequest.encode({ ID: id }).finish();
-  parts.replica.link.ask({ caller, method: 'lease-keep-alive', payload }, (error, body) => {
+  parts.replica.link.ask({ ...client, method: 'lease-keep-alive', payload }, (error, body) => {
     if (error !== undefined || body === undefined) return done(error, 0);
     done(undefined, Number(etcdserverpb.LeaseKeepAliveResponse.decode(body).TTL));
   });
 }
 
-function keepAlive(parts: MemberComponents, payload: Uint8Array, reply: QueryDone): void {
+function keepAlive(parts: MemberComponents, { payload, isAwaited }: Question, reply: QueryDone): void {
   const { ID } = decodeRequest(etcdserverpb.LeaseKeepAliveRequest, payload);
-  parts.renewal.renew(ID, (error, ttlSeconds) => {
+  parts.renewal.renew(ID, isAwaited, (error, ttlSeconds) => {
     if (error !== undefined) return reply(error, undefined);
     reply(undefined, new WireWriter(32).bigint(2, ID).uint(3, ttlSeconds).take());
   });

@@ -41,7 +41,8 @@ class KeepAliveStream implements RequestStream {
     if (++this.waiting > waitingMax) return this.end(undefined);
     // The response has the revision from before the renewal.
     const revision = this.parts.store.currentRevision;
-    leaderKeepAlive(this.parts, this.context.caller ?? nobody, id, (error, ttlSeconds) => {
+    const client = { caller: this.context.caller ?? nobody, isAwaited: () => !this.ended };
+    leaderKeepAlive(this.parts, client, id, (error, ttlSeconds) => {
       if (error === undefined) return this.answer(id, revision, ttlSeconds);
       // etcd has this error when leadership could not be confirmed.
       const isLost = error.reason === 'NotLeader';
