@@ -14,8 +14,11 @@ const processes = 2;
 /** The first releases are slower, until the code is compiled. */
 export const warmUps = 5;
 const releases = 25;
-/** The pause between releases, in which the instances report. People do not release faster than that. */
-const settledMs = 2_000;
+/**
+ * The pause between releases, in which the instances report. People do not release faster than that. A large fleet
+ * waits a second before it reports, and its reports then occupy both cores for more than another second.
+ */
+const settledMs = 3_000;
 const startLimitMs = 180_000;
 const endLimitMs = 30_000;
 

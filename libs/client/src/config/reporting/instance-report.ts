@@ -25,6 +25,7 @@ import { type Declarations } from '../serving/declarations.js';
 import { type OwnRow, type Predecessor } from '../model/preloaded.js';
 import { type Placement, type PlacementDependencies, RowPlacement } from './row-placement.js';
 import { sdkVersion } from '../../base/sdk-version.js';
+import { Stop } from '../../base/stop.js';
 
 export interface ReportDependencies extends PlacementDependencies {
   readonly leases: Leases;
@@ -65,7 +66,7 @@ const resumedMs = 5_000;
 export class InstanceReport {
   private readonly placement: Placement;
   private readonly declared: DeclarationReport;
-  private readonly stopping = new AbortController();
+  private readonly stopping = new Stop();
   private lease: Lease | undefined;
   /** The last row written under `lease`. */
   private told: string | undefined;
@@ -127,7 +128,7 @@ export class InstanceReport {
   /** Schedules a report, because something may have changed. */
   due(): void {
     this.isDue = true;
-    if (this.isRunning || this.stopping.signal.aborted) return;
+    if (this.isRunning || this.stopping.aborted) return;
     this.isRunning = true;
     // `run` retries until the report is closed, so this rejection means nothing else.
     this.run()
@@ -172,7 +173,7 @@ export class InstanceReport {
     const { lease, told, placement } = this;
     if (lease?.isAlive() !== true) return;
     const attempt = async (): Promise<void> => {
-      if (!this.stopping.signal.aborted) await this.write();
+      if (!this.stopping.aborted) await this.write();
       else if (told !== undefined) await placement.markIfOwn(told, lease.id, 'stopping');
     };
     // A change of leader can leave the first outcome unknown.
@@ -196,24 +197,24 @@ export class InstanceReport {
 
   private async run(): Promise<void> {
     const { clock, delayMs } = this.context;
-    const { signal } = this.stopping;
+    const { stopping } = this;
     const backoff = this.context.newBackoff();
     while (this.isDue) {
-      await pause(clock, gatherMs, signal);
+      await pause(clock, gatherMs, stopping);
       // The delay is read after the first pause, because only then the release that determines it has arrived.
       const delay = Math.max(delayMs(), this.quietUntil - clock.monotonic());
-      if (delay > 0) await pause(clock, delay, signal);
+      if (delay > 0) await pause(clock, delay, stopping);
       this.isDue = false;
       try {
         await this.write();
         backoff.reset();
       } catch (error) {
-        if (signal.aborted) throw error;
+        if (stopping.aborted) throw error;
         const known = asConclaveError(error);
         this.isDue = true;
         if (!known.retryable && !['maybe-applied', 'lease-not-found', 'closed'].includes(known.code))
           this.warn(known.message);
-        await pause(clock, 1_000 + backoff.next(), signal);
+        await pause(clock, 1_000 + backoff.next(), stopping);
       }
     }
   }
@@ -282,7 +283,7 @@ export class InstanceReport {
     this.told = undefined;
     // When the key is lost with its lease, the report is written again under a new lease.
     lease.signal.addEventListener('abort', () => this.due(), { once: true });
-    if (this.stopping.signal.aborted) await lease.revoke();
+    if (this.stopping.aborted) await lease.revoke();
     return lease;
   }
 

@@ -67,14 +67,21 @@ export class NamespaceOutcomes {
     return evidence;
   }
 
-  /** An accepted view also brings the releases that were rejected before, and they wait for its handlers too. */
-  deliver(view: DocumentView, isAccepted: boolean): void {
-    const earlier = [this.delivered, isAccepted ? this.accepted : undefined];
-    this.causes = [
-      ...new Set(earlier.flatMap((each) => (each ? changedDocuments(this.name, each, view) : []))),
-    ];
+  /**
+   * An accepted view also brings the releases that were rejected before, and they wait for its handlers too.
+   *
+   * @returns the documents in which an accepted view differs from the previous accepted one.
+   */
+  deliver(view: DocumentView, isAccepted: boolean): readonly string[] {
+    const { name, delivered } = this;
+    const accepted = isAccepted ? this.accepted : undefined;
+    const since = (earlier?: DocumentView): readonly string[] =>
+      earlier ? changedDocuments(name, earlier, view) : [];
+    const changed = since(accepted);
+    this.causes = delivered === accepted ? changed : [...new Set([...since(delivered), ...changed])];
     this.delivered = view;
-    this.of(this.name);
+    this.of(name);
+    return changed;
   }
 
   /** @param isInitial true for a call with the first value, for which no base is to blame. */

@@ -6,7 +6,7 @@ import { documentsOf, inputsOf } from '../receiving/effective-document.js';
 import { HealthVerdict } from './health-verdict.js';
 import { type Evidence, jobFailureOf, NamespaceOutcomes } from './namespace-outcomes.js';
 import { type WithheldPath } from './startup-values.js';
-import { changedDocuments, changedPaths } from './view-changes.js';
+import { changedPaths } from './view-changes.js';
 
 export interface OutcomeDependencies {
   readonly clock: Clock;
@@ -108,13 +108,12 @@ export class Outcomes {
   received(name: string, view: DocumentView, effect: 'rejected' | 'changed' | 'none'): void {
     const outcomes = this.of(name);
     const before = outcomes.accepted;
-    outcomes.deliver(view, effect !== 'rejected');
+    const documents = outcomes.deliver(view, effect !== 'rejected');
     if (effect === 'rejected') return;
     outcomes.accepted = view;
     for (const document of documentsOf(inputsOf(view))) outcomes.of(document.name);
     if (before === undefined) return;
     const { effective, useOf, onValues } = this.context;
-    const documents = changedDocuments(name, before, view);
     const [was, is] = [effective(name, before), effective(name, view)];
     const [paths, isUsed] = [changedPaths(was, is), useOf(name, view)];
     onValues?.({ name, before, after: view, documents, paths, isUsed });
