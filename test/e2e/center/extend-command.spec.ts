@@ -21,3 +21,24 @@ it('conclave config extend sets and removes the bases of a draft', async () => {
   expect(await fixture.config('extend', 'shop/main', '--none')).toMatchObject({ code: 3 });
   expect(await fixture.config('instances', 'shop/main')).toMatchObject({ code: 2 });
 });
+
+it('conclave config instances names the base whose release an instance has rejected', async () => {
+  const fixture = await CenterFixture.start('conclave');
+  onTestFinished(() => fixture.end());
+  await fixture.config('set', 'shop/common', 'level=info', '--create');
+  await fixture.config('set', 'shop/main', 'port=1', '--create');
+  await fixture.config('extend', 'shop/main', 'shop/common');
+  await fixture.config('release', 'shop/common', 'shop/main');
+  const identity = { app: 'shop', env: 'dev', instanceId: 'pod-1' };
+  const { config } = fixture.client({ config: { ...identity, cache: false, environment: {} } });
+  config.addValidator((documents) =>
+    documents.get('main')?.tree['level'] === 'info' ? [] : ['level: unknown'],
+  );
+  config.document$('main').subscribe();
+  await config.whenLive();
+  await fixture.config('set', 'shop/common', 'level=loud');
+  await fixture.config('release', 'shop/common');
+  const listed = async () => String((await fixture.config('instances')).stdout);
+  await expect.poll(listed).toContain('main 1 (rejected because of shop/common 2');
+  expect(await listed()).not.toContain('runs 1');
+});

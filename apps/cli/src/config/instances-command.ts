@@ -105,11 +105,15 @@ function runningText({
   overridden = [],
   extends: bases = [],
 }: InstanceNamespace): string {
+  const rejectedBases = bases
+    .filter((base) => base.state === 'rejected')
+    .map((base) => `${refText(base)} ${base.release}`);
+  const cause = rejectedBases.length === 0 ? '' : ` because of ${rejectedBases.join(' and ')}`;
   const notes = [
-    ...(state === 'applied' ? [] : [state]),
+    ...(state === 'applied' ? [] : [state + cause]),
     ...(outcome === undefined || outcome.state === 'working' ? [] : [outcome.state.replace('-', ' ')]),
     ...(outcome === undefined && state === 'applied' ? ['unconfirmed'] : []),
-    ...(keptRelease === undefined ? [] : [`runs ${keptRelease}`]),
+    ...(keptRelease === undefined || keptRelease === release ? [] : [`runs ${keptRelease}`]),
     ...(awaitsRestart === undefined ? [] : [`restart needed for ${awaitsRestart.join(', ')}`]),
     ...(overridden.length === 0 ? [] : [`local override of ${namesText(overridden)}`]),
     ...(trial === undefined ? [] : [selectionText(trial)]),

@@ -114,7 +114,7 @@ function Running({
           {error !== undefined && say('colon') + error} <Causes running={running} />
           <RestartNote paths={running.awaitsRestart} />
           <OutcomeNote state={state} outcome={running.outcome} />
-          {running.keptRelease !== undefined && (
+          {running.keptRelease !== undefined && running.keptRelease !== release && (
             <div>{say('stillRuns', { number: running.keptRelease })}</div>
           )}
         </dd>

@@ -19,13 +19,18 @@ export function ReleaseChips({
     const lacksBase = state === 'applied' && error !== undefined;
     const awaitsRestart = state === 'applied' && running.awaitsRestart !== undefined;
     const kept =
-      running.keptRelease === undefined
+      running.keptRelease === undefined || running.keptRelease === release
         ? ''
         : say('comma') + say('stillRuns', { number: running.keptRelease });
+    const bases = (running.extends ?? [])
+      .filter((base) => base.state === 'rejected')
+      .map((base) => `${base.app} / ${base.namespace} ${base.release}`);
+    const cause =
+      bases.length === 0 ? '' : ` ${say('becauseOf', { releases: bases.join(say('listSeparator')) })}`;
     const word = lacksBase
       ? say('lacksBase')
       : state === 'rejected'
-        ? say('refused') + kept
+        ? say('refused') + cause + kept
         : state === 'pending'
           ? say('pending')
           : awaitsRestart
