@@ -36,7 +36,7 @@ describe('an outage of the store', () => {
     connection$.next(connected);
     expect(outage.error()).toBeUndefined();
     connection$.next({ kind: 'suspended', since: clock.wall(), lastError: new Error('reset') });
-    await clock.advance(1_000);
+    await clock.advance(3_000);
     expect(warnings).toHaveLength(2);
   });
 
@@ -45,7 +45,7 @@ describe('an outage of the store', () => {
     let isAway = false;
     outage.whenAway(() => (isAway = true));
     connection$.next({ kind: 'suspended', since: clock.wall(), lastError: new Error('reset') });
-    await clock.advance(900);
+    await clock.advance(2_900);
     connection$.next(connected);
     await clock.advance(10_000);
     expect({ isAway, warnings }).toEqual({ isAway: false, warnings: [] });

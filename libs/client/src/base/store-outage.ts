@@ -11,8 +11,10 @@ export interface OutageSources {
   readonly warn: (warning: ConnectionWarning) => void;
 }
 
-/** A connection that is back sooner than this is no outage: another member took over. */
+/** A first connection that succeeds this soon after a failed round of attempts is no outage. */
 const graceMs = 1_000;
+/** After a lost connection no other member has failed yet, and many clients may be waiting for their TLS handshakes. */
+const reconnectGraceMs = 3_000;
 
 /**
  * Tracks whether any member can be reached, and explains it in words for people. It warns of each outage
@@ -57,18 +59,18 @@ export class StoreOutage {
   }
 
   private onState(state: ConnectionState): void {
-    if (state.kind === 'suspended') this.begin(state.since, state.lastError);
+    if (state.kind === 'suspended') this.begin(state.since, state.lastError, reconnectGraceMs);
     // During the very first attempt there is no error yet, so nothing is known about the store.
     else if (state.kind === 'connecting' && state.lastError !== undefined)
-      this.begin(this.since ?? this.sources.clock.wall(), state.lastError);
+      this.begin(this.since ?? this.sources.clock.wall(), state.lastError, graceMs);
     else if (state.kind !== 'connecting') this.end();
   }
 
-  private begin(since: number, error: Error): void {
+  private begin(since: number, error: Error, delayMs: number): void {
     this.lastError = error;
     if (this.since !== undefined) return;
     this.since = since;
-    this.timer = this.sources.clock.setTimer(graceMs, () => this.tell());
+    this.timer = this.sources.clock.setTimer(delayMs, () => this.tell());
   }
 
   private end(): void {
