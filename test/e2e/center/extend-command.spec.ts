@@ -41,4 +41,9 @@ it('conclave config instances names the base whose release an instance has rejec
   const listed = async () => String((await fixture.config('instances')).stdout);
   await expect.poll(listed).toContain('main 1 (rejected because of shop/common 2');
   expect(await listed()).not.toContain('runs 1');
+  await fixture.config('set', 'shop/main', 'port=2');
+  await fixture.config('release', 'shop/main');
+  await expect
+    .poll(listed)
+    .toMatch(/main 2 \(rejected because of (?=[^;]*shop\/main 2)(?=[^;]*shop\/common 2).*runs 1/);
 });

@@ -95,6 +95,7 @@ async function warnOfRejectedLogins(
 }
 
 function runningText({
+  app,
   namespace,
   release,
   state,
@@ -104,11 +105,11 @@ function runningText({
   outcome,
   overridden = [],
   extends: bases = [],
+  causes = [],
 }: InstanceNamespace): string {
-  const rejectedBases = bases
-    .filter((base) => base.state === 'rejected')
-    .map((base) => `${refText(base)} ${base.release}`);
-  const cause = rejectedBases.length === 0 ? '' : ` because of ${rejectedBases.join(' and ')}`;
+  const involvesBase = causes.some((each) => each.app !== app || each.namespace !== namespace);
+  const releases = causes.map((each) => `${refText(each)} ${each.release}`).join(' and ');
+  const cause = state === 'rejected' && involvesBase ? ` because of ${releases}` : '';
   const notes = [
     ...(state === 'applied' ? [] : [state + cause]),
     ...(outcome === undefined || outcome.state === 'working' ? [] : [outcome.state.replace('-', ' ')]),

@@ -15,18 +15,18 @@ export function ReleaseChips({
 }) {
   const { say } = useTexts();
   return namespaces.map((running) => {
-    const { app, namespace, release, state, error, trial } = running;
+    const { app, namespace, release, state, error, trial, causes = [] } = running;
     const lacksBase = state === 'applied' && error !== undefined;
     const awaitsRestart = state === 'applied' && running.awaitsRestart !== undefined;
     const kept =
       running.keptRelease === undefined || running.keptRelease === release
         ? ''
         : say('comma') + say('stillRuns', { number: running.keptRelease });
-    const bases = (running.extends ?? [])
-      .filter((base) => base.state === 'rejected')
-      .map((base) => `${base.app} / ${base.namespace} ${base.release}`);
-    const cause =
-      bases.length === 0 ? '' : ` ${say('becauseOf', { releases: bases.join(say('listSeparator')) })}`;
+    const involvesBase = causes.some((each) => each.app !== app || each.namespace !== namespace);
+    const releases = causes.map((each) => `${each.app} / ${each.namespace} ${each.release}`);
+    const cause = involvesBase
+      ? ` ${say('becauseOf', { releases: releases.join(say('listSeparator')) })}`
+      : '';
     const word = lacksBase
       ? say('lacksBase')
       : state === 'rejected'
