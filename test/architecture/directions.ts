@@ -25,6 +25,7 @@ const configPackages = [protocol, model, 'rxjs', 'node:crypto', 'node:os', buffe
 
 /** The folders of `config/` follow a release. Each may import from those before it, and types count as imports. */
 const configDirections: readonly Direction[] = [
+  'values',
   'model',
   'receiving',
   'admitting',
@@ -36,7 +37,7 @@ const configDirections: readonly Direction[] = [
   .map((folder, at, all) => ({
     folder,
     mayImport: [...configBase, ...all.slice(0, at)],
-    packages: configPackages,
+    packages: at === 0 ? [model, buffer, 'node:util'] : configPackages,
   }));
 
 /** Each folder of the SDK may import from the folders above it in this list. */

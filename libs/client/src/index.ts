@@ -123,7 +123,9 @@ export {
   type ConfigClassRef,
   type ConfigPropertyOptions,
   type ConfigValidation,
+  type SchemaClassDefinition,
 } from './config/model/config-class.js';
+export { type StandardSchema } from './config/model/standard-schema.js';
 export { type ConfigIdentity, type ConfigOptions, type StartMode } from './config/model/config-options.js';
 export { type ConfigChange, type ConfigRef } from './config/serving/config-ref.js';
 export { type ConfigValidator, type ValidationContext } from './config/model/config-validator.js';

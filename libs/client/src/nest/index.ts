@@ -6,7 +6,7 @@ export {
   OnConfigChange,
   type OnConfigChangeOptions,
 } from './config/on-config-change.js';
-export { type StandardSchema } from './config/standard-schema.js';
+export { type StandardSchema } from '../config/model/standard-schema.js';
 export { ConclaveHealthIndicator, type HealthOptions } from './health/health-indicator.js';
 export { type HealthDetails, type HealthStatus } from './health/judge-health.js';
 export { type HealthResult } from './health/terminus-result.js';

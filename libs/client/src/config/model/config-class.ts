@@ -1,6 +1,8 @@
 import { type ConfigTree, type ConfigValue, type DeclaredKey } from '@conclave/config-model';
 import { InvalidArgumentError } from '../../base/errors.js';
 import { namesOf, processOptionWarnings } from '../../base/unknown-options.js';
+import { declareInputs } from '../values/converted-values.js';
+import { applySchema, schemaInputs, type StandardSchema } from './standard-schema.js';
 
 /** Says where the values of a class are stored, and what happens to invalid ones. */
 export interface ConfigClassOptions {
@@ -59,6 +61,16 @@ export interface ConfigClassDefinition<C extends object> extends ConfigClassOpti
   readonly validate: (values: ConfigTree) => ConfigValidation<C>;
 }
 
+export interface SchemaClassDefinition<C extends object> extends Omit<ConfigClassDefinition<C>, 'validate'> {
+  /**
+   * A synchronous Standard Schema (Zod, Valibot, ArkType), instead of `validate`. It receives the properties by name,
+   * and its output is the value.
+   */
+  readonly schema: StandardSchema & {
+    readonly '~standard': { readonly types?: { readonly output: C } | undefined };
+  };
+}
+
 /** A class whose properties are read from a namespace. */
 export interface ConfigClassRef<C extends object> {
   new (): C;
@@ -79,29 +91,61 @@ export const keyNames = namesOf<Omit<ConfigPropertyOptions, 'path'>>()({
   parse: true,
   restartOnly: true,
 });
-const definitionNames = namesOf<ConfigClassDefinition<object>>()({
+const definitionNames = namesOf<ConfigClassDefinition<object> & SchemaClassDefinition<object>>()({
   ...classNames,
   name: true,
   properties: { '*': { ...keyNames, path: true } },
   declare: true,
   validate: true,
+  schema: true,
 });
 
 /**
- * Makes a config class from a plain description and a validating function, for use with any schema library.
- * `client.config.ref` reads it.
+ * Creates a config class from a plain description, with a `schema` or a `validate` function. `client.config.ref`
+ * reads it.
  *
- * @throws InvalidArgumentError when it has both a namespace and keys, or neither.
+ * @throws InvalidArgumentError when it has both a namespace and keys or neither, or has no way to validate.
  */
-export function configClass<C extends object>(options: ConfigClassDefinition<C>): ConfigClassRef<C> {
+export function configClass<C extends object>(
+  options: ConfigClassDefinition<C> | SchemaClassDefinition<C>,
+): ConfigClassRef<C> {
   processOptionWarnings.check(`configClass(${options.name})`, options, definitionNames);
   if ((options.namespace === undefined) === (options.keys === undefined)) {
     throw new InvalidArgumentError(`the config class ${options.name}: set either namespace or keys`);
   }
   const made = class {};
   Object.defineProperty(made, 'name', { value: options.name });
-  Object.defineProperty(made, definition, { value: options });
+  Object.defineProperty(made, definition, { value: withValidation(options) });
   return made as unknown as ConfigClassRef<C>;
+}
+
+function withValidation<C extends object>(
+  options: ConfigClassDefinition<C> | SchemaClassDefinition<C>,
+): ConfigClassDefinition<C> {
+  const { name, properties, schema, validate } = options as typeof options &
+    Partial<ConfigClassDefinition<C> & SchemaClassDefinition<C>>;
+  if (validate !== undefined) {
+    if (schema !== undefined)
+      processOptionWarnings.report(
+        `configClass(${name})`,
+        'schema',
+        () => "'validate' takes precedence, so remove one of them",
+      );
+    return options as ConfigClassDefinition<C>;
+  }
+  if (schema?.['~standard'] === undefined)
+    throw new InvalidArgumentError(
+      `the config class ${name}: pass a validate function, or a schema that implements Standard Schema, such as one of Zod 3.24 or later`,
+    );
+  const bySchema = (values: ConfigTree): ConfigValidation<C> => {
+    const result = applySchema(schema, values, { name, pathOf: (property) => properties?.[property]?.path });
+    if ('violations' in result) return result;
+    if (typeof result.value !== 'object' || result.value === null)
+      return { violations: [`the schema of ${name} must return an object`] };
+    declareInputs(result.value, schemaInputs(schema));
+    return { value: result.value as C };
+  };
+  return { ...options, validate: bySchema };
 }
 
 /**

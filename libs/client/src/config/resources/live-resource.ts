@@ -5,11 +5,12 @@ import { durationMs } from '../../base/duration.js';
 import { ClosedError, InvalidArgumentError, UnavailableError } from '../../base/errors.js';
 import { type Clock, type Timer } from '../../base/runtime.js';
 import { type HandlerRecord } from '../serving/change-handler.js';
-import { type ConfigRef, keysThatDiffer } from '../serving/config-ref.js';
+import { type ConfigRef } from '../serving/config-ref.js';
 import { type Ticket } from '../serving/namespace-outcomes.js';
 import { type Generation } from './generation.js';
 import { type OpenObject, ResourceBuilder } from './resource-builder.js';
 import { type BuildContext, type HeldResource, type Resource, type ResourceOptions } from './resource.js';
+import { changedInputs, keysThatDiffer, valuesDiffer } from '../values/converted-values.js';
 
 export interface ResourceContext {
   readonly clock: Clock;
@@ -105,12 +106,16 @@ export class LiveResource<C extends object, T> implements Resource<T> {
 
   /** True when an object from one of these values would not do for the other. */
   differs(one: Readonly<C>, other: Readonly<C>): boolean {
-    return this.changedKeys(one, other).length > 0;
+    return valuesDiffer(one, other, this.options.keys);
   }
 
-  changedKeys(one: Readonly<C>, other: Readonly<C>): readonly (keyof C)[] {
-    const keys: readonly (keyof C)[] | undefined = this.options.keys;
-    return keysThatDiffer(one, other).filter((key) => keys?.includes(key) ?? true);
+  /** A property can be derived from others, and is then as outdated as any input that has changed. */
+  changedKeys(one: Readonly<C>, other: Readonly<C>): readonly PropertyKey[] {
+    if (!this.differs(one, other)) return [];
+    const inputs: readonly PropertyKey[] = changedInputs(one, other);
+    const keys =
+      this.options.keys?.filter((key) => valuesDiffer(one, other, [key])) ?? keysThatDiffer(one, other);
+    return keys.length > 0 && keys.every((key) => inputs.includes(key)) ? keys : [...keys, ...inputs];
   }
 
   /** Builds and verifies an object that nothing uses. Rejects with the error of that build. */

@@ -2,6 +2,7 @@ import { abortable, settledWithin } from '../../base/cancellation.js';
 import { type Clock } from '../../base/runtime.js';
 import { Generation } from './generation.js';
 import { type BuildContext, type ResourceOptions } from './resource.js';
+import { writableCopy } from '../values/writable-copy.js';
 
 export interface BuilderContext {
   readonly clock: Clock;
@@ -116,7 +117,8 @@ export class ResourceBuilder<C extends object, T> {
     const object: OpenObject<C> = { config, state: 'open' };
     this.objects.set(object, object);
     try {
-      const generation = new Generation<C, T>(config, await this.options.create(config, context), {
+      const created = await this.options.create(writableCopy(config), context);
+      const generation = new Generation<C, T>(config, created, {
         clock,
         dispose: (value) => this.options.dispose(value),
         onOverdue: (holds) =>

@@ -12,7 +12,10 @@ export interface ResourceOptions<C extends object, T> {
   readonly name: string;
   /** The properties that it is built from. Default: all. */
   readonly keys?: readonly (keyof C & string)[];
-  /** Builds an object. If it throws, it must leave nothing open. No other build begins until it and `verify` have ended. */
+  /**
+   * Builds an object from its own copy of the values, which a driver may change. If it throws, it must leave nothing
+   * open. No other build begins until it and `verify` have ended.
+   */
   readonly create: (config: Readonly<C>, context: BuildContext) => T | Promise<T>;
   /** Tests a new object, such as by a query. It fails by throwing or by returning false. Default: no test. */
   readonly verify?: (value: T, context: BuildContext) => unknown;

@@ -70,7 +70,7 @@ export class Resources {
   /** Whether objects with an earlier value of a path are open. Undefined when no resource is built from the path. */
   stateOf(namespace: string, path: string): RotatedPath['state'] | undefined {
     const users = this.of(namespace).filter((entry) => isTouched(pathsOf(entry), path));
-    const stale = users.flatMap((entry) => {
+    const stale = this.of(namespace).flatMap((entry) => {
       const { resource } = entry;
       const isStale = (config: object): boolean =>
         isTouched(pathsOf(entry, resource.changedKeys(config, resource.ref.value)), path);

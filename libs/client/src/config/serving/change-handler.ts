@@ -2,8 +2,9 @@ import { type Subscription } from 'rxjs';
 import { type Duration, durationMs } from '../../base/duration.js';
 import { InvalidArgumentError } from '../../base/errors.js';
 import { type Clock, type Timer } from '../../base/runtime.js';
-import { type ConfigChange, type ConfigRef, keysThatDiffer } from './config-ref.js';
+import { type ConfigChange, type ConfigRef } from './config-ref.js';
 import { type HandlerResult, type Receiver, type Ticket } from './namespace-outcomes.js';
+import { keysThatDiffer, valuesDiffer } from '../values/converted-values.js';
 
 export type ConfigChangeHandler<C> = (change: ConfigChange<C>) => void | Promise<void>;
 
@@ -84,6 +85,12 @@ export class ChangeHandler<C extends object> {
     this.subscription = ref.changes$.subscribe((change) => this.onChange(change));
   }
 
+  /** Adds the changes that happened before this handler existed. Call it right after the constructor. */
+  catchUp(changes: readonly ConfigChange<C>[]): void {
+    this.seen = changes[0]?.previous ?? this.seen;
+    for (const change of changes) this.onChange(change);
+  }
+
   /** Allows calls from now on. */
   start(): void {
     if (this.phase !== 'held') return;
@@ -107,8 +114,12 @@ export class ChangeHandler<C extends object> {
   }
 
   private onChange(change: ConfigChange<C>): void {
-    const earlier = this.options.concurrency === 'all' ? [] : this.dropWaiting();
-    const own = this.isAsked(change.changedKeys) ? [this.context.record.open(false)] : [];
+    const { previous, current } = change;
+    const isCombined = this.options.concurrency !== 'all';
+    // A starting provider may have read the value that this change rolls back, so the two must not cancel out.
+    if (this.phase === 'held' && isCombined && !this.differs(this.seen, current)) this.seen = previous;
+    const earlier = isCombined ? this.dropWaiting() : [];
+    const own = this.differs(previous, current) ? [this.context.record.open(false)] : [];
     this.waiting.push({ change, tickets: [...earlier, ...own] });
     if (this.phase === 'started') this.due();
   }
@@ -117,9 +128,8 @@ export class ChangeHandler<C extends object> {
     return this.waiting.splice(0).flatMap(({ tickets }) => tickets);
   }
 
-  private isAsked(changedKeys: readonly (keyof C)[]): boolean {
-    const keys: readonly (keyof C)[] | undefined = this.options.keys;
-    return changedKeys.some((key) => keys === undefined || keys.includes(key));
+  private differs(one: Readonly<C>, other: Readonly<C>): boolean {
+    return valuesDiffer(one, other, this.options.keys);
   }
 
   private due(): void {
@@ -176,7 +186,8 @@ export class ChangeHandler<C extends object> {
       const previous = this.seen;
       this.seen = change.current;
       const changedKeys = keysThatDiffer(previous, change.current);
-      if (this.isAsked(changedKeys)) return { change: { ...change, previous, changedKeys }, tickets };
+      if (this.differs(previous, change.current))
+        return { change: { ...change, previous, changedKeys }, tickets };
       this.context.record.settle(tickets, 'skipped');
     }
     return undefined;

@@ -28,6 +28,8 @@ import {
   maskedIfDerived,
   variableSecrets,
 } from '../model/variable-secrets.js';
+import { recordConversion } from '../values/converted-values.js';
+import { type Fingerprint, fingerprintOf } from '../values/fingerprint.js';
 
 /** A shorter secret occurs in unrelated messages by coincidence. */
 const distinctiveLength = 8;
@@ -167,9 +169,16 @@ function evaluateWith<C extends object>(
     overridden: overriddenPaths(view),
     own: (path) => surroundings.moduleValue(path, view.namespace),
   };
+  const inputs = new Map<string, Fingerprint>(
+    Object.keys(values).map((name) => [name, fingerprintOf(view.tree[name])]),
+  );
+  const parsed = new Map<unknown, string>();
   for (const [property, options] of Object.entries(definition.properties ?? {})) {
     try {
-      const value = propertyValue(options.path ?? property, options, sources);
+      const raw = rawValue(options.path ?? property, sources);
+      inputs.set(property, fingerprintOf(raw));
+      const value = propertyValue(raw, options);
+      if (options.parse !== undefined) parsed.set(value, property);
       if (value !== undefined) values[property] = value as ConfigValue;
     } catch (error) {
       violations.push(`${property}: ${messageOf(error)}`);
@@ -177,20 +186,27 @@ function evaluateWith<C extends object>(
   }
   if (violations.length > 0) return { violations };
   try {
-    return definition.validate(values);
+    const result = definition.validate(values);
+    // Without type checks, an application can also return a primitive.
+    if (!('violations' in result) && Object(result.value) === result.value)
+      recordConversion(result.value, { owner: definition, inputs, parsed });
+    return result;
   } catch (error) {
     return { violations: [messageOf(error)] };
   }
 }
 
 /**
- * Finds the value of one property. The order is: override file, environment, store or cache, module values,
- * default. Objects are merged member by member over all sources. Of other values the first one counts. The
- * result of a `parse` function is not merged.
+ * Finds the input of one property. The order is: override file, environment, store or cache, module values. Objects
+ * are merged member by member over all sources. For other values, the first source takes precedence.
  */
-function propertyValue(path: string, options: ConfigPropertyOptions, sources: ValueSources): unknown {
+function rawValue(path: string, sources: ValueSources): ConfigValue | undefined {
   const stored = documentValue(sources.document, path);
-  const raw = stored === undefined || isTree(stored) ? merge(ownValue(path, sources), stored) : stored;
+  return stored === undefined || isTree(stored) ? merge(ownValue(path, sources), stored) : stored;
+}
+
+/** The result of a `parse` function is not merged with the default. */
+function propertyValue(raw: ConfigValue | undefined, options: ConfigPropertyOptions): unknown {
   if (raw === undefined) return options.default;
   return options.parse === undefined
     ? merge(options.default as ConfigValue | undefined, raw)

@@ -1,4 +1,3 @@
-import { type ConfigValue, sameValue } from '@conclave/config-model';
 import { defer, distinctUntilChanged, map, type Observable, startWith, Subject } from 'rxjs';
 import { type Revision } from '../../base/entry.js';
 import { heldWhileSubscribed, type Holder } from '../../base/process-hold.js';
@@ -6,6 +5,8 @@ import { type BatchCause } from '../../watch/revision-batch.js';
 import { environmentPaths, evaluateEffective, frozenValue, type ValueFallbacks } from './class-values.js';
 import { type ConfigClassDefinition } from '../model/config-class.js';
 import { type ConfigFreshness, type DocumentView } from '../model/document-view.js';
+import { fingerprintOfPart, keysThatDiffer, valuesDiffer } from '../values/converted-values.js';
+import { isSameFingerprint } from '../values/fingerprint.js';
 
 export interface ConfigChange<C> {
   readonly previous: Readonly<C>;
@@ -31,7 +32,8 @@ export interface ConfigRef<C> {
   readonly changes$: Observable<ConfigChange<C>>;
   /**
    * Selects a part of the value. Emits the current part on subscription, then every different one. By default
-   * two parts are the same when their content is.
+   * two parts are equal when their content and order are. Hidden content, such as a private field, is compared by the
+   * values from which it was converted.
    */
   select<U>(pick: (current: Readonly<C>) => U, equals?: (a: U, b: U) => boolean): Observable<U>;
 }
@@ -77,7 +79,7 @@ export class LiveConfigRef<C extends object> implements ConfigRef<C> {
     return this.source.freshness();
   }
 
-  select<U>(pick: (current: Readonly<C>) => U, equals: (a: U, b: U) => boolean = saysTheSame): Observable<U> {
+  select<U>(pick: (current: Readonly<C>) => U, equals?: (a: U, b: U) => boolean): Observable<U> {
     // `defer` reads the current value at the moment of the subscription.
     const current$ = defer(() =>
       this.changes.pipe(
@@ -85,7 +87,13 @@ export class LiveConfigRef<C extends object> implements ConfigRef<C> {
         startWith(this.current),
       ),
     );
-    return heldWhileSubscribed(this.surroundings, current$).pipe(map(pick), distinctUntilChanged(equals));
+    const held$ = heldWhileSubscribed(this.surroundings, current$);
+    if (equals !== undefined) return held$.pipe(map(pick), distinctUntilChanged(equals));
+    return held$.pipe(
+      map((value) => ({ value, part: pick(value) })),
+      distinctUntilChanged(isSameFingerprint, ({ value, part }) => fingerprintOfPart(value, part, pick)),
+      map(({ part }) => part),
+    );
   }
 
   /**
@@ -101,9 +109,9 @@ export class LiveConfigRef<C extends object> implements ConfigRef<C> {
     this.source.judge(undefined);
     const previous = this.current;
     const current = frozenValue(result.value);
-    const changedKeys = keysThatDiffer(previous, current);
     this.at = view.revision;
-    if (changedKeys.length === 0) return undefined;
+    if (!valuesDiffer(previous, current)) return undefined;
+    const changedKeys = keysThatDiffer(previous, current);
     this.current = current;
     const change: ConfigChange<C> = { previous, current, changedKeys, revision: view.revision, cause };
     return () => this.changes.next(change);
@@ -157,18 +165,4 @@ export function rejectionOf(refs: readonly LiveConfigRef<object>[], view: Docume
     return violations.length === 0 ? [] : [`${ref.name}: ${violations.join('; ')}`];
   });
   return reasons.length === 0 ? undefined : reasons.join('; ');
-}
-
-/** The keys whose values differ in content. */
-export function keysThatDiffer<C extends object>(a: Readonly<C>, b: Readonly<C>): (keyof C)[] {
-  const keys = new Set([...Object.keys(a), ...Object.keys(b)]) as Set<string & keyof C>;
-  return [...keys].filter((key) => !saysTheSame(a[key], b[key]));
-}
-
-/** Compares plain values by content, and other objects by identity. */
-function saysTheSame(a: unknown, b: unknown): boolean {
-  if (Object.is(a, b)) return true;
-  if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false;
-  if (Object.getPrototypeOf(a) !== Object.getPrototypeOf(b)) return false;
-  return sameValue(a as ConfigValue, b as ConfigValue);
 }

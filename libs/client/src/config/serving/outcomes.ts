@@ -7,6 +7,7 @@ import { HealthVerdict } from './health-verdict.js';
 import { type Evidence, jobFailureOf, NamespaceOutcomes } from './namespace-outcomes.js';
 import { type WithheldPath } from './startup-values.js';
 import { changedPaths } from './view-changes.js';
+import { reorderedPaths } from '../values/reordered-paths.js';
 
 export interface OutcomeDependencies {
   readonly clock: Clock;
@@ -117,12 +118,14 @@ export class Outcomes {
     const [was, is] = [effective(name, before), effective(name, view)];
     const [paths, isUsed] = [changedPaths(was, is), useOf(name, view)];
     onValues?.({ name, before, after: view, documents, paths, isUsed });
-    if (effect === 'changed' || paths.some(isUsed)) {
+    if (effect === 'changed' || paths.some(isUsed) || reorderedPaths(was.tree, is.tree).some(isUsed)) {
       for (const { health } of this.all()) health.supersede();
       for (const document of documents.length === 0 ? [name] : documents) this.retest(outcomes.of(document));
       return;
     }
-    const isUnused = (was === before && is === view) || !changedPaths(before, view).some(isUsed);
+    const isUnused =
+      (was === before && is === view) ||
+      ![...changedPaths(before, view), ...reorderedPaths(before.tree, view.tree)].some(isUsed);
     for (const document of documents) outcomes.of(document).isUnused = isUnused;
   }
 

@@ -5,9 +5,12 @@ import { type DocumentView } from '../model/document-view.js';
 import { deepFrozen, documentsOf, inputsOf } from '../receiving/effective-document.js';
 import { isTouched } from './environment-layer.js';
 import { supervisedIn } from '../model/supervised.js';
+import { reorderedPaths } from '../values/reordered-paths.js';
 
 interface Rule {
   readonly covers: (path: string, view: DocumentView) => boolean;
+  /** True if the paths become variables, which have no order. */
+  readonly isFlat?: true;
   /** Undefined until the application has received a document. */
   startup: DocumentView | undefined;
 }
@@ -105,8 +108,13 @@ export class StartupValues {
     const rules = this.rulesOf(name);
     if (rules.length === 0) return [];
     const before = buildBefore();
+    const moved = new Set(rules.flatMap((rule) => movedPaths(rule, before, after)));
     return pathsOf([before, after])
-      .filter((path) => differs(path, before, after) && rules.some(({ covers }) => covers(path, after)))
+      .filter(
+        (path) =>
+          moved.has(path) ||
+          (differs(path, before, after) && rules.some(({ covers }) => covers(path, after))),
+      )
       .map(plainPath);
   }
 
@@ -119,6 +127,9 @@ export class StartupValues {
       const startup = rules.find(({ covers }) => covers(path, view))?.startup;
       if (startup !== undefined && differs(path, startup, view)) found.set(path, startup);
     }
+    for (const rule of rules)
+      for (const path of movedPaths(rule, rule.startup, view))
+        found.set(path, found.get(path) ?? rule.startup!);
     return found;
   }
 
@@ -141,12 +152,14 @@ export class StartupValues {
     if (preloaded?.namespaces.includes(name) === true)
       rules.push({
         covers: (path, view) => preloaded.covers(name, path) && !isLive(path, view),
+        isFlat: true,
         startup: preloaded.startupView(name),
       });
     const supervised = supervisedIn(environment);
     if (supervised?.namespaces.includes(name) === true && supervised.env === env)
       rules.push({
         covers: (path, view) => supervised.covers(path) && !isLive(path, view),
+        isFlat: true,
         startup: this.seeds.get(name),
       });
     if (restartOnly.length > 0)
@@ -183,6 +196,20 @@ function differs(path: string, a: DocumentView | undefined, b: DocumentView): bo
   return !sameValue(a?.values.get(path) ?? null, b.values.get(path) ?? null);
 }
 
+/** The leaves of reordered maps that are restart-only as a whole. */
+function movedPaths(
+  { covers, isFlat }: Rule,
+  before: DocumentView | undefined,
+  after: DocumentView,
+): readonly string[] {
+  if (isFlat === true || before === undefined) return [];
+  const maps = reorderedPaths(before.tree, after.tree).filter((map) => covers(map, after));
+  return maps.flatMap((map) => {
+    const leaves = [...before.values.keys()].filter((path) => isTouched([map], path));
+    return leaves.every((path) => covers(path, after)) ? leaves : [];
+  });
+}
+
 function withValuesOf(sources: ReadonlyMap<string, DocumentView>, view: DocumentView): DocumentView {
   if (sources.size === 0) return view;
   const [values, origins] = [new Map(view.values), new Map(view.origins)];
@@ -192,7 +219,29 @@ function withValuesOf(sources: ReadonlyMap<string, DocumentView>, view: Document
   }
   if (view.format === 'text')
     return Object.freeze({ ...view, values, origins, text: sources.get('')?.text ?? view.text });
-  return Object.freeze({ ...view, values, origins, tree: deepFrozen(mergeTrees({}, unflatten(values))) });
+  const tree = deepFrozen(mergeTrees({}, unflatten(inStartupOrder(values, sources, view))));
+  return Object.freeze({ ...view, values, origins, tree });
+}
+
+/** Puts each path that the release has removed or moved behind the one that preceded it at startup. */
+function inStartupOrder(
+  values: DocumentView['values'],
+  sources: ReadonlyMap<string, DocumentView>,
+  released: DocumentView,
+): DocumentView['values'] {
+  const ranks = new Map([...values.keys()].map((path, at) => [path, at]));
+  const step = 1 / (values.size + 1);
+  for (const startup of new Set(sources.values())) {
+    const maps = reorderedPaths(startup.tree, released.tree);
+    let rank = -1;
+    for (const path of startup.values.keys()) {
+      const isDisplaced =
+        sources.get(path) === startup && (!released.values.has(path) || isTouched(maps, path));
+      if (isDisplaced) ranks.set(path, rank + step);
+      rank = ranks.get(path) ?? rank;
+    }
+  }
+  return new Map([...values].sort(([a], [b]) => ranks.get(a)! - ranks.get(b)!));
 }
 
 function copyEntry<T>(path: string, from: ReadonlyMap<string, T>, to: Map<string, T>): void {

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { type ConfigClassRef, definitionOf } from '../../config/model/config-class.js';
 import { Declarations } from '../../config/serving/declarations.js';
 import { ConfigClass, ConfigKey, Secret } from './decorators.js';
-import { type StandardSchema } from './standard-schema.js';
+import { type StandardSchema } from '../../config/model/standard-schema.js';
 
 function declared(configClass: ConfigClassRef<object>) {
   const declarations = new Declarations();

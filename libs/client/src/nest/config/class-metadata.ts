@@ -10,7 +10,8 @@ import { InvalidArgumentError } from '../../base/errors.js';
 import { classKeys } from './class-keys.js';
 import { validateDecorated, validatedProperties } from './class-validation.js';
 import { secretsOf } from './secrets.js';
-import { type StandardSchema, validateBySchema } from './standard-schema.js';
+import { type StandardSchema } from '../../config/model/standard-schema.js';
+import { validateBySchema } from './standard-schema.js';
 
 export interface DecoratedClassOptions extends ConfigClassOptions {
   /**

@@ -5,6 +5,8 @@ import { frozenAndDiscreet } from './decorated-value.js';
 import { inDeclaredShape, keepInitializers } from './declared-shape.js';
 import { convertByDeclaration, isInstanceOfClass, type PlainToInstance } from './declared-types.js';
 import { type PropertyError, violationsOf } from './violations.js';
+import { declareInputs } from '../../config/values/converted-values.js';
+import { transformInputs } from './transform-inputs.js';
 
 /** Describes how the values of a decorated class are validated. */
 export interface DecoratedClass {
@@ -78,5 +80,6 @@ export function validateDecorated(decorated: DecoratedClass, values: ConfigTree)
   Object.assign(instance, Object.fromEntries(made));
   const errors = validator().validateSync(instance, { forbidUnknownValues: false });
   if (errors.length > 0) return { violations: violationsOf(errors, decorated.paths) };
+  declareInputs(instance, transformInputs(instance, plain, plainToInstance));
   return { value: frozenAndDiscreet(instance, parsed) };
 }

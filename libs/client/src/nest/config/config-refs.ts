@@ -1,6 +1,7 @@
 import { type ConfigValue } from '@conclave/config-model';
 import { type ConfigClassRef } from '../../config/model/config-class.js';
-import { type ConfigRef } from '../../config/serving/config-ref.js';
+import { type ConfigChange, type ConfigRef, LiveConfigRef } from '../../config/serving/config-ref.js';
+import { type Lifecycle } from '../module/lifecycle.js';
 
 export interface UsedConfigClass {
   /** The name of the connection. */
@@ -24,8 +25,26 @@ export class ConfigRefs {
   /** How often each method with @OnConfigChange succeeded and failed. */
   readonly handlers = new Map<string, { ok: number; failed: number }>();
 
+  private readonly early = new Map<ConfigRef<object>, ConfigChange<object>[]>();
+
+  constructor(private readonly lifecycle: Pick<Lifecycle, 'onStart'>) {}
+
   add(entry: UsedConfigClass): void {
-    if (this.find(entry.name, entry.configClass) === undefined) this.used.push(entry);
+    if (this.find(entry.name, entry.configClass) !== undefined) return;
+    this.used.push(entry);
+    const { ref } = entry;
+    const changes$: typeof ref.changes$ = ref instanceof LiveConfigRef ? ref.unheldChanges$ : ref.changes$;
+    const recording = changes$.subscribe((change) => this.early.get(ref)?.push(change));
+    this.early.set(ref, []);
+    this.lifecycle.onStart(() => {
+      recording.unsubscribe();
+      this.early.delete(ref);
+    });
+  }
+
+  /** Constructors can read a ref long before their handlers are bound. Empty once the application has started. */
+  changesDuringStartup(ref: ConfigRef<object>): readonly ConfigChange<object>[] {
+    return this.early.get(ref) ?? [];
   }
 
   find(name: string, configClass: ConfigClassRef<object>): ConfigRef<object> | undefined {

@@ -36,7 +36,8 @@ const optionNames = namesOf<OnConfigChangeOptions>()({ ...choiceNames, ...change
 
 /**
  * Calls the method when the values of a config class have changed: once for each release, after the
- * application has started, one call at a time. A release is in progress until the call has ended. If it throws or
+ * application has started, one call at a time. That includes a release that arrived during startup.
+ * A release is in progress until the call has ended. If it throws or
  * hangs, the release has failed on this instance, until a later call succeeds. Errors are logged and counted.
  * No call begins after the object was told to be destroyed. Shutdown waits for a running call, as long as
  * `shutdown.drain` says.
@@ -79,6 +80,7 @@ function bindHandler(target: FeatureTarget, { configClass, options }: Handled): 
     (change) => call(target, configClass, change),
     options,
   );
+  handler.catchUp(connections.configs.changesDuringStartup(ref));
   let stopped: Promise<void> | undefined;
   const stop = (): Promise<void> => (stopped ??= settledWithin(clock, drainMsOf(settings), handler.stop()));
   connections.lifecycle.onStart(() => handler.start());

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { FakeCenter } from '../../config/testing/fake-center.js';
 import { ConfigClass, ConfigKey, Secret } from './decorators.js';
-import { type StandardSchema } from './standard-schema.js';
+import { type StandardSchema } from '../../config/model/standard-schema.js';
 
 /**
  * A schema as a library would make it. `max` is an integer up to 10, or text of one. A key that is too short

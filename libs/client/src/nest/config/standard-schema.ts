@@ -4,24 +4,8 @@ import { overInitializers } from './declared-shape.js';
 import { frozenAndDiscreet } from './decorated-value.js';
 import { secretsOf } from './secrets.js';
 import { withoutSecret } from './violations.js';
-
-interface Issue {
-  readonly message: string;
-  readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
-}
-
-type Result =
-  | { readonly value: unknown; readonly issues?: undefined }
-  | { readonly issues: readonly Issue[] };
-
-/** The common interface of schema libraries, https://standardschema.dev, version 1. */
-export interface StandardSchema {
-  readonly '~standard': {
-    readonly version: 1;
-    readonly vendor: string;
-    readonly validate: (value: unknown) => Result | Promise<Result>;
-  };
-}
+import { applySchema, schemaInputs, type StandardSchema } from '../../config/model/standard-schema.js';
+import { declareInputs } from '../../config/values/converted-values.js';
 
 export interface ClassWithSchema {
   readonly configClass: ConfigClassRef<object>;
@@ -35,27 +19,15 @@ export function validateBySchema(
   { configClass, paths, schema }: ClassWithSchema,
   values: ConfigTree,
 ): ConfigValidation<object> {
-  const result = schema['~standard'].validate(overInitializers(configClass, values));
-  if (result instanceof Promise) {
-    result.catch(() => undefined);
-    return { violations: [`the schema of ${configClass.name} is asynchronous; use a synchronous one`] };
-  }
-  if (result.issues !== undefined) {
-    const secrets = secretsOf(configClass.prototype as object);
-    return { violations: result.issues.map((issue) => sentence(issue, paths, secrets, values)) };
-  }
-  return { value: frozenAndDiscreet(Object.assign(new configClass(), result.value), new Set()) };
-}
-
-function sentence(
-  { message, path = [] }: Issue,
-  paths: ReadonlyMap<string, string>,
-  secrets: ReadonlySet<string>,
-  values: ConfigTree,
-): string {
-  const [property, ...below] = path.map((step) => String(typeof step === 'object' ? step.key : step));
-  if (property === undefined) return message;
-  const where = [paths.get(property) ?? property, ...below].join('.');
-  const words = secrets.has(property) ? withoutSecret(message, values[property], 'its schema') : message;
-  return `${where}: ${words}`;
+  const secrets = secretsOf(configClass.prototype as object);
+  const result = applySchema(schema, overInitializers(configClass, values), {
+    name: configClass.name,
+    pathOf: (property) => paths.get(property),
+    redact: (message, property) =>
+      secrets.has(property) ? withoutSecret(message, values[property], 'its schema') : message,
+  });
+  if ('violations' in result) return result;
+  const value = frozenAndDiscreet(Object.assign(new configClass(), result.value), new Set());
+  declareInputs(value, schemaInputs(schema));
+  return { value };
 }

@@ -34,10 +34,10 @@ export class Connections {
   private readonly byName = new Map<string, NamedConnection>();
   private readonly replacements = new Map<string, ReplacedConnection>();
   private readonly named: NamedFeature[] = [];
-  readonly configs = new ConfigRefs();
+  readonly lifecycle = new Lifecycle();
+  readonly configs = new ConfigRefs(this.lifecycle);
   /** The values of the store for ConfigService. Those of the service replace them before a connection starts. */
   values = new LiveValues(false);
-  readonly lifecycle = new Lifecycle();
 
   /** @throws InvalidArgumentError when there is no connection of that name. */
   client(name: string = defaultConnection): ConclaveClient {
