@@ -21,7 +21,7 @@ const grpc = '@conclave/grpc';
 const model = '@conclave/config-model';
 
 const configBase = sdkFolders('base', 'cache', 'kv', 'lease', 'watch');
-const configPackages = [protocol, model, 'rxjs', 'node:crypto', 'node:os', buffer];
+const configPackages = [protocol, model, 'rxjs', 'node:crypto', 'node:os', 'node:util', buffer];
 
 /** The folders of `config/` follow a release. Each may import from those before it, and types count as imports. */
 const configDirections: readonly Direction[] = [
@@ -37,7 +37,7 @@ const configDirections: readonly Direction[] = [
   .map((folder, at, all) => ({
     folder,
     mayImport: [...configBase, ...all.slice(0, at)],
-    packages: at === 0 ? [model, buffer, 'node:util'] : configPackages,
+    packages: configPackages,
   }));
 
 /** Each folder of the SDK may import from the folders above it in this list. */

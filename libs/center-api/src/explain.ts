@@ -38,6 +38,8 @@ export interface ExplainedValue extends SourcedValue {
   readonly expected?: SourcedValue;
   /** Why it has something else. `unused`: the application does not read the key, so it has no value. */
   readonly cause?: 'overridden' | 'restart-needed' | 'rejected' | 'pending' | 'unused';
+  /** Set for a live variable that code has read during startup. `changed`: it had another value then. */
+  readonly startupRead?: 'unchanged' | 'changed';
 }
 
 export interface ExplainedNamespace {
@@ -55,7 +57,7 @@ export interface InstanceExplanation {
 }
 
 /** The instances that have the same value from the same source. */
-export interface KeyVariant extends SourcedValue, Pick<ExplainedValue, 'cause'> {
+export interface KeyVariant extends SourcedValue, Pick<ExplainedValue, 'cause' | 'startupRead'> {
   /** False when they are known to have the current release's value. */
   readonly differs: boolean;
   /** The number of instances, and the names of at most 100. */

@@ -22,6 +22,8 @@ export interface ExtendedNamespace {
   readonly state: 'applied' | 'pending' | 'rejected' | 'unknown';
   /** The release that the instance reported; absent when its SDK does not report this. */
   readonly release?: Int64;
+  /** The inherited paths among those that have changed since they were read during startup. */
+  readonly changedSinceStartup?: readonly string[];
   /** The inherited paths among those that await a restart. */
   readonly awaitsRestart?: readonly string[];
   /** As in {@link InstanceNamespace}. */
@@ -57,6 +59,8 @@ export interface InstanceNamespace {
    * center.
    */
   readonly overridden?: readonly string[];
+  /** Live variables that have changed since code read them during startup; at most 50. */
+  readonly changedSinceStartup?: readonly string[];
   /** Changed paths that keep their startup value until the instance restarts; at most 50. */
   readonly awaitsRestart?: readonly string[];
   /**
@@ -200,6 +204,8 @@ export interface Progress {
   readonly unknown?: number;
   /** The applied instances that keep the startup value of changed paths, and at most 50 of those paths. */
   readonly restartNeeded?: { readonly instances: number; readonly paths: readonly string[] };
+  /** The applied instances whose code has read another value of live variables during startup, and at most 50 of those paths. */
+  readonly changedSinceStartup?: { readonly instances: number; readonly paths: readonly string[] };
   /** The applied instances that override values locally, and at most 50 of those paths. */
   readonly overridden?: { readonly instances: number; readonly paths: readonly string[] };
   /** The paths that resources have followed, newest first; at most 20. */

@@ -140,13 +140,14 @@ function appsOf(groups: readonly PreflightGroup[]): readonly string[] {
 
 /** A result without the names that differ between apps. */
 function anonymous({ build: _, ...group }: PreflightGroup): PreflightGroup {
-  const { violations, restartKeys, uncheckedKeys, resources } = group;
+  const { violations, restartKeys, startupKeys, uncheckedKeys, resources } = group;
   const unnamed = <T>(item: T): T => ({ ...item, namespace: '' });
   return {
     ...group,
     checkedBy: [],
     violations: violations.map(({ message, isNew }) => ({ message, isNew })),
     ...(restartKeys && { restartKeys: restartKeys.map(unnamed) }),
+    ...(startupKeys && { startupKeys: startupKeys.map(unnamed) }),
     ...(uncheckedKeys && { uncheckedKeys: uncheckedKeys.map(unnamed) }),
     ...(resources && { resources: resources.map(unnamed) }),
   };

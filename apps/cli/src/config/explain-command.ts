@@ -68,15 +68,20 @@ function instanceLines({ instance, namespaces }: InstanceExplanation, clock: Wal
 }
 
 function valueRow(value: ExplainedValue): readonly string[] {
-  const { path, cause, expected } = value;
-  const notes = [cause?.replaceAll('-', ' '), expected && `expected ${sourcedText(expected)}`];
+  const { path, expected } = value;
+  const notes = [causeText(value), expected && `expected ${sourcedText(expected)}`];
   return [pathName(path), valueText(value), sourceText(value), notes.filter(Boolean).join('; ')];
+}
+
+function causeText({ cause, startupRead }: Pick<ExplainedValue, 'cause' | 'startupRead'>): string {
+  const read = startupRead === 'changed' ? 'changed since it was read during startup' : 'read during startup';
+  return [cause?.replaceAll('-', ' '), startupRead && read].filter(Boolean).join('; ');
 }
 
 function keyLines({ path, namespaces }: KeyExplanation): readonly string[] {
   return namespaces.flatMap(({ current, variants, omitted = 0, ...name }, at) => {
     const rows = variants.map((variant) => [
-      `${variant.differs ? 'differs' : 'current'}${variant.cause ? ` (${variant.cause.replaceAll('-', ' ')})` : ''}`,
+      `${variant.differs ? 'differs' : 'current'}${causeText(variant) && ` (${causeText(variant)})`}`,
       valueText(variant),
       sourceText(variant),
       namesText(variant.instances, variant.count),

@@ -102,6 +102,7 @@ function runningText({
   keptRelease,
   trial,
   awaitsRestart,
+  changedSinceStartup,
   outcome,
   overridden = [],
   extends: bases = [],
@@ -116,6 +117,9 @@ function runningText({
     ...(outcome === undefined && state === 'applied' ? ['unconfirmed'] : []),
     ...(keptRelease === undefined || keptRelease === release ? [] : [`runs ${keptRelease}`]),
     ...(awaitsRestart === undefined ? [] : [`restart needed for ${awaitsRestart.join(', ')}`]),
+    ...(changedSinceStartup === undefined
+      ? []
+      : [`may need a restart for ${changedSinceStartup.join(', ')}`]),
     ...(overridden.length === 0 ? [] : [`local override of ${namesText(overridden)}`]),
     ...(trial === undefined ? [] : [selectionText(trial)]),
     ...bases.flatMap((base) => (base.outcome?.state === 'failed' ? `${refText(base)}: failed` : [])),

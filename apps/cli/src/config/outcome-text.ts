@@ -23,3 +23,7 @@ export function outcomeDetail({ state, cause, reason }: InstanceOutcome): string
   if (state !== 'failed') return cause && causeText(cause);
   return cause === 'health-check' ? `it failed three health checks in a row (${reason})` : reason;
 }
+
+export function startupReadText(paths: string): string {
+  return `read during startup: ${paths}; code that kept the earlier value needs a restart`;
+}

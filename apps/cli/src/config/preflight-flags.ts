@@ -15,6 +15,7 @@ import { UsageError } from '../exit-codes.js';
 import { type Terminal } from '../terminal.js';
 import { visible } from '../table.js';
 import { counted } from './changes.js';
+import { startupReadText } from './outcome-text.js';
 
 export interface PreflightFlags {
   readonly check?: boolean;
@@ -114,6 +115,7 @@ function groupLines({
   isRequired,
   violations,
   restartKeys,
+  startupKeys,
   uncheckedKeys,
   resources = [],
 }: MergedPreflightGroup): readonly string[] {
@@ -137,6 +139,7 @@ function groupLines({
       : []),
     ...resources.flatMap(resourceLines),
     ...(restartKeys === undefined ? [] : [`    ${restartText(restartKeys)}`]),
+    ...(startupKeys === undefined ? [] : [`    warning: ${startupReadText(pathsText(startupKeys))}`]),
     ...(uncheckedKeys === undefined
       ? []
       : [`    not validated: no config class or validator covers ${pathsText(uncheckedKeys)}`]),
@@ -168,7 +171,9 @@ export function reportPreflight(
 ): void {
   if (preflight === undefined) return;
   const { state, isBlocked, isEnforced } = preflight;
-  const needsRestart = preflight.groups.some(({ restartKeys }) => restartKeys !== undefined);
+  const needsRestart = preflight.groups.some(
+    (group) => (group.restartKeys ?? group.startupKeys) !== undefined,
+  );
   const isSilent = preflight.groups.some(({ reason }) => reason === 'no-response' || reason === 'failed');
   const hasResources = preflight.groups.some(({ resources = [] }) => resources.length > 0);
   const isNotable =

@@ -8,7 +8,7 @@ import {
 import { refText } from '@conclave/config-model';
 import { type Terminal } from '../terminal.js';
 import { awaitedCount, lostDuringWait } from './lost-instances.js';
-import { causeText, outcomeDetail } from './outcome-text.js';
+import { causeText, outcomeDetail, startupReadText } from './outcome-text.js';
 import { rotationsSince } from './rotation-lines.js';
 
 export const pollIntervalMs = 500;
@@ -154,9 +154,10 @@ function totalOf({ applied, pending, rejected, missing = [] }: Progress): number
 
 export function progressLine(progress: Progress): string {
   const { applied, rejected, failed = 0, restarting, unconfirmed, missing } = progress;
-  const { restartNeeded, overridden, notExercised } = progress;
+  const { restartNeeded, changedSinceStartup, overridden, notExercised } = progress;
   const notes = [
     restartNeeded && `restart needed on ${restartNeeded.instances}`,
+    changedSinceStartup && `may need a restart on ${changedSinceStartup.instances}`,
     overridden && `local overrides on ${overridden.instances}`,
     rejected > failed && `${rejected - failed} rejected`,
     failed > 0 && `${failed} failed`,
@@ -208,6 +209,7 @@ export function progressLines(progress: Progress): readonly string[] {
     paths === undefined
       ? []
       : [`  restart needed for ${paths}; \`conclave config instances\` lists the instances`];
+  const read = progress.changedSinceStartup?.paths.join(', ');
   const overridden = progress.overridden?.paths.join(', ');
   const overrides = overridden
     ? [`  local overrides of ${overridden}; \`conclave config explain APP --path PATH\` lists the instances`]
@@ -217,6 +219,9 @@ export function progressLines(progress: Progress): readonly string[] {
     ...laggards,
     ...missingLines(progress),
     ...restart,
+    ...(read === undefined
+      ? []
+      : [`  warning: ${startupReadText(read)}; the instances' logs name the readers`]),
     ...overrides,
     ...outcomeNotes(progress),
   ];

@@ -58,8 +58,8 @@ export function InstanceValues({
 }
 
 /** Instances often leave many keys unread, and those would hide the real differences. */
-function deviates({ cause, expected }: ExplainedValue): boolean {
-  return cause !== 'unused' && (cause !== undefined || expected !== undefined);
+function deviates({ cause, expected, startupRead }: ExplainedValue): boolean {
+  return cause !== 'unused' && (cause !== undefined || expected !== undefined || startupRead === 'changed');
 }
 
 function rowsOf(namespaces: readonly ExplainedNamespace[], filter: string): readonly Row[] {

@@ -15,3 +15,18 @@ export function RestartNote({
     </span>
   );
 }
+
+/** Names the changed live variables that code has read during startup. */
+export function StartupReadNote({
+  paths,
+}: {
+  readonly paths: readonly string[] | undefined;
+}): ReactElement | null {
+  const { say } = useTexts();
+  if (paths === undefined) return null;
+  return (
+    <div style={{ color: 'var(--warn)', marginTop: 6, overflowWrap: 'anywhere' }}>
+      {say('startupReadNote', { paths: [...new Set(paths)].join(say('listSeparator')) })}
+    </div>
+  );
+}

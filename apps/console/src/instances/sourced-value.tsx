@@ -12,7 +12,7 @@ const previewLength = 200;
 /** The text for a code of the API. A later center may send one that has no text here. */
 export function codeText(
   say: Say,
-  group: 'Source' | 'Withheld' | 'Cause' | 'Gap',
+  group: 'Source' | 'Withheld' | 'Cause' | 'Read' | 'Gap',
   code: string,
   name = '',
 ): string {
@@ -42,11 +42,21 @@ export function Value({ value, withheld }: SourcedValue): ReactElement {
   );
 }
 
-export function Cause({ cause }: Pick<ExplainedValue, 'cause'>): ReactElement | null {
+export function Cause({ cause, startupRead }: Pick<ExplainedValue, 'cause' | 'startupRead'>): ReactElement {
   const { say } = useTexts();
-  if (cause === undefined) return null;
   return (
-    <span className={`chip ${cause === 'rejected' ? 'bad' : 'warn'}`}>{codeText(say, 'Cause', cause)}</span>
+    <>
+      {cause && (
+        <span className={`chip ${cause === 'rejected' ? 'bad' : 'warn'}`}>
+          {codeText(say, 'Cause', cause)}
+        </span>
+      )}
+      {startupRead && (
+        <span className={`chip ${startupRead === 'changed' ? 'warn' : ''}`}>
+          {codeText(say, 'Read', startupRead)}
+        </span>
+      )}
+    </>
   );
 }
 

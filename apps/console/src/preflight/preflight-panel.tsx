@@ -17,6 +17,7 @@ import { CommentField } from '../parts/override-field.js';
 import { NameList } from '../parts/review.js';
 import { useTexts } from '../texts/texts.js';
 import { type PreflightQuery } from './use-preflight.js';
+import { StartupReadNote } from '../instances/restart-note.js';
 
 const tones = { passed: 'good', rejected: 'bad', 'partly-checked': 'warn', 'not-checked': 'warn' } as const;
 
@@ -173,6 +174,7 @@ function Group({ group }: { readonly group: MergedPreflightGroup }) {
               : say('preflightRestart', { paths: restartPaths.join(say('listSeparator')) })}
           </span>
         )}
+        <StartupReadNote paths={group.startupKeys?.map(({ path }) => path)} />
         {uncheckedPaths !== undefined && (
           <span style={{ color: 'var(--warn)' }}>
             {say('preflightUnchecked', { paths: uncheckedPaths.join(say('listSeparator')) })}

@@ -14,7 +14,7 @@ import { InstanceStatus } from '../instances/instance-status.js';
 import { byName, keyOf, stateOf } from '../instances/instances-search.js';
 import { OutcomeNote, outcomeTones } from '../instances/outcome-note.js';
 import { displayOf } from '../instances/release-state.js';
-import { RestartNote } from '../instances/restart-note.js';
+import { RestartNote, StartupReadNote } from '../instances/restart-note.js';
 import { isSame, overriddenOf, takenBy } from '../instances/taking.js';
 import { aboutReleases, StatusErrors } from '../overview/status-errors.js';
 import { Author } from '../parts/author.js';
@@ -105,7 +105,7 @@ export function ReleasedPage() {
 
 function HowFar({ progress }: { readonly progress: Progress }) {
   const { say } = useTexts();
-  const { applied, pending, rejected, unknown, restartNeeded, overridden } = progress;
+  const { applied, pending, rejected, unknown, restartNeeded, changedSinceStartup, overridden } = progress;
   const { failed = 0, notExercised, unconfirmed = 0 } = progress;
   const untested = notExercised?.instances ?? 0;
   const outcomes = [
@@ -136,6 +136,11 @@ function HowFar({ progress }: { readonly progress: Progress }) {
           {restartNeeded !== undefined && (
             <span className="chip warn">{say('restartOn', { count: restartNeeded.instances })}</span>
           )}
+          {changedSinceStartup !== undefined && (
+            <span className="chip warn">
+              {say('startupReadOn', { count: changedSinceStartup.instances })}
+            </span>
+          )}
           {overridden !== undefined && (
             <span className="chip warn" title={overridden.paths.join(say('listSeparator'))}>
               {say('explainOverridden', { count: overridden.instances })}
@@ -151,6 +156,7 @@ function HowFar({ progress }: { readonly progress: Progress }) {
           )}
         </div>
         <ProgressBar progress={progress} isLarge />
+        <StartupReadNote paths={changedSinceStartup?.paths} />
       </div>
     </div>
   );

@@ -18,6 +18,7 @@ export type ConfigWarningCode =
   | 'base-unreadable'
   /** A release has changed keys that keep their startup value. */
   | 'restart-needed'
+  | 'changed-since-startup'
   /** A handler of `config.onChange` has thrown. */
   | 'handler-failed'
   /** A resource could not be rebuilt or closed, or was closed while in use. */

@@ -106,6 +106,7 @@ export class ClientConfigs implements Configs {
     attachInternals(this, {
       ...{ startup, outcomes, resources, rotations, handlers: this.handlers },
       cacheCandidate: () => this.reading?.reader.cacheCandidate(),
+      reportStartupReads: () => this.reportStartupReads(),
       peek: (name) => this.peek(name),
     });
     this.reporter = new InstanceReporter(context, {
@@ -146,6 +147,11 @@ export class ClientConfigs implements Configs {
     this.subscriptions.add(this.context.coordinationChanges$.subscribe(report));
     // `conclave run` waits for the row of a client that has joined it, even if that reads nothing.
     if (settings.wiring.link !== undefined) report();
+  }
+
+  private reportStartupReads(): void {
+    for (const { name } of this.reading?.reader.asked ?? []) this.delivery.warnOfStartupReads(name);
+    this.reporter.due();
   }
 
   get identity(): Configs['identity'] {

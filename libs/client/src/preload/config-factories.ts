@@ -1,6 +1,6 @@
 import { createRequire } from 'node:module';
 import { basename } from 'node:path';
-import { types } from 'node:util';
+import { isDeepStrictEqual, types } from 'node:util';
 import { parentPort } from 'node:worker_threads';
 import { type Environment } from '../process/marks.js';
 import {
@@ -29,6 +29,7 @@ export function serveChecks({ files }: SchemaTask): void {
 class FactoryCheck {
   private readonly violations: string[] = [];
   private readonly factories = new Set<(() => unknown) & { readonly KEY: unknown }>();
+  private values: Exports | undefined;
   private schemas = 0;
   private isReusable = true;
 
@@ -49,7 +50,7 @@ class FactoryCheck {
     } catch (error) {
       return { violations: [], failure: (error as Error).message, isReusable: false };
     }
-    return { violations: this.violations, isReusable: this.isReusable };
+    return { violations: this.violations, values: this.values, isReusable: this.isReusable };
   }
 
   /** @throws when the file cannot be used with any variables (rejects). */
@@ -65,7 +66,11 @@ class FactoryCheck {
     const hasBoth = this.isOnlyFile && exported === undefined && hasEvidentSchema(others);
     if (!isNamed || (factories.length > 0 && !hasBoth)) return;
     this.schemas += 1;
-    this.violations.push(...(await schemaIn(others, exported)({ ...process.env }, assignDefaults)));
+    const onValid = (values: Exports): void => {
+      assignDefaults(values);
+      this.values = { ...this.values, ...Object.fromEntries(Object.entries(values).filter(isCopyable)) };
+    };
+    this.violations.push(...(await schemaIn(others, exported)({ ...process.env }, onValid)));
   }
 
   private async load(path: string): Promise<Exports> {
@@ -96,6 +101,15 @@ class FactoryCheck {
 function assignDefaults(values: Exports): void {
   for (const [name, value] of Object.entries(values))
     if (['string', 'number', 'boolean'].includes(typeof value)) process.env[name] ??= String(value);
+}
+
+/** An instance of a class would arrive as a plain object. */
+function isCopyable([, value]: readonly [string, unknown]): boolean {
+  try {
+    return isDeepStrictEqual(structuredClone(value), value);
+  } catch {
+    return false;
+  }
 }
 
 function codeOf(error: unknown): string {

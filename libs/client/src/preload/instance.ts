@@ -81,6 +81,10 @@ export class PreloadedInstance implements Preloaded {
     return this.variables.converted(variable, text);
   }
 
+  defaults(): ReadonlyMap<string, unknown> | undefined {
+    return this.variables.defaults;
+  }
+
   overriddenPaths(name: string, view: DocumentView): readonly string[] {
     return this.variables.overriddenPaths(name, view);
   }

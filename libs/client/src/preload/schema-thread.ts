@@ -21,12 +21,13 @@ export class SchemaThread {
     private readonly files: readonly SchemaFile[],
   ) {}
 
-  readonly check: SchemaCheck = async (variables) => {
+  readonly check: SchemaCheck = async (variables, onValid) => {
     const result = this.queue.then(() => this.run(variables));
     this.queue = result.catch(() => undefined);
-    const { violations, failure } = await result;
+    const { violations, values, failure } = await result;
     if (failure !== undefined)
       throw new InvalidArgumentError(`cannot use the schema ${this.name}: ${failure}`);
+    if (violations.length === 0 && values !== undefined) onValid?.(values);
     return violations;
   };
 

@@ -40,6 +40,8 @@ const rememberedValidations = 32;
  */
 export class Variables {
   readonly naming: ReturnType<typeof variableNaming>;
+  /** What the schema gives the applied variables when a release lacks them. Undefined until it has returned values. */
+  defaults: Map<string, unknown> | undefined;
   private readonly preset: ReadonlySet<string>;
   private applied: ReadonlyMap<string, string> = new Map();
   private views: ReadonlyMap<string, DocumentView> = new Map();
@@ -74,6 +76,9 @@ export class Variables {
         const changed = [...variables.keys()].filter((name) => output[name] !== input[name]);
         const results = new Map(changed.map((name) => [`${name}=${input[name]}`, output[name]]));
         this.conversions = [results, ...this.conversions].slice(0, rememberedValidations);
+        this.defaults ??= new Map();
+        for (const name of this.applied.keys())
+          if (!variables.has(name)) this.defaults.set(name, name in output ? output[name] : input[name]);
       });
     return redactedViolations(recording, { ...all, ...this.secretMark(documents, variables) });
   }

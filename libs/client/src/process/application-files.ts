@@ -27,8 +27,8 @@ function decoded(bytes: Uint8Array): string {
  * The values in `.env`, which ConfigModule uses for variables that are not set. The application reads this file with
  * its own parser, so a malformed one is not ours to reject.
  */
-export function envFileValues(read: ReadFile): Readonly<Record<string, string>> {
-  const text = read('.env') ?? '';
+export function envFileValues(read: ReadFile, path = '.env'): Readonly<Record<string, string>> {
+  const text = read(path) ?? '';
   try {
     return Object.fromEntries(parseEnvFile(text).values);
   } catch {

@@ -78,6 +78,8 @@ export interface VerdictRow {
   readonly validators: number;
   readonly violations: readonly Violation[];
   readonly restartKeys?: readonly RestartKey[];
+  /** The changed live variables that the application has read during startup. Absent for older SDKs. */
+  readonly startupKeys?: readonly RestartKey[];
   /** The changed values that no config class or validator covers. Absent for older SDKs. */
   readonly uncheckedKeys?: readonly RestartKey[];
   readonly resources?: readonly ResourceResult[];
@@ -136,9 +138,10 @@ export function decodeCandidate(text: string): CandidateRow {
 
 export function encodeVerdict(row: VerdictRow): string {
   const restartKeys = row.restartKeys && boundedKeys(row.restartKeys);
+  const startupKeys = row.startupKeys && boundedKeys(row.startupKeys);
   const uncheckedKeys = row.uncheckedKeys && boundedKeys(row.uncheckedKeys);
   const violations = bounded(row.violations);
-  return JSON.stringify({ version: rowVersion, ...row, violations, restartKeys, uncheckedKeys });
+  return JSON.stringify({ version: rowVersion, ...row, violations, restartKeys, startupKeys, uncheckedKeys });
 }
 
 /** @throws ConfigModelError `invalid-row`, `newer-format`. */
@@ -152,12 +155,14 @@ export function decodeVerdict(text: string): VerdictRow {
     return { ...(typeof namespace === 'string' ? { namespace } : {}), message, isNew: isNew !== false };
   });
   const [restartKeys, uncheckedKeys] = [keysOf(row.raw('restartKeys')), keysOf(row.raw('uncheckedKeys'))];
+  const startupKeys = keysOf(row.raw('startupKeys'));
   const resources = resourcesOf(row.raw('resources'));
   return {
     hash: row.string('hash'),
     validators: row.integer('validators'),
     violations: bounded(violations),
     ...(restartKeys && { restartKeys }),
+    ...(startupKeys && { startupKeys }),
     ...(uncheckedKeys && { uncheckedKeys }),
     ...(resources.length > 0 && { resources }),
     ...(row.raw('isProvisional') === true ? { isProvisional: true } : {}),

@@ -24,6 +24,8 @@ export interface ExtendedRelease {
   readonly error?: string;
   /** The inherited paths among those of {@link AppliedRelease.awaitsRestart}. */
   readonly awaitsRestart?: readonly string[];
+  /** The inherited paths among those of {@link AppliedRelease.changedSinceStartup}. */
+  readonly changedSinceStartup?: readonly string[];
   readonly outcome?: InstanceOutcome;
   readonly rotated?: readonly RotatedPath[];
 }
@@ -31,7 +33,7 @@ export interface ExtendedRelease {
 /** The configuration that an instance keeps while it rejects a newer one. */
 export interface KeptRelease extends Omit<
   ExtendedRelease,
-  'error' | 'awaitsRestart' | 'outcome' | 'rotated'
+  'error' | 'awaitsRestart' | 'changedSinceStartup' | 'outcome' | 'rotated'
 > {
   readonly extends?: ReadonlyMap<string, ExtendedRelease>;
 }
@@ -74,6 +76,10 @@ export interface AppliedRelease {
   readonly awaitsRestart?: readonly string[];
   /** Set when a gray release has changed one of those paths, so the instance cannot test it. */
   readonly isGrayWithheld?: true;
+  /** Live variables that code has read during startup without following them. Earlier centers ignore them. */
+  readonly readAtStartup?: readonly string[];
+  /** Those of them whose value has changed since. */
+  readonly changedSinceStartup?: readonly string[];
   /** The values in use that no release provides. A path is in at most one source. */
   readonly local?: readonly LocalSource[];
   readonly held?: readonly HeldRelease[];
@@ -279,7 +285,7 @@ function detailsOf(name: string, applied: ConfigTree): Partial<AppliedRelease> {
     ...(isTree(running) ? { running: { ...releaseOf(name, running), ...extendsOf(running) } } : {}),
     ...(isTexts(causes) ? { causes: causes.filter(isRef) } : {}),
     ...(isTexts(overridden) ? { overridden } : {}),
-    ...awaitedOf(applied),
+    ...pathListsOf(applied, ['awaitsRestart', 'readAtStartup', 'changedSinceStartup']),
     ...sourcesOf(name, applied),
     ...outcomeOf(applied['outcome']),
     ...rotatedOf(applied['rotated']),
@@ -301,11 +307,17 @@ function sourcesOf(name: string, { local, held = null, isPartial }: ConfigTree):
   };
 }
 
-function awaitedOf({ awaitsRestart: paths }: ConfigTree): Pick<AppliedRelease, 'awaitsRestart'> {
-  if (!isTexts(paths) || paths.length === 0) return {};
-  return {
-    awaitsRestart: paths.slice(0, restartLimits.paths).map((path) => path.slice(0, restartLimits.length)),
-  };
+function pathListsOf<Field extends keyof AppliedRelease>(
+  release: ConfigTree,
+  fields: readonly Field[],
+): Partial<Record<Field, readonly string[]>> {
+  const lists: Partial<Record<Field, readonly string[]>> = {};
+  for (const field of fields) {
+    const paths = release[field];
+    if (isTexts(paths) && paths.length > 0)
+      lists[field] = paths.slice(0, restartLimits.paths).map((path) => path.slice(0, restartLimits.length));
+  }
+  return lists;
 }
 
 function extendsOf({ extends: below = null }: ConfigTree): Pick<AppliedRelease, 'extends'> {
@@ -313,7 +325,7 @@ function extendsOf({ extends: below = null }: ConfigTree): Pick<AppliedRelease, 
   if (extended.length === 0) return {};
   const baseOf = (name: string, base: ConfigTree): ExtendedRelease => ({
     ...releaseOf(name, base),
-    ...awaitedOf(base),
+    ...pathListsOf(base, ['awaitsRestart', 'changedSinceStartup']),
     ...outcomeOf(base['outcome']),
     ...rotatedOf(base['rotated']),
   });

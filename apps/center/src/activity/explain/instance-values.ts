@@ -54,6 +54,7 @@ export async function explainNamespace(
       path,
       ...masked(finding, isSecret),
       ...(differs && { expected: masked(expected, isSecret), cause }),
+      ...(reported.startupRead && { startupRead: reported.startupRead }),
     });
   }
   const gaps = gapsOf(all.slice(2), !reportsSources(row), applied.isPartial === true || paths.length > room);

@@ -60,7 +60,9 @@ export async function keyVariants(
         ? isSecret || !isSameFinding(finding, wanted)
         : !isSameFinding(released, wanted);
       const cause = isOverridden ? 'overridden' : differs && causeOf(configurations, name, reported);
-      return [{ ...masked(finding, isSecret), differs, ...(cause && { cause }) }, instances];
+      const { startupRead } = reported;
+      const notes = { ...(cause && { cause }), ...(startupRead && { startupRead }) };
+      return [{ ...masked(finding, isSecret), differs, ...notes }, instances];
     },
   );
   if (unused.size > 0)
@@ -86,8 +88,8 @@ function largestGroups(reports: readonly Report[], name: string, path: string): 
   const groups = new Map<string, Group>();
   for (const { id, row } of reports) {
     const reported = reportedPath(row, row.namespaces.get(name)!, path);
-    const { release, local, isCached, cause } = reported;
-    const key = `${cause} ${isCached} ${JSON.stringify(local)} ${identityOf(release)}`;
+    const { release, local, isCached, cause, startupRead } = reported;
+    const key = `${cause} ${startupRead} ${isCached} ${JSON.stringify(local)} ${identityOf(release)}`;
     const group = groups.get(key);
     if (group === undefined) groups.set(key, { reported, instances: [id.instance] });
     else group.instances.push(id.instance);

@@ -22,6 +22,7 @@ export interface ReportedPath {
   readonly isCached: boolean;
   /** The cause, should the released value differ from the expected one. */
   readonly cause: NonNullable<ExplainedValue['cause']>;
+  readonly startupRead: ExplainedValue['startupRead'];
 }
 
 const unknownRelease: RunningRelease = { ...noRelease, unknown: 'all' };
@@ -55,7 +56,13 @@ export function reportedPath(row: InstanceRow, applied: AppliedRelease, path: st
     local,
     isCached: applied.source === 'cache' && held === undefined,
     cause: applied.source === 'pinned' ? 'overridden' : isStartup ? 'restart-needed' : behind,
+    startupRead: startupReadOf(applied, path),
   };
+}
+
+function startupReadOf(applied: AppliedRelease, path: string): ExplainedValue['startupRead'] {
+  if (applied.changedSinceStartup?.includes(path) === true) return 'changed';
+  return applied.readAtStartup?.includes(path) === true ? 'unchanged' : undefined;
 }
 
 function localValue({ local = [] }: AppliedRelease, path: string): SourcedValue | undefined {

@@ -83,10 +83,11 @@ class Tally {
   private readonly parts = { unknown: 0, failed: 0, restarting: 0, unconfirmed: 0 };
   private readonly untested: string[] = [];
   private readonly awaited: (readonly string[])[] = [];
+  private readonly outdated: (readonly string[])[] = [];
 
   add(taken: TakenRelease): CountedState {
     const { counts, parts } = this;
-    const { outcome, awaitsRestart } = taken;
+    const { outcome, awaitsRestart, changedSinceStartup } = taken;
     const counted = countedState(taken);
     if (counted === 'unknown') {
       parts.unknown += 1;
@@ -98,17 +99,19 @@ class Tally {
     if (counted === 'applied' && outcome === undefined) parts.unconfirmed += 1;
     if (outcome?.state === 'not-exercised') this.untested.push(outcome.cause ?? 'unchecked');
     if (counted === 'applied' && awaitsRestart !== undefined) this.awaited.push(awaitsRestart);
+    if (counted === 'applied' && changedSinceStartup !== undefined) this.outdated.push(changedSinceStartup);
     return counted;
   }
 
   totals(): Omit<Progress, keyof NumberedRelease | 'laggards'> {
-    const { counts, parts, untested, awaited } = this;
+    const { counts, parts, untested, awaited, outdated } = this;
     const notExercised = { instances: untested.length, causes: [...new Set(untested)].sort() };
     return {
       ...counts,
       ...Object.fromEntries(Object.entries(parts).filter(([, count]) => count > 0)),
       ...(untested.length === 0 ? {} : { notExercised }),
       ...(awaited.length === 0 ? {} : { restartNeeded: summaryOf(awaited) }),
+      ...(outdated.length === 0 ? {} : { changedSinceStartup: summaryOf(outdated) }),
     };
   }
 }

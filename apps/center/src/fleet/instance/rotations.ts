@@ -75,7 +75,8 @@ function useOf(report: Report, path: string, { name, inForce }: RotationInputs):
   );
   const mayHave = (paths: readonly string[] = []): boolean =>
     paths.length >= restartLimits.paths || paths.some((each) => overlaps(each, path));
-  if (users.some(({ awaitsRestart }) => mayHave(awaitsRestart))) return 'restart-needed';
+  if (users.some((each) => mayHave(each.awaitsRestart) || mayHave(each.changedSinceStartup)))
+    return 'restart-needed';
   if (users.some(({ overridden }) => mayHave(overridden))) return 'overridden';
   // Another document of the same view can have changed the path since.
   const all = users.map((each) =>

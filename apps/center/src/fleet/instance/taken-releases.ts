@@ -52,7 +52,7 @@ function runningNamespace(
   applied: AppliedRelease,
   inForce: InForceByName,
 ): InstanceNamespace {
-  const { state, release, gray, error, source, overridden, awaitsRestart } = applied;
+  const { state, release, gray, error, source, overridden, awaitsRestart, changedSinceStartup } = applied;
   const expected = expectedFor(inForce.get(name), report);
   const below = extendedNamespaces(report, name, applied, inForce);
   const { app, namespace } = parseRef(name);
@@ -72,6 +72,7 @@ function runningNamespace(
     ...(below.length === 0 ? {} : { extends: below }),
     ...(overridden === undefined ? {} : { overridden }),
     ...(awaitsRestart === undefined ? {} : { awaitsRestart }),
+    ...(changedSinceStartup && { changedSinceStartup }),
     ...trialOf(expected),
   };
 }
@@ -152,6 +153,7 @@ function extendedNamespaces(
       ...outcomeIn(state, running, report, applied.state === 'rejected'),
       release: running.release.toString(),
       ...(running.awaitsRestart === undefined ? {} : { awaitsRestart: running.awaitsRestart }),
+      ...(running.changedSinceStartup && { changedSinceStartup: running.changedSinceStartup }),
       ...trialOf(expected),
     };
   });
@@ -193,6 +195,7 @@ export interface TakenRelease {
   readonly errorOf?: string;
   readonly outcome?: InstanceOutcome;
   readonly awaitsRestart?: readonly string[];
+  readonly changedSinceStartup?: readonly string[];
   /** The trial whose draft the instance runs, or should run. */
   readonly trial?: string;
 }
@@ -225,11 +228,16 @@ export function takenReleases(namespaces: readonly InstanceNamespace[]): Readonl
   const taken = new Map<string, TakenRelease>();
   const take = (name: string, release: TakenRelease): void => {
     const known = taken.get(name);
-    if (known === undefined || urgencyOf(release) < urgencyOf(known)) taken.set(name, release);
+    const worse = known === undefined || urgencyOf(release) < urgencyOf(known) ? release : known;
+    const changedSinceStartup = known?.changedSinceStartup ?? release.changedSinceStartup;
+    taken.set(name, changedSinceStartup ? { ...worse, changedSinceStartup } : worse);
   };
   for (const running of namespaces) {
     const why = running.error === undefined ? {} : { error: running.error, errorOf: formatRef(running) };
-    for (const { app, namespace, trial, awaitsRestart } of [running, ...(running.extends ?? [])]) {
+    for (const { app, namespace, trial, awaitsRestart, changedSinceStartup } of [
+      running,
+      ...(running.extends ?? []),
+    ]) {
       const ref = { app, namespace };
       const state = stateOfRelease(running, ref);
       const tried = trial === undefined ? {} : { trial };
@@ -240,6 +248,7 @@ export function takenReleases(namespaces: readonly InstanceNamespace[]): Readonl
         ...(state === 'rejected' ? why : {}),
         ...tried,
         ...(awaitsRestart && { awaitsRestart }),
+        ...(changedSinceStartup && { changedSinceStartup }),
       });
     }
   }

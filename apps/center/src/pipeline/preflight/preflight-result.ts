@@ -55,6 +55,7 @@ export function groupResult(
     checkedBy: byInstance.map(([name]) => name).sort(),
     violations,
     ...(restartKeys.length === 0 ? {} : { restartKeys }),
+    startupKeys: distinct(verdicts.flatMap((verdict) => verdict.startupKeys ?? [])),
     uncheckedKeys,
   });
 }
@@ -67,7 +68,7 @@ function distinct<T>(items: readonly T[]): readonly T[] {
 export function visibleGroup(
   caller: RoleHolder,
   env: string,
-  { build, uncheckedKeys = [], ...group }: PreflightGroup,
+  { build, startupKeys = [], uncheckedKeys = [], ...group }: PreflightGroup,
 ): PreflightGroup {
   const { app } = group;
   const isViewer = caller.may('viewer', { env, app });
@@ -76,7 +77,7 @@ export function visibleGroup(
     const own = ref?.app === app ? ref.namespace : undefined;
     return caller.may('viewer', { env, app, namespace: name === undefined ? '*' : own });
   };
-  const unchecked = uncheckedKeys.filter(mayView);
+  const [read, unchecked] = [startupKeys.filter(mayView), uncheckedKeys.filter(mayView)];
   return {
     ...group,
     ...(isViewer && build !== undefined ? { build } : {}),
@@ -84,6 +85,7 @@ export function visibleGroup(
     violations: group.violations.filter(mayView),
     ...(group.restartKeys && { restartKeys: group.restartKeys.filter(mayView) }),
     ...(group.resources && { resources: group.resources.filter(mayView) }),
+    ...(read.length > 0 && { startupKeys: read }),
     ...(unchecked.length > 0 && { uncheckedKeys: unchecked }),
   };
 }

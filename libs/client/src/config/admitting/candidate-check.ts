@@ -31,6 +31,8 @@ export interface CheckContext {
     before: () => DocumentView | undefined,
     after: DocumentView,
   ) => readonly string[];
+  /** The changed live variables that the application has read during startup. */
+  readonly startupPaths: CheckContext['restartPaths'];
   readonly resources: (name: string, view: DocumentView) => readonly ResourceCandidate[];
 }
 
@@ -162,20 +164,22 @@ async function scopeOf(
 function changedKeysOf(
   views: Findings['views'],
   current: FindRelease,
-  { reader, validators, restartPaths, undeclaredPaths }: CheckContext,
-): Pick<Verdict, 'restartKeys' | 'uncheckedKeys'> {
-  const [restartKeys, uncheckedKeys]: [RestartKey[], RestartKey[]] = [[], []];
+  { reader, validators, restartPaths, startupPaths, undeclaredPaths }: CheckContext,
+): Pick<Verdict, 'restartKeys' | 'startupKeys' | 'uncheckedKeys'> {
+  const [restartKeys, startupKeys, uncheckedKeys]: [RestartKey[], RestartKey[], RestartKey[]] = [[], [], []];
   for (const [namespace, view] of views) {
     let built: DocumentView | undefined;
     const before = (): DocumentView | undefined =>
       (built ??= documentOrRefusal(reader.partsWith(namespace, current)).view);
     for (const path of restartPaths(namespace, before, view)) restartKeys.push({ namespace, path });
+    for (const path of startupPaths(namespace, before, view)) startupKeys.push({ namespace, path });
     // A validator gets whole documents, so it may cover any key.
     if (validators.checkCount > 0) continue;
     for (const path of undeclaredPaths(namespace, before(), view)) uncheckedKeys.push({ namespace, path });
   }
   return {
     ...(restartKeys.length > 0 && { restartKeys }),
+    ...(startupKeys.length > 0 && { startupKeys }),
     ...(uncheckedKeys.length > 0 && { uncheckedKeys }),
   };
 }

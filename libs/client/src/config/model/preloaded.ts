@@ -62,6 +62,11 @@ export interface Preloaded {
   isOverridden?(variable: string): boolean;
   /** What the schema has made of this value of a variable, if it has validated it. Absent in earlier versions. */
   converted?(variable: string, text: string): unknown;
+  /**
+   * What the schema gives the preloaded variables that a validated release has lacked. Later validations update the
+   * map. Undefined if the schema returns no values. Absent in earlier versions.
+   */
+  defaults?(): ReadonlyMap<string, unknown> | undefined;
   /** The paths whose variables have a value from another source. */
   overriddenPaths(name: string, view: DocumentView): readonly string[];
   /** Receives the document that config classes reject, or undefined when they accept the newest one. */

@@ -68,6 +68,7 @@ export function combinedVerdict(
 
 function merged(verdicts: readonly Verdict[]): Verdict {
   const restartKeys = distinct(verdicts.flatMap((verdict) => verdict.restartKeys ?? []));
+  const startupKeys = distinct(verdicts.flatMap((verdict) => verdict.startupKeys ?? []));
   const resources = verdicts.flatMap((verdict) => verdict.resources ?? []);
   const [first = [], ...others] = verdicts.map((verdict) => verdict.uncheckedKeys ?? []);
   const uncheckedKeys = first.filter(({ namespace, path }) =>
@@ -77,6 +78,7 @@ function merged(verdicts: readonly Verdict[]): Verdict {
     validators: verdicts.reduce((sum, { validators }) => sum + validators, 0),
     violations: distinct(verdicts.flatMap(({ violations }) => violations)),
     ...(restartKeys.length === 0 ? {} : { restartKeys }),
+    ...(startupKeys.length === 0 ? {} : { startupKeys }),
     ...(uncheckedKeys.length === 0 ? {} : { uncheckedKeys }),
     ...(resources.length === 0 ? {} : { resources }),
   };

@@ -72,6 +72,7 @@ export class InstanceReporter {
       reader: () => this.reader,
       variablePaths: (name, view) => parts.delivery().variablePaths(name, view),
       withheld: (name, view) => parts.delivery().withheld(name, view),
+      startupReads: (name, view) => parts.startup.reads(name, view),
       sources: (tracked, view, reader) => this.sources(tracked, view, reader),
       outcomes: parts.outcomes,
       rotations: parts.rotations,
@@ -243,6 +244,7 @@ export class InstanceReporter {
         return changedPaths(before, view).flatMap((path) => (isValidated(path) ? [] : plainPath(path)));
       },
       restartPaths: (name, before, view) => delivery().restartPaths(name, before, view),
+      startupPaths: (name, before, view) => delivery().startupPaths(name, before, view),
       resources: (name, view) => resources.candidates(name, view),
       report,
       passesHealthCheck: () => this.healthChecks.passesNow(),

@@ -11,7 +11,7 @@ import { type ConfigSource, type DocumentView } from '../model/document-view.js'
 import { type DocumentLayers, extendedNames, inputsOf } from '../receiving/effective-document.js';
 import { overriddenPaths } from '../serving/environment-layer.js';
 import { type LoadedRelease } from '../receiving/release-content.js';
-import { type WithheldPath } from '../serving/startup-values.js';
+import { type StartupRead, type WithheldPath } from '../serving/startup-values.js';
 import { type TrackedNamespace } from '../receiving/tracked-namespace.js';
 
 export interface ReleaseContext {
@@ -20,6 +20,7 @@ export interface ReleaseContext {
   /** Returns the paths of a view whose values come from environment variables. */
   readonly variablePaths: (view: DocumentView) => readonly string[];
   readonly withheld: (view: DocumentView) => readonly WithheldPath[];
+  readonly startupReads: (view: DocumentView) => readonly StartupRead[];
   /** @param document the namespace itself, or one of its bases. */
   readonly outcome: (document: string, withheld: readonly WithheldPath[]) => InstanceOutcome;
   readonly rotated: (document: string) => readonly RotatedPath[];
@@ -52,10 +53,13 @@ export function runningRelease(
   const overridden = view === undefined ? [] : [...overriddenPaths(view), ...context.variablePaths(view)];
   const paths = [...new Set(overridden)].sort().slice(0, pathsMax);
   const withheld = view === undefined ? [] : context.withheld(view);
+  const reads = view === undefined ? [] : context.startupReads(view);
   const details = {
     ...(source === undefined ? {} : { source }),
-    ...basesOf(tracked.parts, context.find, withheld),
+    ...basesOf(tracked.parts, context.find, withheld, reads),
     ...awaited(withheld),
+    ...outdated(reads),
+    ...(reads.length > 0 && { readAtStartup: boundedPaths(reads) }),
     ...(withheld.some(({ isGray }) => isGray) ? { isGrayWithheld: true as const } : {}),
     ...(paths.length === 0 || source === 'pinned' ? {} : { overridden: paths }),
   };
@@ -101,8 +105,17 @@ function shortened(message: string): string {
 }
 
 function awaited(withheld: readonly WithheldPath[]): Pick<AppliedRelease, 'awaitsRestart'> {
-  const paths = withheld.map(({ path }) => path.slice(0, restartLimits.length)).sort();
-  return paths.length === 0 ? {} : { awaitsRestart: paths.slice(0, restartLimits.paths) };
+  return withheld.length === 0 ? {} : { awaitsRestart: boundedPaths(withheld) };
+}
+
+function outdated(reads: readonly StartupRead[]): Pick<AppliedRelease, 'changedSinceStartup'> {
+  const changed = reads.filter(({ outdatedIn }) => outdatedIn.length > 0);
+  return changed.length === 0 ? {} : { changedSinceStartup: boundedPaths(changed) };
+}
+
+function boundedPaths(items: readonly { readonly path: string }[]): readonly string[] {
+  const paths = items.map(({ path }) => path.slice(0, restartLimits.length));
+  return paths.sort().slice(0, restartLimits.paths);
 }
 
 function identityOf(loaded: LoadedRelease | undefined): KeptRelease {
@@ -116,13 +129,15 @@ function basesOf(
   inputs: DocumentLayers | undefined,
   find: ReleaseContext['find'],
   withheld: readonly WithheldPath[] = [],
+  reads: readonly StartupRead[] = [],
 ): Pick<KeptRelease, 'extends'> {
   const bases = extendedNames(inputs?.release).map((name): [string, ExtendedRelease] => {
     const loaded = inputs?.below.find((layer) => layer.name === name)?.release;
     const base = find(name);
     const absence = inputs?.source === 'cache' ? 'it is not in the cache' : 'it has no release';
     const error = base === undefined ? undefined : (problemOf(base) ?? (loaded ? undefined : absence));
-    const inherited = awaited(withheld.filter(({ origin }) => origin === name));
+    const isInherited = ({ origin }: Pick<WithheldPath, 'origin'>): boolean => origin === name;
+    const inherited = { ...awaited(withheld.filter(isInherited)), ...outdated(reads.filter(isInherited)) };
     return [
       name,
       { ...identityOf(loaded), ...inherited, ...(error === undefined ? {} : { error: shortened(error) }) },

@@ -3,7 +3,7 @@ import { type ConfigReader } from '../admitting/config-reader.js';
 import { type DocumentView } from '../model/document-view.js';
 import { runningRelease } from './running-release.js';
 import { type SourceReport } from './source-report.js';
-import { type WithheldPath } from '../serving/startup-values.js';
+import { type StartupRead, type WithheldPath } from '../serving/startup-values.js';
 import { type ClassIdentity, type TrackedNamespace } from '../receiving/tracked-namespace.js';
 import { type Rotations } from '../resources/rotations.js';
 import { type Outcomes } from '../serving/outcomes.js';
@@ -15,6 +15,7 @@ export interface RunningDependencies {
   /** The paths of a view whose values come from environment variables. */
   readonly variablePaths: (name: string, view: DocumentView) => readonly string[];
   readonly withheld: (name: string, view: DocumentView) => readonly WithheldPath[];
+  readonly startupReads: (name: string, view: DocumentView) => readonly StartupRead[];
   readonly sources: (tracked: TrackedNamespace, view: DocumentView, reader: ConfigReader) => SourceReport;
   readonly outcomes: Outcomes;
   readonly rotations: Rotations;
@@ -92,6 +93,7 @@ export class RunningReleases implements Consumers {
       find: (name) => reader?.find(name),
       variablePaths: (view) => this.context.variablePaths(tracked.name, view),
       withheld: (view) => this.context.withheld(tracked.name, view),
+      startupReads: (view) => this.context.startupReads(tracked.name, view),
       outcome: (document, withheld) =>
         isFinal
           ? { state: 'not-exercised', cause: 'unchecked' }

@@ -11,6 +11,7 @@ import { type Generation } from './generation.js';
 import { type OpenObject, ResourceBuilder } from './resource-builder.js';
 import { type BuildContext, type HeldResource, type Resource, type ResourceOptions } from './resource.js';
 import { changedInputs, keysThatDiffer, valuesDiffer } from '../values/converted-values.js';
+import { snapshotOf } from '../../base/snapshot-of.js';
 
 export interface ResourceContext {
   readonly clock: Clock;
@@ -96,7 +97,7 @@ export class LiveResource<C extends object, T> implements Resource<T> {
     });
     this.subscription.add(onChange);
     try {
-      await this.build(this.ref.value, 'start', this.timeoutMs, (built) => (this.active = built));
+      await this.build(snapshotOf(this.ref), 'start', this.timeoutMs, (built) => (this.active = built));
     } catch (error) {
       void this.close();
       throw error;
@@ -141,7 +142,7 @@ export class LiveResource<C extends object, T> implements Resource<T> {
     this.retry?.cancel();
     for (const [build, purpose] of this.builds) if (purpose === 'release') build.abort(superseded);
     if (this.active === undefined) return;
-    const config = this.ref.value;
+    const config = snapshotOf(this.ref);
     // A rollback returns to the values of the object that is still in use.
     if (!this.differs(this.active.config, config)) return this.succeed();
     const replace = (built: Generation<C, T>): void => {

@@ -11,6 +11,7 @@ import { type ConfigRef, LiveConfigRef } from '../serving/config-ref.js';
 import { isTouched } from '../serving/environment-layer.js';
 import { BuildTimeoutError, LiveResource } from './live-resource.js';
 import { type Resource, type ResourceOptions } from './resource.js';
+import { snapshotOf } from '../../base/snapshot-of.js';
 
 export interface ResourceDependencies {
   readonly clock: Clock;
@@ -73,7 +74,7 @@ export class Resources {
     const stale = this.of(namespace).flatMap((entry) => {
       const { resource } = entry;
       const isStale = (config: object): boolean =>
-        isTouched(pathsOf(entry, resource.changedKeys(config, resource.ref.value)), path);
+        isTouched(pathsOf(entry, resource.changedKeys(config, snapshotOf(resource.ref))), path);
       return resource.open.filter(({ config }) => isStale(config));
     });
     if (users.length === 0) return undefined;
@@ -87,7 +88,7 @@ export class Resources {
       const { ref, options } = resource;
       const config =
         options.preflight === true && ref instanceof LiveConfigRef ? ref.valueWith(view) : undefined;
-      if (config === undefined || !resource.differs(ref.value, config)) return [];
+      if (config === undefined || !resource.differs(snapshotOf(ref), config)) return [];
       const attempt = (): ReturnType<ResourceCandidate['try']> => {
         // An error can quote a secret of the candidate.
         this.context.secrets.remember([view], 'candidate');

@@ -5,6 +5,7 @@ import { type Clock, type Timer } from '../../base/runtime.js';
 import { type ConfigChange, type ConfigRef } from './config-ref.js';
 import { type HandlerResult, type Receiver, type Ticket } from './namespace-outcomes.js';
 import { keysThatDiffer, valuesDiffer } from '../values/converted-values.js';
+import { snapshotOf } from '../../base/snapshot-of.js';
 
 export type ConfigChangeHandler<C> = (change: ConfigChange<C>) => void | Promise<void>;
 
@@ -81,7 +82,7 @@ export class ChangeHandler<C extends object> {
     private readonly context: HandlerContext<C>,
   ) {
     this.times = handlerTimes(options, context.name);
-    this.seen = ref.value;
+    this.seen = snapshotOf(ref);
     this.subscription = ref.changes$.subscribe((change) => this.onChange(change));
   }
 
@@ -96,7 +97,7 @@ export class ChangeHandler<C extends object> {
     if (this.phase !== 'held') return;
     this.phase = 'started';
     if (this.options.initial === true) {
-      const { value, revision } = this.ref;
+      const [value, { revision }] = [snapshotOf(this.ref), this.ref];
       const changedKeys = Object.keys(value) as (keyof C)[];
       const change = { previous: value, current: value, changedKeys, revision, cause: 'initial' } as const;
       this.seen = value;

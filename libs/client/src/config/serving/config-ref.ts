@@ -7,6 +7,8 @@ import { type ConfigClassDefinition } from '../model/config-class.js';
 import { type ConfigFreshness, type DocumentView } from '../model/document-view.js';
 import { fingerprintOfPart, keysThatDiffer, valuesDiffer } from '../values/converted-values.js';
 import { isSameFingerprint } from '../values/fingerprint.js';
+import { observedCopy } from '../values/observed-copy.js';
+import { unobserved } from '../../base/snapshot-of.js';
 
 export interface ConfigChange<C> {
   readonly previous: Readonly<C>;
@@ -55,6 +57,8 @@ export class LiveConfigRef<C extends object> implements ConfigRef<C> {
   readonly unheldChanges$: Observable<ConfigChange<C>> = this.changes.asObservable();
   private readonly rules = new Set<(value: C) => string | undefined>();
   private current: Readonly<C>;
+  private onRead: ((property: string) => void) | undefined;
+  private observed: Readonly<C> | undefined;
 
   constructor(
     readonly definition: ConfigClassDefinition<C>,
@@ -68,6 +72,10 @@ export class LiveConfigRef<C extends object> implements ConfigRef<C> {
   }
 
   get value(): Readonly<C> {
+    return this.onRead ? (this.observed ??= observedCopy(this.current, this.onRead)) : this.current;
+  }
+
+  get [unobserved](): Readonly<C> {
     return this.current;
   }
 
@@ -113,6 +121,7 @@ export class LiveConfigRef<C extends object> implements ConfigRef<C> {
     if (!valuesDiffer(previous, current)) return undefined;
     const changedKeys = keysThatDiffer(previous, current);
     this.current = current;
+    this.observed = undefined;
     const change: ConfigChange<C> = { previous, current, changedKeys, revision: view.revision, cause };
     return () => this.changes.next(change);
   }
@@ -144,6 +153,12 @@ export class LiveConfigRef<C extends object> implements ConfigRef<C> {
   addRule(rule: (value: C) => string | undefined): () => void {
     this.rules.add(rule);
     return () => this.rules.delete(rule);
+  }
+
+  /** Reports the properties that are read from `value`. The result ends that. */
+  observeReads(onRead: (property: string) => void): () => void {
+    this.onRead = onRead;
+    return () => void (this.onRead = this.observed = undefined);
   }
 
   close(): void {

@@ -24,6 +24,19 @@ export interface WithheldPath {
   readonly isGray: boolean;
 }
 
+/** A live variable that the application has read during startup, and may have kept. */
+export interface StartupRead extends Pick<WithheldPath, 'path' | 'origin'> {
+  /** The readers that got another value than the current one. */
+  readonly outdatedIn: readonly string[];
+}
+
+/** What only the NestJS integration knows about live variables. */
+export interface LiveVariableUse {
+  /** True if the value that a new process would have without this path is known. */
+  canRemove(path: string): boolean;
+  startupReads(name: string, view: DocumentView): readonly StartupRead[];
+}
+
 type Settings = Pick<ConfigSettings, 'env' | 'environment' | 'restartOnly' | 'preloaded'> &
   Partial<Pick<ConfigSettings, 'wiring'>>;
 
@@ -39,8 +52,18 @@ export class StartupValues {
   /** The newest view without a gray release. */
   private readonly plain = new Map<string, DocumentView>();
   private effectiveViews = new WeakMap<DocumentView, DocumentView>();
+  private live: LiveVariableUse | undefined;
 
   constructor(private readonly settings: Settings | undefined) {}
+
+  /** Call it before the first document arrives. */
+  useLiveVariables(live: LiveVariableUse): void {
+    this.live = live;
+  }
+
+  reads(name: string, view: DocumentView): readonly StartupRead[] {
+    return this.live?.startupReads(name, this.effective(name, view)) ?? [];
+  }
 
   /** Names the document that the application has read before this client existed. Call it before any request. */
   seed(name: string, view: DocumentView): void {
@@ -147,8 +170,8 @@ export class StartupValues {
   private initialRules(name: string): Rule[] {
     const { env, environment = {}, preloaded, restartOnly = [], wiring } = this.settings ?? {};
     const rules: Rule[] = [];
-    // Without the key, only a new start can find the value that the application would fall back to.
-    const isLive: Rule['covers'] = (path, view) => wiring?.isLive?.(path) === true && view.values.has(path);
+    const isLive: Rule['covers'] = (path, view) =>
+      wiring?.isLive?.(path) === true && (view.values.has(path) || this.live?.canRemove(path) === true);
     if (preloaded?.namespaces.includes(name) === true)
       rules.push({
         covers: (path, view) => preloaded.covers(name, path) && !isLive(path, view),

@@ -1,3 +1,4 @@
+import { plainPath } from '@conclave/config-model';
 import { type Observable, Subject } from 'rxjs';
 import { type OnConfigWarning } from '../../base/config-warning.js';
 import { type Telemetry } from '../../base/telemetry.js';
@@ -12,6 +13,7 @@ import { type Outcomes } from './outcomes.js';
 import { tracedApplying } from './observed-config.js';
 import { type StartupValues, type WithheldPath } from './startup-values.js';
 import { type TrackedNamespace } from '../receiving/tracked-namespace.js';
+import { changedPaths } from './view-changes.js';
 
 export interface DeliveryDependencies {
   readonly settings: ConfigSettings | undefined;
@@ -37,6 +39,7 @@ export class ViewDelivery {
   readonly changes$: Observable<ViewChange> = this.changes.asObservable();
   /** The paths of the last restart warning, by `app/namespace`. */
   private readonly warnedPaths = new Map<string, string>();
+  private readonly warnedReads = new Map<string, string>();
   private hasToldOfCache = false;
 
   constructor(private readonly context: DeliveryDependencies) {}
@@ -54,7 +57,10 @@ export class ViewDelivery {
       for (const announce of announcements.flat()) announce();
       this.changes.next(change);
     });
-    for (const name of change.views.keys()) this.warnOfRestart(name);
+    for (const name of change.views.keys()) {
+      this.warnOfRestart(name);
+      this.warnOfStartupReads(name);
+    }
   }
 
   /** The paths whose values come from environment variables. */
@@ -77,6 +83,29 @@ export class ViewDelivery {
     return withoutOverridden(this.context.startup.changedPaths(name, before, view), String, () =>
       this.variablePaths(name, view),
     );
+  }
+
+  /** The live variables that differ between two views, and for which a reader from the startup has another value. */
+  startupPaths(name: string, before: () => DocumentView | undefined, view: DocumentView): readonly string[] {
+    const reads = this.context.startup.reads(name, view).filter(({ outdatedIn }) => outdatedIn.length > 0);
+    const changed = reads.length === 0 ? [] : changedPaths(before(), view).map(plainPath);
+    return reads.map(({ path }) => path).filter((path) => changed.includes(path));
+  }
+
+  warnOfStartupReads(name: string): void {
+    const view = this.context.find(name)?.current;
+    if (view === undefined) return;
+    const reads = this.context.startup
+      .reads(name, view)
+      .flatMap(({ path, outdatedIn }) =>
+        outdatedIn.length === 0 ? [] : `'${path}' (read by ${outdatedIn.join(', ')})`,
+      )
+      .join(', ');
+    if (reads === (this.warnedReads.get(name) ?? '')) return;
+    this.warnedReads.set(name, reads);
+    const { namespace } = view;
+    const message = `the configuration '${namespace}' has changed ${reads} since startup; code that kept the earlier value uses it until a restart; read it on each use, follow it with @OnConfigChange, or remove it from liveVariables`;
+    if (reads !== '') this.context.warn({ code: 'changed-since-startup', namespace, message });
   }
 
   close(): void {

@@ -1,3 +1,4 @@
+import { types } from 'node:util';
 import { hidesContent, isPlainObject } from './object-kinds.js';
 
 type Copies = Map<object, object>;
@@ -29,7 +30,8 @@ function emptyLike(value: object): object | undefined {
   const prototype = Object.getPrototypeOf(value) as object | null;
   if (prototype === Set.prototype) return new Set();
   if (prototype === Map.prototype) return new Map();
-  if (prototype === Date.prototype) return new Date(value as Date);
+  if (types.isDate(value) && value.constructor.name === 'Date')
+    return Reflect.construct(value.constructor, [value.getTime()]) as object;
   if (prototype === URL.prototype) return new URL((value as URL).href);
   if (Array.isArray(value))
     return hidesContent(value) ? undefined : (Object.setPrototypeOf([], prototype) as object);

@@ -4,7 +4,9 @@ import { isConclaveError } from '../../base/errors.js';
 import { Connections } from '../module/connections.js';
 import { optionalPeer } from '../module/optional-peer.js';
 import { providersOf, type ProviderWrapper } from '../module/registrations.js';
-import { bridgeOf, type ConfigServiceBridge, type ConfigServiceLike } from './config-service-bridge.js';
+import { type ConfigServiceBridge } from './config-service-bridge.js';
+import { type ConfigServiceLike, intercept } from './service-hooks.js';
+import { bridgeOf, closeBridge, hooksOf, openBridge, removeBridge } from './service-registry.js';
 
 export interface NestConfig {
   readonly ConfigModule: Type;
@@ -31,6 +33,7 @@ export function extendedNestConfig(): NestConfig | undefined {
     throw error;
   }
   const peer = extended;
+  intercept(peer.ConfigService.prototype as ConfigServiceLike, hooksOf);
   for (const host of Reflect.getMetadata('imports', peer.ConfigModule) as Type[]) {
     const providers = Reflect.getMetadata('providers', host) as Provider[];
     Reflect.defineMetadata(
@@ -43,6 +46,8 @@ export function extendedNestConfig(): NestConfig | undefined {
 }
 
 function withPreparation(provider: Provider, peer: NestConfig): Provider[] {
+  if ((provider as FactoryProvider).provide === 'CONFIGURATION_TOKEN')
+    return [withBridge(provider as FactoryProvider<object>)];
   if ((provider as ClassProvider).useClass !== peer.ConfigService) return [provider];
   const plain = Symbol('ConfigService before it reads the store');
   const prepared: FactoryProvider = {
@@ -53,6 +58,16 @@ function withPreparation(provider: Provider, peer: NestConfig): Provider[] {
   return [{ provide: plain, useClass: peer.ConfigService }, prepared];
 }
 
+/** A module's own ConfigService waits only for this provider. */
+function withBridge(provider: FactoryProvider<object>): FactoryProvider {
+  const useFactory = (): object => {
+    const shared = provider.useFactory();
+    openBridge(shared);
+    return shared;
+  };
+  return { ...provider, useFactory };
+}
+
 /** Other applications in the same process get their service unchanged. */
 async function prepare(
   service: ConfigServiceLike,
@@ -60,9 +75,9 @@ async function prepare(
   peer: NestConfig,
 ): Promise<ConfigServiceLike> {
   const all = providersOf(modules);
-  // The factories of the first connection can read before the connection exists, and those reads count too.
-  if (all.some(({ token }) => token === Connections)) bridgeOf(service);
   const pending = all.flatMap((wrapper) => loadOf(wrapper) ?? []);
+  if (!all.some(({ token }) => token === Connections))
+    (pending.length === 0 ? removeBridge : closeBridge)(service);
   if (pending.length === 0) return service;
   // Config classes fall back to the application's own values, so validation needs them.
   const own = all.filter(

@@ -2,119 +2,110 @@ import { type ConfigValue, isTree, merge } from '@conclave/config-model';
 import { filter, map, merge as mergeEvents, type Observable } from 'rxjs';
 import { currentPreloaded } from '../../config/model/preloaded.js';
 import { supervisedIn } from '../../config/model/supervised.js';
+import { writableCopy } from '../../config/values/writable-copy.js';
 import { logger } from '../module/logger.js';
 import { LiveValues } from './live-values.js';
+import { type ReadOwn, type ServiceChange, type ServiceHooks } from './service-hooks.js';
 import { StartupReads } from './startup-reads.js';
 
-/** The part of ConfigService of @nestjs/config that is used. */
-export interface ConfigServiceLike {
-  get(path: unknown, ...rest: unknown[]): unknown;
-  /** Exists since version 3.1. */
-  set?(path: unknown, value: unknown): void;
-  readonly changes$?: Observable<ServiceChange>;
-}
-
-interface ServiceChange {
-  readonly path: PropertyKey;
-  readonly oldValue: unknown;
-  readonly newValue: unknown;
-}
-
-/** What the SDK has added to one ConfigService. */
-export interface ConfigServiceBridge {
-  readonly values: LiveValues;
-  readonly startupReads: StartupReads;
-  /** The value that a config class gets for a path that its namespace lacks. */
-  readonly classFallback: (path: string) => ConfigValue | undefined;
-}
-
-const bridges = new WeakMap<ConfigServiceLike, ConfigServiceBridge>();
+/** No service has a value for it, so `get` returns the caller's default. */
+const absent = Symbol('absent');
 
 /**
- * Makes the application's own ConfigService read the store first. `get` and `getOrThrow` look into the current
+ * Makes the ConfigServices of one application read the store first. `get` and `getOrThrow` look into the current
  * release, then where they always looked, and merge objects of both member by member. `changes$` also emits
- * the changes of the store. Nothing is written into the service or into the environment of the process.
+ * the changes of the store. Nothing is written into the environment of the process.
  */
-export function bridgeOf(service: ConfigServiceLike): ConfigServiceBridge {
-  const bridge = bridges.get(service) ?? extend(service);
-  bridges.set(service, bridge);
-  return bridge;
-}
+export class ConfigServiceBridge implements ServiceHooks {
+  readonly values = new LiveValues(true);
+  private readonly live = this.values.variables;
+  private readonly variables = currentPreloaded() ?? supervisedIn(process.env);
+  readonly startupReads = new StartupReads(
+    this.values,
+    (path, ...rest) => this.live.own(path, ...rest),
+    (message) => logger.warn(message),
+  );
 
-function extend(service: ConfigServiceLike): ConfigServiceBridge {
-  const values = new LiveValues(true);
-  const own = service.get.bind(service) as (path: unknown, ...rest: unknown[]) => ConfigValue | undefined;
-  const startupReads = new StartupReads(values, own, (message) => logger.warn(message));
-  const variables = currentPreloaded() ?? supervisedIn(process.env);
-  values.variables.own = own;
-  /** An imported `.env` file has only strings, also for a name that is no longer preloaded. */
-  const typed = (path: string, stored: ConfigValue | undefined): ConfigValue | undefined => {
-    const isVariable =
-      values.variables.has(path) || (variables !== undefined && /^[A-Z][A-Z0-9_]*$/.test(path));
-    if (!isVariable || typeof stored !== 'string') return stored;
-    return (values.variables.typed(path, stored) as ConfigValue | undefined) ?? stored;
-  };
-  define(service, 'get', {
-    value: (path: unknown, ...rest: unknown[]) => {
-      if (typeof path !== 'string') return own(path, ...rest);
-      if (values.variables.has(path)) return values.variables.get(path) ?? own(path, ...rest);
-      // The application has validated and converted such a variable, and the environment may override it.
-      if (variables?.permits(path) === true) return own(path, ...rest);
-      const stored = values.get(path);
-      startupReads.served(path, stored, rest);
-      if (stored !== undefined && values.isLocal(path)) return own(path) ?? stored;
-      return stored === undefined || isTree(stored) ? merge(own(path, ...rest), stored) : typed(path, stored);
+  /** For a service that was constructed without the application's values. It reads `process.env`, and gets strings. */
+  readonly environmentHooks: ServiceHooks = {
+    get: (path, rest, own) => {
+      const { live } = this;
+      if (own(path) !== process.env[path]) return own(path, ...rest);
+      live.readers.served(path);
+      if (!live.isCurrent(path)) return own(path, ...rest);
+      return live.text(path) ?? asVariable(this.fallback(path, [], own)) ?? own(absent, ...rest);
     },
-  });
-  const set = service.set?.bind(service);
-  if (set !== undefined) define(service, 'set', { value: settingWith(set, values) });
-  const { changes$ } = service;
-  if (changes$ !== undefined) {
-    const merged$ = mergedChanges(changes$, values, (path, stored) => typed(path, stored) ?? own(path));
-    define(service, 'changes$', { get: () => merged$ });
-  }
-  return { values, startupReads, classFallback: (path) => merge(own(path), values.loadedFallback(path)) };
-}
+  };
 
-/**
- * Sets the application's own value. Warns when the store has a value for the path, because that one takes
- * precedence.
- */
-function settingWith(set: (path: unknown, value: unknown) => void, values: LiveValues) {
-  return (path: unknown, value: unknown): void => {
-    set(path, value);
-    if (isStored(values, path)) {
+  get(path: string, rest: readonly unknown[], own: ReadOwn): unknown {
+    const value = this.live.has(path) ? this.liveVariable(path, rest, own) : this.other(path, rest, own);
+    this.live.readers.served(path, value);
+    return value;
+  }
+
+  afterSet(path: unknown): void {
+    if (this.isStored(path))
       logger.warn(
         `ConfigService.set('${String(path)}') has no effect: the value in the store takes precedence`,
       );
-    }
-  };
+  }
+
+  changes(own$: Observable<ServiceChange>, own: ReadOwn): Observable<ServiceChange> {
+    const shown = (path: string, stored: ConfigValue | undefined): unknown =>
+      writableCopy(this.typed(path, stored)) ?? this.fallback(path, [], own);
+    const store$ = this.values.changes$.pipe(
+      map(({ path, oldValue, newValue }) => ({
+        path,
+        oldValue: shown(path, oldValue),
+        newValue: shown(path, newValue),
+      })),
+    );
+    return mergeEvents(own$.pipe(filter(({ path }) => !this.isStored(path))), store$);
+  }
+
+  /** The value that a config class gets for a path that its namespace lacks. */
+  classFallback(path: string): ConfigValue | undefined {
+    return merge(this.fallback(path, [], this.live.own), this.values.loadedFallback(path));
+  }
+
+  private liveVariable(name: string, rest: readonly unknown[], own: ReadOwn): unknown {
+    const value = writableCopy(this.live.get(name));
+    return value ?? (this.live.isCurrent(name) ? this.fallback(name, rest, own) : own(name, ...rest));
+  }
+
+  private other(path: string, rest: readonly unknown[], own: ReadOwn): unknown {
+    // The application has validated and converted such a variable, and the environment may override it.
+    if (this.variables?.permits(path) === true) return own(path, ...rest);
+    const stored = this.values.get(path);
+    this.startupReads.served(path, stored, rest);
+    if (stored === undefined) return own(path, ...rest);
+    if (this.values.isLocal(path)) return own(path) ?? stored;
+    return isTree(stored)
+      ? merge(own(path, ...rest), writableCopy(stored))
+      : writableCopy(this.typed(path, stored));
+  }
+
+  /** The application's own value, unless that came from the release with which the process started. */
+  private fallback(path: string, rest: readonly unknown[], own: ReadOwn): ConfigValue | undefined {
+    const removed = this.live.withoutRelease(path);
+    if (removed === undefined) return own(path, ...rest);
+    return removed.value === undefined ? own(absent, ...rest) : (writableCopy(removed.value) as ConfigValue);
+  }
+
+  /** An imported `.env` file has only strings, also for a name that is no longer preloaded. */
+  private typed(path: string, stored: ConfigValue | undefined): ConfigValue | undefined {
+    const isVariable =
+      this.live.has(path) || (this.variables !== undefined && /^[A-Z][A-Z0-9_]*$/.test(path));
+    if (!isVariable || typeof stored !== 'string') return stored;
+    return (this.live.typed(path, stored) as ConfigValue | undefined) ?? stored;
+  }
+
+  private isStored(path: unknown): boolean {
+    return typeof path === 'string' && this.values.get(path) !== undefined;
+  }
 }
 
-function isStored(values: LiveValues, path: unknown): boolean {
-  return typeof path === 'string' && values.get(path) !== undefined;
-}
-
-function mergedChanges(
-  own$: Observable<ServiceChange>,
-  values: LiveValues,
-  shown: (path: string, stored: ConfigValue | undefined) => unknown,
-): Observable<ServiceChange> {
-  const store$ = values.changes$.pipe(
-    map(({ path, oldValue, newValue }) => ({
-      path,
-      oldValue: shown(path, oldValue),
-      newValue: shown(path, newValue),
-    })),
-  );
-  const effective$ = own$.pipe(filter(({ path }) => !isStored(values, path)));
-  return mergeEvents(effective$, store$);
-}
-
-function define(service: ConfigServiceLike, name: string, descriptor: PropertyDescriptor): void {
-  Object.defineProperty(service, name, {
-    configurable: true,
-    ...('value' in descriptor ? { writable: true } : {}),
-    ...descriptor,
-  });
+/** ConfigModule assigns only these defaults of a schema to `process.env`. */
+function asVariable(value: unknown): string | undefined {
+  return ['string', 'number', 'boolean'].includes(typeof value) ? String(value) : undefined;
 }

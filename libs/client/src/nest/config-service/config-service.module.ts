@@ -3,7 +3,9 @@ import { ModulesContainer } from '@nestjs/core';
 import { Connections } from '../module/connections.js';
 import { providersOf } from '../module/registrations.js';
 import { extendedNestConfig, injectedObjects, type NestConfig } from './config-host.js';
-import { bridgeOf, type ConfigServiceLike } from './config-service-bridge.js';
+import { LiveValues } from './live-values.js';
+import { type ConfigServiceLike } from './service-hooks.js';
+import { adoptService, bridgeOf, closeBridge } from './service-registry.js';
 
 /** Connections wait for this provider, because their config classes fall back to the values of ConfigService. */
 export const configServiceAttached = Symbol('ConfigService reads the store');
@@ -11,8 +13,7 @@ export const configServiceAttached = Symbol('ConfigService reads the store');
 let made: readonly Type[] | undefined;
 
 /**
- * The modules that find the ConfigService of an application. There is only one, wherever ConfigModule is
- * imported, because all ConfigModules share the service of one host module. The list is empty when
+ * The modules that find the ConfigService that all ConfigModules of an application share. The list is empty when
  * @nestjs/config is not installed.
  */
 export function configServiceModules(): readonly Type[] {
@@ -48,13 +49,21 @@ function attach(
   modules: ModulesContainer,
   peer: NestConfig,
 ): boolean {
-  const { values, startupReads, classFallback } = bridgeOf(service);
-  connections.lifecycle.onStart(() => startupReads.endStartup(injectedObjects(modules, peer)));
+  const bridge = bridgeOf(service);
+  const { values, startupReads } = bridge;
+  connections.lifecycle.onStart(() => {
+    startupReads.endStartup(injectedObjects(modules, peer));
+    for (const { instance } of providersOf(modules))
+      if (instance instanceof peer.ConfigService) adoptService(instance, bridge);
+  });
+  connections.lifecycle.onClosed(() => closeBridge(service));
+  // Live variables reach a service however it is provided.
+  connections.values = new LiveValues(false, values.variables);
   // The plain import of ConfigModule above only adds an alias. ConfigModule.forRoot and forFeature
   // have a provider of their own, so its presence shows that the application uses ConfigService.
   if (!providersOf(modules).some(({ token, isAlias }) => token === peer.ConfigService && !isAlias))
     return false;
   connections.values = values;
-  connections.configs.applicationValue = classFallback;
+  connections.configs.applicationValue = (path) => bridge.classFallback(path);
   return true;
 }

@@ -6,6 +6,7 @@ import {
   mergeNamespaces,
   plainPath,
   sameValue,
+  valueAt,
 } from '@conclave/config-model';
 import { firstValueFrom, type Observable, Subject, Subscription } from 'rxjs';
 import { type ConclaveClient } from '../../client.js';
@@ -15,6 +16,7 @@ import { internalsOf } from '../../config/config-internals.js';
 import { type ConclaveModuleOptions } from '../module/options.js';
 import { LiveLayer, readDocuments } from './live-layer.js';
 import { LiveVariables } from './live-variables.js';
+import { reorderedPaths } from '../../config/values/reordered-paths.js';
 
 /**
  * A change of a value in the store. `path` is the path that ConfigService is asked for. The value is
@@ -37,7 +39,6 @@ type Values = ReadonlyMap<string, ConfigValue>;
  * emitted once.
  */
 export class LiveValues {
-  readonly variables = new LiveVariables();
   private readonly followed: LiveLayer[] = [];
   private readonly loaded: LiveLayer[] = [];
   /** The followed layers, then the loaded ones that no followed layer replaces. */
@@ -49,13 +50,17 @@ export class LiveValues {
   /** The tree of each layer when `flat` was computed; undefined before its first document. */
   private trees = new Map<LiveLayer, ConfigTree | undefined>();
   private flat: Values = new Map();
+  private merged: ConfigTree = {};
   /** Hot. Emits changes, but not the first values. */
   readonly changes$: Observable<ValueChange> = this.changes.asObservable();
   /** Hot. Emits once whenever values may differ, also for the first ones. */
   readonly updates$: Observable<void> = this.updates.asObservable();
 
   /** @param hasService ConfigService can read any key, so no key of these namespaces counts as unknown. */
-  constructor(private readonly hasService: boolean) {}
+  constructor(
+    private readonly hasService: boolean,
+    readonly variables: LiveVariables = new LiveVariables(),
+  ) {}
 
   get(path: string): ConfigValue | undefined {
     return valueIn(this.layers, path);
@@ -156,10 +161,16 @@ export class LiveValues {
     this.trees = new Map(this.layers.map((layer) => [layer, layer.view && layer.tree]));
     const changed = this.layers.filter((layer) => known.get(layer) !== this.trees.get(layer));
     if (changed.length === 0) return;
-    const before = this.flat;
-    const tree = mergeNamespaces(this.layers.map((layer) => layer.tree));
+    const { flat: before, merged: earlier } = this;
+    const tree = (this.merged = mergeNamespaces(this.layers.map((layer) => layer.tree)));
     this.flat = new Map([...flatten(tree)].map(([path, value]) => [plainPath(path), value]));
-    if (changed.some((layer) => known.get(layer) !== undefined)) this.emitChanges(before, this.flat);
+    if (changed.some((layer) => known.get(layer) !== undefined)) {
+      this.emitChanges(before, this.flat);
+      for (const path of reorderedPaths(earlier, tree)) {
+        const escaped = path.replaceAll('\\', '\\\\');
+        this.changes.next({ path, oldValue: valueAt(earlier, escaped), newValue: valueAt(tree, escaped) });
+      }
+    }
     this.updates.next();
   }
 

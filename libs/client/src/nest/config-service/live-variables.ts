@@ -1,9 +1,14 @@
 import { type ConclaveClient } from '../../client.js';
 import { shownName } from '../../config/model/config-options.js';
 import { type ConfigValidator } from '../../config/model/config-validator.js';
-import { type DocumentView } from '../../config/model/document-view.js';
+import { internalsOf } from '../../config/config-internals.js';
+import { type ConfigClassRef, definitionOf } from '../../config/model/config-class.js';
 import { currentPreloaded } from '../../config/model/preloaded.js';
-import { variableText } from '../../process/process-plan.js';
+import { isReleased } from '../../process/marks.js';
+import { ReleasedVariables } from './released-variables.js';
+import { type Fallback, fallbackOf } from './removed-variables.js';
+import { type ConfigServiceLike, ownReader, type ReadOwn } from './service-hooks.js';
+import { VariableReaders } from './variable-readers.js';
 import { type VariableSource } from './variable-source.js';
 
 export const liveSource = Symbol('source of live variables');
@@ -13,13 +18,20 @@ export interface LiveSourceOption {
   readonly [liveSource]?: VariableSource;
 }
 
-type FindView = (name: string) => DocumentView | undefined;
-
 /** The variables that ConfigService reads from the current release, converted as the application's schema does. */
 export class LiveVariables {
+  readonly readers: VariableReaders = new VariableReaders(this);
   /** Reads a value as the application has validated it at startup. */
-  own: (name: string) => unknown = () => undefined;
-  private readonly readers = new Map<string, () => string | undefined>();
+  own: ReadOwn = () => undefined;
+  private service: ConfigServiceLike | undefined;
+  private readonly followed = new Map<string, ReleasedVariables>();
+  private readonly fallbacks = new Map<string, Fallback | undefined>();
+
+  /** @param service the one that ConfigModule provides. */
+  useService(service: ConfigServiceLike): void {
+    this.service = service;
+    this.own = ownReader(service);
+  }
 
   /** The client then rejects a release with a value that cannot have its variable's type. */
   follow(
@@ -28,32 +40,69 @@ export class LiveVariables {
   ): void {
     const { identity } = client.config;
     if (source === undefined || identity === undefined) return;
-    const textOf = textReader(source);
-    for (const name of names)
-      this.readers.set(name, () => textOf(name, (namespace) => client.config.current(namespace)));
+    const released = new ReleasedVariables(client, source, names);
+    for (const name of names) this.followed.set(name, released);
     const validate: ConfigValidator = async (documents, context) => {
       // The preload would otherwise forget the conversions of the current values after many candidates.
       for (const name of names) this.get(name);
-      const find: FindView = (namespace) => documents.get(shownName(identity, namespace));
+      const textOf = (name: string): string | undefined =>
+        released.find(name, (namespace) => documents.get(shownName(identity, namespace)))?.text;
       const violations = (): readonly string[] =>
-        names.flatMap((name) => this.violationsOf(name, textOf(name, find)));
+        names.flatMap((name) => this.violationsOf(name, textOf(name)));
+      const isRemoved = (name: string): boolean =>
+        textOf(name) === undefined && isReleased(process.env, name);
       // Validators run side by side, so the schema may not have converted these values yet. It reports its own violations.
       const preloaded = currentPreloaded();
-      if (violations().length > 0 && preloaded?.hasSchema === true)
+      if (preloaded?.hasSchema === true && (violations().length > 0 || names.some(isRemoved)))
         await preloaded.validate(documents, context);
       return violations();
     };
     client.config.addValidator(validate, { countsAsCheck: false });
+    internalsOf(client.config)?.startup.useLiveVariables({
+      canRemove: (path) => this.fallbackOf(source.variableOf(path)) !== undefined,
+      startupReads: (name, view) => released.startupReads(name, view, this.readers),
+    });
   }
 
   has(name: string): boolean {
-    return this.readers.has(name);
+    return this.followed.has(name);
+  }
+
+  /** True for a live variable whose namespaces have arrived. */
+  isCurrent(name: string): boolean {
+    return this.followed.get(name)?.hasArrived === true;
+  }
+
+  /** Undefined when the release has no value for it. */
+  text(name: string): string | undefined {
+    return this.followed.get(name)?.find(name)?.text;
   }
 
   /** Undefined when the release has no value for it. */
   get(name: string): unknown {
-    const text = this.readers.get(name)?.();
+    const text = this.text(name);
     return text === undefined ? undefined : this.typed(name, text);
+  }
+
+  /** What replaces the application's own value of a live variable that the preload has set. */
+  withoutRelease(name: string): ReturnType<Fallback> {
+    return this.fallbackOf(name)?.();
+  }
+
+  /** The live variables from which these properties of a config class come. Default: all properties. */
+  ofClass(
+    client: ConclaveClient,
+    configClass: ConfigClassRef<object>,
+    keys?: readonly string[],
+  ): readonly string[] {
+    const released = [...this.followed.values()].find((each) => each.client === client);
+    return released?.ofClass(definitionOf(configClass), keys) ?? [];
+  }
+
+  private fallbackOf(name: string): Fallback | undefined {
+    if (this.has(name) && !this.fallbacks.has(name))
+      this.fallbacks.set(name, isReleased(process.env, name) ? fallbackOf(name, this.service) : undefined);
+    return this.fallbacks.get(name);
   }
 
   /** Undefined when the string cannot have the variable's type. */
@@ -83,27 +132,3 @@ const booleans: ReadonlyMap<string, boolean> = new Map([
   ...['true', '1', 'yes', 'on'].map((word) => [word, true] as const),
   ...['false', '0', 'no', 'off'].map((word) => [word, false] as const),
 ]);
-
-/** ConfigService can be read on every request, so each document is converted once. */
-function textReader({
-  namespaces,
-  variableOf,
-}: VariableSource): (variable: string, find: FindView) => string | undefined {
-  const known = new WeakMap<DocumentView, ReadonlyMap<string, string>>();
-  const textsOf = (view: DocumentView): ReadonlyMap<string, string> => {
-    const texts =
-      known.get(view) ??
-      new Map(
-        [...view.values].flatMap(([path, value]) =>
-          value === null ? [] : [[variableOf(path), variableText(value)] as const],
-        ),
-      );
-    known.set(view, texts);
-    return texts;
-  };
-  return (variable, find) =>
-    namespaces
-      .flatMap((name) => find(name) ?? [])
-      .flatMap((view) => textsOf(view).get(variable) ?? [])
-      .at(0);
-}

@@ -1,8 +1,8 @@
 import { type ConfigValue, flatten, isTree, plainPath, sameValue } from '@conclave/config-model';
 import { type LiveValues } from './live-values.js';
+import { type ReadOwn } from './service-hooks.js';
 
 type Value = ConfigValue | undefined;
-type ReadOwn = (path: string, ...rest: unknown[]) => Value;
 
 /** A path that the application read once, and may have kept. */
 interface Read {

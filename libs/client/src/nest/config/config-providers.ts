@@ -1,7 +1,7 @@
 import { type FactoryProvider } from '@nestjs/common';
 import { type ConclaveClient } from '../../client.js';
 import { type ConfigClassRef } from '../../config/model/config-class.js';
-import { type ConfigRef } from '../../config/serving/config-ref.js';
+import { type ConfigRef, LiveConfigRef } from '../../config/serving/config-ref.js';
 import { FollowedNamespaces } from '../config-service/followed-namespaces.js';
 import { type Connections } from '../module/connections.js';
 import { fromClient } from '../module/from-client.js';
@@ -51,9 +51,29 @@ async function loadRefs(
     await connections.abandon();
     throw error;
   });
-  for (const [configClass, ref] of refs) connections.configs.add({ name, configClass, ref });
+  for (const [configClass, ref] of refs) {
+    connections.configs.add({ name, configClass, ref });
+    if (ref instanceof LiveConfigRef) recordStartupReads(ref, configClass, client, connections);
+  }
   await new FollowedNamespaces(connections.values, client, connections.options(name)).addClasses(
     configClasses,
   );
   return refs;
+}
+
+/** A provider can also keep a live variable that it has read from a config class. */
+function recordStartupReads(
+  ref: LiveConfigRef<object>,
+  configClass: ConfigClassRef<object>,
+  client: ConclaveClient,
+  { values: { variables }, lifecycle }: Connections,
+): void {
+  for (const { env } of Object.values(ref.definition.properties ?? {}))
+    if (env !== undefined && variables.has(env) && env in process.env)
+      variables.readers.addFixed(ref.name, env);
+  if (variables.ofClass(client, configClass).length === 0) return;
+  const stop = ref.observeReads((property) => {
+    for (const name of variables.ofClass(client, configClass, [property])) variables.readers.served(name);
+  });
+  lifecycle.onBootstrapped(stop);
 }

@@ -81,6 +81,11 @@ function bindHandler(target: FeatureTarget, { configClass, options }: Handled): 
     options,
   );
   handler.catchUp(connections.configs.changesDuringStartup(ref));
+  const { variables } = connections.values;
+  variables.readers.addFollower(
+    instance.constructor.name,
+    variables.ofClass(connections.client(name), configClass, options.keys),
+  );
   let stopped: Promise<void> | undefined;
   const stop = (): Promise<void> => (stopped ??= settledWithin(clock, drainMsOf(settings), handler.stop()));
   connections.lifecycle.onStart(() => handler.start());

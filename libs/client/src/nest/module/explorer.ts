@@ -6,13 +6,14 @@ import {
   type OnModuleDestroy,
   type OnModuleInit,
 } from '@nestjs/common';
-import { DiscoveryService, MetadataScanner } from '@nestjs/core';
+import { DiscoveryService, MetadataScanner, ModulesContainer } from '@nestjs/core';
 import { InvalidArgumentError } from '../../base/errors.js';
 import { ConclaveMetrics } from '../metrics/conclave-metrics.js';
 import { bindInstance, Connections, setRunning } from './connections.js';
 import { type ProviderWrapper as Wrapper } from './registrations.js';
 import { watchForShutdownHooks } from './shutdown-hooks.js';
 import { clockOf } from './started-client.js';
+import { afterBootstrap } from './bootstrap-end.js';
 
 /** A decorated method, on an instance that Nest made. */
 export interface FeatureTarget<M = unknown> {
@@ -63,6 +64,7 @@ export class ConclaveExplorer
     @Inject(MetadataScanner) private readonly scanner: MetadataScanner,
     @Inject(Connections) private readonly connections: Connections,
     @Inject(ConclaveMetrics) private readonly metrics: ConclaveMetrics,
+    @Inject(ModulesContainer) private readonly modules: ModulesContainer,
   ) {}
 
   onModuleInit(): void {
@@ -77,6 +79,18 @@ export class ConclaveExplorer
       if (!wrapper.isDependencyTreeStatic()) this.refuse(wrapper);
     }
     setRunning(this.connections, true);
+    const { lifecycle, values } = this.connections;
+    const { readers } = values.variables;
+    const names = [...seen].map(
+      (instance) => (Object.getPrototypeOf(instance) as object | null)?.constructor.name ?? '',
+    );
+    lifecycle.onStart(() =>
+      readers.beginBootstrap(
+        new Set(names.filter((name) => !['Object', 'Array', 'ModuleRef', ''].includes(name))),
+      ),
+    );
+    lifecycle.onBootstrapped(() => readers.endStartup());
+    afterBootstrap(this.modules, () => lifecycle.endBootstrap());
   }
 
   onApplicationBootstrap(): void {
@@ -96,6 +110,7 @@ export class ConclaveExplorer
 
   onApplicationShutdown(): void {
     setRunning(this.connections, false);
+    this.connections.lifecycle.close();
   }
 
   private bindMethods(instance: object, { token, host }: Wrapper): void {

@@ -9,6 +9,9 @@ export class Lifecycle {
   private phase: 'starting' | 'running' | 'stopped' = 'starting';
   private readonly starting: Callback[] = [];
   private readonly stopping: Callback[] = [];
+  private readonly closing: (() => void)[] = [];
+  /** Undefined once they have been called. */
+  private bootstrapping: (() => void)[] | undefined = [];
 
   get isRunning(): boolean {
     return this.phase === 'running';
@@ -34,6 +37,27 @@ export class Lifecycle {
   onStop(callback: Callback): void {
     if (this.phase === 'stopped') void callback();
     else this.stopping.push(callback);
+  }
+
+  /** Registers a callback for the end of every module's onApplicationBootstrap. After that, it is called at once. */
+  onBootstrapped(callback: () => void): void {
+    if (this.bootstrapping === undefined) callback();
+    else this.bootstrapping.push(callback);
+  }
+
+  /** Registers a callback for onApplicationShutdown, when the server has closed. */
+  onClosed(callback: () => void): void {
+    this.closing.push(callback);
+  }
+
+  endBootstrap(): void {
+    const callbacks = this.bootstrapping ?? [];
+    this.bootstrapping = undefined;
+    for (const callback of callbacks) callback();
+  }
+
+  close(): void {
+    for (const callback of this.closing.splice(0)) callback();
   }
 
   start(): void {

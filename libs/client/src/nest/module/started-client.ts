@@ -65,6 +65,8 @@ async function start(
     internalsOf(client.config)?.outcomes.started();
     options[internal]?.link?.start();
   });
+  if (options[liveSource] !== undefined)
+    connections.lifecycle.onBootstrapped(() => internalsOf(client.config)?.reportStartupReads());
   if (options.start?.mode === 'require-live') await reached(client, options, connections);
   try {
     connections.values.variables.follow(client, options);

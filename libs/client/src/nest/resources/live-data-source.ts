@@ -73,7 +73,12 @@ export function liveDataSource<Options extends TypeOrmAsyncOptions>(
     imports: [...(typeOrm.imports ?? []), ConclaveModule.forFeature([configClass], { connection })],
     inject: [getConfigToken(configClass, connection), Connections, ...inject],
     useFactory: async (ref: ConfigRef<DatabaseLogin>, connections: Connections, ...injected: unknown[]) => {
-      const { config } = connections.client(connection);
+      const client = connections.client(connection);
+      const [{ config }, { variables }] = [client, connections.values];
+      variables.readers.addFollower(
+        dataSourceFactory.name,
+        variables.ofClass(client, configClass, resource.keys),
+      );
       const open: OpenPools = (create) => {
         const all = { ...resource, create, verify, dispose } as ResourceOptions<
           DatabaseLogin,
@@ -82,10 +87,15 @@ export function liveDataSource<Options extends TypeOrmAsyncOptions>(
         // TypeORM closes it, because providers can still run queries after the client has closed.
         return internalsOf(config)?.resources.add(ref, all, true) ?? config.resource(ref, all);
       };
-      return withDriver(await useFactory(...injected), open);
+      return dataSourceFactory(() => useFactory(...injected), open);
     },
   };
   return wrapped as Options;
+}
+
+/** While the application's factory runs, this is on the call stack. So its reads of the login cause no warning. */
+async function dataSourceFactory(factory: () => object | Promise<object>, open: OpenPools): Promise<object> {
+  return withDriver(await factory(), open);
 }
 
 const verify = (pool: DriverPool<unknown>): Promise<void> => pool.verify();

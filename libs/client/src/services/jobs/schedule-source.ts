@@ -3,6 +3,7 @@ import { InvalidArgumentError } from '../../base/errors.js';
 import { dateAt } from '../../base/runtime.js';
 import { type FollowedClass, type JobConfiguration } from './job-context.js';
 import { type CronParser, Timetable } from './timetable.js';
+import { snapshotOf } from '../../base/snapshot-of.js';
 
 /** When a job runs. */
 export interface CronSchedule {
@@ -69,10 +70,10 @@ export function configuredSource<C>(
       return `the schedule function of the job '${name}' threw ${configuration.errorKind(error)}`;
     }
   };
-  throwIfInvalid(rule(from.config.value));
+  throwIfInvalid(rule(snapshotOf(from.config)));
   return {
     parser,
-    own: () => Timetable.of(scheduleOf(from.schedule(from.config.value)), parser),
+    own: () => Timetable.of(scheduleOf(from.schedule(snapshotOf(from.config))), parser),
     config: configuration.follow(from.config, rule),
   };
 }

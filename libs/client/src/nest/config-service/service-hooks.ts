@@ -1,0 +1,67 @@
+import { type ConfigValue } from '@conclave/config-model';
+import { type Observable } from 'rxjs';
+
+/** The part of ConfigService of @nestjs/config that is used. */
+export interface ConfigServiceLike {
+  get(path: unknown, ...rest: unknown[]): unknown;
+  /** Exists since version 3.1. */
+  set?(path: unknown, value: unknown): void;
+  readonly changes$?: Observable<ServiceChange>;
+  /** The object that all injected services of one application share, with its loaded and validated values. */
+  readonly internalConfig?: Readonly<Record<string, unknown>>;
+  readonly envFilePaths?: readonly string[];
+}
+
+export interface ServiceChange {
+  readonly path: PropertyKey;
+  readonly oldValue: unknown;
+  readonly newValue: unknown;
+}
+
+/** The `get` of a service, as it is without the SDK. */
+export type ReadOwn = (path: unknown, ...rest: readonly unknown[]) => ConfigValue | undefined;
+
+export interface ServiceHooks {
+  get(path: string, rest: readonly unknown[], own: ReadOwn): unknown;
+  afterSet?(path: unknown): void;
+  changes?(own$: Observable<ServiceChange>, own: ReadOwn): Observable<ServiceChange>;
+}
+
+const originalGet = Symbol('get without the store');
+
+export function ownReader(service: ConfigServiceLike): ReadOwn {
+  return (Reflect.get(service, originalGet) as ReadOwn).bind(service);
+}
+
+/**
+ * Routes the methods of a service through hooks. On the prototype of ConfigService, that reaches every instance and
+ * subclass from its constructor on. A service without hooks behaves as before.
+ */
+export function intercept(
+  target: ConfigServiceLike,
+  hooksOf: (service: ConfigServiceLike) => ServiceHooks | undefined,
+): void {
+  if (originalGet in target) return;
+  const [get, set] = [Reflect.get(target, 'get'), Reflect.get(target, 'set')];
+  const original = Object.create(
+    Object.getPrototypeOf(target) as object,
+    Object.getOwnPropertyDescriptors(target),
+  ) as ConfigServiceLike;
+  const methods: ConfigServiceLike = {
+    get(path, ...rest) {
+      const hooks = typeof path === 'string' ? hooksOf(this) : undefined;
+      return hooks ? hooks.get(path as string, rest, ownReader(this)) : get.call(this, path, ...rest);
+    },
+    set(path, value) {
+      set?.call(this, path, value);
+      hooksOf(this)?.afterSet?.(path);
+    },
+    get changes$() {
+      const own$ = Reflect.get(original, 'changes$', this)!;
+      return hooksOf(this)?.changes?.(own$, ownReader(this)) ?? own$;
+    },
+  };
+  Object.defineProperty(target, originalGet, { value: get });
+  for (const [name, property] of Object.entries(Object.getOwnPropertyDescriptors(methods)))
+    if (name in target) Object.defineProperty(target, name, { ...property, enumerable: false });
+}
