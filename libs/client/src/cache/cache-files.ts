@@ -1,6 +1,6 @@
 import { type Buffer } from 'node:buffer';
-import { fsync } from 'node:fs';
-import { type FileHandle, open, readFile, rename, rm } from 'node:fs/promises';
+import { constants, fsync } from 'node:fs';
+import { chmod, type FileHandle, open, readFile, rename, rm } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { makeFolder } from './make-folder.js';
 
@@ -27,6 +27,13 @@ const noFolderSync = ['EPERM', 'EISDIR', 'EINVAL', 'ENOTSUP'];
 /** The file handles of Yarn Plug'n'Play have no working `sync`. */
 const sync = (file: FileHandle): Promise<void> => promisify(fsync)(file.fd);
 
+/**
+ * Node's permission model disables `fsync` and `fchmod`, whatever paths it allows. There, files are opened for
+ * synchronous writes instead. A crash of the machine can then undo a rename, which leaves the previous file.
+ */
+export const canSync: boolean = !('permission' in process);
+export const writeFlags: number = constants.O_WRONLY | constants.O_CREAT | (canSync ? 0 : constants.O_SYNC);
+
 export const nodeCacheFiles: CacheFiles = {
   async read(path) {
     try {
@@ -41,12 +48,12 @@ export const nodeCacheFiles: CacheFiles = {
   makeFolder: (path) => makeFolder(path, 0o700),
 
   async write(path, content) {
-    const file = await open(path, 'w', 0o600);
+    const file = await open(path, writeFlags | constants.O_TRUNC, 0o600);
     try {
       // `writeFile` applies the mode only to a new file.
-      await file.chmod(0o600);
+      await (canSync ? file.chmod(0o600) : chmod(path, 0o600));
       await file.writeFile(content);
-      await sync(file);
+      if (canSync) await sync(file);
     } finally {
       await file.close();
     }
@@ -55,6 +62,7 @@ export const nodeCacheFiles: CacheFiles = {
   rename,
 
   async syncFolder(path) {
+    if (!canSync) return;
     let folder: FileHandle | undefined;
     try {
       folder = await open(path, 'r');

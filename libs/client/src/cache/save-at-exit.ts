@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
-import { renameSync, writeFileSync } from 'node:fs';
+import { closeSync, constants, openSync, renameSync, writeFileSync } from 'node:fs';
+import { canSync, writeFlags } from './cache-files.js';
 import { encodeCachedState } from './cache-format.js';
 import { type CachedState, type CacheStore } from './cache-store.js';
 
@@ -13,7 +14,9 @@ export function saveAtExit(store: CacheStore, id: readonly string[], state: Cach
   const beside = `${path}.${randomBytes(6).toString('hex')}.tmp`;
   try {
     const content = encodeCachedState(id, state, { isSecret: () => false, key: undefined });
-    writeFileSync(beside, content, { mode: 0o600, flag: 'wx', flush: true });
+    const file = openSync(beside, writeFlags | constants.O_EXCL, 0o600);
+    writeFileSync(file, content, { flush: canSync });
+    closeSync(file);
     renameSync(beside, path);
   } catch {
     // The next start then counts this one as failed, which only matters during an outage.

@@ -34,12 +34,22 @@ export function keepRequireHooks(script: string): void {
     modules.register(`data:text/javascript,${encodeURIComponent(entryHooks)}`);
 }
 
+export function hasPreloadFlag(): boolean {
+  return loadedByFlags().some(isPreload);
+}
+
 /** Another loader, such as tsx, compiles ES modules itself. */
 function hasOtherLoader(): boolean {
+  return !loadedByFlags().every(isPreload);
+}
+
+function loadedByFlags(): readonly string[] {
   const flags = [...process.execArgv, process.env['NODE_OPTIONS'] ?? ''].join(' ');
-  const loaded = [...flags.matchAll(/--(?:import|(?:experimental-)?loader)[\s=]+"?([^\s"]+)/g)];
-  return loaded.some(
-    ([, name = '']) =>
-      name !== '@conclave/client/register' && !/\/dist\/(preload\/)?register\.js$/.test(name),
+  return [...flags.matchAll(/--(?:import|(?:experimental-)?loader)[\s=]+"?([^\s"]+)/g)].map(
+    ([, name = '']) => name,
   );
+}
+
+function isPreload(name: string): boolean {
+  return name === '@conclave/client/register' || /\/dist\/(preload\/)?register\.js$/.test(name);
 }

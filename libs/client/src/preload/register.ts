@@ -2,7 +2,8 @@
 import { isMainThread, workerData } from 'node:worker_threads';
 import { ignoreUrl, removeInherited } from '../process/marks.js';
 import { processFacts, roleOf } from '../process/process-role.js';
-import { keepRequireHooks, pinSpecifier } from './node-flags.js';
+import { warnOfEarlyReads } from './early-reads.js';
+import { hasPreloadFlag, keepRequireHooks, pinSpecifier } from './node-flags.js';
 import { enterPm2Worker } from './pm2.js';
 import { type ThreadData } from './thread.js';
 
@@ -20,7 +21,9 @@ if (isMainThread) {
     const isInline =
       facts.script === '' || process.execArgv.some((flag) => /^(-p?e|-p|--eval|--print)(=|$)/.test(flag));
     // Launchers and tests do not wait for the SDK to load.
-    await (await import('./preload.js')).preload({ role, isInline, pm2 });
+    const loading = import('./preload.js');
+    if (!hasPreloadFlag()) warnOfEarlyReads();
+    await (await loading).preload({ role, isInline, pm2 });
   }
   pm2?.leave();
 } else if ((workerData as Partial<ThreadData> | null | undefined)?.conclaveTask !== undefined) {

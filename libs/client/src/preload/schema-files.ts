@@ -18,6 +18,8 @@ export async function loadSchema(name: string, root: string): Promise<SchemaChec
       const exports = await importExports(first.path);
       if (!Object.values(exports).some(isConfigFactory)) return schemaIn(exports, first.exported);
     }
+    if ('permission' in process && !process.permission.has('worker'))
+      throw new Error('registerAs files and lists of files run in a thread; start Node with --allow-worker');
     return new SchemaThread(name, files).check;
   } catch (error) {
     throw new InvalidArgumentError(`cannot use the schema ${name}: ${(error as Error).message}`, {

@@ -13,6 +13,8 @@ export interface ProcessFacts {
   /** The main script, with symbolic links resolved. Empty for `node -e` and the REPL. */
   readonly script: string;
   readonly isMainThread: boolean;
+  /** Node's own flags. */
+  readonly flags?: readonly string[];
 }
 
 /** They inherit NODE_OPTIONS, but only start or build the application, which runs the preload itself. */
@@ -43,11 +45,18 @@ export function processFacts(): ProcessFacts {
   const [, main = ''] = process.argv;
   const script = resolved(main);
   const hosted = pm2Container.test(script) ? process.env['pm_exec_path'] : undefined;
-  return { environment: process.env, script: hosted === undefined ? script : resolved(hosted), isMainThread };
+  return {
+    environment: process.env,
+    script: hosted === undefined ? script : resolved(hosted),
+    isMainThread,
+    flags: process.execArgv,
+  };
 }
 
-function isTestRunner({ environment, script }: ProcessFacts): boolean {
-  return environment['JEST_WORKER_ID'] !== undefined || testRunners.test(portable(script));
+function isTestRunner({ environment, script, flags = [] }: ProcessFacts): boolean {
+  // Without isolation, `node --test` runs the files in its own process, and sets no variable.
+  const isWorker = (environment['JEST_WORKER_ID'] ?? environment['NODE_TEST_CONTEXT']) !== undefined;
+  return isWorker || flags.includes('--test') || testRunners.test(portable(script));
 }
 
 /** The install script of a dependency runs in that package's folder, before the application is built. */

@@ -18,6 +18,10 @@ import { LogLines } from '../methods/testing/nest-world.js';
 import { ConclaveModule } from '../module/conclave.module.js';
 import { getConclaveToken, getConfigToken } from '../module/tokens.js';
 import { connectedTo } from '../testing/connected-to.js';
+import { Inject, Injectable, type Provider } from '@nestjs/common';
+import { type ConfigRef } from '../../config/serving/config-ref.js';
+import { OnConfigChange } from '../config/on-config-change.js';
+import { liveDataSource } from '../resources/live-data-source.js';
 
 const schema = z.object({
   MAINTENANCE: z.stringbool().default(false),
@@ -34,6 +38,13 @@ const Flags = configClass<Record<string, unknown>>({
   validate: (value) => ({ value }),
 });
 
+const Login = configClass({
+  name: 'Login',
+  namespace: 'env',
+  properties: { password: { path: 'SECRET' } },
+  schema: z.object({ password: z.string() }),
+});
+
 afterEach(() => {
   setPreloaded(undefined);
   vi.unstubAllEnvs();
@@ -45,6 +56,9 @@ interface Setup {
   readonly permitted?: readonly string[];
   readonly liveVariables?: readonly string[];
   readonly hasSchema?: boolean;
+  readonly isValidated?: boolean;
+  readonly providers?: Provider[];
+  readonly startWith?: object;
 }
 
 async function preload(center: FakeCenter, setup: Setup, logs: LogLines): Promise<PreloadedInstance> {
@@ -76,7 +90,7 @@ async function start(setup: Setup = {}) {
     center.publish({ env: { content: JSON.stringify({ ...values, pool: { size } }) } });
     await center.clock.advance(3_000);
   };
-  await publish({});
+  await publish(setup.startWith ?? {});
   const preloaded = await preload(center, setup, logs);
   const clientFactory = (all: Partial<InternalConfigOptions>) =>
     center.client({
@@ -85,11 +99,16 @@ async function start(setup: Setup = {}) {
       [internal]: { ...all[internal], preloaded },
     } as InternalConfigOptions);
   const imports = [
-    ConfigModule.forRoot({ ignoreEnvFile: true, validate: (all) => schema.parse(all) }),
+    ConfigModule.forRoot({
+      ignoreEnvFile: true,
+      ...(setup.isValidated !== false && { validate: (all) => schema.parse(all) }),
+    }),
     ConclaveModule.forRoot(connectedTo(center, { liveVariables, clientFactory })),
-    ConclaveModule.forFeature([Flags]),
+    ConclaveModule.forFeature([Flags, Login]),
   ];
-  const module = await Test.createTestingModule({ imports }).setLogger(logs).compile();
+  const module = await Test.createTestingModule({ imports, providers: setup.providers ?? [] })
+    .setLogger(logs)
+    .compile();
   onTestFinished(() => module.close());
   const service = module.get(ConfigService);
   module
@@ -103,6 +122,8 @@ async function start(setup: Setup = {}) {
   };
   const flags = module.get<{ value: unknown }>(getConfigToken(Flags));
   return {
+    module,
+    center,
     preloaded,
     publish,
     reported,
@@ -164,5 +185,123 @@ describe('a live variable', () => {
     await publish({ MAINTENANCE: 'true' });
     expect(values()[0]).toBe(true);
     expect(logs.has('liveVariables has TYPO')).toBe(true);
+  });
+});
+
+describe('every ConfigService', () => {
+  @Injectable()
+  class Subclass extends ConfigService {}
+
+  it('follows a live variable, with the type that it has in a new process', async () => {
+    const { module, publish } = await start({
+      providers: [{ provide: 'own', useClass: ConfigService }, Subclass],
+    });
+    const services = [
+      module.get<ConfigService>('own'),
+      module.get(Subclass),
+      new ConfigService(),
+      new ConfigService({ POOL_SIZE: 1 }),
+    ];
+    await publish({ 'pool.size': 7 });
+    expect(services.map((service): unknown => service.getOrThrow('POOL_SIZE'))).toEqual([7, 7, '7', 1]);
+  });
+
+  it.for([
+    [{ isValidated: false }, 'the default', undefined],
+    [{ hasSchema: true }, false, false],
+  ] as const)(
+    'loses a variable with which the process has started: %j',
+    async ([setup, expected, inClass]) => {
+      const { module, publish, flags, reported } = await start({
+        ...setup,
+        startWith: { MAINTENANCE: 'true' },
+      });
+      await publish({ MAINTENANCE: undefined });
+      expect(module.get(ConfigService).get('MAINTENANCE', 'the default')).toBe(expected);
+      expect(new ConfigService().get('MAINTENANCE', 'the default')).toBe(String(expected));
+      expect([flags.value, (await reported())?.awaitsRestart]).toEqual([{ maintenance: inClass }, undefined]);
+    },
+  );
+
+  it('returns copies', async () => {
+    const { module, publish } = await start({ hasSchema: true });
+    await publish({ HOSTS: 'a,b', ssl: { ca: ['one'] } });
+    const service = module.get(ConfigService);
+    service.getOrThrow<string[]>('HOSTS').pop();
+    service.getOrThrow<{ ca: string[] }>('ssl').ca.pop();
+    expect([service.get('HOSTS'), service.get('ssl')]).toEqual([['a', 'b'], { ca: ['one'] }]);
+  });
+});
+
+describe('a live variable that was read during startup', () => {
+  @Injectable()
+  class Reader {
+    constructor(@Inject(ConfigService) readonly config: ConfigService) {}
+    secret(): unknown {
+      return this.config.get('SECRET');
+    }
+  }
+  class InHook extends Reader {
+    async onApplicationBootstrap() {
+      await Promise.resolve();
+      this.secret();
+    }
+  }
+  class Following extends Reader {
+    kept = this.secret();
+    @OnConfigChange(Login) follow() {}
+  }
+  class FollowingAnother extends Reader {
+    kept = this.secret();
+    @OnConfigChange(Flags) follow() {}
+  }
+  @Injectable()
+  class ThroughFollower {
+    kept: unknown;
+    constructor(@Inject(Following) following: Following) {
+      this.kept = following.secret();
+    }
+  }
+  @Injectable()
+  class FromClass {
+    kept: unknown;
+    constructor(@Inject(getConfigToken(Login)) ref: ConfigRef<object>) {
+      this.kept = structuredClone(ref.value);
+    }
+  }
+  const factory = {
+    inject: [ConfigService],
+    useFactory: async (config: ConfigService) => {
+      await Promise.resolve();
+      return { type: 'postgres', password: config.get<string>('SECRET') };
+    },
+  };
+
+  it.for<[string, Provider[], string | undefined]>([
+    ['a factory', [{ provide: 'jwt', ...factory }], 'the application'],
+    ['a bootstrap hook', [InHook], 'InHook'],
+    ['a config class', [FromClass], 'FromClass'],
+    ['a provider that follows another key', [FollowingAnother], 'FollowingAnother'],
+    ['a provider that reads through a follower', [Following, ThroughFollower], 'ThroughFollower'],
+    ['a provider that follows it', [Following], undefined],
+    [
+      'the factory of liveDataSource',
+      [{ provide: 'database', ...liveDataSource(Login, factory) }],
+      undefined,
+    ],
+    ['only requests', [], undefined],
+  ])('is reported unless its reader follows it: %s', async ([, providers, reader]) => {
+    const { module, center, publish, reported, values } = await start({ providers, liveVariables: names });
+    await module.init();
+    values();
+    await publish({ SECRET: 'two', MAINTENANCE: 'true' });
+    const paths = reader && ['SECRET'];
+    expect((await reported())?.changedSinceStartup).toEqual(paths);
+    expect(center.warnings.map(({ message }) => /'SECRET' \(read by (.*?)\)/.exec(message)?.[1])).toEqual(
+      reader ? [reader] : [],
+    );
+    await publish({});
+    const { readAtStartup, changedSinceStartup } = (await reported())!;
+    expect([readAtStartup, changedSinceStartup]).toEqual([paths, undefined]);
   });
 });

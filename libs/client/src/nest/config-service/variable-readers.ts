@@ -21,6 +21,8 @@ export interface KeptRead {
   matches(text: string | undefined): boolean;
 }
 
+/** These are on the call stacks of other readers. */
+const notReaders = ['', 'Object', 'Array', 'ModuleRef', 'ConfigService'];
 /** A seed script can read in a loop, and a testing module may never start. */
 const readsMax = 200;
 const namesMax = 2_000;
@@ -65,9 +67,12 @@ export class VariableReaders {
     this.followers.set(reader, [...(this.followers.get(reader) ?? []), ...variables]);
   }
 
-  /** Health checks and jobs begin now, and they read each time that they run. @param providers their class names. */
-  beginBootstrap(providers: ReadonlySet<string>): void {
-    this.providers = providers;
+  /** Health checks and jobs begin now, and they read each time that they run. */
+  beginBootstrap(providers: readonly object[]): void {
+    const names = providers.map(
+      (each) => (Object.getPrototypeOf(each) as object | null)?.constructor?.name ?? '',
+    );
+    this.providers = new Set(names.filter((name) => !notReaders.includes(name)));
     this.phase = 'bootstrapping';
   }
 

@@ -1,9 +1,10 @@
 import { type ConfigValue, type DeclaredKey, type DeclaredType, pathSegment } from '@conclave/config-model';
 import { type ConfigPropertyOptions } from '../../config/model/config-class.js';
 import { typeOfValue } from '../../config/serving/declarations.js';
-import { nestedClassOf, validatedProperties } from './class-validation.js';
+import { validatedProperties } from './class-validation.js';
 import { defaultsOf, isInstanceOfClass, isOwnClass } from './declared-types.js';
 import { secretsOf } from './secrets.js';
+import { nestedClassOf } from './nested-classes.js';
 
 type Type = new () => object;
 type Members = Readonly<Record<string, unknown>>;

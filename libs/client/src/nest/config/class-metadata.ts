@@ -12,6 +12,7 @@ import { validateDecorated, validatedProperties } from './class-validation.js';
 import { secretsOf } from './secrets.js';
 import { type StandardSchema } from '../../config/model/standard-schema.js';
 import { validateBySchema } from './standard-schema.js';
+import { keysOf } from './property-options.js';
 
 export interface DecoratedClassOptions extends ConfigClassOptions {
   /**
@@ -21,22 +22,10 @@ export interface DecoratedClassOptions extends ConfigClassOptions {
   readonly schema?: StandardSchema;
 }
 
-type Keys = ReadonlyMap<string, ConfigPropertyOptions>;
-
 const optionsKey = Symbol.for('@conclave/client/nest/config-class');
-const keysKey = Symbol.for('@conclave/client/nest/config-keys');
 
 export function setClassOptions(target: object, options: DecoratedClassOptions): void {
   Reflect.defineMetadata(optionsKey, options, target);
-}
-
-/**
- * Copies the keys of the parent classes too, so that one look-up finds all of them. Keys of the class itself
- * take precedence.
- */
-export function addKey(prototype: object, property: string, options: ConfigPropertyOptions): void {
-  const inherited = Reflect.getMetadata(keysKey, prototype) as Keys | undefined;
-  Reflect.defineMetadata(keysKey, new Map([...(inherited ?? []), [property, options]]), prototype);
 }
 
 const described = new WeakMap<object, ConfigClassDefinition<object>>();
@@ -56,7 +45,7 @@ function definitionFor(configClass: ConfigClassRef<object>): ConfigClassDefiniti
   const options = Reflect.getMetadata(optionsKey, configClass) as DecoratedClassOptions | undefined;
   if (options === undefined) throw new InvalidArgumentError(`${configClass.name} has no @ConfigClass`);
   const { schema, ...where } = options;
-  const keys = (Reflect.getMetadata(keysKey, prototype) as Keys | undefined) ?? new Map<string, never>();
+  const keys = keysOf(prototype);
   const secrets = secretsOf(prototype);
   const names = new Set([
     ...keys.keys(),

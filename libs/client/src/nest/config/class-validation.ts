@@ -1,12 +1,13 @@
 import { type ConfigTree } from '@conclave/config-model';
 import { type ConfigClassRef, type ConfigValidation } from '../../config/model/config-class.js';
-import { optionalPeer } from '../module/optional-peer.js';
 import { frozenAndDiscreet } from './decorated-value.js';
 import { inDeclaredShape, keepInitializers } from './declared-shape.js';
-import { convertByDeclaration, isInstanceOfClass, type PlainToInstance } from './declared-types.js';
-import { type PropertyError, violationsOf } from './violations.js';
+import { convertByDeclaration } from './declared-types.js';
+import { violationsOf } from './violations.js';
 import { declareInputs } from '../../config/values/converted-values.js';
 import { transformInputs } from './transform-inputs.js';
+import { rulesOf, validator } from './validation-rules.js';
+import { transformer } from './nested-classes.js';
 
 /** Describes how the values of a decorated class are validated. */
 export interface DecoratedClass {
@@ -17,51 +18,10 @@ export interface DecoratedClass {
   readonly parsed: ReadonlySet<string>;
 }
 
-interface ClassValidator {
-  validateSync(value: object, options: object): PropertyError[];
-  getMetadataStorage(): {
-    getTargetValidationMetadatas(
-      target: object,
-      schema: string,
-      always: boolean,
-      strictGroups: boolean,
-    ): readonly { readonly propertyName: string; readonly type: string }[];
-  };
-}
-
-interface ClassTransformer {
-  readonly plainToInstance: PlainToInstance;
-}
-
-const use = 'classes with @ConfigClass';
-const validator = (): ClassValidator => optionalPeer('class-validator', use);
-const transformer = (): ClassTransformer => optionalPeer('class-transformer', use);
-
 /** The properties that have a decorator of class-validator, inherited ones included. */
 export function validatedProperties(configClass: ConfigClassRef<object>): string[] {
-  const found = validator().getMetadataStorage().getTargetValidationMetadatas(configClass, '', false, false);
+  const found = rulesOf(configClass);
   return [...new Set(found.map((one) => one.propertyName))];
-}
-
-/**
- * The class of a `@ValidateNested()` property, or of its items. class-transformer does not export what `@Type`
- * records, so this converts a sample.
- */
-export function nestedClassOf(
-  owner: ConfigClassRef<object>,
-  property: string,
-): ConfigClassRef<object> | undefined {
-  const found = validator().getMetadataStorage().getTargetValidationMetadatas(owner, '', false, false);
-  if (!found.some(({ propertyName, type }) => propertyName === property && type === 'nestedValidation'))
-    return undefined;
-  try {
-    const sample = transformer().plainToInstance(owner, { [property]: [{}] }, { exposeDefaultValues: true });
-    const [item] = (sample as Record<string, unknown[]>)[property] ?? [];
-    return isInstanceOfClass(item) ? (item.constructor as ConfigClassRef<object>) : undefined;
-  } catch {
-    // A `@Transform` may reject the sample.
-    return undefined;
-  }
 }
 
 /**

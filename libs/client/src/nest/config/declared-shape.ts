@@ -7,6 +7,8 @@ import {
   isPlain,
   type PlainToInstance,
 } from './declared-types.js';
+import { rulesOf } from './validation-rules.js';
+import { nestedClassOf } from './nested-classes.js';
 
 type Type = new () => object;
 
@@ -47,7 +49,11 @@ function withDeclaredObjects(type: Type, plain: ConfigTree): ConfigTree {
 
 function isDeclared(type: Type, name: string): boolean {
   const prototype = type.prototype as object;
-  return Reflect.hasMetadata('design:type', prototype, name) || Object.hasOwn(defaultsOf(prototype), name);
+  return (
+    Reflect.hasMetadata('design:type', prototype, name) ||
+    Object.hasOwn(defaultsOf(prototype), name) ||
+    rulesOf(type).some(({ propertyName }) => propertyName === name)
+  );
 }
 
 /** The application's class of a property, found by its declared type or its initializer. */
@@ -56,7 +62,7 @@ function nestedClass(type: Type, name: string): Type | undefined {
   const declared: unknown = Reflect.getMetadata('design:type', prototype, name);
   if (isOwnClass(declared)) return declared;
   const initial = defaultsOf(prototype)[name];
-  return isInstanceOfClass(initial) ? (initial.constructor as Type) : undefined;
+  return isInstanceOfClass(initial) ? (initial.constructor as Type) : nestedClassOf(type, name);
 }
 
 /**

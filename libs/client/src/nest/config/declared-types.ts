@@ -1,3 +1,8 @@
+import { logger } from '../module/logger.js';
+import { keysOf } from './property-options.js';
+import { secretsOf } from './secrets.js';
+import { rulesOf } from './validation-rules.js';
+
 /** The function `plainToInstance` of class-transformer. */
 export type PlainToInstance = (
   type: new () => object,
@@ -14,13 +19,14 @@ const integer = /^[+-]?\d+$/;
  * objects become instances of the declared class. Members that are instances of classes are converted too.
  *
  * The types come from the metadata that TypeScript emits for decorated properties (`emitDecoratorMetadata`),
- * and from initializers.
+ * and from initializers, defaults and validators.
  */
 export function convertByDeclaration(instance: object, plainToInstance: PlainToInstance): void {
   const members = instance as Record<string, unknown>;
   const prototype = Object.getPrototypeOf(instance) as object;
   for (const [name, value] of Object.entries(members)) {
     const declared = declaredType(prototype, name);
+    if (declared === undefined) warnOfUnknownType(prototype, name, value);
     const converted = convertedTo(declared, value, plainToInstance);
     if (converted !== value) members[name] = converted;
     for (const part of Array.isArray(converted) ? (converted as unknown[]) : [converted]) {
@@ -29,15 +35,53 @@ export function convertByDeclaration(instance: object, plainToInstance: PlainToI
   }
 }
 
-/**
- * The declared type of a property, or else the type of its initial value: TypeScript emits no type for
- * `port = 80`.
- */
+/** TypeScript emits no type for `port = 80`, and esbuild, which tsx uses, emits none at all. */
 function declaredType(prototype: object, name: string): unknown {
   const declared: unknown = Reflect.getMetadata('design:type', prototype, name);
   if (declared !== undefined && declared !== Object) return declared;
-  const initial = defaultsOf(prototype)[name];
-  return typeof initial === 'object' || initial === undefined ? declared : Object(initial).constructor;
+  const [initial, given] = [defaultsOf(prototype)[name], keysOf(prototype).get(name)?.default];
+  const sample = [initial, given].find((each) => each !== undefined && typeof each !== 'object');
+  if (sample !== undefined) return Object(sample).constructor;
+  return (
+    validatedType(prototype, name) ?? declared ?? (isInstanceOfClass(given) ? given.constructor : undefined)
+  );
+}
+
+const typesOfRules: ReadonlyMap<string | undefined, unknown> = new Map<string, unknown>([
+  ['isBoolean', Boolean],
+  ...['isInt', 'isNumber', 'min', 'max', 'isPositive', 'isNegative', 'isDivisibleBy'].map(
+    (rule) => [rule, Number] as const,
+  ),
+  ...['isString', 'isPort', 'isNumberString', 'isBooleanString', 'matches', 'minLength'].map(
+    (rule) => [rule, String] as const,
+  ),
+]);
+
+function validatedType(prototype: object, name: string): unknown {
+  const rules = rulesOf(prototype.constructor).filter(
+    ({ propertyName, each }) => propertyName === name && each !== true,
+  );
+  return rules.map((rule) => typesOfRules.get(rule.name)).find((type) => type !== undefined);
+}
+
+const warned = new WeakMap<object, ReadonlySet<string>>();
+
+/** Only for a value that metadata could have changed. It cannot be an error, because the property may be a string. */
+function warnOfUnknownType(prototype: object, name: string, value: unknown): void {
+  if (defaultsOf(prototype)[name] !== undefined || warned.get(prototype)?.has(name) === true) return;
+  const rules = rulesOf(prototype.constructor).filter(({ propertyName }) => propertyName === name);
+  const isNested = isPlain(value) && rules.some(({ type }) => type === 'nestedValidation');
+  const isDecorated = (rules.length > 0 || keysOf(prototype).has(name)) && !secretsOf(prototype).has(name);
+  const isConvertible =
+    typeof value === 'string' && (number.test(value.trim()) || /^\s*(true|false)\s*$/.test(value));
+  if (!isNested && !(isDecorated && isConvertible)) return;
+  warned.set(prototype, new Set([...(warned.get(prototype) ?? []), name]));
+  const effect = isNested
+    ? 'is neither converted nor validated; add @Type(() => ItsClass)'
+    : 'stays a string; add a default, or @IsBoolean(), @IsNumber() or @IsString()';
+  logger.warn(
+    `${prototype.constructor.name}.${name} was compiled without decorator metadata, as by tsx or esbuild, so its value ${effect} (type-unknown)`,
+  );
 }
 
 const defaults = new WeakMap<object, Readonly<Record<string, unknown>>>();

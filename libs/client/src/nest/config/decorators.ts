@@ -6,9 +6,10 @@ import {
   describeConfigClass,
   keyNames,
 } from '../../config/model/config-class.js';
-import { checkOptions } from '../module/option-checks.js';
-import { addKey, type DecoratedClassOptions, describeClass, setClassOptions } from './class-metadata.js';
+import { checkOptions, rejectStandardDecorator } from '../module/option-checks.js';
+import { type DecoratedClassOptions, describeClass, setClassOptions } from './class-metadata.js';
 import { addSecret } from './secrets.js';
+import { addKey } from './property-options.js';
 
 const decoratedNames = namesOf<DecoratedClassOptions>()({ ...classNames, schema: true });
 const remedies = {
@@ -29,7 +30,8 @@ const remedies = {
  * @throws InvalidArgumentError when there is neither a namespace nor keys, or both.
  */
 export function ConfigClass(options: DecoratedClassOptions): ClassDecorator {
-  return (target) => {
+  return (target, context?: unknown) => {
+    rejectStandardDecorator('@ConfigClass', context);
     checkOptions(`@ConfigClass of ${target.name}`, options, decoratedNames, remedies);
     if ((options.namespace === undefined) === (options.keys === undefined)) {
       throw new InvalidArgumentError(`@ConfigClass of ${target.name}: set either namespace or keys`);
@@ -48,7 +50,7 @@ export function ConfigKey(
   options: Omit<ConfigPropertyOptions, 'path'> = {},
 ): PropertyDecorator {
   checkOptions(`@ConfigKey('${path}')`, options, keyNames, remedies);
-  return (prototype, property) => addKey(prototype, nameOf(property), { ...options, path });
+  return (prototype, property) => addKey(prototype, nameOf('@ConfigKey', property), { ...options, path });
 }
 
 /**
@@ -56,10 +58,11 @@ export function ConfigKey(
  * `[redacted]` instead.
  */
 export function Secret(): PropertyDecorator {
-  return (prototype, property) => addSecret(prototype, nameOf(property));
+  return (prototype, property) => addSecret(prototype, nameOf('@Secret', property));
 }
 
-function nameOf(property: string | symbol): string {
+function nameOf(decorator: string, property: string | symbol): string {
+  rejectStandardDecorator(decorator, property);
   if (typeof property === 'symbol') {
     throw new InvalidArgumentError(`${String(property)} cannot be configuration: its name is a symbol`);
   }

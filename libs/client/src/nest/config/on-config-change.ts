@@ -18,7 +18,12 @@ import {
 import { type ChangeHandlers, detachedHandlers } from '../../config/serving/change-handlers.js';
 import { changeNames } from '../../option-names.js';
 import { type ConnectionChoice } from '../module/options.js';
-import { checkOptions, choiceNames, chosenConnection } from '../module/option-checks.js';
+import {
+  checkOptions,
+  choiceNames,
+  chosenConnection,
+  rejectStandardDecorator,
+} from '../module/option-checks.js';
 
 export interface OnConfigChangeOptions<C extends object = object>
   extends ChangeOptions<C>, ConnectionChoice {}
@@ -54,7 +59,9 @@ export function OnConfigChange<C extends object>(
 ) => void {
   checkOptions('@OnConfigChange', options, optionNames);
   handlerTimes(options, '@OnConfigChange');
-  return (_, __, { value: method }) => {
+  return (_, property, descriptor) => {
+    rejectStandardDecorator('@OnConfigChange', property);
+    const { value: method } = descriptor;
     if (method === undefined) return;
     const others = (Reflect.getMetadata(key, method) as readonly Handled[] | undefined) ?? [];
     Reflect.defineMetadata(key, [...others, { configClass, options }], method);

@@ -1,6 +1,11 @@
 import { namesOf } from '../../base/unknown-options.js';
 import { registerFeature } from '../module/explorer.js';
-import { checkOptions, choiceNames, chosenConnection } from '../module/option-checks.js';
+import {
+  checkOptions,
+  choiceNames,
+  chosenConnection,
+  rejectStandardDecorator,
+} from '../module/option-checks.js';
 
 export interface RolloutHealthCheckOptions {
   /** The name of the connection; default `default`. */
@@ -26,7 +31,9 @@ export function RolloutHealthCheck(
   descriptor: TypedPropertyDescriptor<M>,
 ) => void {
   checkOptions('@RolloutHealthCheck', options, optionNames);
-  return (_, __, { value: method }) => {
+  return (_, property, descriptor) => {
+    rejectStandardDecorator('@RolloutHealthCheck', property);
+    const { value: method } = descriptor;
     if (method !== undefined) Reflect.defineMetadata(key, options, method);
   };
 }

@@ -6,7 +6,7 @@ import { registerFeature } from '../module/explorer.js';
 import { applicationOf } from '../shutdown/application.js';
 import { type NamedElection } from './join-election.js';
 import { type RoleEvent } from './role-listener.js';
-import { checkOptions } from '../module/option-checks.js';
+import { checkOptions, rejectStandardDecorator } from '../module/option-checks.js';
 
 /** The reason why a leadership ended. `closed` means that its work did not finish in time at shutdown. */
 export type Deposition = LossReason | 'resigned';
@@ -37,7 +37,9 @@ function handler<News>(
   options: RoleEventOptions,
 ): HandlerDecorator<News> {
   checkOptions(decorator, options, optionNames);
-  return (_target, name, { value }) => {
+  return (_target, name, descriptor) => {
+    rejectStandardDecorator(decorator, name);
+    const { value } = descriptor;
     if (value === undefined)
       throw new InvalidArgumentError(`${decorator} on ${String(name)}: it belongs on a method`);
     addToMethod<Handler>(key, { event, election, connection: options.connection }, value);

@@ -1,5 +1,6 @@
 import { InvalidArgumentError } from '../../base/errors.js';
 import { type MarkedParameters, markedParameters } from './marked-parameters.js';
+import { rejectStandardDecorator } from '../module/option-checks.js';
 
 /** The type of method that the asynchronous decorators accept. */
 export type AsyncMethod = (...args: never[]) => Promise<unknown>;
@@ -43,6 +44,7 @@ export function wrapMethod(
   descriptor: PropertyDescriptor | undefined,
   around: (call: MethodCall, site: MethodSite) => Promise<unknown>,
 ): AnyMethod {
+  rejectStandardDecorator(decorator, key);
   const original = descriptor?.value as AnyMethod | undefined;
   const title = titleOf(target, key);
   if (typeof original !== 'function' || descriptor === undefined)

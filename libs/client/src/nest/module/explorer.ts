@@ -81,14 +81,7 @@ export class ConclaveExplorer
     setRunning(this.connections, true);
     const { lifecycle, values } = this.connections;
     const { readers } = values.variables;
-    const names = [...seen].map(
-      (instance) => (Object.getPrototypeOf(instance) as object | null)?.constructor.name ?? '',
-    );
-    lifecycle.onStart(() =>
-      readers.beginBootstrap(
-        new Set(names.filter((name) => !['Object', 'Array', 'ModuleRef', ''].includes(name))),
-      ),
-    );
+    lifecycle.onStart(() => readers.beginBootstrap([...seen]));
     lifecycle.onBootstrapped(() => readers.endStartup());
     afterBootstrap(this.modules, () => lifecycle.endBootstrap());
   }

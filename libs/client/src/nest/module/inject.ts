@@ -1,7 +1,7 @@
 import { Inject } from '@nestjs/common';
 import { namesOf } from '../../base/unknown-options.js';
 import { type ConfigClassRef } from '../../config/model/config-class.js';
-import { checkOptions, choiceNames, chosenConnection } from './option-checks.js';
+import { checkOptions, choiceNames, chosenConnection, rejectStandardDecorator } from './option-checks.js';
 import { type ConnectionChoice } from './options.js';
 import {
   getConclaveToken,
@@ -34,22 +34,22 @@ const configNames = namesOf<InjectConfigOptions>()({ ...choiceNames, as: true })
  * `forFeature` of it, unless the connection is global.
  */
 export function InjectConclave(options?: string | InjectOptions): InjectDecorator {
-  return Inject(getConclaveToken(connectionOf('@InjectConclave', options)));
+  return inject(getConclaveToken(connectionOf('@InjectConclave', options)));
 }
 
 /** Injects the DistributedMutex of this name, which `forFeature([], { locks: […] })` must name. */
 export function InjectLock(lock: string, options?: string | InjectOptions): InjectDecorator {
-  return Inject(getLockToken(lock, connectionOf('@InjectLock', options)));
+  return inject(getLockToken(lock, connectionOf('@InjectLock', options)));
 }
 
 /** Injects the Election of this name, which `forFeature([], { elections: […] })` must name. */
 export function InjectElection(election: string, options?: string | InjectOptions): InjectDecorator {
-  return Inject(getElectionToken(election, connectionOf('@InjectElection', options)));
+  return inject(getElectionToken(election, connectionOf('@InjectElection', options)));
 }
 
 /** Injects the Resource of this name, which the module must import with `ConclaveModule.forResource`. */
 export function InjectResource(resource: string, options?: string | InjectOptions): InjectDecorator {
-  return Inject(getResourceToken(resource, connectionOf('@InjectResource', options)));
+  return inject(getResourceToken(resource, connectionOf('@InjectResource', options)));
 }
 
 /**
@@ -62,7 +62,14 @@ export function InjectConfig(
 ): InjectDecorator {
   checkOptions('@InjectConfig', options, configNames);
   const tokenOf = options.as === 'proxy' ? getConfigProxyToken : getConfigToken;
-  return Inject(tokenOf(configClass, chosenConnection('@InjectConfig', options)));
+  return inject(tokenOf(configClass, chosenConnection('@InjectConfig', options)));
+}
+
+function inject(token: Parameters<typeof Inject>[0]): InjectDecorator {
+  return (target: object, key: string | symbol | undefined, index?: number) => {
+    rejectStandardDecorator('an @Inject… decorator of Conclave', key);
+    Inject(token)(target, key, index as number);
+  };
 }
 
 function connectionOf(decorator: string, options: string | InjectOptions | undefined): string | undefined {

@@ -3,6 +3,7 @@ import { configNames, connectionNames, migrationNames } from '../../option-names
 import { toLog } from './logger.js';
 import { type ConclaveModuleOptions, type ConnectionChoice } from './options.js';
 import { defaultConnection } from './tokens.js';
+import { InvalidArgumentError } from '../../base/errors.js';
 
 export const moduleNames = namesOf<ConclaveModuleOptions>()({
   ...connectionNames,
@@ -35,4 +36,15 @@ export function chosenConnection(place: string, { connection, name }: Connection
   if (connection !== undefined && name !== undefined && name !== connection)
     nestOptionWarnings.report(place, 'name', () => "'connection' takes precedence, so remove 'name'");
   return connection ?? name ?? defaultConnection;
+}
+
+/**
+ * @param key a decorator's second argument, which is a context object for standard decorators.
+ * @throws InvalidArgumentError
+ */
+export function rejectStandardDecorator(decorator: string, key: unknown): void {
+  if (typeof key !== 'object' || key === null) return;
+  throw new InvalidArgumentError(
+    `${decorator} was compiled as a standard decorator, which NestJS does not support; set "experimentalDecorators": true in a tsconfig.json that includes this file, or "legacyDecorator": true for SWC`,
+  );
 }

@@ -1,5 +1,6 @@
 import { createRequire } from 'node:module';
 import { InvalidArgumentError } from '../../base/errors.js';
+import { importedCopy } from './imported-copy.js';
 
 /** Defined only in bundles that webpack has made. */
 declare const __webpack_require__: unknown;
@@ -23,7 +24,10 @@ export type OptionalPeer =
  */
 export function optionalPeer<T>(name: OptionalPeer, neededFor: string): T {
   try {
-    return load(name) as T;
+    const required = load(name);
+    // In CommonJS and in bundles, the application has required the same copy.
+    const isImported = typeof __webpack_require__ !== 'function' && typeof require !== 'function';
+    return (isImported && name.startsWith('@nestjs/') ? importedCopy(name, required) : required) as T;
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     // Only the absence of this package is handled. If the package itself lacks another one, that is a

@@ -9,7 +9,7 @@ import { cronNames, type CronOptions, scheduleMethod } from './cron-options.js';
 import { DuplicateTicks } from './duplicate-ticks.js';
 import { addJob } from './job-feature.js';
 import { LeaderJob } from './leader-job.js';
-import { checkOptions } from '../module/option-checks.js';
+import { checkOptions, rejectStandardDecorator } from '../module/option-checks.js';
 
 export interface LeaderCronOptions extends CronOptions {
   /** The election whose leader runs the job. */
@@ -49,6 +49,7 @@ export function LeaderCron(expression: string, options: LeaderCronOptions) {
     key: string | symbol,
     descriptor: TypedPropertyDescriptor<M> & Skippable<M>,
   ): void => {
+    rejectStandardDecorator('@LeaderCron', key);
     const ticks: TicksByApplication = new WeakMap();
     const title = titleOf(target, key);
     const { name = title, waitForCompletion = false } = cron;
