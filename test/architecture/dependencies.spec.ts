@@ -18,7 +18,7 @@ const indirectUses: Readonly<Record<string, readonly [file: string, text: string
   'sql.js': ['test/e2e/sdk/failures/typeorm-gate.spec.ts', "type: 'sqljs'"],
   'ts-proto': ['buf.gen.yaml', 'protoc-gen-ts_proto'],
   // An optional peer of the SDK, which states the versions whose DataSource it accepts.
-  typeorm: ['libs/client/src/concurrency/typeorm-fencing-gate.ts', 'DataSource'],
+  typeorm: ['libs/client/src/concurrency/fencing/typeorm-fencing-gate.ts', 'DataSource'],
 };
 
 const read = (path: string): string => readFileSync(join(repositoryRoot, path), 'utf8');

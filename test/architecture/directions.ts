@@ -39,6 +39,18 @@ const configDirections: readonly Direction[] = [
     packages: configPackages,
   }));
 
+const concurrencyBase = sdkFolders('base', 'kv', 'lease', 'watch');
+const concurrencyPackages = [model, 'rxjs', 'node:async_hooks', buffer];
+
+/** Each folder of `concurrency/` may import from those before it. */
+const concurrencyDirections: readonly Direction[] = ['fencing', 'claims', 'locks', 'elections']
+  .map((name) => `${sdk}/concurrency/${name}`)
+  .map((folder, at, all) => ({
+    folder,
+    mayImport: [...concurrencyBase, ...all.slice(0, at)],
+    packages: concurrencyPackages,
+  }));
+
 /** Each folder of the SDK may import from the folders above it in this list. */
 const sdkDirections: readonly Direction[] = [
   { folder: `${sdk}/base`, mayImport: [], packages: [protocol, model, 'rxjs', 'node:'] },
@@ -58,11 +70,8 @@ const sdkDirections: readonly Direction[] = [
     mayImport: sdkFolders('base', 'cache', 'kv'),
     packages: [protocol, 'rxjs', buffer],
   },
-  {
-    folder: `${sdk}/concurrency`,
-    mayImport: sdkFolders('base', 'kv', 'lease', 'watch'),
-    packages: [model, 'rxjs', 'node:async_hooks', buffer],
-  },
+  { folder: `${sdk}/concurrency`, mayImport: concurrencyBase, packages: concurrencyPackages },
+  ...concurrencyDirections,
   {
     folder: `${sdk}/services`,
     mayImport: sdkFolders('base', 'kv', 'lease', 'watch', 'concurrency'),

@@ -70,22 +70,26 @@ export {
   /** @deprecated Internal to Conclave. Use `createClient()`. */
   StoreClient,
 } from './client.js';
-export { type AcquireOptions } from './concurrency/acquisition.js';
+export { type AcquireOptions } from './concurrency/claims/acquisition.js';
 export {
   type CampaignOptions,
   type Election,
   type ElectionOptions,
   type LeaderInfo,
   type ResumeOptions,
-} from './concurrency/election.js';
-export { type Fence, type FencingToken } from './concurrency/fence.js';
-export { isTransactionConflict } from './concurrency/fencing-gate-conflict.js';
-export { fencingTableSql, type SqlDialect } from './concurrency/fencing-gate-statements.js';
-export { type FencingGate, memoryFencingGate } from './concurrency/fencing-gate.js';
-export { type Held, type Validity } from './concurrency/held.js';
-export { type RunAsLeaderOptions } from './concurrency/leader-task.js';
-export { type Leadership, type LeadershipRecord, type ResignOptions } from './concurrency/leadership.js';
-export { type Waiter } from './concurrency/lock-queue.js';
+} from './concurrency/elections/election.js';
+export { type Fence, type FencingToken } from './concurrency/fencing/fence.js';
+export { isTransactionConflict } from './concurrency/fencing/fencing-gate-conflict.js';
+export { fencingTableSql, type SqlDialect } from './concurrency/fencing/fencing-gate-statements.js';
+export { type FencingGate, memoryFencingGate } from './concurrency/fencing/fencing-gate.js';
+export { type Held, type Validity } from './concurrency/claims/held.js';
+export { type RunAsLeaderOptions } from './concurrency/elections/leader-task.js';
+export {
+  type Leadership,
+  type LeadershipRecord,
+  type ResignOptions,
+} from './concurrency/elections/leadership.js';
+export { type Waiter } from './concurrency/locks/lock-queue.js';
 export { type Elections, type Locks, type SessionOptions } from './concurrency/locks.js';
 export {
   currentLock,
@@ -93,18 +97,18 @@ export {
   type LockHandle,
   type LockOptions,
   type RunOptions,
-} from './concurrency/mutex.js';
-export { type ElectionState, type ParticipateOptions } from './concurrency/participation.js';
-export { type QueueReading } from './concurrency/queue-entries.js';
-export { type ReadHandle, type ReadLock, type ReadWriteLock } from './concurrency/rwlock.js';
-export { type MigrationOptions, type ScopeOptions } from './concurrency/scopes.js';
-export { type SemaphoreOptions } from './concurrency/semaphore.js';
-export { type Session } from './concurrency/session.js';
+} from './concurrency/locks/mutex.js';
+export { type ElectionState, type ParticipateOptions } from './concurrency/elections/participation.js';
+export { type QueueReading } from './concurrency/claims/queue-entries.js';
+export { type ReadHandle, type ReadLock, type ReadWriteLock } from './concurrency/locks/rwlock.js';
+export { type MigrationOptions, type ScopeOptions } from './concurrency/claims/scopes.js';
+export { type SemaphoreOptions } from './concurrency/locks/semaphore.js';
+export { type Session } from './concurrency/claims/session.js';
 export {
   sqlFencingGate,
   type SqlFencingGateOptions,
   type SqlTransaction,
-} from './concurrency/sql-fencing-gate.js';
+} from './concurrency/fencing/sql-fencing-gate.js';
 export {
   fencingMigration,
   type FencingMigration,
@@ -115,7 +119,7 @@ export {
   type TypeOrmManager,
   type TypeOrmQueryRunner,
   type TypeOrmTransactionManager,
-} from './concurrency/typeorm-fencing-gate.js';
+} from './concurrency/fencing/typeorm-fencing-gate.js';
 export {
   configClass,
   type ConfigClassDefinition,

@@ -2,8 +2,8 @@ import { getEventListeners } from 'node:events';
 import { describe, expect, it, vi } from 'vitest';
 import { Stop } from '../base/stop.js';
 import { FakeWorld } from '../testing/fake-client.js';
-import { type Election } from './election.js';
-import { LocalQueues } from './local-queue.js';
+import { type Election } from './elections/election.js';
+import { LocalQueues } from './claims/local-queue.js';
 
 describe('many waiters in one process', () => {
   it('share one listener of a signal, which goes with the last of them', async () => {

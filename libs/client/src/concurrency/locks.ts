@@ -1,16 +1,16 @@
 import { multiLockSegment, semaphoreSegment } from '@conclave/config-model';
 import { type Duration } from '../base/duration.js';
 import { leaseTimes } from '../lease/leases.js';
-import { type Target } from './acquisition.js';
-import { type ConcurrencyContext } from './context.js';
-import { Election, type ElectionOptions } from './election.js';
-import { LiveSession } from './live-session.js';
-import { lockNames } from './lock-names.js';
-import { DistributedMutex, type LockOptions } from './mutex.js';
-import { ReadWriteLock } from './rwlock.js';
-import { titleOf } from './scopes.js';
-import { checkLimit, LimitWarnings, type SemaphoreOptions } from './semaphore.js';
-import { type Session } from './session.js';
+import { type Target } from './claims/acquisition.js';
+import { type ConcurrencyContext } from './claims/context.js';
+import { Election, type ElectionOptions } from './elections/election.js';
+import { LiveSession } from './claims/live-session.js';
+import { lockNames } from './locks/lock-names.js';
+import { DistributedMutex, type LockOptions } from './locks/mutex.js';
+import { ReadWriteLock } from './locks/rwlock.js';
+import { titleOf } from './claims/scopes.js';
+import { checkLimit, LimitWarnings, type SemaphoreOptions } from './locks/semaphore.js';
+import { type Session } from './claims/session.js';
 
 /**
  * How many claims one client queues in the store, in addition to the possible holders. Further callers wait in the

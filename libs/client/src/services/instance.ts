@@ -1,7 +1,7 @@
 import { escapeScopedName, unescapeScopedName } from '@conclave/config-model';
 import { Buffer } from 'node:buffer';
 import { InvalidArgumentError } from '../base/errors.js';
-import { type Location } from '../concurrency/scopes.js';
+import { type Location } from '../concurrency/claims/scopes.js';
 
 export interface ServiceInstance {
   readonly service: string;

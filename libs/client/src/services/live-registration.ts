@@ -8,7 +8,7 @@ import {
 import { pause } from '../base/cancellation.js';
 import { ClosedError, isConclaveError, type LossReason } from '../base/errors.js';
 import { type Release } from '../base/process-hold.js';
-import { type Location } from '../concurrency/scopes.js';
+import { type Location } from '../concurrency/claims/scopes.js';
 import { compare, op } from '../kv/operations.js';
 import { type Lease } from '../lease/lease.js';
 import { type RevisionBatch } from '../watch/revision-batch.js';

@@ -1,7 +1,7 @@
 import { type Observable } from 'rxjs';
 import { type Duration } from '../base/duration.js';
 import { type LossReason } from '../base/errors.js';
-import { type ScopeOptions } from '../concurrency/scopes.js';
+import { type ScopeOptions } from '../concurrency/claims/scopes.js';
 
 export interface RegisterOptions extends ScopeOptions {
   /**

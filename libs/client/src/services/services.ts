@@ -1,6 +1,6 @@
 import { defer, filter, finalize, map, type Observable, ReplaySubject, share } from 'rxjs';
-import { explain, explained } from '../concurrency/permission-error.js';
-import { type Location, type ScopeOptions } from '../concurrency/scopes.js';
+import { explain, explained } from '../concurrency/claims/permission-error.js';
+import { type Location, type ScopeOptions } from '../concurrency/claims/scopes.js';
 import { type ServiceContext } from './context.js';
 import { InstanceList } from './instance-list.js';
 import { decodeInstance, type ServiceInstance } from './instance.js';

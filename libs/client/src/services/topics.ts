@@ -3,8 +3,8 @@ import { type Duration, durationMs } from '../base/duration.js';
 import { type Entry } from '../base/entry.js';
 import { bytesOf } from '../base/key-range.js';
 import { heldUntil, heldWhileSubscribed } from '../base/process-hold.js';
-import { explain, explained } from '../concurrency/permission-error.js';
-import { type ScopeOptions } from '../concurrency/scopes.js';
+import { explain, explained } from '../concurrency/claims/permission-error.js';
+import { type ScopeOptions } from '../concurrency/claims/scopes.js';
 import { compare, op } from '../kv/operations.js';
 import { type ServiceContext } from './context.js';
 import {

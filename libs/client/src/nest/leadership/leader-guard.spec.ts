@@ -18,7 +18,7 @@ import { FastifyAdapter, type NestFastifyApplication } from '@nestjs/platform-fa
 import { map, type Observable } from 'rxjs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { NotLeaderError } from '../../base/errors.js';
-import { type LockHandle } from '../../concurrency/mutex.js';
+import { type LockHandle } from '../../concurrency/locks/mutex.js';
 import { WithLock } from '../locks/with-lock.js';
 import { HeldLock } from '../methods/marked-parameters.js';
 import { NestWorld } from '../methods/testing/nest-world.js';

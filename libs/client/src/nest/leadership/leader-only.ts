@@ -1,5 +1,5 @@
 import { NotLeaderError } from '../../base/errors.js';
-import { type Leadership } from '../../concurrency/leadership.js';
+import { type Leadership } from '../../concurrency/elections/leadership.js';
 import { namesOf } from '../../base/unknown-options.js';
 import { type MarkedParameters } from '../methods/marked-parameters.js';
 import { type AsyncMethod, type MethodCall, type Skippable, wrapMethod } from '../methods/wrapped-method.js';

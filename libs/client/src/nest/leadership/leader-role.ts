@@ -1,11 +1,11 @@
 import { type Subscription } from 'rxjs';
 import { type Timer } from '../../base/runtime.js';
 import { type ConclaveClient } from '../../client.js';
-import { type LeaderInfo } from '../../concurrency/election.js';
-import { type Leadership } from '../../concurrency/leadership.js';
-import { LiveLeadership } from '../../concurrency/live-leadership.js';
-import { type ElectionState } from '../../concurrency/participation.js';
-import { type MigrationOptions } from '../../concurrency/scopes.js';
+import { type LeaderInfo } from '../../concurrency/elections/election.js';
+import { type Leadership } from '../../concurrency/elections/leadership.js';
+import { LiveLeadership } from '../../concurrency/elections/live-leadership.js';
+import { type ElectionState } from '../../concurrency/elections/participation.js';
+import { type MigrationOptions } from '../../concurrency/claims/scopes.js';
 import { logFailure } from '../methods/log-failure.js';
 import { type RoleOptions } from '../module/options.js';
 import { logger } from '../module/logger.js';

@@ -1,7 +1,7 @@
 import { Injectable } from '@nestjs/common';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { UnauthorizedError } from '../../base/errors.js';
-import { type Leadership } from '../../concurrency/leadership.js';
+import { type Leadership } from '../../concurrency/elections/leadership.js';
 import { outcomeOf } from '../../testing/outcome.js';
 import { LeaderSignal } from '../methods/marked-parameters.js';
 import { NestWorld } from '../methods/testing/nest-world.js';

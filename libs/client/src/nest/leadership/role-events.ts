@@ -1,5 +1,5 @@
 import { InvalidArgumentError, type LossReason } from '../../base/errors.js';
-import { type Leadership } from '../../concurrency/leadership.js';
+import { type Leadership } from '../../concurrency/elections/leadership.js';
 import { namesOf } from '../../base/unknown-options.js';
 import { addToMethod } from '../methods/wrapped-method.js';
 import { registerFeature } from '../module/explorer.js';

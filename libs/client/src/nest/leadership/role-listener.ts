@@ -1,7 +1,7 @@
 import { settledWithin } from '../../base/cancellation.js';
 import { type Clock } from '../../base/runtime.js';
-import { type Leadership } from '../../concurrency/leadership.js';
-import { LiveLeadership } from '../../concurrency/live-leadership.js';
+import { type Leadership } from '../../concurrency/elections/leadership.js';
+import { LiveLeadership } from '../../concurrency/elections/live-leadership.js';
 import { logFailure } from '../methods/log-failure.js';
 import { type ApplicationWork, warnOfUnfinished } from '../shutdown/application-work.js';
 

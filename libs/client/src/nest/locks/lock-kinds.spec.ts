@@ -1,6 +1,6 @@
 import { Injectable } from '@nestjs/common';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { currentLock } from '../../concurrency/mutex.js';
+import { currentLock } from '../../concurrency/locks/mutex.js';
 import { NestWorld } from '../methods/testing/nest-world.js';
 import { WithLock } from './with-lock.js';
 

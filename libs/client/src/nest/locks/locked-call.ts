@@ -1,5 +1,5 @@
 import { type ErrorCode, isConclaveError } from '../../base/errors.js';
-import { type DistributedMutex, type LockHandle } from '../../concurrency/mutex.js';
+import { type DistributedMutex, type LockHandle } from '../../concurrency/locks/mutex.js';
 import { type MethodCall } from '../methods/wrapped-method.js';
 import { logger } from '../module/logger.js';
 import { waitOfRequest } from './request-end.js';

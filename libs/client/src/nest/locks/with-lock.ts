@@ -1,9 +1,9 @@
 import { type Duration, durationMs } from '../../base/duration.js';
 import { InvalidArgumentError } from '../../base/errors.js';
-import { lockNames } from '../../concurrency/lock-names.js';
-import { type DistributedMutex } from '../../concurrency/mutex.js';
-import { type MigrationOptions } from '../../concurrency/scopes.js';
-import { checkLimit } from '../../concurrency/semaphore.js';
+import { lockNames } from '../../concurrency/locks/lock-names.js';
+import { type DistributedMutex } from '../../concurrency/locks/mutex.js';
+import { type MigrationOptions } from '../../concurrency/claims/scopes.js';
+import { checkLimit } from '../../concurrency/locks/semaphore.js';
 import { leaseTimes } from '../../lease/leases.js';
 import { namesOf } from '../../base/unknown-options.js';
 import { migrationNames } from '../../option-names.js';

@@ -1,4 +1,4 @@
-import { type LockHandle } from '../../concurrency/mutex.js';
+import { type LockHandle } from '../../concurrency/locks/mutex.js';
 
 /** The values that the method decorators pass into marked parameters. */
 export interface MarkedParameters {

@@ -2,8 +2,8 @@ import { Inject, Injectable, Module, type OnModuleInit, Scope } from '@nestjs/co
 import { Test } from '@nestjs/testing';
 import { describe, expect, it } from 'vitest';
 import { type ConclaveClient } from '../../client.js';
-import { type Election } from '../../concurrency/election.js';
-import { type DistributedMutex } from '../../concurrency/mutex.js';
+import { type Election } from '../../concurrency/elections/election.js';
+import { type DistributedMutex } from '../../concurrency/locks/mutex.js';
 import { FakeCenter } from '../../config/testing/fake-center.js';
 import { outcomeOf } from '../../testing/outcome.js';
 import { connectedTo } from '../testing/connected-to.js';

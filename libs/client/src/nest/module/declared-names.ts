@@ -1,4 +1,4 @@
-import { type MigrationOptions } from '../../concurrency/scopes.js';
+import { type MigrationOptions } from '../../concurrency/claims/scopes.js';
 import { addToMethod } from '../methods/wrapped-method.js';
 import { registerFeature } from './explorer.js';
 import { declareName, type Folder } from './named-scopes.js';

@@ -2,7 +2,7 @@ import { decodeInstance, instanceKey } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { ScheduleModule } from '@nestjs/schedule';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { type DistributedMutex } from '../../concurrency/mutex.js';
+import { type DistributedMutex } from '../../concurrency/locks/mutex.js';
 import { LeaderOnly } from '../leadership/leader-only.js';
 import { WithLock } from '../locks/with-lock.js';
 import { NestWorld } from '../methods/testing/nest-world.js';

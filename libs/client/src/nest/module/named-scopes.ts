@@ -1,6 +1,6 @@
 import { InvalidArgumentError } from '../../base/errors.js';
-import { coordinationLogOf } from '../../concurrency/coordination-log.js';
-import { checkScopeOptions, type MigrationOptions } from '../../concurrency/scopes.js';
+import { coordinationLogOf } from '../../concurrency/claims/coordination-log.js';
+import { checkScopeOptions, type MigrationOptions } from '../../concurrency/claims/scopes.js';
 import { type Connections } from './connections.js';
 import { type ConclaveModuleOptions } from './options.js';
 

@@ -1,7 +1,7 @@
 import { type InjectionToken, type ModuleMetadata, type OptionalFactoryDependency } from '@nestjs/common';
 import { type Duration } from '../../base/duration.js';
 import { type ClientOptions, type ConclaveClient } from '../../client.js';
-import { type MigrationOptions } from '../../concurrency/scopes.js';
+import { type MigrationOptions } from '../../concurrency/claims/scopes.js';
 import { type ConfigOptions } from '../../config/model/config-options.js';
 import { type MetricsOptions } from '../metrics/metrics-options.js';
 import { type ResourceOptions } from '../../config/resources/resource.js';

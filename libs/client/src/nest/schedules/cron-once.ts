@@ -1,7 +1,7 @@
 import { type Duration } from '../../base/duration.js';
 import { InvalidArgumentError } from '../../base/errors.js';
 import { namesOf } from '../../base/unknown-options.js';
-import { type MigrationOptions } from '../../concurrency/scopes.js';
+import { type MigrationOptions } from '../../concurrency/claims/scopes.js';
 import { type ConfigClassRef } from '../../config/model/config-class.js';
 import { migrationNames } from '../../option-names.js';
 import { type CronSchedule } from '../../services/jobs/schedule-source.js';

@@ -1,4 +1,4 @@
-import { type Leadership } from '../../concurrency/leadership.js';
+import { type Leadership } from '../../concurrency/elections/leadership.js';
 import { type Clock, dateAt } from '../../base/runtime.js';
 import { type EndRun, type JobLedger } from '../../services/jobs/job-ledger.js';
 import { recorded, type RunOutcome } from '../../services/jobs/job-runner.js';

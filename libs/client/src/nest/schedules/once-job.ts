@@ -1,6 +1,6 @@
 import { InvalidArgumentError } from '../../base/errors.js';
 import { type Clock, dateAt } from '../../base/runtime.js';
-import { type MigrationOptions } from '../../concurrency/scopes.js';
+import { type MigrationOptions } from '../../concurrency/claims/scopes.js';
 import { type ConfigClassRef } from '../../config/model/config-class.js';
 import { type ConfigRef } from '../../config/serving/config-ref.js';
 import { type EndRun, type JobLedger, type Occasion } from '../../services/jobs/job-ledger.js';

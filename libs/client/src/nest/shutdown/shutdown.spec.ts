@@ -8,8 +8,8 @@ import {
 } from '@nestjs/common';
 import { FastifyAdapter, type NestFastifyApplication } from '@nestjs/platform-fastify';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { type Leadership } from '../../concurrency/leadership.js';
-import { type LockHandle } from '../../concurrency/mutex.js';
+import { type Leadership } from '../../concurrency/elections/leadership.js';
+import { type LockHandle } from '../../concurrency/locks/mutex.js';
 import { outcomeOf } from '../../testing/outcome.js';
 import { LeaderOnly } from '../leadership/leader-only.js';
 import { type Deposition, OnDeposed, OnElected } from '../leadership/role-events.js';

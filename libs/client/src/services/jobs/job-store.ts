@@ -10,7 +10,7 @@ import { Buffer } from 'node:buffer';
 import { mergeMap, type Observable } from 'rxjs';
 import { type Entry, type LeaseId, type Revision } from '../../base/entry.js';
 import { dateAt } from '../../base/runtime.js';
-import { type Location } from '../../concurrency/scopes.js';
+import { type Location } from '../../concurrency/claims/scopes.js';
 import { type Kv } from '../../kv/kv.js';
 import { compare, type Comparison, op, type Operation } from '../../kv/operations.js';
 import { rangeResult } from '../../kv/txn.js';

@@ -1,7 +1,7 @@
 import { type Duration, durationMs } from '../../base/duration.js';
 import { ClosedError, InvalidArgumentError } from '../../base/errors.js';
 import { type Timer } from '../../base/runtime.js';
-import { type MigrationOptions } from '../../concurrency/scopes.js';
+import { type MigrationOptions } from '../../concurrency/claims/scopes.js';
 import { leaseTimes } from '../../lease/leases.js';
 import { type ServiceContext } from '../context.js';
 import { type JobLog } from './job-context.js';

@@ -3,8 +3,8 @@ import { ConfigModule, ConfigService } from '@nestjs/config';
 import { Test } from '@nestjs/testing';
 import { IsInt, Max } from 'class-validator';
 import { describe, expect, it } from 'vitest';
-import { type DistributedMutex } from '../../concurrency/mutex.js';
-import { type Election } from '../../concurrency/election.js';
+import { type DistributedMutex } from '../../concurrency/locks/mutex.js';
+import { type Election } from '../../concurrency/elections/election.js';
 import { type ConfigChange, type ConfigRef } from '../../config/serving/config-ref.js';
 import {
   ConclaveModule,

@@ -1,0 +1,300 @@
+import { pause, settledWithin } from '../../base/cancellation.js';
+import { type Duration, durationMs } from '../../base/duration.js';
+import { DeadlockError, isConclaveError, LeaseExpiredError, LockTimeoutError } from '../../base/errors.js';
+import { type Value } from '../../base/key-range.js';
+import { heldUntil } from '../../base/process-hold.js';
+import { AcquisitionStop } from './acquisition-stop.js';
+import { Claim, StandBack } from './claim.js';
+import { type ClaimKeys, claimKeys } from './claim-keys.js';
+import { type ConcurrencyContext } from './context.js';
+import { holdsAlready } from './held-chain.js';
+import { type QueueTicket, type Turn } from './local-queue.js';
+import { withGrant } from './permission-error.js';
+import { type Location, titleOf } from './scopes.js';
+import { type LiveSession } from './live-session.js';
+
+export interface AcquireOptions {
+  /** How long to wait. With 0, the call succeeds only if it does not have to queue. Default: `'forever'`. */
+  readonly wait?: Duration | 'forever';
+  /** Cancels the wait. Default: none. */
+  readonly signal?: AbortSignal;
+  /**
+   * Receives the number of waiters ahead whenever it changes: first in this process, then in the store. It
+   * costs a watch on the whole queue. Default: none.
+   */
+  readonly onQueued?: (ahead: number) => void;
+}
+
+type OnQueued = AcquireOptions['onQueued'];
+
+/** Describes what to acquire and the session to use. */
+export interface Target {
+  readonly what: string;
+  readonly location: Location;
+  /** The other names of a lock on several names. */
+  readonly further: readonly Location[];
+  /** Set for a semaphore. */
+  readonly limit?: number;
+  readonly onOtherLimit?: (limit: number) => void;
+  readonly prefix: string;
+  /**
+   * The prefix of the keys that must be gone before this claim owns. For readers these are the writers,
+   * otherwise the whole queue.
+   */
+  readonly blockers: string;
+  readonly value: Value;
+  /**
+   * Names the key of a claim. With several `places` every claim gets a new key; otherwise a session always uses
+   * the same one.
+   */
+  readonly keyFor: (session: LiveSession) => string;
+  /** How many callers of the local queue may have a claim in the store at once. */
+  readonly places: number;
+  /** The name of the queue in this process. Callers that would share a key share it. */
+  readonly localQueue: string;
+  readonly cession?: string;
+  /** The prefix of readers' keys, for a read-write lock. */
+  readonly readers?: string;
+  readonly reentry: 'refuse' | 'wait';
+  readonly ttlMs: number;
+  readonly marginMs: number;
+  /** The session that the caller passed; undefined for the client's shared session with this TTL. */
+  readonly session: LiveSession | undefined;
+}
+
+/**
+ * The result of a successful acquisition. `claim` owns the lock; `done` frees its place in the local queue
+ * and its use of the session.
+ */
+export interface Acquired {
+  readonly claim: Claim;
+  readonly done: () => void;
+}
+
+/**
+ * A caller that gives up gets its error after at most this many milliseconds, even if its key is not deleted
+ * yet.
+ */
+const cleanUpGraceMs = 1_000;
+
+/**
+ * Makes the function that acquires a target, and resolves with the result of `own`. It waits in the local queue, then
+ * in the store, and keeps the process running meanwhile. When a shared session is lost, a new one takes its place and
+ * the claim starts again at the end of the queue.
+ *
+ * When it rejects, the key is deleted or being deleted.
+ *
+ * @throws LockTimeoutError, CancelledError, ClosedError; LeaseExpiredError for the caller's own session;
+ * UnavailableError when `wait` is 0 and no member can be reached (rejects).
+ */
+export function acquirer<T>(
+  context: ConcurrencyContext,
+  target: Target,
+  own: (acquired: Acquired) => T,
+): (options: AcquireOptions) => Promise<T> {
+  context.scopes.warnIfShared(target.location);
+  const proceed = (turn: Turn<AcquisitionStop>): Promise<T> => takeTurn(context, target, turn).then(own);
+  // An async function would keep its frame for each waiter in the local queue.
+  return (options) => {
+    try {
+      const { wait = 'forever', signal, onQueued } = options;
+      const waitMs = wait === 'forever' ? undefined : durationMs(wait, 'wait');
+      if (waitMs === 0) return acquireNow(context, target, options).then(own);
+      refuseDeadlock(context, target, undefined);
+      const mayEndAlone = waitMs !== undefined || onQueued !== undefined;
+      const stop = mayEndAlone
+        ? new AcquisitionStop(context, signal)
+        : AcquisitionStop.shared(context, signal);
+      if (waitMs !== undefined) stop.limit(waitMs, target.what);
+      return enter(context, target, stop, onQueued).then(proceed);
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  };
+}
+
+/** Returns null when the lock has a holder or a waiter. */
+export function tryAcquire(
+  context: ConcurrencyContext,
+  target: Target,
+  { signal }: Omit<AcquireOptions, 'wait'>,
+): Promise<Acquired | null> {
+  context.scopes.warnIfShared(target.location);
+  return heldUntil(context.host, () =>
+    new Acquisition(context, target, new AcquisitionStop(context, signal)).contendIfFree(),
+  );
+}
+
+async function acquireNow(
+  context: ConcurrencyContext,
+  target: Target,
+  options: AcquireOptions,
+): Promise<Acquired> {
+  const acquired = await tryAcquire(context, target, options);
+  if (acquired !== null) return acquired;
+  throw new LockTimeoutError(`${target.what} is taken`);
+}
+
+function enter(
+  context: ConcurrencyContext,
+  target: Target,
+  stop: AcquisitionStop,
+  onQueued: OnQueued,
+): Promise<Turn<AcquisitionStop>> {
+  return context.queues.enter(target.localQueue, stop, onQueued, target.places);
+}
+
+async function takeTurn(
+  context: ConcurrencyContext,
+  target: Target,
+  { place, stop, onQueued }: Turn<AcquisitionStop>,
+): Promise<Acquired> {
+  const release = context.host.hold?.();
+  try {
+    return await new Acquisition(context, target, stop).contendUntilOwner(place, onQueued);
+  } finally {
+    stop.leave();
+    release?.();
+  }
+}
+
+/**
+ * Throws when the calling chain already holds this lock. Without a cluster id only locks of this very
+ * client are recognised.
+ */
+function refuseDeadlock(context: ConcurrencyContext, target: Target, clusterId: bigint | undefined): void {
+  if (target.reentry === 'wait') return;
+  const holds = (queue: string | undefined): boolean =>
+    queue !== undefined && holdsAlready(context, queue, clusterId);
+  const held = [target.location, ...target.further].find(
+    ({ prefix, former }) => holds(prefix) || holds(former),
+  );
+  if (held === undefined) return;
+  const what = target.further.length === 0 ? target.what : titleOf(held);
+  throw new DeadlockError(
+    `${what} is already held by the call chain that requests it, which ${target.limit === undefined ? 'would' : 'can'} deadlock: ` +
+      "reuse the handle (see currentLock()), or set reentry: 'wait' if other code releases it",
+  );
+}
+
+/** All names of a claim have the same last key segment. */
+function keysOf(target: Target, session: LiveSession): ClaimKeys {
+  const { location, further, prefix, blockers, cession, limit } = target;
+  const key = target.keyFor(session);
+  const segment = key.slice(prefix.length);
+  return [
+    ...claimKeys(location, { prefix, blockers, key, cession, limit }),
+    ...further.flatMap((other) =>
+      claimKeys(other, { prefix: other.prefix, blockers: other.prefix, key: other.prefix + segment }),
+    ),
+  ];
+}
+
+/** One attempt to acquire, from its turn in the local queue to the ownership. */
+class Acquisition {
+  constructor(
+    private readonly context: ConcurrencyContext,
+    private readonly target: Target,
+    private readonly stop: AcquisitionStop,
+  ) {}
+
+  async contendIfFree(): Promise<Acquired | null> {
+    // While no member can be reached, nobody knows whether the lock is free. So the attempt ends instead of
+    // waiting.
+    const forget = this.context.outage.whenAway(() => this.stop.abort(this.context.outage.error()));
+    try {
+      const place = this.context.queues.tryEnter(this.target.localQueue, this.target.places);
+      if (place === undefined) return null;
+      return await this.contend(place, (claim) => claim.enqueueIfFree(this.stop));
+    } finally {
+      this.stop.leave();
+      forget();
+    }
+  }
+
+  async contendUntilOwner(place: QueueTicket, onQueued: OnQueued): Promise<Acquired> {
+    const backoff = this.context.newBackoff();
+    for (;;) {
+      try {
+        const acquired = await this.contend(place, async (claim) => {
+          if (await claim.enqueue(this.stop)) return true;
+          refuseDeadlock(this.context, this.target, claim.clusterId);
+          // A late request may have left a key of a retired session ahead of this claim. That key stays until the
+          // session's last claim ends, so this claim would wait for itself.
+          if (claim.session.retired) throw new LeaseExpiredError('the session has ended', 'closed');
+          await claim.waitForTurn(this.stop, onQueued);
+          return true;
+        });
+        if (acquired !== null) return acquired;
+      } catch (error) {
+        if (!(error instanceof StandBack) && !this.canBeginAgain(error)) throw error;
+      }
+      // The failed claim has given up its place in the local queue. The caller takes a new place after the
+      // pause.
+      await pause(this.context.clock, backoff.next(), this.stop);
+      ({ place } = await enter(this.context, this.target, this.stop, onQueued));
+    }
+  }
+
+  /** True when a lost shared session can be replaced, and while no member can be reached. */
+  private canBeginAgain(error: unknown): boolean {
+    if (this.stop.aborted || !isConclaveError(error) || !error.retryable) return false;
+    return error.code !== 'lease-expired' || this.target.session === undefined;
+  }
+
+  /** Makes one claim. If anything goes wrong, its key is withdrawn and its places are given back. */
+  private async contend(
+    place: QueueTicket,
+    take: (claim: Claim) => Promise<boolean>,
+  ): Promise<Acquired | null> {
+    const { session: own, location, further, value, onOtherLimit } = this.target;
+    let claim: Claim;
+    try {
+      const session =
+        own ?? (await this.context.sessions.get(this.target.ttlMs, this.target.marginMs, this.stop));
+      session.use();
+      claim = new Claim(this.context, session, keysOf(this.target, session), value, onOtherLimit);
+    } catch (error) {
+      place.leave();
+      throw error;
+    }
+    const done = (): void => {
+      place.leave();
+      claim.session.unuse();
+    };
+    try {
+      if (!(await take(claim))) {
+        if (claim.mayHaveKeys) await this.cleanUp(claim, done);
+        else done();
+        return null;
+      }
+      this.confirm(claim);
+      return { claim, done };
+    } catch (error) {
+      await this.cleanUp(claim, done);
+      throw withGrant(error, this.context.scopes, location, further);
+    }
+  }
+
+  /**
+   * Refuses a grant whose answer took longer than the session had left. The clock decides, since timers may
+   * be late.
+   */
+  private confirm(claim: Claim): void {
+    if (claim.session.isAlive()) return;
+    const reason = claim.session.lease.lossReason ?? 'lease-expired-local';
+    throw new LeaseExpiredError(`the session ended before ${this.target.what} was granted`, reason);
+  }
+
+  private async cleanUp(claim: Claim, done: () => void): Promise<void> {
+    const cleaning = { close: () => withdrawn };
+    const withdrawn: Promise<void> = claim.withdraw().then(() => {
+      this.context.open.delete(cleaning);
+      done();
+    });
+    this.context.open.add(cleaning);
+    // While no member can be reached the key cannot be deleted, so the caller does not wait for it.
+    if (this.context.outage.error() !== undefined) return;
+    await settledWithin(this.context.clock, cleanUpGraceMs, withdrawn);
+  }
+}

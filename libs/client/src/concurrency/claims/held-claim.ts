@@ -1,0 +1,294 @@
+import { merge, type Observable, ReplaySubject, type Subscription } from 'rxjs';
+import { type Duration, durationMs } from '../../base/duration.js';
+import { type LeaseId, type Revision } from '../../base/entry.js';
+import { asConclaveError } from '../../base/error-mapping.js';
+import { type ConclaveError, FencedOffError, type LossReason, NotHeldError } from '../../base/errors.js';
+import { type ClientWarning } from '../../base/host.js';
+import { type CallOptions } from '../../base/kv-store.js';
+import { heldUntil } from '../../base/process-hold.js';
+import { type Timer } from '../../base/runtime.js';
+import { Stop } from '../../base/stop.js';
+import { compare, type Comparison, op } from '../../kv/operations.js';
+import { type TxnBuilder, type TxnResult } from '../../kv/txn.js';
+import { type WatchSignal } from '../../watch/resuming-watch.js';
+import { type Claim } from './claim.js';
+import { type ConcurrencyContext } from './context.js';
+import { type Fence, type FencingToken } from '../fencing/fence.js';
+import { type HeldLink, runHolding } from './held-chain.js';
+import { type Held, type Validity } from './held.js';
+
+/** The words for error messages and warnings about a lock or a leadership. */
+export interface HeldKind {
+  readonly type: HeldLink['type'];
+  readonly what: string;
+  readonly name: string;
+  /**
+   * How many milliseconds to wait before the own key is watched. Opening a watch costs more than a short
+   * critical section.
+   */
+  readonly watchAfterMs: number;
+  lost(message: string, reason: LossReason): ConclaveError;
+}
+
+const watchAgainMs = 5_000;
+
+function unwatched(what: string, key: string, cause: unknown): ClientWarning {
+  const { message } = asConclaveError(cause);
+  return {
+    code: 'own-key-unwatched',
+    message: `${what} is held, but its key cannot be watched (${message}), so this process is not notified if the key is deleted; the client needs valid credentials and read permission for ${key}`,
+    key,
+  };
+}
+
+/**
+ * Invariants: it ends once, by release or by loss, and never begins again. After the end its place in the
+ * local queue is free, its watch is closed, and it no longer uses its session.
+ */
+export abstract class HeldClaim implements Held {
+  /** The signal is made on first use, because short holders rarely read it. It is an own property, so `{ ...handle }` has it. */
+  private static readonly lazySignal: PropertyDescriptor = {
+    configurable: true,
+    enumerable: true,
+    get(this: HeldClaim): AbortSignal {
+      return this.loss.signal;
+    },
+    set(this: HeldClaim, value: AbortSignal): void {
+      Object.defineProperty(this, 'signal', { value, writable: true });
+    },
+  };
+
+  private readonly loss = new Stop();
+  private readonly validity = new ReplaySubject<Validity>(1);
+  private readonly subscriptions: Subscription[] = [];
+  private watchTimer: Timer | undefined;
+  private ownKeyWatch: Subscription | undefined;
+  private isUnwatched = false;
+  private over: 'released' | LossReason | undefined;
+  private releasing: Promise<void> | undefined;
+
+  declare readonly signal: AbortSignal;
+  readonly validity$: Observable<Validity>;
+
+  constructor(
+    protected readonly context: ConcurrencyContext,
+    protected readonly claim: Claim,
+    private readonly kind: HeldKind,
+    private readonly onOver: () => void,
+  ) {
+    Object.defineProperty(this, 'signal', HeldClaim.lazySignal);
+    this.validity$ = this.validity.asObservable();
+  }
+
+  /** Starts to follow the session and the own key. Called once, after the lock was acquired. */
+  begin(): this {
+    const { session } = this.claim;
+    this.context.open.add(this);
+    this.subscriptions.push(
+      session.state$.subscribe((state) => {
+        if (state.kind === 'lost') this.lose(state.reason);
+        else this.tell({ kind: state.kind === 'alive' ? 'held' : 'suspect', deadline: state.deadline });
+      }),
+    );
+    // If the session was already lost, this has ended before the timer could be set.
+    if (this.over !== undefined) this.stopListening();
+    else if (this.kind.watchAfterMs === 0) this.watchOwnKey();
+    else this.watchTimer = this.context.clock.setTimer(this.kind.watchAfterMs, () => this.watchOwnKey());
+    return this;
+  }
+
+  /** Watches the own key from the revision of the ownership on, so that no earlier deletion is missed. */
+  private watchOwnKey(): void {
+    const { keys, confirmedAt } = this.claim;
+    const fromRevision = confirmedAt + 1n;
+    const signals$ = merge(
+      ...keys.map(({ key }) => this.context.watches.open(key, { fromRevision, baseline: [key] })),
+    );
+    this.ownKeyWatch = signals$.subscribe({
+      next: (signal) => this.onOwnKey(signal),
+      error: (error: unknown) => this.onWatchRefused(error),
+    });
+    if (this.over !== undefined) this.stopListening();
+  }
+
+  /**
+   * Without the watch, only the end of the lease reveals a loss. So this warns once and opens the watch
+   * again, from the same revision.
+   */
+  private onWatchRefused(error: unknown): void {
+    if (this.over !== undefined) return;
+    if (!this.isUnwatched) this.context.host.warn(unwatched(this.kind.what, this.key, error));
+    this.isUnwatched = true;
+    this.watchTimer = this.context.clock.setTimer(watchAgainMs, () => this.watchOwnKey());
+  }
+
+  get token(): FencingToken {
+    return this.claim.token;
+  }
+
+  get key(): string {
+    return this.claim.key;
+  }
+
+  get acquiredAt(): Revision {
+    return this.claim.confirmedAt;
+  }
+
+  fence(): Fence {
+    return { clusterId: this.claim.clusterId, token: this.token };
+  }
+
+  runWithin<T>(fn: () => T): T {
+    const { keys, clusterId } = this.claim;
+    const link = { type: this.kind.type, clusterId, owner: this.context, held: this };
+    return runHolding(
+      keys.map(({ name, prefix }) => ({ ...link, name, prefix })),
+      fn,
+    );
+  }
+
+  get leaseId(): LeaseId {
+    return this.claim.session.leaseId;
+  }
+
+  remainingMs(): number {
+    return this.isHeld() ? this.claim.session.remainingMs() : 0;
+  }
+
+  isHeld(): boolean {
+    // Checking the session reads the clock. If the term is over, this is marked as lost before the method
+    // returns.
+    return this.over === undefined && this.claim.session.isAlive();
+  }
+
+  assertHeld(minRemaining: Duration = 0): void {
+    const leastMs = durationMs(minRemaining, 'minRemaining');
+    const remainingMs = this.remainingMs();
+    if (remainingMs > 0 && remainingMs >= leastMs) return;
+    if (this.over === 'released') throw new NotHeldError(`${this.kind.what} was released`);
+    if (this.over !== undefined) throw this.lossError(this.over);
+    const message = `${this.kind.what} is valid for only ${remainingMs} ms, and ${leastMs} ms are needed`;
+    throw this.kind.lost(message, 'lease-expired-local');
+  }
+
+  async guardTxn(build: (txn: TxnBuilder) => TxnBuilder, options?: CallOptions): Promise<TxnResult> {
+    return this.guard(build(this.context.userTxn()), options);
+  }
+
+  /** Commits a guarded transaction whose keys have their full names. */
+  protected guardOwn(build: (txn: TxnBuilder) => TxnBuilder, options?: CallOptions): Promise<TxnResult> {
+    return this.guard(build(this.context.kv.txn()), options);
+  }
+
+  private async guard(inner: TxnBuilder, options: CallOptions | undefined): Promise<TxnResult> {
+    this.assertHeld();
+    const outer = await this.context.kv
+      .txn()
+      .if(...this.isMine())
+      .do(op.txn(inner))
+      .commit(options);
+    const [result] = outer.results;
+    if (outer.succeeded && result?.kind === 'txn') {
+      const { revision, clusterId } = outer;
+      return { succeeded: result.succeeded, revision, clusterId, results: result.results };
+    }
+    this.lose('key-deleted');
+    throw new FencedOffError(
+      `${this.kind.what} is no longer held by token ${this.token}: nothing was changed`,
+    );
+  }
+
+  async verify(options?: CallOptions): Promise<void> {
+    this.assertHeld();
+    const entries = await Promise.all(this.claim.keys.map(({ key }) => this.context.kv.get(key, options)));
+    if (entries.some((entry) => entry?.createRevision !== this.token)) this.lose('key-deleted');
+    this.assertHeld();
+  }
+
+  headers(): { readonly 'x-conclave-fencing-token': string; readonly 'x-conclave-lock': string } {
+    // Header values must be ASCII, but a lock name may contain any character.
+    return {
+      'x-conclave-fencing-token': String(this.token),
+      'x-conclave-lock': this.claim.names.map(encodeURIComponent).join(','),
+    };
+  }
+
+  /**
+   * Ends this because the client closes. Code that still runs under it sees a loss; the key is deleted in the
+   * store.
+   */
+  async close(): Promise<void> {
+    this.lose('closed');
+    await heldUntil(this.context.host, () => this.claim.withdraw());
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.giveBack();
+  }
+
+  /**
+   * Deletes the key if it still belongs to this owner. Idempotent; never rejects. The delete is retried until
+   * the local deadline. After that the key goes with its lease.
+   */
+  protected giveBack(): Promise<void> {
+    this.releasing ??= heldUntil(this.context.host, () => this.finish());
+    return this.releasing;
+  }
+
+  protected ended(_how: 'released' | LossReason): void {}
+
+  protected isMine(): readonly Comparison[] {
+    return this.claim.keys.map(({ key }) => compare.createRevision(key).equals(this.token));
+  }
+
+  protected lose(reason: LossReason): void {
+    if (this.over !== undefined) return;
+    this.over = reason;
+    this.stopListening();
+    this.validity.next({ kind: 'lost', reason });
+    this.validity.complete();
+    this.loss.abort(this.lossError(reason));
+    this.ended(reason);
+    // When one of several keys was deleted, the others would block their queues for as long as the session lives.
+    // The next local caller may use the same keys, so it has to wait for their deletion.
+    if (this.claim.keys.length > 1) void this.claim.withdraw().then(this.onOver);
+    else this.onOver();
+  }
+
+  private async finish(): Promise<void> {
+    if (this.over !== undefined) return;
+    // The clock decides here too: an expired lock is reported as lost, not as released.
+    if (!this.isHeld()) return;
+    this.over = 'released';
+    this.stopListening();
+    this.validity.complete();
+    await this.claim.withdraw();
+    this.ended('released');
+    this.onOver();
+  }
+
+  private onOwnKey(signal: WatchSignal): void {
+    if (signal.kind !== 'batch') return;
+    if (signal.batch.cause === 'store-replaced') return this.lose('store-replaced');
+    // After a pause, the deletion of an expired key can arrive before the lease's timer fires.
+    if (!this.isHeld()) return;
+    for (const change of signal.batch.changes) {
+      if (change.type === 'delete' || change.createRevision !== this.token) this.lose('key-deleted');
+    }
+  }
+
+  private lossError(reason: LossReason): ConclaveError {
+    return this.kind.lost(`${this.kind.what} is lost: ${reason}`, reason);
+  }
+
+  private tell(validity: Validity): void {
+    if (this.over === undefined) this.validity.next(validity);
+  }
+
+  private stopListening(): void {
+    this.context.open.delete(this);
+    this.watchTimer?.cancel();
+    this.ownKeyWatch?.unsubscribe();
+    for (const subscription of this.subscriptions) subscription.unsubscribe();
+  }
+}

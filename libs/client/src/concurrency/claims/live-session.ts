@@ -1,0 +1,81 @@
+import { type Observable } from 'rxjs';
+import { type LeaseId } from '../../base/entry.js';
+import { LeaseExpiredError } from '../../base/errors.js';
+import { type Holder, type Release } from '../../base/process-hold.js';
+import { type LeaseState } from '../../lease/lease.js';
+import { type LiveLease } from '../../lease/live-lease.js';
+import { type Session } from './session.js';
+
+/**
+ * Invariant: `uses` counts the claims whose key may exist. While there is one, the process keeps running. A
+ * retired session closes when none is left.
+ */
+export class LiveSession implements Session {
+  private uses = 0;
+  private isRetired = false;
+  private release: Release | undefined;
+
+  constructor(
+    readonly lease: LiveLease,
+    /** True for the client's shared session, which is used by all locks that got no session. */
+    readonly isShared = false,
+    private readonly holder: Holder = {},
+  ) {}
+
+  get leaseId(): LeaseId {
+    return this.lease.id;
+  }
+
+  get signal(): AbortSignal {
+    return this.lease.signal;
+  }
+
+  get state$(): Observable<LeaseState> {
+    return this.lease.state$;
+  }
+
+  remainingMs(): number {
+    return this.lease.remainingMs();
+  }
+
+  isAlive(): boolean {
+    return this.lease.isAlive();
+  }
+
+  /** True for a session that takes no new claims. */
+  get retired(): boolean {
+    return this.isRetired;
+  }
+
+  /** @throws LeaseExpiredError when the session is lost, closed or retired. */
+  use(): void {
+    if (this.isRetired || !this.isAlive()) {
+      throw new LeaseExpiredError('the session has ended', this.lease.lossReason ?? 'closed');
+    }
+    this.uses += 1;
+    if (this.uses === 1) this.release = this.holder.hold?.();
+    this.lease.hold();
+  }
+
+  unuse(): void {
+    this.uses -= 1;
+    if (this.uses === 0) this.release?.();
+    this.lease.unhold();
+    if (this.isRetired && this.uses === 0) void this.close();
+  }
+
+  /** Takes no new claims, and closes after the last one. */
+  retire(): void {
+    this.isRetired = true;
+    if (this.uses === 0) void this.close();
+  }
+
+  close(): Promise<void> {
+    this.isRetired = true;
+    return this.lease.revoke();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+}

@@ -1,0 +1,63 @@
+import { abortable } from '../../base/cancellation.js';
+import { type Holder } from '../../base/process-hold.js';
+import { type StopSignal } from '../../base/stop.js';
+import { type ClientLeases } from '../../lease/client-leases.js';
+import { type CoordinationLog } from './coordination-log.js';
+import { LiveSession } from './live-session.js';
+
+/**
+ * The shared sessions of a client, one per TTL and margin. A session is granted on first use, and replaced
+ * when it is lost or retired. So a process has one lease, however many locks it takes.
+ */
+export class SessionPool {
+  private readonly granted = new Map<string, LiveSession>();
+  private readonly granting = new Map<string, Promise<LiveSession>>();
+  private isClosed = false;
+
+  /**
+   * @param leases must not keep the process running by themselves. A session does, through the holder, while
+   * it is in use.
+   */
+  constructor(
+    private readonly leases: ClientLeases,
+    private readonly holder: Holder,
+    private readonly log: CoordinationLog,
+  ) {}
+
+  /**
+   * Returns the session for this TTL and margin. @throws ConclaveError (rejects) when no lease can be
+   * granted; CancelledError when the signal aborts first.
+   */
+  async get(ttlMs: number, marginMs: number, signal: StopSignal): Promise<LiveSession> {
+    const name = `${ttlMs}/${marginMs}`;
+    const session = this.granted.get(name);
+    if (session !== undefined && !session.retired && session.isAlive()) return session;
+    let granting = this.granting.get(name);
+    if (granting === undefined) {
+      granting = this.grant(name, ttlMs, marginMs);
+      this.granting.set(name, granting);
+      granting.catch(() => undefined);
+    }
+    return abortable(granting, signal);
+  }
+
+  private async grant(name: string, ttlMs: number, marginMs: number): Promise<LiveSession> {
+    try {
+      const lease = await this.leases.grant({ ttl: ttlMs, margin: marginMs });
+      const session = new LiveSession(lease, true, this.holder);
+      if (this.isClosed) await session.close();
+      else this.granted.set(name, this.log.opened(session));
+      return session;
+    } finally {
+      this.granting.delete(name);
+    }
+  }
+
+  /** Revokes all sessions. */
+  async close(): Promise<void> {
+    this.isClosed = true;
+    await Promise.allSettled(this.granting.values());
+    await Promise.all([...this.granted.values()].map((session) => session.close()));
+    this.granted.clear();
+  }
+}

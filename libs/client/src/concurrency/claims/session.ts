@@ -1,0 +1,30 @@
+import { type Observable } from 'rxjs';
+import { type LeaseId } from '../../base/entry.js';
+import { type Lease, type LeaseState } from '../../lease/lease.js';
+
+/**
+ * A lease that locks and leaderships are bound to. When the session is lost, they are all lost at the same
+ * moment. When it is closed, the store deletes all its keys.
+ */
+export interface Session extends AsyncDisposable {
+  readonly lease: Lease;
+  readonly leaseId: LeaseId;
+  /** Aborts with a LeaseExpiredError when the session is lost or closed. */
+  readonly signal: AbortSignal;
+  readonly state$: Observable<LeaseState>;
+  /** The milliseconds for which the session is certainly alive, by the clock. */
+  remainingMs(): number;
+  isAlive(): boolean;
+  /** Revokes the lease. Idempotent; never rejects. */
+  close(): Promise<void>;
+  /** @deprecated Internal to the SDK. */
+  readonly isShared: boolean;
+  /** @deprecated Internal to the SDK. Use `isAlive()`. */
+  readonly retired: boolean;
+  /** @deprecated Internal to the SDK. */
+  use(): void;
+  /** @deprecated Internal to the SDK. */
+  unuse(): void;
+  /** @deprecated Internal to the SDK. Use `close()`. */
+  retire(): void;
+}

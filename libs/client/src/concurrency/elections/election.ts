@@ -1,0 +1,228 @@
+import { distinctUntilChanged, map, type Observable } from 'rxjs';
+import { type Duration } from '../../base/duration.js';
+import { type LeaseId, type Revision } from '../../base/entry.js';
+import {
+  InvalidArgumentError,
+  isConclaveError,
+  LeadershipLostError,
+  LeaseExpiredError,
+} from '../../base/errors.js';
+import { type Value } from '../../base/key-range.js';
+import { type CallOptions } from '../../base/kv-store.js';
+import { heldUntil, heldWhileSubscribed } from '../../base/process-hold.js';
+import { acquirer, type AcquireOptions, type Target } from '../claims/acquisition.js';
+import { Claim } from '../claims/claim.js';
+import { claimKeys } from '../claims/claim-keys.js';
+import { type ConcurrencyContext } from '../claims/context.js';
+import { type FencingToken } from '../fencing/fence.js';
+import { LeaderTask, type RunAsLeaderOptions } from './leader-task.js';
+import { type Leadership, type LeadershipRecord } from './leadership.js';
+import { LeadershipKind, LiveLeadership } from './live-leadership.js';
+import { readMergedQueue, rereadMergedQueue } from '../claims/merged-queues.js';
+import { type LockOptions } from '../locks/mutex.js';
+import { observeHeld, tracedAcquiring } from '../claims/observed-holding.js';
+import { type ElectionState, participation, type ParticipateOptions } from './participation.js';
+import { explain, explained } from '../claims/permission-error.js';
+import { type QueueEntry, queueLengthOf, type QueueReading } from '../claims/queue-entries.js';
+import { LiveSession } from '../claims/live-session.js';
+
+export type ElectionOptions = Omit<LockOptions, 'value'> & {
+  /** The value that observers see for this candidate. Default: host and process ID. */
+  readonly value?: Value;
+};
+
+export interface CampaignOptions extends AcquireOptions {
+  /** The value that observers see. Default: the election's `value`. */
+  readonly value?: Value;
+}
+
+export interface ResumeOptions {
+  readonly margin?: Duration;
+  readonly signal?: AbortSignal;
+  /** The time limit for taking over the lease, in milliseconds. Default: the client's request timeout. */
+  readonly timeoutMs?: number;
+}
+
+/** A leader, or a candidate that stands in the queue. */
+export interface LeaderInfo {
+  readonly key: string;
+  readonly value: Uint8Array;
+  /** The value as UTF-8 text. */
+  readonly text: string;
+  readonly leaseId: LeaseId;
+  /** The fencing token of this leadership. */
+  readonly term: FencingToken;
+  /** The revision at which the leader last changed its value. */
+  readonly revision: Revision;
+}
+
+/**
+ * An election over all clients of the store. Candidates stand in one queue; the first one leads until it
+ * resigns or its session ends. Compatible with `etcdctl elect` and with every client of etcd's recipe.
+ */
+export class Election {
+  private readonly kind: LeadershipKind;
+
+  constructor(
+    private readonly context: ConcurrencyContext,
+    readonly name: string,
+    private readonly target: Target,
+  ) {
+    this.kind = new LeadershipKind(name);
+  }
+
+  /**
+   * Waits until this candidate is elected. If the campaign fails, its key is deleted.
+   *
+   * @throws LockTimeoutError when `wait` passed; CancelledError when the signal aborted; ClosedError when the
+   * client closed; LeaseExpiredError when the given session is lost (rejects).
+   */
+  async campaign(options: CampaignOptions = {}): Promise<Leadership> {
+    const value = options.value ?? this.target.value;
+    const { clock, kv, host } = this.context;
+    const queueLength = () => queueLengthOf(kv, this.target.prefix);
+    const acquiring = { span: 'conclave.campaign', name: this.name, clock, queueLength } as const;
+    const acquire = acquirer(this.context, { ...this.target, value }, (acquired) => acquired);
+    const acquired = await tracedAcquiring(host.telemetry, acquiring, () => acquire(options));
+    return this.begun(acquired.claim, acquired.done);
+  }
+
+  /**
+   * Takes part in the election until unsubscribed, and emits every state in order. Each leadership begins and
+   * ends exactly once. After each end the client pauses, then campaigns again. Unsubscribing drains the work,
+   * then resigns.
+   *
+   * Errors with the reason of a failed {@link campaign} when trying again is pointless, or with the error of
+   * `eligible$`. Completes when the client closes. @throws InvalidArgumentError for a cool-down or a drain
+   * that is no duration.
+   */
+  participate(options: ParticipateOptions = {}): Observable<ElectionState> {
+    return heldWhileSubscribed(this.context.host, participation(this, this.context, options));
+  }
+
+  /**
+   * Runs the function whenever this process leads, never twice at once, until the function returns. The
+   * function should finish its work when `leadership.stopping` aborts. The key is deleted only after the
+   * function has settled, or when the drain or the local deadline is over.
+   *
+   * @throws what the function throws; LeadershipLostError with `onLost: 'throw'`; CancelledError when the
+   * signal aborted; what {@link campaign} rejects with; InvalidArgumentError (rejects).
+   */
+  async runAsLeader(
+    fn: (leadership: Leadership) => Promise<void>,
+    options: RunAsLeaderOptions = {},
+  ): Promise<void> {
+    const task = new LeaderTask(this, this.context, fn, options, this.target.marginMs);
+    return heldUntil(this.context.host, () => task.run());
+  }
+
+  /**
+   * Takes over the leadership that an earlier run of this process recorded. Two processes must never resume
+   * the same record: both would lead.
+   *
+   * @throws LeadershipLostError (rejects) when its lease or its key is gone; InvalidArgumentError when the
+   * record belongs to another election.
+   */
+  async resume(record: LeadershipRecord, options: ResumeOptions = {}): Promise<Leadership> {
+    return heldUntil(this.context.host, () => this.takeUp(record, options));
+  }
+
+  private async takeUp(record: LeadershipRecord, options: ResumeOptions): Promise<Leadership> {
+    const { leaseId, key, token } = record;
+    const { location, prefix, blockers, cession } = this.target;
+    // A leadership from before the migration has no key in the new scope, and can never get one with its token.
+    if (location.former !== undefined && key.startsWith(location.former)) throw this.gone(key);
+    if (!key.startsWith(prefix)) {
+      throw new InvalidArgumentError(
+        `record: ${key} is not a key of ${this.target.what}, whose prefix is ${prefix}`,
+      );
+    }
+    const stop = options.signal ?? this.context.closing;
+    // The key is checked before the lease is renewed, so that an outdated record cannot keep another leader's
+    // lease alive.
+    const found = await this.context.kv.get(key, { signal: stop });
+    if (found?.createRevision !== token || found.lease !== leaseId) throw this.gone(key);
+    const session = await this.adopted(record, {
+      margin: options.margin,
+      timeoutMs: options.timeoutMs,
+      signal: stop,
+    });
+    try {
+      const keys = claimKeys(location, { prefix, blockers, key, cession });
+      const claim = await Claim.resumed(this.context, session, keys, token, stop);
+      return this.begun(claim, () => session.unuse());
+    } catch (error) {
+      session.unuse();
+      throw error instanceof LeaseExpiredError ? this.gone(key) : error;
+    }
+  }
+
+  private begun(claim: Claim, done: () => void): Leadership {
+    const leadership = new LiveLeadership(this.context, claim, this.kind, done).begin();
+    this.context.log.leads(leadership.signal);
+    const holding = { kind: 'leadership', name: this.name } as const;
+    observeHeld(this.context.host.telemetry, leadership, holding, false);
+    return leadership;
+  }
+
+  /** Takes over the recorded lease as a session for this leadership only. */
+  private async adopted(record: LeadershipRecord, options: ResumeOptions): Promise<LiveSession> {
+    try {
+      const session = new LiveSession(await this.context.leases.adopt(record.leaseId, options));
+      session.use();
+      session.retire();
+      return this.context.log.opened(session);
+    } catch (error) {
+      throw isConclaveError(error) && error.code === 'lease-not-found' ? this.gone(record.key) : error;
+    }
+  }
+
+  /** The current leader, or null when there is none. Linearizable by default. */
+  async leader(options: { readonly linearizable?: boolean } & CallOptions = {}): Promise<LeaderInfo | null> {
+    const [first] = await this.read({ ...options, limit: 1 });
+    return first === undefined ? null : toLeaderInfo(first);
+  }
+
+  /** All candidates in the order of the queue, the leader first. */
+  async candidates(options: CallOptions = {}): Promise<readonly LeaderInfo[]> {
+    return (await this.read(options)).map(toLeaderInfo);
+  }
+
+  /**
+   * Emits the current leader, then every change of the leader or its value; null while nobody leads. It goes
+   * on after lost connections and compactions. A leader that came and went during such a gap may be missed;
+   * the newest one never is.
+   */
+  observe(): Observable<LeaderInfo | null> {
+    return this.head$().pipe(
+      explain(this.context.scopes, this.target.location),
+      map((first) => (first === null ? null : toLeaderInfo(first))),
+      distinctUntilChanged((a, b) => a?.key === b?.key && a?.revision === b?.revision && a?.term === b?.term),
+    );
+  }
+
+  private read(reading: QueueReading): Promise<readonly QueueEntry[]> {
+    const { location } = this.target;
+    return explained(readMergedQueue(this.context.kv, location, reading), this.context.scopes, location);
+  }
+
+  private head$(): Observable<QueueEntry | null> {
+    const { context } = this;
+    const { location } = this.target;
+    const headOf = (prefix: string): Observable<QueueEntry | null> => context.heads.observe(context, prefix);
+    if (location.former === undefined) return headOf(location.prefix);
+    const heads = [location.prefix, location.former].map(headOf);
+    return rereadMergedQueue(context, heads, () => readMergedQueue(context.kv, location, { limit: 1 })).pipe(
+      map(([first]) => first ?? null),
+    );
+  }
+
+  private gone(key: string): LeadershipLostError {
+    return new LeadershipLostError(`${this.kind.what} with ${key} has ended`, 'lease-expired-server');
+  }
+}
+
+function toLeaderInfo(entry: QueueEntry): LeaderInfo {
+  const { key, value, text, leaseId, token, revision } = entry;
+  return { key, value, text, leaseId, term: token, revision };
+}

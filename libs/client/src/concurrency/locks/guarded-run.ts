@@ -1,0 +1,62 @@
+import { type Subscription } from 'rxjs';
+import { settledWithin } from '../../base/cancellation.js';
+import { isConclaveError, LockLostError, type LossReason } from '../../base/errors.js';
+import { type Clock } from '../../base/runtime.js';
+import { type Held } from '../claims/held.js';
+
+/**
+ * Runs a function under a lock or leadership. After a loss it waits at most `graceMs` for the function to
+ * end. It does not release the lock.
+ *
+ * @throws what the function throws; LockLostError (rejects) when the lock was lost while the function ran,
+ * even if the function returned normally. `stillRunning` says that the function had not ended within the
+ * grace period.
+ */
+export async function runGuarded<T>(
+  clock: Clock,
+  held: Held,
+  what: string,
+  fn: () => Promise<T>,
+  graceMs: number,
+): Promise<T> {
+  let running = true;
+  const work = held
+    .runWithin(() => Promise.resolve().then(fn))
+    .finally(() => {
+      running = false;
+    });
+  work.catch(() => undefined);
+  await endOrLoss(clock, held, work, graceMs);
+  if (running) {
+    const reason = lossReasonOf(held.signal.reason);
+    throw new LockLostError(`${what} is lost (${reason}) and its function still runs`, reason, true);
+  }
+  const result = await work;
+  // A blocked event loop may have delayed every timer, so the clock is checked once more.
+  held.assertHeld();
+  return result;
+}
+
+/** Uses `validity$`, so that the handle makes its signal only if the function reads it. */
+async function endOrLoss(
+  clock: Clock,
+  { validity$ }: Held,
+  work: Promise<unknown>,
+  graceMs: number,
+): Promise<void> {
+  let isLost = false;
+  let subscription: Subscription | undefined;
+  await new Promise<unknown>((resolve) => {
+    work.then(resolve, resolve);
+    subscription = validity$.subscribe(({ kind }) => {
+      isLost = kind === 'lost';
+      if (isLost) resolve(undefined);
+    });
+  });
+  subscription?.unsubscribe();
+  if (isLost) await settledWithin(clock, graceMs, work);
+}
+
+function lossReasonOf(error: unknown): LossReason {
+  return isConclaveError(error) && error instanceof LockLostError ? error.lossReason : 'lease-expired-local';
+}
