@@ -29,7 +29,7 @@ import { type TestCenter } from '../../apps/center/src/testing/test-center.js';
 import { type RestartGate } from '../../apps/cli/src/run/restart-gate.js';
 import { type Invariant } from './checks/invariants.js';
 import { type Operation } from './operations/operation.js';
-import { planOf, restartPlanOf } from './operations/plan.js';
+import { deploymentPlanOf, planOf, restartPlanOf } from './operations/plan.js';
 import { nameOf } from './world/cast.js';
 import { type Plant } from './world/world.js';
 
@@ -42,8 +42,9 @@ export interface PlantedBug extends Plant {
   readonly operations: number;
 }
 
-/** A bug in `conclave run` needs the seed's second run. */
-export function operationsFor({ seed, operations, wrapper }: PlantedBug): readonly Operation[] {
+/** A bug in `conclave run` needs the seed's second run, and one in a pod its third. */
+export function operationsFor({ seed, operations, wrapper, pod }: PlantedBug): readonly Operation[] {
+  if (pod !== undefined) return deploymentPlanOf(seed, operations);
   return (wrapper === undefined ? planOf : restartPlanOf)(seed, operations);
 }
 
@@ -257,6 +258,20 @@ export const plantedBugs: readonly PlantedBug[] = [
     seed: 145,
     operations: 4,
     client: ({ config }) => wrap(startupOf(config), 'withheld', () => []),
+  },
+  {
+    name: 'up-at-once',
+    signature: 'outcomes/up-too-early',
+    seed: 1,
+    operations: 4,
+    pod: (client) => client.markUp(),
+  },
+  {
+    name: 'stop-not-noticed',
+    signature: 'outcomes/failure-while-not-up',
+    seed: 1,
+    operations: 16,
+    pod: (client) => wrap(client, 'stopAcquiring', () => undefined),
   },
   {
     name: 'canary-needs-no-restart',

@@ -4,7 +4,7 @@ import { openTestCenter } from '../../apps/center/src/testing/test-center.js';
 import { Contract } from '../isolation/contract.js';
 import { invariants } from './checks/invariants.js';
 import { exemptRoutes } from './operations/exempt-routes.js';
-import { planOf, restartPlanOf, routineOf } from './operations/plan.js';
+import { deploymentPlanOf, planOf, restartPlanOf, routineOf } from './operations/plan.js';
 import { variableKinds } from './operations/variables.js';
 import { operationsFor, plantedBugs } from './planted-bugs.js';
 import { run, type RunResult, type Violation } from './run.js';
@@ -88,6 +88,13 @@ it.each([
 ])('seed %i stays free of violations', async (seed, count) => {
   const operations = routineOf(seed, count);
   expect((await run({ seed, operations })).violations).toEqual([]);
+});
+
+it.each([1, 2, 3])('the deployments of seed %i violate no invariant', async (seed) => {
+  const { violations } = await run({ seed, operations: deploymentPlanOf(seed, 24) });
+  expect(violations, `npm run sim:product -- --seed=${seed} --operations=0 --restarts=0 --shrink`).toEqual(
+    [],
+  );
 });
 
 // 9: a health check passed while the command was starting. 17 and 43: a release interrupted a start.

@@ -1,5 +1,5 @@
 import { type Checker, settleMs } from './checks/checker.js';
-import { invariants, restartInvariants } from './checks/invariants.js';
+import { deploymentInvariants, invariants, restartInvariants } from './checks/invariants.js';
 import { describe, type Operation } from './operations/operation.js';
 import { kinds } from './operations/plan.js';
 import { type Exchange } from './world/api.js';
@@ -59,8 +59,7 @@ export async function run(options: RunOptions): Promise<RunResult> {
   });
   try {
     await setUp(world);
-    const hasRestarts = options.operations.some(({ kind }) => kind === 'start-wrappers');
-    const checkers = Object.entries(hasRestarts ? restartInvariants : invariants).flatMap(([name, types]) =>
+    const checkers = Object.entries(invariantsOf(options.operations)).flatMap(([name, types]) =>
       types.map((Type): Checker => new Type(world, (kind, message) => report(`${name}/${kind}`, message))),
     );
     world.observers.push(...checkers);
@@ -81,6 +80,11 @@ export async function run(options: RunOptions): Promise<RunResult> {
     routes,
     simulatedMs: world.time.now,
   };
+}
+
+function invariantsOf(operations: readonly Operation[]): typeof restartInvariants {
+  if (operations.some(({ kind }) => kind === 'start-pods')) return deploymentInvariants;
+  return operations.some(({ kind }) => kind === 'start-wrappers') ? restartInvariants : invariants;
 }
 
 async function perform(world: World, operation: Operation, checkers: readonly Checker[]): Promise<void> {

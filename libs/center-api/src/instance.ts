@@ -1,4 +1,5 @@
 import {
+  type FailedElection,
   type InstanceHealth,
   type InstanceOutcome,
   isFailing,
@@ -154,6 +155,10 @@ export interface Instance {
   readonly build?: string;
   /** Absent without a health check, unless a change handler or a resource has failed. */
   readonly health?: InstanceHealth | undefined;
+  /** Absent while the application is up, and where its SDK does not report this. */
+  readonly phase?: 'starting' | 'stopping';
+  /** The elections in which its `@OnElected` has failed. */
+  readonly failedElections?: readonly FailedElection[];
   /** When its report ended without an announced stop. The other fields are from its last report. */
   readonly missingSince?: number;
   /** For the namespaces that you can view. Absent from older centers. */

@@ -1,4 +1,4 @@
-import { type CatalogueObject } from '@conclave/config-model';
+import { type CatalogueObject, type FailedElection } from '@conclave/config-model';
 import { type ApprovalRequest, type UnapprovedRelease } from './approval.js';
 import { type ClusterProblem, type ClusterStatus } from './cluster.js';
 import { type Queue } from './coordination.js';
@@ -42,6 +42,7 @@ export type StatusIssue = {
 } & (
   | InstancesIssue
   | ReleaseIssue
+  | { readonly kind: 'election'; readonly instance: string; readonly election: FailedElection }
   | { readonly kind: 'draft'; readonly namespace: string; readonly savedAt: number }
   | { readonly kind: 'request'; readonly request: ApprovalRequest }
   | { readonly kind: 'unapproved'; readonly release: UnapprovedRelease }
@@ -66,7 +67,7 @@ export function isFailedRolloutOf(
 
 export interface EnvStatus {
   readonly env: string;
-  /** Errors come first. At most 20 are locks, and at most 100 are jobs. */
+  /** Errors come first. At most 20 are locks, at most 20 are elections, and at most 100 are jobs. */
   readonly issues: readonly StatusIssue[];
   /** These do not prevent an all-clear: locks that have been held for an hour and have no waiter. */
   readonly notices?: readonly StatusIssue[];

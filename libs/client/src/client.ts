@@ -1,4 +1,3 @@
-import { setMaxListeners } from 'node:events';
 import { type Observable } from 'rxjs';
 import { ChurnSet } from './base/churn-map.js';
 import {
@@ -7,8 +6,9 @@ import {
   checkClientOptions,
   checkClusterArguments,
 } from './argument-checks.js';
+import { ApplicationPhase, attachSteps } from './base/application-phase.js';
 import { Backoff, type BackoffOptions, defaultBackoff } from './base/backoff.js';
-import { settledWithin } from './base/cancellation.js';
+import { manyListenersController, settledWithin } from './base/cancellation.js';
 import { type ConnectionState } from './base/connection-state.js';
 import { type Duration, durationMs } from './base/duration.js';
 import { ClosedError, InvalidArgumentError, UnavailableError } from './base/errors.js';
@@ -23,6 +23,7 @@ import { type TelemetryOptions } from './base/telemetry-options.js';
 import { telemetryOf } from './base/telemetry.js';
 import { type TransportFactory } from './base/transport.js';
 import { OptionWarnings } from './base/unknown-options.js';
+import { AcquisitionGate } from './concurrency/claims/acquisition-gate.js';
 import { type ConcurrencyContext } from './concurrency/claims/context.js';
 import { attachLog, CoordinationLog } from './concurrency/claims/coordination-log.js';
 import { LocalQueues } from './concurrency/claims/local-queue.js';
@@ -44,7 +45,7 @@ import { Services } from './services/services.js';
 import { Topics } from './services/topics.js';
 import { StoreAccess } from './store-access.js';
 import { logConnection, observedHost } from './telemetry/observed-host.js';
-import { resolveOptions } from './url-options.js';
+import { inThisProcess, resolveOptions } from './url-options.js';
 import { type Watches } from './watch/watches.js';
 
 export interface RetryOptions {
@@ -114,6 +115,11 @@ export interface ConclaveClient extends AsyncDisposable {
    */
   ready(options?: ReadyOptions): Promise<void>;
   /**
+   * Reports that the application has finished starting, for the option `start: { up: 'manual' }`. Health checks and
+   * scheduled jobs begin then. Later calls have no effect.
+   */
+  markUp(): void;
+  /**
    * Stops acquiring locks and leaderships, as the first step of a shutdown. Waiting callers get a
    * ClosedError. Participations in elections end, those of leaders after their leadership. Locks and
    * leaderships that are held stay held. Health checks end, and the clean shutdown is reported.
@@ -164,7 +170,11 @@ export function assembleClient(given: ClientOptions, connect: Connect = remoteNe
   const host = hostOf(options);
   const leaseRemainingMs = (): number => client.leaseRemainingMs();
   const { store, network } = connect(options, runtime, backoff, host, leaseRemainingMs);
-  const { keyPrefix = '', config } = options;
+  const { keyPrefix = '' } = options;
+  // With a simulated clock or network, each client stands for a process of its own.
+  const isSimulated =
+    (simulatedClockOf(options) ?? options.transport) !== undefined || connect !== remoteNetwork;
+  const config = isSimulated ? options.config : inThisProcess(options, network.username);
   const client = new StoreClient(store, runtime, backoff, keyPrefix, network, host, config, options);
   return client;
 }
@@ -206,10 +216,12 @@ export class StoreClient implements ConclaveClient {
   readonly connection$: Observable<ConnectionState>;
   readonly store: KvStore;
   private readonly closing = manyListenersController();
-  private readonly acquiring = manyListenersController();
+  private readonly acquiring = new AcquisitionGate();
+  private readonly campaigning = new AcquisitionGate();
+  private readonly phase = new ApplicationPhase();
   /** Aborts at the end of `close`, whereas `closing` aborts at its beginning. */
   private readonly disconnected = new Stop();
-  private readonly context: ConcurrencyContext;
+  private readonly context: ConcurrencyContext & { readonly phase: ApplicationPhase };
   /** `config`, with the members that only the client calls. */
   private readonly configs: ClientConfigs;
   /**
@@ -261,7 +273,12 @@ export class StoreClient implements ConclaveClient {
     this.context = this.concurrencyContext(access, backoff, scopes);
     attachLog(this, this.context.log);
     this.locks = new Locks(this.context);
-    this.elections = new Elections(this.context);
+    this.elections = new Elections({ ...this.context, acquiring: this.campaigning });
+    attachSteps(this, {
+      phase: this.phase,
+      stopCampaigning: () => this.campaigning.close(stoppedError()),
+      detachWaits: () => this.acquiring.detach(),
+    });
     this.configs = new ClientConfigs(this.configContext(store), config);
     this.config = this.configs;
     this.services = new Services(this.context);
@@ -283,7 +300,7 @@ export class StoreClient implements ConclaveClient {
     access: StoreAccess,
     backoff: BackoffOptions,
     scopes: Scopes,
-  ): ConcurrencyContext {
+  ): StoreClient['context'] {
     const { clock, random } = this.runtime;
     const log = new CoordinationLog(scopes, clock);
     return {
@@ -301,7 +318,8 @@ export class StoreClient implements ConclaveClient {
       queues: new LocalQueues(this.host),
       heads: new QueueHeads(),
       closing: this.closing.signal,
-      acquiring: this.acquiring.signal,
+      acquiring: this.acquiring,
+      phase: this.phase,
       open: new ChurnSet(),
     };
   }
@@ -323,6 +341,7 @@ export class StoreClient implements ConclaveClient {
       warn,
       telemetry,
       holder,
+      phase: this.phase,
       onIdle: holder.hold === undefined ? undefined : holder.onIdle,
       coordination: () => log.current(),
       coordinationChanges$: log.changes$,
@@ -348,9 +367,13 @@ export class StoreClient implements ConclaveClient {
     }
   }
 
+  markUp(): void {
+    this.phase.mark();
+  }
+
   stopAcquiring(): void {
-    this.configs.announceStop();
-    this.acquiring.abort(new ClosedError('the client is closing and acquires no more locks or leaderships'));
+    this.phase.stop();
+    for (const gate of [this.acquiring, this.campaigning]) gate.close(stoppedError());
   }
 
   close(options: CloseOptions = {}): Promise<void> {
@@ -365,7 +388,7 @@ export class StoreClient implements ConclaveClient {
 
   private async shutDown(drainMs: number, options: CloseOptions): Promise<void> {
     this.closing.abort(new ClosedError());
-    this.acquiring.abort(new ClosedError());
+    for (const gate of [this.acquiring, this.campaigning]) gate.close(new ClosedError());
     await heldUntil(this.host, () => settledWithin(this.runtime.clock, drainMs, this.giveBack(options)));
     this.network.close();
     this.disconnected.abort();
@@ -382,9 +405,6 @@ export class StoreClient implements ConclaveClient {
   }
 }
 
-/** Every waiting call listens to this signal, so a large number of listeners is no leak. */
-function manyListenersController(): AbortController {
-  const controller = new AbortController();
-  setMaxListeners(0, controller.signal);
-  return controller;
+function stoppedError(): ClosedError {
+  return new ClosedError('the client is closing and acquires no more locks or leaderships');
 }

@@ -51,7 +51,7 @@ export const configNames = namesOf<ConfigOptions>()({
   instanceId: true,
   labels: true,
   address: true,
-  start: { mode: true, timeout: true },
+  start: { mode: true, timeout: true, up: true },
   cache: true,
   overrideFile: true,
   moduleValues: true,

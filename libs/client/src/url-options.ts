@@ -5,6 +5,7 @@ import { currentPreloaded } from './config/model/preloaded.js';
 import { urlOf, whyNoUrl } from './process/process-url.js';
 import { credentialsIn, environment } from './remote/auth/credentials.js';
 import { fromUrl, type NetworkOptions, type RemoteOptions } from './remote/remote-network.js';
+import { thisProcess } from './process/this-process.js';
 
 /** The options that `CONCLAVE_URL` supplies, or that decide whether it does. */
 interface GivenOptions extends Pick<NetworkOptions, 'endpoints' | 'auth'> {
@@ -48,10 +49,22 @@ export function resolveOptions(given: GivenOptions): ResolvedOptions {
     endpoints,
     ...(url === undefined ? {} : { [fromUrl]: true }),
     ...(auth === undefined ? {} : { auth }),
-    defaultCa: url?.ca?.join('\n'),
+    ...(url && { defaultCa: url.ca?.join('\n') }),
     ...scopeOptionOf(given, url),
     config: withPreloaded(configOf(given.config, url), endpoints),
   };
+}
+
+/** Lets a client share its report with the others of this process, and keep the last release that it has run. */
+export function inThisProcess(
+  { config: given, endpoints }: ResolvedOptions,
+  username: string | undefined,
+): InternalConfigOptions | undefined {
+  const config: InternalConfigOptions | undefined = given;
+  if (config === undefined) return undefined;
+  const connection = JSON.stringify([Array.isArray(endpoints) ? endpoints.toSorted() : endpoints, username]);
+  const process = config.start?.up === 'manual' ? thisProcess() : undefined;
+  return { ...config, [internal]: { process, ...config[internal], connection } };
 }
 
 function configOf(given: GivenOptions['config'], url: ConnectionUrl | undefined): ConfigOptions | undefined {

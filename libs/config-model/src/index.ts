@@ -163,7 +163,7 @@ export {
   type NamespaceRow,
 } from './rows/catalogue-rows.js';
 export { decodeTombstone, encodeTombstone, type TombstoneRow, type Usage } from './rows/tombstone-row.js';
-export { type Coordination, type DeclaredName } from './rows/coordination.js';
+export { type Coordination, type DeclaredName, type FailedElection } from './rows/coordination.js';
 export { type CurrentRow, decodeCurrent, encodeCurrent } from './rows/current-row.js';
 export { type DocumentHead } from './rows/document-head.js';
 export { abortedAfter, abortedIn } from './drafts/aborted-changes.js';

@@ -21,6 +21,7 @@ import { TeamsAreIndependent } from './teams-are-independent.js';
 import { TwoPeople } from './two-people.js';
 import { WebhookMessages } from './webhook-messages.js';
 import { WorkEnds } from './work-ends.js';
+import { PhasesAreTrue } from './phases-are-true.js';
 
 type Checkers = Readonly<Record<string, readonly (new (world: World, report: Report) => Checker)[]>>;
 
@@ -49,5 +50,7 @@ export const restartInvariants: Checkers = {
   secrets: [SecretsStaySecret],
   work: [WorkEnds],
 };
+
+export const deploymentInvariants: Checkers = { ...restartInvariants, outcomes: [PhasesAreTrue] };
 
 export type Invariant = keyof typeof invariants;

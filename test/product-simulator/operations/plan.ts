@@ -12,6 +12,7 @@ import { releaseKinds } from './releases.js';
 import { wrapperKinds } from './restarts.js';
 import { leaderKinds, scenarioKinds } from './scenarios.js';
 import { variableKinds } from './variables.js';
+import { podKinds } from './deployments.js';
 
 const routineKinds: Kinds = {
   ...draftKinds,
@@ -29,6 +30,7 @@ export const kinds: Kinds = {
   ...leaderKinds,
   ...variableKinds,
   ...wrapperKinds,
+  ...podKinds,
   ...jobKinds,
 };
 
@@ -91,18 +93,45 @@ const restartFaults = ['stop-wrapper', 'crash-wrapper', 'freeze-wrapper', 'chang
 
 /** Draws the operations of a seed's second run, in which one app's instances restart for each release. */
 export function restartPlanOf(seed: number, count: number): readonly Operation[] {
-  const draw = new Fate(seed).draw('restarts');
+  const fleet = { first: 'start-wrappers', events: restartFaults, always: [], rate: 0.12 };
+  return fleetPlanOf(new Fate(seed).draw('restarts'), count, fleet);
+}
+
+/** Draws the operations of a seed's third run, in which instances start and stop slowly, or are in a crash loop. */
+export function deploymentPlanOf(seed: number, count: number): readonly Operation[] {
+  const fleet = {
+    first: 'start-pods',
+    events: ['crash-pods', 'change-leader'],
+    always: ['replace-pod'],
+    rate: 0.4,
+  };
+  return fleetPlanOf(new Fate(seed).draw('deployments'), count, fleet);
+}
+
+interface FleetEvents {
+  readonly first: string;
+  /** A seed has each of these, or not. */
+  readonly events: readonly string[];
+  readonly always: readonly string[];
+  readonly rate: number;
+}
+
+function fleetPlanOf(
+  draw: Draw,
+  count: number,
+  { first, events, always, rate }: FleetEvents,
+): readonly Operation[] {
   const env = draw.pick(envs);
   const names = ownNamespaces('blog');
-  const faults = restartFaults.filter(() => draw.chance(0.5));
-  const operations = [drawn(draw, 'start-wrappers', { env, name: names[0], serial: 1 })];
+  const faults = [...always, ...events.filter(() => draw.chance(0.5))];
+  const operations = [drawn(draw, first, { env, name: names[0], serial: 1 })];
   const add = (kind: string, name: string): void =>
     void operations.push(drawn(draw, kind, { env, name, serial: operations.length + 1 }));
   while (operations.length < count) {
     const name = draw.pick([...names, names[0], common]);
     for (const kind of weighted(draw, restartChains)) {
       add(kind, name);
-      if (faults.length > 0 && draw.chance(0.12)) add(draw.pick(faults), name);
+      if (faults.length > 0 && draw.chance(rate)) add(draw.pick(faults), name);
     }
   }
   return operations.slice(0, count);

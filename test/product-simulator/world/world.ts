@@ -12,6 +12,7 @@ import { Fleet } from './fleet.js';
 import { Identities } from './identities.js';
 import { type LeaderChange, Store } from './store.js';
 import { Process, Time } from './time.js';
+import { type Pod } from './pod.js';
 import { type Wrapper } from './wrapper.js';
 
 /** Two election timeouts at their longest. */
@@ -21,6 +22,7 @@ const electionMaxMs = 4_000;
 export interface Plant {
   readonly center?: (center: TestCenter, world: World) => void;
   readonly client?: (client: ConclaveClient) => void;
+  readonly pod?: Plant['client'];
   readonly wrapper?: (instance: CommandInstance) => void;
 }
 
@@ -46,6 +48,7 @@ export class World {
   readonly api = new Api(this);
   readonly fleet = new Fleet(this);
   /** The instances of `conclave run`, including those that have ended. */
+  readonly pods: Pod[] = [];
   readonly wrappers: Wrapper[] = [];
   readonly identities = new Identities(this);
   readonly trace: Trace;

@@ -48,7 +48,7 @@ export function stateText(instance: Instance, clock: WallClock): string {
   if (missingSince !== undefined) return `missing since ${exactTime(missingSince, clock)}${reason}`;
   const error = instance.namespaces.find((each) => each.state === 'rejected')?.error;
   const notes: Readonly<Record<string, string>> = { unhealthy: reason, rejected: error ? ` (${error})` : '' };
-  return [...new Set([state, ...instanceProblems(instance)])]
+  return [...new Set([...(instance.phase ? [instance.phase] : []), state, ...instanceProblems(instance)])]
     .map((each) => each.replaceAll('-', ' ') + (notes[each] ?? ''))
     .join(', ');
 }

@@ -33,6 +33,14 @@ function issueText(issue: StatusIssue, clock: WallClock): string {
       return instancesText(issue);
     case 'release':
       return `${refText(issue)} release ${issue.release} ${releaseStates[issue.state]} ${counted(issue.count, 'instance')}`;
+    case 'election': {
+      const { name, state, reason } = issue.election;
+      const problem =
+        state === 'leading'
+          ? `leads ${name} without a standby, although`
+          : `has yielded the leadership of ${name}, because`;
+      return `${issue.instance} ${problem} ${reason}; check its log`;
+    }
     case 'draft':
       return `the draft of ${refText({ app, namespace: issue.namespace })} is unreleased since ${exactTime(issue.savedAt, clock)}`;
     case 'request': {

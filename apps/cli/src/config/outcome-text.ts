@@ -5,6 +5,8 @@ const causes: Readonly<Record<string, string>> = {
   resource: 'a resource is being rebuilt',
   job: 'a job that worked before has failed once',
   restart: 'it is restarting',
+  start: 'the application is starting',
+  stop: 'the application is stopping',
   'health-check': 'it awaits a health check',
   'restart-needed': 'keys that have changed since the start apply only at a restart',
   unused: 'the application does not read the changed keys',

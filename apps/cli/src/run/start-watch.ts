@@ -27,9 +27,10 @@ export async function untilUp(signs: StartSigns, signal: AbortSignal): Promise<s
   const { health, now } = signs;
   const presumedAt = now() - signs.elapsedMs + signs.presumedMs;
   try {
-    return await (health
-      ? untilHealthy(health, signs, presumedAt, signal)
-      : untilStarted(signs, presumedAt, signal));
+    const problem = health && (await untilHealthy(health, signs, presumedAt, signal));
+    // A health check can pass while a module's application is still starting.
+    if (problem !== undefined || (health && signs.modules().length === 0)) return problem;
+    return await untilStarted(signs, presumedAt, signal);
   } catch {
     return 'the command was replaced before it was up';
   }

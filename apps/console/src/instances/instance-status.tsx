@@ -17,17 +17,27 @@ const tones: Readonly<Record<InstanceState, string>> = {
 /** Every state of an instance, the most urgent first, with the reasons. */
 export function InstanceStatus({ instance }: { readonly instance: Instance }): ReactElement {
   const { say, language } = useTexts();
-  const states = [...new Set([stateOf(instance), ...instanceProblems(instance)])];
-  const { missingSince, health, namespaces } = instance;
+  const { missingSince, health, namespaces, failedElections = [] } = instance;
+  const phase = missingSince === undefined ? instance.phase : undefined;
+  // Only an application that is up gets the green state.
+  const states = [...new Set([stateOf(instance), ...instanceProblems(instance)])].filter(
+    (state) => phase === undefined || state !== 'up-to-date',
+  );
   const reasons = [
     missingSince === undefined
       ? undefined
       : say('explainMissingSince', { time: clock(missingSince, language) }),
     namespaces.find((each) => each.state === 'rejected')?.error,
     health?.reason,
+    ...failedElections.map(({ reason }) => reason),
   ].filter(Boolean);
   return (
     <>
+      {phase && (
+        <>
+          <span className="chip">{say(`instancePhase_${phase}`)}</span>{' '}
+        </>
+      )}
       {/* A later center may report a state that has no text here. */}
       {states.map((state) => (
         <Fragment key={state}>

@@ -31,6 +31,8 @@ export function IssueLine({ env, issue }: Props): ReactNode {
   switch (issue.kind) {
     case 'instances':
       return <Instances env={env} app={app} issue={issue} />;
+    case 'election':
+      return <FailedLeader env={env} issue={issue} />;
     case 'release':
     case 'draft':
       return <Namespace env={env} issue={issue} />;
@@ -57,6 +59,26 @@ export function IssueLine({ env, issue }: Props): ReactNode {
 export function issueKey(issue: StatusIssue, at: number): string {
   if (issue.kind === 'emergency') return issue.emergency.id;
   return issue.kind === 'link' ? JSON.stringify([issue.link.base, issue.link.app]) : String(at);
+}
+
+function FailedLeader({
+  env,
+  issue,
+}: {
+  readonly env: string;
+  readonly issue: Extract<StatusIssue, { kind: 'election' }>;
+}): ReactElement {
+  const { say } = useTexts();
+  const { app = '', instance, election } = issue;
+  return (
+    <Link to="/$env/$app/-/instances" params={{ env, app }} search={{ open: `${app}/${instance}` }}>
+      <span className={`dot ${toneOfIssues([issue])}`} />
+      <span className="grow problem">
+        <span>{say(`failedElection_${election.state}`, { name: election.name })}</span>
+        <span className="small dim">{[app, instance, election.reason].join(' · ')}</span>
+      </span>
+    </Link>
+  );
 }
 
 function Instances({

@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import { CancelledError, isConclaveError } from './errors.js';
 import { type Clock } from './runtime.js';
 import { Stop, type StopSignal, whenAborted } from './stop.js';
@@ -75,4 +76,11 @@ export async function settledWithin(clock: Clock, limitMs: number, promise: Prom
   const limit = pause(clock, limitMs, stop).catch(() => undefined);
   await Promise.race([promise.catch(() => undefined), limit]);
   stop.abort();
+}
+
+/** Every waiting call listens to this signal, so a large number of listeners is no leak. */
+export function manyListenersController(): AbortController {
+  const controller = new AbortController();
+  setMaxListeners(0, controller.signal);
+  return controller;
 }

@@ -10,6 +10,7 @@ import { type ConfigClassRef } from './model/config-class.js';
 import {
   type ConfigOptions,
   type ConfigSettings,
+  isUpManual,
   namespaceName,
   settingsOf,
 } from './model/config-options.js';
@@ -82,11 +83,13 @@ export class ClientConfigs implements Configs {
     options: ConfigOptions | undefined,
   ) {
     const secrets = new KnownSecrets();
-    this.validators = new Validators(context.clock, secrets);
+    if (isUpManual(options?.start)) context.phase.defer();
+    this.validators = new Validators(context.clock, secrets, context.phase);
     this.settings = options && settingsOf(options, context.warn);
     this.startup = new StartupValues(this.settings);
     this.outcomes = new Outcomes({
       clock: context.clock,
+      phase: context.phase,
       hasChecks: () => this.reporter.healthChecks.hasChecks,
       effective: (name, view) => this.startup.effective(name, view),
       useOf: (name, view) => this.useOf(name, view),
@@ -101,12 +104,14 @@ export class ClientConfigs implements Configs {
       ...{ ...context, secrets, namespaceOf, handlers: this.handlers },
       isRestartOnly: (name, path) => this.isRestartOnly(name, path),
       changed: () => this.reporter.due(),
+      failedToStart: async (name, differs) => {
+        if (context.phase.current === 'starting') await this.reading?.reader.noteFailedStart(name, differs);
+      },
     }));
     const rotations = new Rotations(resources);
     attachInternals(this, {
       ...{ startup, outcomes, resources, rotations, handlers: this.handlers },
       cacheCandidate: () => this.reading?.reader.cacheCandidate(),
-      reportStartupReads: () => this.reportStartupReads(),
       peek: (name) => this.peek(name),
     });
     this.reporter = new InstanceReporter(context, {
@@ -128,6 +133,7 @@ export class ClientConfigs implements Configs {
       classes: this.classes,
       find: (name) => this.reading?.reader.find(name),
       fallback: () => this.reading?.reader.lastRun?.fallback,
+      failedStart: () => this.reading?.reader.failedStart?.isActive === true,
     });
     this.forJobs = new ConfigForJobs({
       ...parts,
@@ -135,6 +141,7 @@ export class ClientConfigs implements Configs {
       deliveries$: this.delivery.changes$,
       rollouts: () => this.reporter.rollouts(),
     });
+    context.phase.on('up', () => this.onUp());
     if (settings?.report === true) this.reportCoordination(settings);
   }
 
@@ -149,9 +156,10 @@ export class ClientConfigs implements Configs {
     if (settings.wiring.link !== undefined) report();
   }
 
-  private reportStartupReads(): void {
+  private onUp(): void {
+    this.outcomes.started();
+    this.reading?.reader.endFallback();
     for (const { name } of this.reading?.reader.asked ?? []) this.delivery.warnOfStartupReads(name);
-    this.reporter.due();
   }
 
   get identity(): Configs['identity'] {
@@ -232,7 +240,7 @@ export class ClientConfigs implements Configs {
 
   /** Ends the health checks, and reports a clean shutdown to the config center. `close` does this too. */
   announceStop(): void {
-    this.reporter.announceStop();
+    this.context.phase.stop();
   }
 
   /** Ends all reading. Never rejects. */

@@ -14,8 +14,6 @@ export interface ConfigInternals {
   readonly rotations: Rotations;
   /** Caches the releases that a validator is still applying, until it has decided. */
   readonly cacheCandidate: () => void;
-  /** Call it when the application has started, because all reads during startup are known then. */
-  readonly reportStartupReads: () => void;
   /** Like `current`, but it does not declare that the application may read every key. */
   readonly peek: (namespace: string) => DocumentView | undefined;
 }

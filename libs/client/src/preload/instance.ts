@@ -10,8 +10,8 @@ export interface InstanceContext {
   /** The value of CONCLAVE_SCHEMA. */
   readonly schema: string | undefined;
   readonly rejections: Rejections;
-  /** Called when a client of the application takes over the report. */
-  readonly replaced: () => void;
+  /** Called when the application has closed its last client. */
+  readonly abandoned: () => void;
   /** Closes the preload's own client. */
   readonly close: () => void;
 }
@@ -27,8 +27,11 @@ export class PreloadedInstance implements Preloaded {
   readonly hasSchema: boolean;
   readonly schemaId: string | undefined;
   isTool = false;
-  /** The first is the preload's own. */
-  private readonly reporters: Reporter[] = [];
+  private own: Reporter | undefined;
+  /** The open clients of the application. */
+  private readonly clients = new Set<Reporter>();
+  /** The one that has the newest values. It may have closed. */
+  private newest: Reporter | undefined;
 
   constructor(
     private readonly variables: Variables,
@@ -90,27 +93,38 @@ export class PreloadedInstance implements Preloaded {
   }
 
   attach(reporter: Reporter): Predecessor | undefined {
-    const { reporters, context } = this;
-    const [own] = reporters;
-    reporters.push(reporter);
-    if (own === undefined || reporters.length > 2 || this.isTool) return undefined;
+    const { own, newest } = this;
+    if (this.clients.size === 0) this.newest = reporter;
+    if (own === undefined) return void (this.own = reporter);
+    this.clients.add(reporter);
+    if (newest !== own || this.isTool) return undefined;
     own.pause();
-    context.replaced();
-    return { startedAt: own.startedAt, close: context.close };
+    return { startedAt: own.startedAt, close: this.context.close };
+  }
+
+  detach(reporter: Reporter): void {
+    if (this.clients.delete(reporter) && this.clients.size === 0 && !this.isTool) this.context.abandoned();
+  }
+
+  /** Returns true if no client reports the process. The next reporter then counts as the preload's own. */
+  reclaim(): boolean {
+    if (this.clients.size > 0 || this.newest === this.own) return false;
+    this.own = undefined;
+    return true;
   }
 
   /** The application may exit at once, as a migration does, and the next start may meet an outage. */
   async saveCache(): Promise<void> {
-    await this.reporters[0]?.saveCache();
+    await this.own?.saveCache();
   }
 
   /** The cache states that record a successful exit. They come from the client that has the newest values. */
   finish(): ReturnType<NonNullable<Reporter['finish']>> {
-    return (this.reporters[1] ?? this.reporters[0])?.finish?.() ?? [];
+    return this.newest?.finish?.() ?? [];
   }
 
   /** The reports that would look like a crash if the process exited now. */
   openRows(): readonly OwnRow[] {
-    return this.reporters.flatMap((reporter) => reporter.openRow?.() ?? []);
+    return [this.own, ...this.clients].flatMap((reporter) => reporter?.openRow?.() ?? []);
   }
 }

@@ -4,7 +4,7 @@ import { type ClientWarning } from '../base/host.js';
 import { type CacheStore } from '../cache/cache-store.js';
 import { fileCache } from '../cache/file-cache.js';
 import { saveAtExit } from '../cache/save-at-exit.js';
-import { createClient } from '../client.js';
+import { assembleClient, createClient } from '../client.js';
 import { internal, type InternalConfigOptions } from '../config/model/config-options.js';
 import { setPreloaded } from '../config/model/preloaded.js';
 import { filesIn } from '../process/application-files.js';
@@ -26,6 +26,8 @@ import { PreloadedInstance } from './instance.js';
 import { type Pm2Worker } from './pm2.js';
 import { Rejections } from './rejections.js';
 import { type Documents, type Variables } from './variables.js';
+import { nodeRuntime } from '../base/runtime.js';
+import { resolveOptions } from '../url-options.js';
 
 export interface PreloadedProcess {
   readonly role: 'instance' | 'tool';
@@ -38,6 +40,8 @@ export interface PreloadedProcess {
 const closeMs = 1_000;
 /** Inline code is usually a probe, so it becomes an instance only if it runs this long. */
 const probeMs = 3_000;
+/** A process that has closed its clients usually exits, or opens another one. */
+const resumeMs = 2_000;
 /** The longest timer. */
 const neverMs = 2 ** 31 - 1;
 
@@ -74,11 +78,17 @@ async function load(variables: Variables, { role, isInline }: PreloadedProcess):
   const rejections = new Rejections(cache, ['rejected', env, app]);
   await rejections.load();
   const close = (): Promise<void> => client.close({ drain: closeMs });
-  let keepAtExit = (): void => undefined;
+  let isExiting = (): boolean => true;
+  const resume = (): void => {
+    if (isExiting() || !instance.reclaim()) return;
+    // Without a cache, because it cannot know which releases the application's classes reject.
+    client = assembleClient({ onWarning, ...connection, config: { ...connection.config, cache: false } });
+    client.config.status$.subscribe().unsubscribe();
+  };
   const instance = new PreloadedInstance(variables, {
     schema: setting('CONCLAVE_SCHEMA'),
     rejections,
-    replaced: () => keepAtExit(),
+    abandoned: () => nodeRuntime.clock.setTimer(resumeMs, resume),
     close: () => void close(),
   });
   setPreloaded(instance);
@@ -86,7 +96,9 @@ async function load(variables: Variables, { role, isInline }: PreloadedProcess):
   const start = { timeout: startTimeout() };
   const wiring = { quietMs, process: role === 'instance' && !isInline ? thisProcess() : undefined };
   const config: InternalConfigOptions = { app, env, cache, start, [internal]: wiring };
-  const client = createClient({ onWarning, config });
+  // The application may remove the URL from its environment.
+  const connection = resolveOptions({ config });
+  let client = createClient({ onWarning, config });
   try {
     const documents = await firstDocuments(client, variables.plan).finally(() => variables.checkSchema());
     await checkCached(variables, documents);
@@ -99,7 +111,7 @@ async function load(variables: Variables, { role, isInline }: PreloadedProcess):
   }
   printWarnings();
   if (role === 'instance') {
-    keepAtExit = closeAtExit(close, confirmOnSuccess(cache, instance));
+    isExiting = closeAtExit(close, confirmOnSuccess(cache, instance));
     return removeReportsOnSuccess(() => instance.openRows());
   }
   // A client in a known tool, such as a migration's, reports the locks that it holds.

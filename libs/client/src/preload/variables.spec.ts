@@ -49,7 +49,7 @@ async function preload(environment: Environment = {}, { query = 'env=dev', hasSc
   const preloaded = new PreloadedInstance(variables, {
     rejections,
     schema: hasSchema ? 'schema.js' : undefined,
-    replaced() {},
+    abandoned() {},
     close: () => void own.close(),
   });
   const options: Partial<InternalConfigOptions> = { report: true, [internal]: { preloaded } };

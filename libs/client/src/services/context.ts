@@ -7,6 +7,7 @@ import { type Scopes } from '../concurrency/claims/scopes.js';
 import { type Kv } from '../kv/kv.js';
 import { type Leases } from '../lease/leases.js';
 import { type Watches } from '../watch/watches.js';
+import { type ApplicationPhase } from '../base/application-phase.js';
 
 /**
  * What registrations, topics and schedules need from the client: keys by their full names, watches,
@@ -24,8 +25,7 @@ export interface ServiceContext {
   readonly newBackoff: () => Backoff;
   /** Aborts with a ClosedError when the client closes. */
   readonly closing: AbortSignal;
-  /** Aborts when no more work may begin: when the client closes, or earlier in a shutdown. */
-  readonly acquiring: AbortSignal;
+  readonly phase: ApplicationPhase;
   /** Everything that must be given back before the client closes. */
   readonly open: ChurnSet<{ close(): Promise<void> }>;
 }

@@ -9,6 +9,17 @@ export interface DeclaredName {
   readonly prefixes: readonly string[];
 }
 
+/** An election in which the instance's `@OnElected` has failed. */
+export interface FailedElection {
+  readonly name: string;
+  /** `leading`: no other candidate waits, so the work runs nowhere. */
+  readonly state: 'leading' | 'yielded';
+  /** It never has the message of an error. */
+  readonly reason: string;
+}
+
+const failureLimits = { count: 20, length: 200 } as const;
+
 /** The part of an instance report about locks, elections and schedules. Older centers ignore it. */
 export interface Coordination {
   /** The client's scope; `global` when it has none. */
@@ -29,6 +40,7 @@ export interface Coordination {
   readonly declared: readonly DeclaredName[];
   /** Set while the instance leads an election. */
   readonly isLeader?: true;
+  readonly failedElections?: readonly FailedElection[];
 }
 
 export function coordinationField(coordination: Coordination | undefined): object | undefined {
@@ -42,6 +54,9 @@ export function coordinationOf(field: ConfigValue | undefined): Coordination | u
   const scope = scopeKinds.find((kind) => kind === field['scope']);
   const migrateFrom = scopeKinds.find((kind) => kind === field['migrateFrom']);
   if (scope === undefined) return undefined;
+  const failedElections = itemsOf(field['failedElections'])
+    .slice(0, failureLimits.count)
+    .flatMap(failedElectionOf);
   return {
     scope,
     ...(migrateFrom === undefined ? {} : { migrateFrom }),
@@ -51,7 +66,17 @@ export function coordinationOf(field: ConfigValue | undefined): Coordination | u
       .map(BigInt),
     declared: itemsOf(declared).flatMap(declaredNameOf),
     ...(field['isLeader'] === true && { isLeader: true }),
+    ...(failedElections.length > 0 && { failedElections }),
   };
+}
+
+function failedElectionOf(item: ConfigValue): readonly FailedElection[] {
+  const { name, state, reason } = isTree(item) ? item : {};
+  if (typeof name !== 'string' || typeof reason !== 'string' || (state !== 'leading' && state !== 'yielded'))
+    return [];
+  return [
+    { name: name.slice(0, failureLimits.length), state, reason: reason.slice(0, failureLimits.length) },
+  ];
 }
 
 function declaredNameOf(item: ConfigValue): readonly DeclaredName[] {

@@ -15,6 +15,8 @@ const causes = [
   'unchecked',
   'unhealthy',
   'held-back',
+  'start',
+  'stop',
 ] as const;
 
 export const outcomeReasonMax = 200;
@@ -26,7 +28,8 @@ export interface InstanceOutcome {
   /**
    * What is in progress or has failed: a `handler`, a `resource`, a `job`, a `restart` or a `health-check`. Or why nothing has tested the
    * release: `restart-needed`, the keys are `unused`, the application is `unchecked`, it was `unhealthy` before, a
-   * `job` has failed once, or the release is `held-back` with another one that the instance rejects.
+   * `job` has failed once, or the release is `held-back` with another one that the instance rejects. With `start`
+   * and `stop`, the application is not up.
    */
   readonly cause?: (typeof causes)[number];
   /** For a failure. It never has the message of an error. */

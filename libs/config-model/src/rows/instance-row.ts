@@ -119,6 +119,8 @@ export interface InstanceRow {
   readonly health?: InstanceHealth | undefined;
   /** A restart of the application for a release that the instance has not applied. */
   readonly restart?: 'in-progress' | 'failed' | undefined;
+  /** Set until the application is up. Older SDKs never set it. */
+  readonly starting?: true | undefined;
   /** Distinguishes a clean shutdown from a crash. Without {@link stopCapability}, it is set only during a rollout. */
   readonly stopping?: true | undefined;
   /** Set just before a client that has failed deletes its row. Other unannounced rows end up to a TTL after their process. */
@@ -162,6 +164,7 @@ export function encodeInstance(row: InstanceRow): string {
     health: row.health,
     restart: row.restart,
     jobs: row.jobs,
+    starting: row.starting,
     stopping: row.stopping,
     crashed: row.crashed,
     sharedId,
@@ -210,6 +213,7 @@ export function decodeInstance(text: string): InstanceRow {
     ...healthOf(row.raw('health')),
     ...canaryJobsOf(row.raw('jobs')),
     ...(restart === 'in-progress' || restart === 'failed' ? { restart } : {}),
+    ...(row.raw('starting') === true ? { starting: true } : {}),
     ...(row.raw('stopping') === true ? { stopping: true } : {}),
     ...(row.raw('crashed') === true ? { crashed: true } : {}),
     ...(row.has('sharedId') ? sharedIdOf(row.object('sharedId')) : {}),

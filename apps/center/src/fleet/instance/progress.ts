@@ -28,10 +28,12 @@ export function progressOf(
   const laggards: Laggard[] = [];
   const listed = { pending: 0, rejected: 0 };
   const overridden: (readonly string[])[] = [];
+  const isAnyUp = readers.some(({ row }) => (row.starting ?? row.stopping) === undefined);
   for (const report of readers) {
     const known = stateOfReport(report, inForce);
-    const taken = known.taken.get(name);
-    if (taken === undefined) continue;
+    const reported = known.taken.get(name);
+    if (reported === undefined) continue;
+    const taken = isAnyUp ? reported : awaitingStart(reported);
     const state = tally.add(taken);
     const paths =
       state === 'applied' && known.hasOverrides ? overriddenPaths(report, name, inForce, canView) : [];
@@ -59,6 +61,13 @@ export function progressOf(
       .sort((a, b) => Number(b.state === 'rejected') - Number(a.state === 'rejected'))
       .slice(0, laggardsMax),
   };
+}
+
+/** While no instance is up, those that are starting are the only ones that can show whether the release works. */
+function awaitingStart(taken: TakenRelease): TakenRelease {
+  return taken.outcome?.cause === 'start'
+    ? { ...taken, outcome: { state: 'in-progress', cause: 'start' } }
+    : taken;
 }
 
 function errorOf(
@@ -95,7 +104,9 @@ class Tally {
     }
     counts[counted] += 1;
     if (outcome?.state === 'failed') parts.failed += 1;
-    if (counted === 'pending' && outcome?.cause === 'restart') parts.restarting += 1;
+    // CLIs extend their default timeout for these, so a slow start does not roll a release back.
+    if (counted === 'pending' && (outcome?.cause === 'restart' || outcome?.cause === 'start'))
+      parts.restarting += 1;
     if (counted === 'applied' && outcome === undefined) parts.unconfirmed += 1;
     if (outcome?.state === 'not-exercised') this.untested.push(outcome.cause ?? 'unchecked');
     if (counted === 'applied' && awaitsRestart !== undefined) this.awaited.push(awaitsRestart);

@@ -43,7 +43,8 @@ export function stateOfReport(report: Report, inForce: InForceByName): ReportSta
 
 function instanceOf(report: Report, inForce: InForceByName): Instance {
   const { env, app, instance } = report.id;
-  const { sdk, labels, address, startedAt, capabilities, build, health } = report.row;
+  const { sdk, labels, address, startedAt, capabilities, build, health, starting, stopping, coordination } =
+    report.row;
   const namespaces = runningNamespaces(report, inForce);
   return {
     env,
@@ -56,6 +57,8 @@ function instanceOf(report: Report, inForce: InForceByName): Instance {
     ...(capabilities === undefined ? {} : { capabilities }),
     ...(build === undefined ? {} : { build }),
     ...(health === undefined ? {} : { health }),
+    ...((stopping ?? starting) && { phase: stopping ? 'stopping' : 'starting' }),
+    ...(coordination?.failedElections && { failedElections: coordination.failedElections }),
     state: instanceState({ namespaces, health }),
     namespaces,
   };

@@ -4,7 +4,7 @@ import { type InForceByName, type Report, type TakenRelease } from './taken-rele
 
 /** Where to look for problems. A caller who can view less finds fewer of them, and never others. */
 export interface Troubles {
-  /** The running instances that are not up to date. */
+  /** The running instances that are not up to date, or have failed as a leader. */
   readonly reports: readonly Report[];
   /** As `app/namespace`: those whose progress can have a pending or rejected instance, or one that awaits a restart. */
   readonly namespaces: ReadonlySet<string>;
@@ -15,7 +15,7 @@ export function troublesOf(all: readonly Report[], inForce: InForceByName): Trou
   const namespaces = new Set<string>();
   for (const report of all) {
     const { instance, taken } = stateOfReport(report, inForce);
-    if (instance.state !== 'up-to-date') reports.push(report);
+    if (instance.state !== 'up-to-date' || instance.failedElections !== undefined) reports.push(report);
     for (const [name, release] of taken) if (!isSettled(release)) namespaces.add(name);
   }
   return { reports, namespaces };

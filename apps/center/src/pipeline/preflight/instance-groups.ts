@@ -23,12 +23,14 @@ export interface InstanceGroup {
 
 /**
  * Groups instances by app, build, keys, requested namespaces and overridden paths. Those that reject the current
- * release are a group of their own, because their old violation can hide a new one.
+ * release are a group of their own, because their old violation can hide a new one. An instance that is stopping
+ * will not run the release, and its validators may no longer work.
  */
 export function instanceGroups(reports: readonly Report[]): readonly InstanceGroup[] {
   const groups = new Map<string, { readonly first: Report; readonly members: Report[] }>();
   for (const report of reports) {
     const { id, row } = report;
+    if (row.stopping === true) continue;
     const namespaces = [...row.namespaces].map(([name, { state, overridden = [] }]) =>
       [name, state === 'rejected', ...overridden].join('\n'),
     );

@@ -33,7 +33,7 @@ export interface Reader {
   readonly canRestart: boolean;
   /** True when it has the content, but keeps startup values instead of some of it. */
   readonly awaitsRestart: boolean;
-  /** True while its handlers or health checks have not finished with the content. */
+  /** True while it starts, or its handlers or health checks have not finished with the content. */
   readonly isInProgress?: boolean;
   /** True when it leads an election. */
   readonly isLeader?: boolean;
@@ -116,7 +116,7 @@ export class Readers {
         (row.sharedId?.instanceId ?? instance) === instance,
       canRestart: row.capabilities?.includes(restartCapability) === true,
       awaitsRestart: uses.some((use) => use.content === 'applied' && use.applied.isGrayWithheld === true),
-      isInProgress: uses.some(({ outcome }) => outcome?.state === 'in-progress'),
+      isInProgress: row.starting === true || uses.some(({ outcome }) => outcome?.state === 'in-progress'),
       hasFailedHandler: uses.some(
         ({ outcome }) =>
           outcome?.state === 'failed' && ['handler', 'resource', 'job'].includes(outcome.cause ?? ''),

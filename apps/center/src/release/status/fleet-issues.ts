@@ -12,6 +12,7 @@ import {
 import { append } from '../../platform/namespace/link-graph.js';
 
 const namedMax = 5;
+const electionsMax = 20;
 /** The other states are listed by namespace, with the release that they are about. */
 const listedStates = ['unhealthy', 'missing', 'from-cache'] as const;
 
@@ -32,11 +33,25 @@ export function fleetIssues(
       for (const each of instances) if (isIn(each, state)) append(byApp, each.app, each);
       return [...byApp].map(([app, own]) => instancesIssue(app, state, own));
     }),
+    ...electionIssues(instances),
     ...progress.flatMap((each) => releaseIssues(each, each.failed ? countFailed(unhealthy, each) : 0)),
     ...lost.flatMap((each) =>
       releaseIssues(each, 0).filter((issue) => issue.kind === 'release' && issue.state === 'failed'),
     ),
   ];
+}
+
+function electionIssues(instances: readonly Instance[]): readonly StatusIssue[] {
+  const running = instances.filter(({ missingSince }) => missingSince === undefined);
+  const issues = running.flatMap(({ app, instance, failedElections = [] }) =>
+    failedElections.map((election): StatusIssue => {
+      const severity = election.state === 'leading' ? 'error' : 'warning';
+      return { kind: 'election', app, severity, instance, election };
+    }),
+  );
+  return issues
+    .sort((a, b) => Number(b.severity === 'error') - Number(a.severity === 'error'))
+    .slice(0, electionsMax);
 }
 
 /** An instance that has rejected a release can also be unhealthy. */

@@ -5,7 +5,7 @@ import { addAbortListener, type AbortListener, removeAbortListener, Stop } from 
 import { type StoreOutage } from '../../base/store-outage.js';
 
 interface StopContext {
-  readonly acquiring: AbortSignal;
+  readonly acquiring: { readonly signal: AbortSignal };
   readonly clock: Clock;
   readonly outage: StoreOutage;
 }
@@ -18,6 +18,7 @@ const sharedStops = new WeakMap<AbortSignal, AcquisitionStop>();
  * until it aborts, or until its last user has left.
  */
 export class AcquisitionStop extends Stop implements AbortListener {
+  private readonly acquiring: AbortSignal;
   private users = 1;
   private timer: Timer | undefined;
 
@@ -26,17 +27,18 @@ export class AcquisitionStop extends Stop implements AbortListener {
     private readonly given: AbortSignal | undefined,
   ) {
     super();
+    this.acquiring = context.acquiring.signal;
     addAbortListener(given, this);
-    addAbortListener(context.acquiring, this);
-    if (given?.aborted === true || context.acquiring.aborted) this.onAbort();
+    addAbortListener(this.acquiring, this);
+    if (given?.aborted === true || this.acquiring.aborted) this.onAbort();
   }
 
   /** Returns one stop for all callers with this signal. They must neither limit nor abort it. */
   static shared(context: StopContext, signal: AbortSignal | undefined): AcquisitionStop {
-    const key = signal || context.acquiring;
+    const key = signal || context.acquiring.signal;
     const known = sharedStops.get(key);
     // A signal is aborted before its listeners are called, and an earlier listener may be the caller.
-    if (known?.context === context && !key.aborted) {
+    if (known?.context === context && known.acquiring === context.acquiring.signal && !key.aborted) {
       known.users += 1;
       return known;
     }
@@ -56,7 +58,7 @@ export class AcquisitionStop extends Stop implements AbortListener {
   }
 
   onAbort(): void {
-    this.abort(oneCancellationOf(this.given?.aborted === true ? this.given : this.context.acquiring));
+    this.abort(oneCancellationOf(this.given?.aborted === true ? this.given : this.acquiring));
   }
 
   override abort(reason?: unknown): void {
@@ -65,7 +67,7 @@ export class AcquisitionStop extends Stop implements AbortListener {
   }
 
   private disconnect(): void {
-    const { acquiring } = this.context;
+    const { acquiring } = this;
     const key = this.given || acquiring;
     if (sharedStops.get(key) === this) sharedStops.delete(key);
     this.timer?.cancel();

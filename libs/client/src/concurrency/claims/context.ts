@@ -13,6 +13,7 @@ import { type LocalQueues } from './local-queue.js';
 import { type QueueHeads } from './queue-head.js';
 import { type Scopes } from './scopes.js';
 import { type SessionPool } from './session-pool.js';
+import { type AcquisitionGate } from './acquisition-gate.js';
 
 /** What locks and elections need from the client: keys, watches, leases and time, and nothing else. */
 export interface ConcurrencyContext {
@@ -38,7 +39,7 @@ export interface ConcurrencyContext {
    * Aborts with a ClosedError when no more locks and leaderships may be acquired: when the client closes, or
    * earlier in a shutdown.
    */
-  readonly acquiring: AbortSignal;
+  readonly acquiring: AcquisitionGate;
   /** Everything that is held or being cleaned up. `close` of the client waits for it. */
   readonly open: ChurnSet<Closable>;
 }

@@ -1,4 +1,9 @@
-import { type Coordination, type DeclaredName, type ScopeFolder } from '@conclave/config-model';
+import {
+  type Coordination,
+  type DeclaredName,
+  type FailedElection,
+  type ScopeFolder,
+} from '@conclave/config-model';
 import { Subject } from 'rxjs';
 import { type Clock } from '../../base/runtime.js';
 import { type MigrationOptions, type Scopes } from './scopes.js';
@@ -18,6 +23,7 @@ const ownSessionAfterMs = 5_000;
 export class CoordinationLog {
   readonly changes$ = new Subject<void>();
   private readonly declared = new Map<string, DeclaredName>();
+  private readonly failures = new Map<string, FailedElection>();
   private leaderships = 0;
   private readonly sessions = new Set<LiveSession>();
 
@@ -64,6 +70,12 @@ export class CoordinationLog {
     ended.addEventListener('abort', () => change(-1), { once: true });
   }
 
+  /** @param failure undefined clears the election's entry. */
+  setFailure(name: string, failure: Omit<FailedElection, 'name'> | undefined): void {
+    if (failure !== undefined) this.failures.set(name, { name, ...failure });
+    if (failure !== undefined || this.failures.delete(name)) this.changes$.next();
+  }
+
   /** Undefined while there is nothing to report. */
   current(): Coordination | undefined {
     const { scope, migrateFrom, keyPrefix } = this.scopes.settings;
@@ -75,6 +87,7 @@ export class CoordinationLog {
       leases: [...this.sessions].map(({ leaseId }) => leaseId),
       declared: [...this.declared.values()],
       ...(this.leaderships > 0 && { isLeader: true }),
+      ...(this.failures.size > 0 && { failedElections: [...this.failures.values()] }),
     };
   }
 }

@@ -24,6 +24,8 @@ import {
 } from '../receiving/tracked-namespace.js';
 import { type Update } from './whole-release.js';
 import { withheldBases } from './withheld-bases.js';
+import { CacheNote } from '../receiving/cache-note.js';
+import { FailedStart } from '../receiving/failed-start.js';
 
 export interface ReaderDependencies extends WatchDependencies {
   readonly store: KvStore;
@@ -56,6 +58,7 @@ export class ConfigReader {
   private readonly cache: StateCache | undefined;
   /** The same cache, if this client learns whether the application has started. */
   readonly lastRun: LastRunCache | undefined;
+  readonly failedStart: FailedStart | undefined;
   /** The rows that the cache gets instead of the accepted ones, until the validators have decided. */
   private candidate: ReadonlyMap<string, StoredRows> | undefined;
   private readonly identity: CacheIdentity | undefined;
@@ -100,10 +103,20 @@ export class ConfigReader {
       this.candidate ?? this.rowsOf(({ goodRows }) => goodRows);
     const state =
       cache && inScope({ store: cache, id, clock, traits, warn, collect }, cacheScopeOf(settings));
-    const usesNewest = (): boolean => this.candidate === undefined && application.usesNewest();
+    const usesNewest = (): boolean =>
+      this.candidate === undefined &&
+      !this.asked.some((tracked) => tracked.usesLastRun) &&
+      application.usesNewest();
     // A client in the command of `conclave run` follows the choice of that.
-    if (state !== undefined && wiring.process !== undefined && wiring.link === undefined)
+    if (state !== undefined && wiring.process !== undefined && wiring.link === undefined) {
       this.lastRun = new LastRunCache(state, { ...application, usesNewest, process: wiring.process });
+      if (settings.mode !== 'require-live')
+        this.failedStart = new FailedStart(
+          new CacheNote(state, ['failed', wiring.process.program, ...state.id]),
+          wiring.process,
+          { kv: context.kv, env },
+        );
+    }
     this.cache = this.lastRun ?? (state && new StateCache(state));
     this.identity = this.cache && new CacheIdentity(context, settings, this.cache);
     this.files = new LocalFiles(settings, id, clock, () => this.refresh('change'));
@@ -115,7 +128,14 @@ export class ConfigReader {
     this.tracked = this.watches.tracked;
     const error = new UnavailableError('the store has not been reached yet');
     this.unknown = { kind: 'stale', since: clock.wall(), error };
-    this.layers = new LayerSources(settings, this.files, this.cache, this.tracked, this.unknown);
+    this.layers = new LayerSources(
+      settings,
+      this.files,
+      this.cache,
+      this.tracked,
+      this.unknown,
+      this.failedStart,
+    );
   }
 
   /**
@@ -238,6 +258,22 @@ export class ConfigReader {
     return parts && documentOrRefusal(parts).view;
   }
 
+  /** Never rejects. @param differs whether the resource that has failed would get other values from a view. */
+  async noteFailedStart(name: string, differs: (view: DocumentView) => boolean): Promise<void> {
+    const choices = this.asked.flatMap((tracked) => this.layers.startChoice(tracked) ?? []);
+    const ran = choices.find(({ current }) => current.name === name)?.ran;
+    const view = ran && documentOrRefusal(ran).view;
+    if (view !== undefined && differs(view)) await this.failedStart?.record(choices);
+  }
+
+  /** After a start with the last run, the current release arrives as it would in any running instance. */
+  endFallback(): void {
+    const isActive = this.failedStart?.isActive === true;
+    this.failedStart?.end();
+    if (isActive)
+      this.onShown(this.asked.flatMap(({ live }) => (live ? { ...live, cause: 'change' as const } : [])));
+  }
+
   /** Caches the releases that are being validated, because a start without the store may need their values. */
   cacheCandidate(): void {
     this.candidate = this.rowsOf(({ liveRows, goodRows }) => liveRows ?? goodRows);
@@ -268,7 +304,12 @@ export class ConfigReader {
   private start(): void {
     if (this.isStarted) return;
     this.isStarted = true;
-    const ready = Promise.all([this.cache?.load(), this.files.start(), this.dataKeys.start()]);
+    const ready = Promise.all([
+      this.cache?.load(),
+      this.failedStart?.load(),
+      this.files.start(),
+      this.dataKeys.start(),
+    ]);
     void ready.then(() => {
       this.isPrepared = true;
       this.refresh('initial');

@@ -5,6 +5,7 @@ import { type ConfigValidator, type ValidationContext } from '../model/config-va
 import { type DocumentView } from '../model/document-view.js';
 import { type KnownSecrets } from '../model/known-secrets.js';
 import { redactMessages } from '../model/redaction.js';
+import { type ApplicationPhase } from '../../base/application-phase.js';
 
 export interface ValidatorOptions {
   /** A validator that takes longer rejects the release; default 30 s. */
@@ -29,6 +30,7 @@ export class Validators {
   constructor(
     private readonly clock: Clock,
     private readonly secrets: KnownSecrets,
+    private readonly phase: Pick<ApplicationPhase, 'current'>,
   ) {}
 
   get count(): number {
@@ -46,11 +48,17 @@ export class Validators {
     return () => void this.registered.delete(entry);
   }
 
-  /** The violations of all validators, without secrets. Never rejects. */
+  /**
+   * The violations of all validators, without secrets. Never rejects. In an application that is stopping, a validator can
+   * fail because its database has closed. The result then never comes, so the release is neither applied nor rejected.
+   */
   async run(views: readonly DocumentView[], context: ValidationContext): Promise<readonly string[]> {
     this.secrets.remember(views, 'candidate');
     const results = await Promise.all([...this.registered].map((one) => this.runOne(one, views, context)));
-    return results.flat();
+    const violations = results.flat();
+    return violations.length > 0 && this.phase.current === 'stopping'
+      ? new Promise(() => undefined)
+      : violations;
   }
 
   /** Overlapping calls may have displaced these views from the history. */

@@ -28,8 +28,8 @@ export interface ConfigIdentity {
   /** The environment. Default: from `CONCLAVE_URL`, or else `dev`. */
   readonly env?: string;
   /**
-   * Identifies this instance. Clients that share an ID match the same gray rules, and all but the newest are
-   * listed with a suffix. Default: host and process ID.
+   * Identifies this instance. Clients of one process that share an ID and labels are one instance. Other clients
+   * with that ID match the same gray rules, and all but the newest are listed with a suffix. Default: host and process ID.
    */
   readonly instanceId?: string;
   /** Labels for gray rules and rollouts. Default: none. */
@@ -50,6 +50,11 @@ export interface ConfigOptions extends ConfigIdentity {
     readonly mode?: StartMode;
     /** How long to wait for the store; default 5 s. */
     readonly timeout?: Duration;
+    /**
+     * When the application counts as up. `auto` is after every module's bootstrap in NestJS, and at once elsewhere.
+     * `manual` also waits for `client.markUp()`. Default: `auto`.
+     */
+    readonly up?: 'auto' | 'manual';
   };
   /** Keeps the last valid configuration across restarts. Default: `fileCache()`. */
   readonly cache?: CacheStore | false;
@@ -123,6 +128,8 @@ export interface ProcessWiring {
   readonly process?: ProcessIdentity | undefined;
   /** Set when a validator applies releases. True when the application has run with the last one that it has accepted. */
   readonly hasRun?: () => boolean;
+  /** Identifies the endpoints and the user. Only clients that agree in it can share a report. */
+  readonly connection?: string;
   /** How long the first report waits. */
   readonly quietMs?: number;
   /** Clients in other processes that belong to this instance. */
@@ -203,6 +210,14 @@ export function settingsOf(options: InternalConfigOptions, warn: OnConfigWarning
     wiring: options[internal] ?? {},
     warn,
   };
+}
+
+/** @throws InvalidArgumentError */
+export function isUpManual(start: ConfigOptions['start']): boolean {
+  const { up = 'auto' } = start ?? {};
+  if (!['auto', 'manual'].includes(up))
+    throw new InvalidArgumentError("start.up: must be 'auto' or 'manual'");
+  return up === 'manual';
 }
 
 /** With `--cache-dir`, only the wrapper's cache may have survived, and a start on a rejected release needs one. */

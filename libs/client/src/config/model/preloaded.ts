@@ -73,6 +73,8 @@ export interface Preloaded {
   noteRejection(name: string, view: DocumentView | undefined): void;
   /** The first reporter is the preload's own. The second replaces it, so that the process stays one instance. */
   attach(reporter: Reporter): Predecessor | undefined;
+  /** When the application has closed its last client, the preload reports again. Absent in earlier versions. */
+  detach?(reporter: Reporter): void;
 }
 
 const slot = Symbol.for('@conclave/client/preloaded');

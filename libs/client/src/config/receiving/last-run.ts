@@ -2,6 +2,7 @@ import { type ProcessIdentity } from '../../base/process-identity.js';
 import { type CachedState } from '../../cache/cache-store.js';
 import { type StoredRows } from './release-choice.js';
 import { type CachedNamespace, newestOf, StateCache, type StateCacheDependencies } from './state-cache.js';
+import { CacheNote } from './cache-note.js';
 
 export interface RunContext {
   readonly process: ProcessIdentity;
@@ -29,7 +30,8 @@ export type UnsavedState = readonly [id: readonly string[], state: CachedState];
  * Invariant: a start is recorded before the application gets any value, so a crash cannot hide it.
  */
 export class LastRunCache extends StateCache {
-  private readonly lastRun: StateCache;
+  readonly lastRun: StateCache;
+  private readonly note: CacheNote<Start>;
   private readonly ids: Readonly<Record<'ran' | 'start', readonly string[]>>;
   /** The rows of the values in use, and those that `lastRun` has got from this process. */
   private inUse: ReadonlyMap<string, StoredRows> = new Map();
@@ -44,6 +46,7 @@ export class LastRunCache extends StateCache {
     super(own);
     const { store, id, clock, traits } = own;
     this.ids = { ran: ['ran', run.process.program, ...id], start: ['start', run.process.program, ...id] };
+    this.note = new CacheNote(own, this.ids.start);
     // The main state has the same causes for warnings, and they would be printed twice.
     const context = { store, clock, traits, warn: (): void => undefined };
     this.lastRun = new StateCache({ ...context, id: this.ids.ran, collect: () => this.confirmed });
@@ -66,7 +69,7 @@ export class LastRunCache extends StateCache {
       this.lastRun.names.map((name) => `${name} ${cache.revisionOf(name)}`).join();
     const newest = describe(this);
     if (newest === describe(this.lastRun)) return;
-    const usesLastRun = this.usesLastRunAfter(await this.lastStart(), newest);
+    const usesLastRun = this.usesLastRunAfter(await this.note.load(), newest);
     const { pid, startedAt } = this.run.process;
     await this.record({ pid, startedAt, newest, usesLastRun });
   }
@@ -112,7 +115,7 @@ export class LastRunCache extends StateCache {
       ...(this.hasUnconfirmed() ? [[ids.ran, this.stateOf(this.inUse)] as const] : []),
       ...(start === undefined || start.hasSucceeded
         ? []
-        : [[ids.start, this.encoded({ ...start, hasSucceeded: true })] as const]),
+        : [[ids.start, this.note.encoded({ ...start, hasSucceeded: true })] as const]),
     ];
   }
 
@@ -138,24 +141,8 @@ export class LastRunCache extends StateCache {
     return isRunning || last.hasSucceeded === true ? last.usesLastRun : !last.usesLastRun;
   }
 
-  private async lastStart(): Promise<Start | undefined> {
-    try {
-      const state = await this.own.store.load(this.ids.start);
-      return JSON.parse(new TextDecoder().decode(state?.entries[0]?.value)) as Start;
-    } catch {
-      return undefined;
-    }
-  }
-
-  /** A cache that cannot be written has been reported already. */
   private record(start: Start): Promise<void> {
     this.start = start;
-    this.recording = this.own.store.save(this.ids.start, this.encoded(start)).catch(() => undefined);
-    return this.recording;
-  }
-
-  private encoded(start: Start): CachedState {
-    const entry = { key: 'start', value: new TextEncoder().encode(JSON.stringify(start)), modRevision: 0n };
-    return { clusterId: 0n, revision: 0n, savedAt: this.own.clock.wall(), entries: [entry] };
+    return (this.recording = this.note.save(start));
   }
 }

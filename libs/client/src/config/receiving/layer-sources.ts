@@ -5,6 +5,8 @@ import { type LocalFiles } from './local-files.js';
 import { type LoadedRelease } from './release-content.js';
 import { type StateCache } from './state-cache.js';
 import { type TrackedNamespace } from './tracked-namespace.js';
+import { type FailedStart, type StartChoice } from './failed-start.js';
+import { LastRunCache } from './last-run.js';
 
 /** Chooses the layers of a document among pinned files, the store, the cache and the defaults. */
 export class LayerSources {
@@ -15,6 +17,7 @@ export class LayerSources {
     private readonly tracked: ReadonlyMap<string, TrackedNamespace>,
     /** The freshness before the store has been reached. */
     private readonly unknown: ConfigFreshness,
+    private readonly failedStart: FailedStart | undefined,
   ) {}
 
   /** The inputs of the current view, or undefined when there is nothing to show. */
@@ -29,7 +32,16 @@ export class LayerSources {
       const { release, revision } = live;
       const below = this.below(release, (other) => this.tracked.get(other)?.live?.release);
       const fresh = freshness ?? { kind: 'live' };
-      return { ...this.commonParts(name), release, revision, below, source: 'server', freshness: fresh };
+      const current: DocumentLayers = {
+        ...this.commonParts(name),
+        release,
+        revision,
+        below,
+        source: 'server',
+        freshness: fresh,
+      };
+      if (tracked.source === 'server') return current;
+      return this.failedStart?.insteadOf(current, () => this.lastRunParts(name)) ?? current;
     }
     if (live === undefined && (!tracked.isOverdue || this.settings.mode === 'require-live')) return undefined;
     const cached = this.cachedParts(name);
@@ -37,11 +49,21 @@ export class LayerSources {
     return { ...this.commonParts(name), freshness: freshness ?? this.unknown };
   }
 
-  cachedParts(name: string): DocumentLayers | undefined {
-    const cached = this.cache?.namespace(name);
+  /** Undefined unless the namespace has its view from the store, and has run before. */
+  startChoice({ name, parts: current, source }: TrackedNamespace): StartChoice | undefined {
+    const ran = source === 'server' ? this.lastRunParts(name) : undefined;
+    return ran && current && { current, ran };
+  }
+
+  private lastRunParts(name: string): DocumentLayers | undefined {
+    return this.cache instanceof LastRunCache ? this.cachedParts(name, this.cache.lastRun) : undefined;
+  }
+
+  cachedParts(name: string, cache: StateCache | undefined = this.cache): DocumentLayers | undefined {
+    const cached = cache?.namespace(name);
     if (cached === undefined) return undefined;
-    const below = this.below(cached.release, (other) => this.cache?.namespace(other)?.release);
-    const freshness: ConfigFreshness = { kind: 'cached', savedAt: this.cache?.savedAt ?? 0 };
+    const below = this.below(cached.release, (other) => cache?.namespace(other)?.release);
+    const freshness: ConfigFreshness = { kind: 'cached', savedAt: cache?.savedAt ?? 0 };
     return { ...this.commonParts(name), ...cached, below, source: 'cache', freshness };
   }
 

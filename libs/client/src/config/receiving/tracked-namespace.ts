@@ -105,6 +105,11 @@ export class TrackedNamespace {
     return kept.length === 0 ? this.view : kept.reduce((a, b) => (b.revision < a.revision ? b : a));
   }
 
+  /** True while the view is from the cache, although the rows of the store count as good. */
+  get usesLastRun(): boolean {
+    return this.source === 'cache' && this.goodRows !== undefined;
+  }
+
   /** False while the first state of the store may still arrive in time. */
   get hasOutcome(): boolean {
     return (this.view ?? this.live ?? this.failure) !== undefined || this.isOverdue;

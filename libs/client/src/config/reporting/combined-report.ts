@@ -19,6 +19,7 @@ const outcomeOrder: readonly (InstanceOutcome['state'] | InstanceOutcome['cause'
   'in-progress',
   'restart-needed',
   'unhealthy',
+  'start',
   'working',
   'unchecked',
   'unused',
@@ -43,7 +44,31 @@ export function combinedRow(own: InstanceRow, members: readonly ReportMember[]):
     namespaces.set(name, applied.state === 'rejected' ? applied : pending(applied));
   const build = row.build === own.build ? earlier.at(-1)?.build : undefined;
   const health = row.health?.state === 'healthy' ? ({ state: 'unknown' } as const) : row.health;
-  return { ...row, namespaces, health, ...(build === undefined ? {} : { build }) };
+  return {
+    ...row,
+    namespaces,
+    health,
+    starting: row.stopping ? undefined : true,
+    ...(build === undefined ? {} : { build }),
+  };
+}
+
+/** The row of several clients in one process. The instance is starting while any of them is, and stops with the last. */
+export function sharedRow(own: InstanceRow, others: readonly InstanceRow[]): InstanceRow {
+  if (others.length === 0) return own;
+  const rows = [own, ...others];
+  const readers = rows.filter(({ namespaces }) => namespaces.size > 0);
+  const [{ keyIds } = own] = readers;
+  const builds = distinct(readers.flatMap(({ build }) => build ?? [])).sort();
+  return {
+    ...withRotations(others.reduce(withMember, own), own, rows),
+    // No keys are declared under a combined name, so the center assumes that the instance can read any.
+    build: builds.join('+').slice(0, 200) || own.build,
+    keyIds: keyIds?.filter((id) => readers.every((row) => row.keyIds?.includes(id))),
+    capabilities: distinct(rows.flatMap(({ capabilities = [] }) => capabilities)),
+    starting: rows.some(({ starting }) => starting) || undefined,
+    stopping: rows.every(({ stopping }) => stopping) || undefined,
+  };
 }
 
 /** A member responds to checks once its application has started. */
@@ -126,6 +151,7 @@ function withMember(row: InstanceRow, member: InstanceRow): InstanceRow {
   const healths = [row.health, member.health];
   const parts = [row.coordination, member.coordination].flatMap((part) => part ?? []);
   const last = parts.at(-1);
+  const failedElections = parts.flatMap((part) => part.failedElections ?? []);
   return {
     ...row,
     namespaces,
@@ -135,6 +161,7 @@ function withMember(row: InstanceRow, member: InstanceRow): InstanceRow {
       leases: parts.flatMap(({ leases }) => leases),
       declared: distinct(parts.flatMap(({ declared }) => declared)),
       ...(parts.some(({ isLeader }) => isLeader) && { isLeader: true }),
+      ...(failedElections.length > 0 && { failedElections }),
     },
     jobs: member.jobs === undefined ? row.jobs : [...(row.jobs ?? []), ...member.jobs],
     // The keys that the member's classes declare are stored under its build.

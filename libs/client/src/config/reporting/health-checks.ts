@@ -26,6 +26,8 @@ export interface RolloutPresence {
 
 export interface HealthDependencies {
   readonly clock: Clock;
+  /** No round begins while this is true. */
+  readonly isStarting?: () => boolean;
   readonly rollouts: () => RolloutPresence;
   readonly secrets: Pick<KnownSecrets, 'all'>;
   readonly outcomes: Pick<Outcomes, 'beginRound' | 'awaitsHealth'>;
@@ -37,6 +39,8 @@ const timeoutMs = 5_000;
 /** Instances outside the cohort also check this often, so the center can recognize a failure of the whole fleet. */
 const activeIntervalMs = 2_000;
 const idleIntervalMs = 30_000;
+/** A release cannot fail on an instance that has never passed, so a warm-up of this many rounds is followed closely. */
+const warmUpRounds = 30;
 
 /**
  * Runs the application's health checks for its instance report.
@@ -59,6 +63,7 @@ export class HealthChecks {
   private hasNewValues = false;
   /** True while the next round is a whole idle interval after the last one. */
   private isIdle = false;
+  private hasPassed = false;
   private isRunning = false;
   private isStopped = false;
 
@@ -90,6 +95,11 @@ export class HealthChecks {
       this.checks.delete(check);
       this.context.changed();
     };
+  }
+
+  /** Call it when the application is up. */
+  begin(): void {
+    this.schedule(0);
   }
 
   /** Checks at once when a rollout has begun, or has reached or left this instance. */
@@ -125,7 +135,7 @@ export class HealthChecks {
   }
 
   private schedule(ms: number): void {
-    if (this.isRunning || this.isStopped) return;
+    if (this.isRunning || this.isStopped || this.context.isStarting?.() === true) return;
     this.isIdle = ms === idleIntervalMs;
     this.timer?.cancel();
     this.timer =
@@ -153,8 +163,10 @@ export class HealthChecks {
     if (JSON.stringify(this.health) !== before) this.context.changed();
     record?.(reason);
     for (const resolve of this.waiting.splice(0, covered)) resolve(reason === undefined);
+    this.hasPassed ||= reason === undefined;
     const isUndecided =
-      (reason !== undefined && failures < failuresMax) || this.context.outcomes.awaitsHealth;
+      (reason !== undefined && failures < (this.hasPassed ? failuresMax : warmUpRounds)) ||
+      this.context.outcomes.awaitsHealth;
     const intervalMs = isActive || this.hasNewValues || isUndecided ? activeIntervalMs : idleIntervalMs;
     this.schedule(this.isOutdated() || this.waiting.length > 0 ? 0 : intervalMs);
   }

@@ -19,22 +19,25 @@ import { type Clock, type Timer } from '../../base/runtime.js';
 import { type Lease } from '../../lease/lease.js';
 import { type Leases } from '../../lease/leases.js';
 import { capabilities } from './capabilities.js';
-import { combinedRow, linkedPlacement } from './combined-report.js';
+import { combinedRow, linkedPlacement, sharedRow } from './combined-report.js';
 import { DeclarationReport } from './declaration-report.js';
 import { type Declarations } from '../serving/declarations.js';
 import { type OwnRow, type Predecessor } from '../model/preloaded.js';
 import { type Placement, type PlacementDependencies, RowPlacement } from './row-placement.js';
 import { sdkVersion } from '../../base/sdk-version.js';
 import { Stop } from '../../base/stop.js';
+import { type ApplicationPhase } from '../../base/application-phase.js';
+import { ReportGroup, type ReportPeer } from './report-group.js';
 
 export interface ReportDependencies extends PlacementDependencies {
+  readonly phase: ApplicationPhase;
   readonly leases: Leases;
   readonly clock: Clock;
   readonly newBackoff: () => Backoff;
   /** Returns the scope, lock leases and declared names, if the instance has any. */
   readonly coordination: () => Coordination | undefined;
-  /** False without the permission to watch checks, so that the center does not wait for this instance. */
-  readonly respondsToChecks: () => boolean;
+  /** Undefined without the permission to watch checks, so that the center does not wait for this instance. */
+  readonly responder: () => ReportPeer['respond'];
   readonly jobs: () => InstanceRow['jobs'];
   readonly build: () => string;
   readonly declarations: Declarations;
@@ -63,7 +66,9 @@ const resumedMs = 5_000;
  *
  * Invariant: at most one write is under way. Changes during a write are reported by another one after it.
  */
-export class InstanceReport {
+export class InstanceReport implements ReportPeer {
+  readonly group: ReportGroup;
+  row: InstanceRow | undefined;
   private readonly placement: Placement;
   private readonly declared: DeclarationReport;
   private readonly stopping = new Stop();
@@ -87,6 +92,8 @@ export class InstanceReport {
 
   constructor(private readonly context: ReportDependencies) {
     this.startedAt = Math.round(context.clock.wall());
+    this.group = new ReportGroup(context.settings, this);
+    this.startedAt = this.group.all[0]!.startedAt;
     this.declared = new DeclarationReport(context);
     const { wiring, traits } = context.settings;
     this.placement =
@@ -100,7 +107,19 @@ export class InstanceReport {
 
   /** The name in the key of the report. */
   get instance(): string {
-    return this.placement.name;
+    return this.group.otherWriter?.instance ?? this.placement.name;
+  }
+
+  get traits(): ReportPeer['traits'] {
+    return this.context.settings.traits;
+  }
+
+  get respond(): ReportPeer['respond'] {
+    return this.context.responder();
+  }
+
+  stop(): void {
+    this.context.phase.stop();
   }
 
   /** The row, unless it has announced a stop. */
@@ -119,6 +138,7 @@ export class InstanceReport {
 
   /** Ends the reports, but keeps the row. */
   pause(): void {
+    this.group.leave()?.due();
     this.stopping.abort();
     this.placement.close();
     this.removeIdleListener?.();
@@ -149,11 +169,21 @@ export class InstanceReport {
   /** Deletes the key. Never rejects. */
   async close(isClean: boolean): Promise<void> {
     this.isStopAnnounced ||= isClean;
+    if (this.group.hasOtherRows) await settledWithin(this.context.clock, lastReportMs, this.handOver());
     if (isClean) await this.reportStop(lastReportMs);
     else await settledWithin(this.context.clock, lastReportMs, this.reportCrash());
     this.pause();
     this.closePredecessor();
     await this.lease?.revoke();
+  }
+
+  /** The remaining clients replace the row before its lease ends, so the center sees no stop. */
+  private async handOver(): Promise<void> {
+    const writer = this.group.leave();
+    this.pause();
+    writer?.due();
+    await this.writing;
+    await writer?.write();
   }
 
   /** The client stays open, because another `beforeExit` listener may still use it. The row expires with its lease. */
@@ -219,7 +249,7 @@ export class InstanceReport {
     }
   }
 
-  private write(): Promise<void> {
+  write(): Promise<void> {
     const written = this.writing.then(() => this.tell());
     this.writing = written.catch(() => undefined);
     return written;
@@ -232,7 +262,7 @@ export class InstanceReport {
     const health = this.context.health();
     const coordination = this.context.coordination();
     const supported = this.capabilities();
-    const isEmpty = namespaces.size === 0 && coordination === undefined && this.told === undefined;
+    const isEmpty = namespaces.size === 0 && coordination === undefined && this.row === undefined;
     // The instance is pending until each member has sent a row.
     if (isEmpty && settings.wiring.link === undefined) return;
     const { startedAt } = this;
@@ -242,7 +272,9 @@ export class InstanceReport {
     await this.declared.write(build, lease.id, this.stopping.signal);
     const { instanceId, alias } = settings.traits;
     const shared = alias === undefined ? {} : { sharedId: { instanceId, alias } };
-    const own: InstanceRow = {
+    const stopping =
+      this.isStopAnnounced || this.idle !== undefined || this.context.phase.current === 'stopping';
+    this.row = {
       sdk: sdkVersion,
       labels,
       address,
@@ -251,27 +283,39 @@ export class InstanceReport {
       health,
       restart: this.context.restart(),
       jobs: this.context.jobs(),
-      stopping: this.isStopAnnounced || this.idle !== undefined ? true : undefined,
+      starting: (!stopping && this.context.phase.current === 'starting') || undefined,
+      stopping: stopping || undefined,
       coordination,
       capabilities: supported,
       keyIds: settings.secretKeys.ids,
       build,
       ...shared,
     };
-    const row = encodeInstance(combinedRow(own, settings.wiring.members?.all ?? []));
+    await (this.group.otherWriter?.write() ?? this.store(this.row, lease));
+    this.closePredecessor();
+  }
+
+  private async store(own: InstanceRow, lease: Lease): Promise<void> {
+    const others = this.group.all.filter((peer) => peer !== this);
+    // A gray rule for the alias must select all clients of the instance.
+    for (const { traits } of others) traits.alias ??= this.traits.alias;
+    const shared = sharedRow(
+      own,
+      others.flatMap((peer) => peer.row ?? []),
+    );
+    const row = encodeInstance(combinedRow(shared, this.context.settings.wiring.members?.all ?? []));
     if (row === this.told && this.placement.isSettled) return;
     const { signal } = this.stopping;
     await this.placement.write(row, lease.id, signal);
     this.told = row;
-    this.closePredecessor();
   }
 
   private capabilities(): readonly string[] {
-    const { respondsToChecks, settings } = this.context;
+    const { settings } = this.context;
     return [
       ...capabilities,
       // Checks and shards need the same permission.
-      ...(respondsToChecks() ? [preflightCapability, probeCapability, shardsCapability] : []),
+      ...(this.respond ? [preflightCapability, probeCapability, shardsCapability] : []),
       ...(settings.restartsApplication ? [restartCapability] : []),
     ];
   }

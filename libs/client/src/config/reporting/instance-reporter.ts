@@ -14,7 +14,7 @@ import { HealthChecks, type RolloutPresence } from './health-checks.js';
 import { InstanceReport } from './instance-report.js';
 import { type KnownSecrets } from '../model/known-secrets.js';
 import { PreflightResponder } from './preflight-responder.js';
-import { type Preloaded } from '../model/preloaded.js';
+import { type Preloaded, type Reporter } from '../model/preloaded.js';
 import { type Resources } from '../resources/resources.js';
 import { type Rotations } from '../resources/rotations.js';
 import { type JobOutcomes } from '../serving/job-outcomes.js';
@@ -28,8 +28,10 @@ import { type TrackedNamespace } from '../receiving/tracked-namespace.js';
 import { type Validators } from '../admitting/validators.js';
 import { type ViewDelivery } from '../serving/view-delivery.js';
 import { ReportPacing } from './report-pacing.js';
+import { type ApplicationPhase } from '../../base/application-phase.js';
 
 export interface ReportingContext extends ReaderDependencies {
+  readonly phase: ApplicationPhase;
   readonly leases: Leases;
   readonly random: () => number;
   readonly warn: OnConfigWarning;
@@ -81,11 +83,14 @@ export class InstanceReporter {
     });
     this.healthChecks = new HealthChecks({
       clock: context.clock,
+      isStarting: () => context.phase.current === 'starting',
       rollouts: () => this.rollouts(),
       secrets: parts.secrets,
       outcomes: parts.outcomes,
       changed: () => this.due(),
     });
+    context.phase.on('up', () => this.healthChecks.begin());
+    context.phase.on('stopping', () => this.announceStop());
   }
 
   /** Call it once, before the reader gets its first request. */
@@ -109,7 +114,7 @@ export class InstanceReporter {
   }
 
   /** Ends the health checks, and reports a clean shutdown. */
-  announceStop(): void {
+  private announceStop(): void {
     this.healthChecks.stop();
     this.report?.announceStop();
   }
@@ -160,9 +165,13 @@ export class InstanceReporter {
     report: InstanceReport,
     preloaded: Preloaded,
   ): void {
-    const presumedStart = this.context.clock.setTimer(presumedStartMs, () => this.parts.outcomes.started());
+    const presumedStart = this.context.clock.setTimer(presumedStartMs, () => {
+      if (this.context.phase.isObserved) return;
+      this.parts.outcomes.started();
+      reader.endFallback();
+    });
     this.subscriptions.add(() => presumedStart.cancel());
-    const predecessor = preloaded.attach({
+    const reporter: Reporter = {
       startedAt: report.startedAt,
       saveCache: () => reader.saveCache(),
       openRow: () => report.openRow(),
@@ -175,7 +184,9 @@ export class InstanceReporter {
         // It would cache releases that the successor's classes reject.
         void reader.close();
       },
-    });
+    };
+    const predecessor = preloaded.attach(reporter);
+    this.subscriptions.add(() => preloaded.detach?.(reporter));
     if (predecessor !== undefined) report.succeed(predecessor);
     if (predecessor !== undefined)
       this.subscriptions.add(reader.news$.subscribe(() => noteRejections(reader, preloaded)));
@@ -205,7 +216,7 @@ export class InstanceReporter {
       settings,
       declarations,
       build: () => build.current(),
-      respondsToChecks: () => this.responder?.isWatching === true,
+      responder: () => (this.responder?.isWatching === true ? this.responder.respondAsMember : undefined),
       collect: () => this.running.collect(),
       delayMs: () => pacing.delayMs(context.random),
       jobs: () => this.parts.jobs.onCanary(),

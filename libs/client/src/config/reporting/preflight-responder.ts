@@ -33,7 +33,7 @@ import { type PlacementDependencies } from './row-placement.js';
 export interface ResponderDependencies extends PlacementDependencies, CheckContext {
   readonly clock: Clock;
   readonly reader: CheckContext['reader'] & Pick<ConfigReader, 'news$'>;
-  readonly report: Pick<InstanceReport, 'instance' | 'startedAt'>;
+  readonly report: Pick<InstanceReport, 'instance' | 'startedAt' | 'group'>;
   readonly passesHealthCheck: () => Promise<boolean>;
   /** Called when the checks cannot be watched, for example without the permission. */
   readonly failed: () => void;
@@ -57,7 +57,7 @@ export class PreflightResponder {
     const { link } = context.settings.wiring;
     if (link !== undefined) {
       this.subscription = new Subscription();
-      link.serve((check, value) => this.respondAsMember(check, value));
+      link.serve(this.respondAsMember);
       return;
     }
     this.subscription = context.watches.open(this.prefix, { prefix: true, initial: true }).subscribe({
@@ -93,7 +93,9 @@ export class PreflightResponder {
     const { kv, settings } = this.context;
     const row = decodeCheck(textOf(value));
     const { instance, startedAt } = this.context.report;
-    if (!row.targets.includes(instance)) return;
+    // Of several clients in one process, the first collects the verdicts.
+    const [first, ...peers] = this.context.report.group.all.filter(({ respond }) => respond !== undefined);
+    if (!row.targets.includes(instance) || first?.respond !== this.respondAsMember) return;
     const id = { env: settings.env, app: settings.app, check };
     const send = async (verdict: Verdict): Promise<void> => {
       const text = encodeVerdict({ hash: row.hash, ...verdict });
@@ -101,7 +103,10 @@ export class PreflightResponder {
     };
     const members = (): readonly ReportMember[] => settings.wiring.members?.all ?? [];
     const asked = members().filter(isReady);
-    const requests = asked.map((member) => member.request(check, textOf(value)));
+    const requests = [
+      ...asked.map((member) => member.request(check, textOf(value))),
+      ...peers.flatMap((peer) => peer.respond?.(check, textOf(value)) ?? []),
+    ];
     const own = await this.verdictOn(id, row, signal, row.revisions && send);
     const responses = requests.length === 0 ? [] : await abortable(Promise.all(requests), signal);
     const silent = members().flatMap((member) => (asked.includes(member) ? [] : [undefined]));
@@ -111,7 +116,7 @@ export class PreflightResponder {
   }
 
   /** The client that reports the instance has received the check, and sends the verdict. */
-  private async respondAsMember(check: string, value: string): Promise<string | undefined> {
+  readonly respondAsMember = async (check: string, value: string): Promise<string | undefined> => {
     const { env, app, warn } = this.context.settings;
     const stop = new AbortController();
     this.running.set(check, stop);
@@ -123,13 +128,13 @@ export class PreflightResponder {
       if (!stop.signal.aborted)
         warn({
           code: 'report-failed',
-          message: `a check from conclave run failed (${asConclaveError(error).message}), so this instance does not pass it; correct the cause, and run the check again`,
+          message: `a check of the config center failed (${asConclaveError(error).message}), so this instance does not pass it; correct the cause, and run the check again`,
         });
       return undefined;
     } finally {
       this.running.delete(check);
     }
-  }
+  };
 
   /** Undefined for a failed probe, and for a check that has ended. */
   private async verdictOn(

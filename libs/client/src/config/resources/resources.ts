@@ -23,6 +23,8 @@ export interface ResourceDependencies {
   readonly namespaceOf: (ref: object) => string | undefined;
   readonly isRestartOnly: (name: string, path: string) => boolean;
   readonly changed: () => void;
+  /** Never rejects. @param differs whether the resource would get other values from a view. */
+  readonly failedToStart: (name: string, differs: (view: DocumentView) => boolean) => Promise<void>;
 }
 
 interface Entry {
@@ -64,7 +66,12 @@ export class Resources {
     };
     this.entries.add(entry);
     this.warnOfRestartOnly(entry);
-    await resource.start();
+    await resource.start().catch(async (error: unknown) => {
+      // The process may exit as soon as it gets the error.
+      if (entry.namespace !== undefined)
+        await this.context.failedToStart(entry.namespace, (view) => differsAtStart(entry, view));
+      throw error;
+    });
     return resource;
   }
 
@@ -123,6 +130,12 @@ export class Resources {
     const cause = error === undefined ? '' : ` (${redactReason(describe(error), secrets.all)})`;
     warn({ code: 'resource-failed', message: `the resource ${name} ${problem}${cause}` });
   }
+}
+
+function differsAtStart({ resource }: Entry, view: DocumentView): boolean {
+  const { ref } = resource;
+  const config = ref instanceof LiveConfigRef ? ref.valueAtStart(view) : undefined;
+  return config !== undefined && resource.differs(snapshotOf(ref), config);
 }
 
 async function tryEntry({ resource, reasonOf }: Entry, config: object): ReturnType<ResourceCandidate['try']> {

@@ -3,6 +3,7 @@ import { dateAt } from '../../base/runtime.js';
 import { type ConfigSettings, shownName } from '../model/config-options.js';
 import { cacheScopeOf } from '../receiving/state-cache.js';
 import { type TrackedNamespace } from '../receiving/tracked-namespace.js';
+import { type DocumentView } from '../model/document-view.js';
 
 /** Explains why a namespace starts from the cache. @param lastRun the location of that state, if it is used. */
 export function cacheWarning(
@@ -21,6 +22,10 @@ export function cacheWarning(
       ? files.join(', or else ') || 'the cache'
       : `${lastRun}, the last that has run, because a start with the newest cached release did not succeed`;
   return `${reasonOf(settings, tracked)}: using the configuration of ${dateAt(savedAt).toISOString()} from ${place}`;
+}
+
+export function failedStartWarning({ namespace, release }: DocumentView): string {
+  return `a resource failed the previous start with the current release: starting with release ${release} of '${namespace}', the last that has run, and applying the current one once the application is up; correct the values, or roll back`;
 }
 
 function reasonOf(settings: ConfigSettings, tracked: TrackedNamespace | undefined): string {

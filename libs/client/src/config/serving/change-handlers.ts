@@ -81,6 +81,8 @@ export class ChangeHandlers {
         return ticket;
       },
       settle: (tickets, result) => {
+        // A shutdown neither adds a failure nor clears one.
+        if (outcomes.isStopping) return;
         target.settle(record, tickets, result);
         outcomes.changed();
       },
@@ -94,6 +96,7 @@ export class ChangeHandlers {
 export function detachedHandlers(clock: Clock): ChangeHandlers {
   const outcomes = new Outcomes({
     clock,
+    phase: { current: 'up' },
     hasChecks: () => false,
     effective: (_, view) => view,
     useOf: () => () => false,

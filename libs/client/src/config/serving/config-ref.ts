@@ -2,7 +2,13 @@ import { defer, distinctUntilChanged, map, type Observable, startWith, Subject }
 import { type Revision } from '../../base/entry.js';
 import { heldWhileSubscribed, type Holder } from '../../base/process-hold.js';
 import { type BatchCause } from '../../watch/revision-batch.js';
-import { environmentPaths, evaluateEffective, frozenValue, type ValueFallbacks } from './class-values.js';
+import {
+  environmentPaths,
+  evaluateClass,
+  evaluateEffective,
+  frozenValue,
+  type ValueFallbacks,
+} from './class-values.js';
 import { type ConfigClassDefinition } from '../model/config-class.js';
 import { type ConfigFreshness, type DocumentView } from '../model/document-view.js';
 import { fingerprintOfPart, keysThatDiffer, valuesDiffer } from '../values/converted-values.js';
@@ -142,6 +148,12 @@ export class LiveConfigRef<C extends object> implements ConfigRef<C> {
   valueWith(view: DocumentView): Readonly<C> | undefined {
     const result = this.evaluate(view);
     return 'violations' in result ? undefined : frozenValue(result.value);
+  }
+
+  /** Like {@link valueWith}, for a process that starts with the view, and so has its restart-only values too. */
+  valueAtStart(view: DocumentView): C | undefined {
+    const result = evaluateClass(this.definition, view, this.surroundings);
+    return 'violations' in result ? undefined : result.value;
   }
 
   /** The paths whose values come from environment variables. */

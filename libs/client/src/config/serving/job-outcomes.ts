@@ -61,6 +61,7 @@ export class JobOutcomes {
       })),
     );
     return (run, recent) => {
+      if (this.outcomes.isStopping) return;
       const current = tested.filter(({ evidence, change }) => evidence.health === change);
       this.keepResult(job, run);
       if (run.state === 'succeeded') {
@@ -134,7 +135,8 @@ function verdictOn(
   recent: readonly JobEntry[],
 ): { readonly documents: ReadonlySet<string>; readonly failures: number } {
   const others = recent.filter(
-    ({ id, state }) => id !== failed.id && (state === 'succeeded' || state === 'failed'),
+    ({ id, state, releases = [] }) =>
+      id !== failed.id && (state === 'succeeded' || (state === 'failed' && releases.length > 0)),
   );
   const ended = [...others, failed].sort(byStart);
   const same = ended.filter((run) => changedBetween(run, failed).length === 0);

@@ -2,6 +2,7 @@ import { type InstanceOutcome } from '@conclave/config-model';
 import { type DocumentView } from '../model/document-view.js';
 import { HealthVerdict } from './health-verdict.js';
 import { changedDocuments } from './view-changes.js';
+import { type ApplicationPhase } from '../../base/application-phase.js';
 
 /** What has happened since the values from one document last changed. */
 export interface Evidence {
@@ -17,6 +18,8 @@ export interface Evidence {
   isInitial: boolean;
   /** True when the newest release has changed no key that the application reads. */
   isUnused: boolean;
+  /** The phase of the application when the newest release arrived. Absent for its first one. */
+  arrivedWhile?: ApplicationPhase['current'];
 }
 
 export function jobFailureOf({ failedJobs }: Pick<Evidence, 'failedJobs'>): string | undefined {

@@ -8,9 +8,11 @@ import { type Evidence, jobFailureOf, NamespaceOutcomes } from './namespace-outc
 import { type WithheldPath } from './startup-values.js';
 import { changedPaths } from './view-changes.js';
 import { reorderedPaths } from '../values/reordered-paths.js';
+import { type ApplicationPhase } from '../../base/application-phase.js';
 
 export interface OutcomeDependencies {
   readonly clock: Clock;
+  readonly phase: Pick<ApplicationPhase, 'current'>;
   readonly hasChecks: () => boolean;
   /** The view with the startup values of restart-only paths. */
   readonly effective: (name: string, view: DocumentView) => DocumentView;
@@ -60,6 +62,10 @@ export class Outcomes {
     this.changed();
   }
 
+  get isStopping(): boolean {
+    return this.context.phase.current === 'stopping';
+  }
+
   /** True while an outcome depends only on further health checks. */
   get awaitsHealth(): boolean {
     return this.all().some(({ health, pending }) => health.state === 'due' && pending.size === 0);
@@ -67,6 +73,7 @@ export class Outcomes {
 
   /** True when the application has succeeded with all values that it has now. */
   get isWorking(): boolean {
+    if (this.context.phase.current !== 'up') return false;
     const hasChecks = this.context.hasChecks();
     const states = [...this.namespaces.values()].flatMap((each) =>
       [...each.evidence.keys()].map((document) => each.outcomeOf(document, hasChecks).state),
@@ -114,6 +121,7 @@ export class Outcomes {
     outcomes.accepted = view;
     for (const document of documentsOf(inputsOf(view))) outcomes.of(document.name);
     if (before === undefined) return;
+    for (const document of documents) outcomes.of(document).arrivedWhile = this.context.phase.current;
     const { effective, useOf, onValues } = this.context;
     const [was, is] = [effective(name, before), effective(name, view)];
     const [paths, isUsed] = [changedPaths(was, is), useOf(name, view)];
@@ -153,11 +161,27 @@ export class Outcomes {
   /** @param document the requested namespace `name`, or one of its bases. */
   outcomeOf(name: string, document: string, withheld: readonly WithheldPath[]): InstanceOutcome {
     const outcomes = this.of(name);
-    const outcome = outcomes.outcomeOf(document, this.context.hasChecks());
+    const outcome = this.inPhase(
+      outcomes.outcomeOf(document, this.context.hasChecks()),
+      outcomes.of(document),
+    );
     if (outcome.state === 'in-progress' || outcome.state === 'failed') return outcome;
     if (outcomes.of(document).isUnused) return { state: 'not-exercised', cause: 'unused' };
     const awaitsRestart = withheld.some(({ origin }) => document === name || origin === document);
     return awaitsRestart ? { state: 'not-exercised', cause: 'restart-needed' } : outcome;
+  }
+
+  /**
+   * Only an application that is up can test a release. A release waits for one that it found starting, but not for those
+   * that start with it later, because a deployment always has some.
+   */
+  private inPhase(outcome: InstanceOutcome, { arrivedWhile, isInitial, health }: Evidence): InstanceOutcome {
+    const { current } = this.context.phase;
+    const stopped = { state: 'not-exercised', cause: 'stop' } as const;
+    if (arrivedWhile === 'stopping') return stopped;
+    if (current === 'up' || outcome.state === 'failed') return outcome;
+    if (current === 'starting') return { state: isInitial ? 'not-exercised' : 'in-progress', cause: 'start' };
+    return outcome.state === 'in-progress' && !health.isFailing ? stopped : outcome;
   }
 
   private retest(evidence: Evidence): void {

@@ -2,7 +2,7 @@ import { plainPath } from '@conclave/config-model';
 import { type Observable, Subject } from 'rxjs';
 import { type OnConfigWarning } from '../../base/config-warning.js';
 import { type Telemetry } from '../../base/telemetry.js';
-import { cacheWarning } from './cache-warning.js';
+import { cacheWarning, failedStartWarning } from './cache-warning.js';
 import { type ClassRefs } from './class-refs.js';
 import { type ConfigSettings } from '../model/config-options.js';
 import { type ViewChange } from '../admitting/config-reader.js';
@@ -24,6 +24,8 @@ export interface DeliveryDependencies {
   readonly find: (name: string) => TrackedNamespace | undefined;
   /** The location of the last run's state, if a start without the store uses that. */
   readonly fallback: () => string | undefined;
+  /** True while the start uses the last run, because a resource has failed the previous one. */
+  readonly failedStart: () => boolean;
   readonly warn: OnConfigWarning;
   readonly telemetry?: Telemetry | undefined;
 }
@@ -128,12 +130,9 @@ export class ViewDelivery {
     const [name = '', cached] = [...views].find(([, { freshness }]) => freshness.kind === 'cached') ?? [];
     if (this.hasToldOfCache || settings === undefined || cached?.freshness.kind !== 'cached') return;
     this.hasToldOfCache = true;
-    const message = cacheWarning(
-      settings,
-      this.context.find(name),
-      cached.freshness.savedAt,
-      this.context.fallback(),
-    );
+    const message = this.context.failedStart()
+      ? failedStartWarning(cached)
+      : cacheWarning(settings, this.context.find(name), cached.freshness.savedAt, this.context.fallback());
     settings.warn({ code: 'started-from-cache', message });
   }
 

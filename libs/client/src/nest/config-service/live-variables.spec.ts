@@ -73,7 +73,7 @@ async function preload(center: FakeCenter, setup: Setup, logs: LogLines): Promis
   const preloaded = new PreloadedInstance(variables, {
     rejections,
     schema: hasSchema ? 'schema.js' : undefined,
-    replaced() {},
+    abandoned() {},
     close() {},
   });
   const own = center.client({ report: true, [internal]: { preloaded } } as Partial<InternalConfigOptions>);

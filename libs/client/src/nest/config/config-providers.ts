@@ -75,5 +75,5 @@ function recordStartupReads(
   const stop = ref.observeReads((property) => {
     for (const name of variables.ofClass(client, configClass, [property])) variables.readers.served(name);
   });
-  lifecycle.onBootstrapped(stop);
+  lifecycle.onUp(stop);
 }

@@ -95,7 +95,8 @@ function bindHandler(target: FeatureTarget, { configClass, options }: Handled): 
   );
   let stopped: Promise<void> | undefined;
   const stop = (): Promise<void> => (stopped ??= settledWithin(clock, drainMsOf(settings), handler.stop()));
-  connections.lifecycle.onStart(() => handler.start());
+  // A bootstrap hook may wait for the first call of an `initial` handler.
+  connections.lifecycle[options.initial === true ? 'onStart' : 'onUp'](() => handler.start());
   connections.lifecycle.onStop(stop);
   stopWithInstance(instance, stop);
 }

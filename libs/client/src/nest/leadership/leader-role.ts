@@ -10,6 +10,7 @@ import { logFailure } from '../methods/log-failure.js';
 import { type RoleOptions } from '../module/options.js';
 import { logger } from '../module/logger.js';
 import { RoleListener, type RoleDependencies } from './role-listener.js';
+import { Candidacy } from './candidacy.js';
 
 /** The pause after a failed participation (a missing permission, for example), in milliseconds. */
 const failureRestMs = 5_000;
@@ -22,6 +23,7 @@ const failureRestMs = 5_000;
  * end.
  */
 export class LeaderRole {
+  private readonly candidacy: Candidacy;
   private participation: Subscription | undefined;
   private retry: Timer | undefined;
   private current: Leadership | undefined;
@@ -39,7 +41,11 @@ export class LeaderRole {
     readonly election: string,
     private readonly options: RoleOptions & { readonly scoping: MigrationOptions },
     private readonly surroundings: RoleDependencies,
-  ) {}
+  ) {
+    const candidates = (): Promise<readonly LeaderInfo[]> =>
+      client.elections.election(election, options.scoping).candidates();
+    this.candidacy = new Candidacy({ client, election, clock: surroundings.clock, candidates });
+  }
 
   /**
    * The current leadership. Undefined when this application does not lead by the clock, or is about to
@@ -66,7 +72,9 @@ export class LeaderRole {
   listener(instance: object): RoleListener {
     let listener = this.listeners.get(instance);
     if (listener === undefined) {
-      listener = new RoleListener(instance, this.election, this.surroundings);
+      listener = new RoleListener(instance, this.election, this.surroundings, (title, error) =>
+        this.candidacy.fail(title, error),
+      );
       this.listeners.set(instance, listener);
     }
     return listener;
@@ -83,6 +91,7 @@ export class LeaderRole {
     const drain = this.surroundings.drainMs;
     const states = election.participate({
       drain,
+      eligible$: this.candidacy.eligible$,
       ...(cooldown === undefined ? {} : { cooldown }),
       ...(typeof advertiseUrl === 'string' ? { value: advertiseUrl } : {}),
     });
@@ -90,6 +99,11 @@ export class LeaderRole {
       next: (state) => this.onState(state),
       error: (error: unknown) => this.onFailure(error),
     });
+  }
+
+  /** Leaves the queue for good, but keeps a leadership and still observes the leader. */
+  withdraw(): void {
+    this.candidacy.withdraw();
   }
 
   /**
@@ -121,6 +135,7 @@ export class LeaderRole {
     this.known = 'leadership' in state ? null : state.leader;
     if (leadership === this.current) return;
     this.current = leadership;
+    this.candidacy.follow(leadership);
     if (leadership === undefined) return;
     if (this.surroundings.logs) this.log(leadership);
     this.proclaim(leadership).catch((error: unknown) => {
@@ -144,6 +159,7 @@ export class LeaderRole {
 
   private onFailure(error: unknown): void {
     this.current = undefined;
+    this.candidacy.follow(undefined);
     this.participation = undefined;
     if (this.isOver) return;
     logFailure(`cannot join the election '${this.election}'; retrying`, error);

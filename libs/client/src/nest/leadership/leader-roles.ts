@@ -12,6 +12,7 @@ import { LeaderRole } from './leader-role.js';
  */
 export class LeaderRoles {
   private readonly roles = new Map<string, LeaderRole>();
+  private readonly joined = new Set<LeaderRole>();
   private phase: 'starting' | 'running' | 'over' = 'starting';
 
   constructor(
@@ -37,6 +38,14 @@ export class LeaderRoles {
    * InvalidArgumentError for an unknown connection.
    */
   join(election: string, connection: string = defaultConnection): LeaderRole {
+    const role = this.declare(election, connection);
+    if (this.phase === 'running' && !this.joined.has(role)) role.begin();
+    this.joined.add(role);
+    return role;
+  }
+
+  /** Returns the role without joining its election. @throws InvalidArgumentError for an unknown connection. */
+  declare(election: string, connection: string = defaultConnection): LeaderRole {
     const key = JSON.stringify([connection, election]);
     const known = this.roles.get(key);
     if (known !== undefined) return known;
@@ -47,7 +56,8 @@ export class LeaderRoles {
     const scoping = declareName(this.connections, connection, 'elections', election);
     const role = new LeaderRole(client, election, { ...options.elections, scoping }, surroundings);
     this.roles.set(key, role);
-    if (this.phase === 'running') role.begin();
+    if (options.background === false || this.connections.lifecycle.application.current === 'stopping')
+      role.withdraw();
     if (this.phase === 'over') role.drain();
     return role;
   }
@@ -55,7 +65,11 @@ export class LeaderRoles {
   start(): void {
     if (this.phase !== 'starting') return;
     this.phase = 'running';
-    for (const role of this.roles.values()) role.begin();
+    for (const role of this.joined) role.begin();
+  }
+
+  withdraw(): void {
+    for (const role of this.roles.values()) role.withdraw();
   }
 
   drain(): void {

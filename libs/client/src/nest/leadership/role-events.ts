@@ -48,7 +48,8 @@ function handler<News>(
 
 /**
  * Calls the method with the Leadership each time that this application is elected. A resigning leader waits
- * for the method, within the drain. Errors of the method are logged, and do not end the leadership.
+ * for the method, within the drain. If the method fails, the application yields to a waiting candidate. Without
+ * one, it keeps leading.
  */
 export function OnElected(election: string, options: RoleEventOptions = {}): HandlerDecorator<Leadership> {
   return handler('@OnElected', 'elected', election, options);

@@ -34,6 +34,8 @@ export class RoleListener {
     private readonly instance: object,
     private readonly election: string,
     private readonly surroundings: RoleDependencies,
+    /** Called when an `@OnElected` method throws while its leadership continues. */
+    private readonly failed: (title: string, error: unknown) => void,
   ) {}
 
   add(event: RoleEvent, method: string): void {
@@ -76,7 +78,7 @@ export class RoleListener {
    * Calls all methods for an event. Never rejects: the error of a method is logged, and affects no other
    * method.
    */
-  private async tell(event: RoleEvent, news: unknown): Promise<void> {
+  private async tell(event: RoleEvent, news: Leadership | string): Promise<void> {
     const handlers = this.instance as Record<string, (news: unknown) => unknown>;
     await Promise.all(
       this.methods[event].map(async (method) => {
@@ -86,6 +88,7 @@ export class RoleListener {
           await this.surroundings.work.track(Promise.resolve(handlers[method]?.(news)), title);
         } catch (error) {
           logFailure(`${title}, on being ${event} in '${this.election}'`, error);
+          if (typeof news === 'object' && news.isHeld() && !news.stopping.aborted) this.failed(title, error);
         } finally {
           this.running.delete(title);
         }

@@ -120,7 +120,7 @@ export function WithLock(
       const names = typeof lock === 'function' ? lock.apply(call.instance, [...call.args]) : fixedNames;
       const mutex = lockOf(connections, checkedNames(names, plan), plan);
       const { work } = applicationOf(connections);
-      return work.track(new LockedCall(mutex, plan, call, work.stopping).run(), title);
+      return work.trackLocked(new LockedCall(mutex, plan, call, work.stopping).run(), title);
     });
     for (const name of fixedNames) declareAtStartup(method, plan.connection, 'locks', name, plan.lock);
   };

@@ -13,7 +13,8 @@ import { bindInstance, Connections, setRunning } from './connections.js';
 import { type ProviderWrapper as Wrapper } from './registrations.js';
 import { watchForShutdownHooks } from './shutdown-hooks.js';
 import { clockOf } from './started-client.js';
-import { afterBootstrap } from './bootstrap-end.js';
+import { afterBootstrap, watchForSlowStart } from './bootstrap-end.js';
+import { beforeShutdown } from './shutdown-start.js';
 
 /** A decorated method, on an instance that Nest made. */
 export interface FeatureTarget<M = unknown> {
@@ -82,15 +83,18 @@ export class ConclaveExplorer
     const { lifecycle, values } = this.connections;
     const { readers } = values.variables;
     lifecycle.onStart(() => readers.beginBootstrap([...seen]));
-    lifecycle.onBootstrapped(() => readers.endStartup());
+    lifecycle.onUp(() => readers.endStartup());
     afterBootstrap(this.modules, () => lifecycle.endBootstrap());
+    beforeShutdown(this.modules, lifecycle.application);
   }
 
   onApplicationBootstrap(): void {
     const [first] = this.connections.all();
     if (first !== undefined) {
       const watching = watchForShutdownHooks(clockOf(first.options));
-      this.connections.lifecycle.onStop(() => watching.cancel());
+      const starting = watchForSlowStart(clockOf(first.options), this.connections.lifecycle);
+      this.connections.lifecycle.onUp(() => starting.cancel());
+      this.connections.lifecycle.onStop(() => [watching, starting].forEach((timer) => timer.cancel()));
     }
     this.metrics.publish();
     this.connections.lifecycle.start();

@@ -215,7 +215,7 @@ describe('an instance with a joined module', () => {
     await settle();
     expect(await response).toBeUndefined();
     expect(center.warnings).toMatchObject([
-      { code: 'report-failed', message: expect.stringContaining('conclave run failed') },
+      { code: 'report-failed', message: expect.stringContaining('config center failed') },
     ]);
   });
 });

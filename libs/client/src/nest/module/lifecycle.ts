@@ -1,3 +1,5 @@
+import { ApplicationPhase } from '../../base/application-phase.js';
+
 type Callback = () => void | Promise<void>;
 
 /**
@@ -10,8 +12,13 @@ export class Lifecycle {
   private readonly starting: Callback[] = [];
   private readonly stopping: Callback[] = [];
   private readonly closing: (() => void)[] = [];
-  /** Undefined once they have been called. */
-  private bootstrapping: (() => void)[] | undefined = [];
+  /** Unlike `phase`, which follows the SDK's own hooks, this covers those of all modules. */
+  readonly application = new ApplicationPhase();
+  private readonly awaited = new Set<ApplicationPhase | 'bootstrap' | 'start'>(['start', 'bootstrap']);
+
+  constructor() {
+    this.application.defer();
+  }
 
   get isRunning(): boolean {
     return this.phase === 'running';
@@ -39,10 +46,24 @@ export class Lifecycle {
     else this.stopping.push(callback);
   }
 
-  /** Registers a callback for the end of every module's onApplicationBootstrap. After that, it is called at once. */
-  onBootstrapped(callback: () => void): void {
-    if (this.bootstrapping === undefined) callback();
-    else this.bootstrapping.push(callback);
+  /** Registers a callback for the phase `up`. It is called at once in that phase, and never after a stop. */
+  onUp(callback: () => void): void {
+    if (this.application.current === 'up') callback();
+    else this.application.on('up', callback);
+  }
+
+  /** Makes a client's phase follow the application's. @param isManual the application also waits for its `markUp()`. */
+  lead(client: ApplicationPhase, isManual: boolean): void {
+    if (isManual) this.awaited.add(client);
+    // Without the option, the call is for a bootstrap hook that never returns.
+    client.defer(() => this.arrived(isManual ? client : 'bootstrap'));
+    this.onUp(() => client.up());
+    this.application.on('stopping', () => client.stop());
+  }
+
+  /** What keeps the application from being up. */
+  get awaits(): 'bootstrap' | 'markUp' {
+    return this.awaited.has('bootstrap') ? 'bootstrap' : 'markUp';
   }
 
   /** Registers a callback for onApplicationShutdown, when the server has closed. */
@@ -51,9 +72,7 @@ export class Lifecycle {
   }
 
   endBootstrap(): void {
-    const callbacks = this.bootstrapping ?? [];
-    this.bootstrapping = undefined;
-    for (const callback of callbacks) callback();
+    this.arrived('bootstrap');
   }
 
   close(): void {
@@ -64,6 +83,11 @@ export class Lifecycle {
     if (this.phase !== 'starting') return;
     this.phase = 'running';
     for (const callback of this.starting.splice(0)) void callback();
+    this.arrived('start');
+  }
+
+  private arrived(step: ApplicationPhase | 'bootstrap' | 'start'): void {
+    if (this.awaited.delete(step) && this.awaited.size === 0) this.application.up();
   }
 
   async stop(): Promise<void> {

@@ -10,6 +10,7 @@ export const moduleNames = namesOf<ConclaveModuleOptions>()({
   ...configNames,
   name: true,
   isGlobal: true,
+  background: true,
   shutdown: { drain: true },
   elections: { ttl: true, cooldown: true, advertiseUrl: true },
   scopes: { locks: { '*': migrationNames }, elections: { '*': migrationNames } },

@@ -18,6 +18,11 @@ export interface ConclaveModuleOptions extends Omit<ClientOptions, 'config'>, Pa
    * false.
    */
   readonly isGlobal?: boolean;
+  /**
+   * With false, this process runs no scheduled jobs, and is no candidate in the elections of decorators and guards. It
+   * still takes locks. Default: true.
+   */
+  readonly background?: boolean;
   readonly shutdown?: {
     /** How long lock holders and leaders may work at shutdown, always less than the TTL. Default: 8 s. */
     readonly drain?: Duration;

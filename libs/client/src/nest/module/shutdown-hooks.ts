@@ -1,5 +1,6 @@
 import { type Clock, type Timer } from '../../base/runtime.js';
 import { logger } from './logger.js';
+import { isHandled } from '../../process/stop-signals.js';
 
 /**
  * Applications call enableShutdownHooks soon after their creation, some only after the start. So the check
@@ -13,10 +14,10 @@ const graceMs = 5_000;
  */
 export function watchForShutdownHooks(clock: Clock): Timer {
   return clock.setTimer(graceMs, () => {
-    if (process.listenerCount('SIGTERM') > 0) return;
+    if (isHandled('SIGTERM')) return;
     logger.warn(
       'nothing listens to SIGTERM, so the locks, leaderships and leases of this process stay held until their TTL expires, ' +
-        'and the config center lists it as missing after a stop. ' +
+        'and without the preload, the config center lists it as missing after a stop. ' +
         'Call app.enableShutdownHooks() in main.ts',
     );
   });

@@ -4,8 +4,8 @@ import { durationMs } from '../../base/duration.js';
 import { ConfigUnavailableError, InvalidArgumentError } from '../../base/errors.js';
 import { type Clock, nodeRuntime } from '../../base/runtime.js';
 import { type ClientOptions, type ConclaveClient, assembleClient, optionWarningsOf } from '../../client.js';
-import { internalsOf } from '../../config/config-internals.js';
-import { type ConfigOptions, internal } from '../../config/model/config-options.js';
+import { stepsOf } from '../../base/application-phase.js';
+import { type ConfigOptions, internal, isUpManual } from '../../config/model/config-options.js';
 import { configNames } from '../../option-names.js';
 import { thisProcess } from '../../process/this-process.js';
 import { connectionUrlOf, scopeOptionOf } from '../../url-options.js';
@@ -61,12 +61,12 @@ async function start(
   const options = await withProcessOptions(withUrlIdentity(completed), 'connection');
   const client = clientOf(options);
   connections.add(options.name ?? defaultConnection, client, options);
-  connections.lifecycle.onStart(() => {
-    internalsOf(client.config)?.outcomes.started();
-    options[internal]?.link?.start();
-  });
-  if (options[liveSource] !== undefined)
-    connections.lifecycle.onBootstrapped(() => internalsOf(client.config)?.reportStartupReads());
+  const phase = stepsOf(client)?.phase;
+  if (phase !== undefined) {
+    phase.runsJobs = options.background !== false;
+    connections.lifecycle.lead(phase, isUpManual(given.start));
+  }
+  connections.lifecycle.onUp(() => options[internal]?.link?.start());
   if (options.start?.mode === 'require-live') await reached(client, options, connections);
   try {
     connections.values.variables.follow(client, options);
@@ -87,6 +87,10 @@ export function clientOf(options: ProcessOptions): ConclaveClient {
 }
 
 function checkModuleOptions(options: ConclaveModuleOptions): void {
+  if (typeof (options.background ?? true) !== 'boolean')
+    throw new InvalidArgumentError(
+      "background: must be true or false; compare a variable, as in process.env.ROLE !== 'web'",
+    );
   // Without an `app`, the client's own `config` option is passed on and takes effect.
   const names = options.app === undefined ? { ...moduleNames, config: configNames } : moduleNames;
   optionWarningsOf(options).check('ConclaveModule', options, names, {
@@ -106,6 +110,7 @@ export function clientOptionsOf(
     name: _name,
     isGlobal: _isGlobal,
     shutdown: _shutdown,
+    background: _background,
     configService: _configService,
     elections: _elections,
     scopes: _scopes,

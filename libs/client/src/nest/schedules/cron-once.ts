@@ -15,6 +15,7 @@ import { applicationOf } from '../shutdown/application.js';
 import { cronNames, type CronOptions, scheduleMethod } from './cron-options.js';
 import { addJob } from './job-feature.js';
 import { OnceJob, type OnceSettings } from './once-job.js';
+import { logFailure } from '../methods/log-failure.js';
 
 export interface CronOnceOptions extends CronOptions, MigrationOptions {
   /** Names the schedule and its `SchedulerRegistry` job. It must be the same in every instance. */
@@ -107,10 +108,17 @@ export function CronOnce(
   return (target, key, descriptor) => {
     const method = wrapMethod('@CronOnce', target, key, descriptor, async (call) => {
       const connections = connectionsOf(call.instance);
-      const { work, jobs } = applicationOf(connections);
-      await jobs.settled;
-      if (!work.takesRuns) return jobs.count(cron.name, 'stopping');
-      return jobs.recorded(cron.name, () => new OnceJob(settings, connections)).tick(call);
+      const { jobs } = applicationOf(connections);
+      const tick = async (): Promise<unknown> => {
+        const obstacle = OnceJob.obstacle(settings, connections);
+        if (obstacle !== undefined) return jobs.count(cron.name, obstacle);
+        return jobs.recorded(cron.name, () => new OnceJob(settings, connections)).tick(call);
+      };
+      if (jobs.isOpen || jobs.findTimer(cron.name) !== undefined) return tick();
+      // The scheduler has not started, and may be waiting for the hook that makes this call.
+      return jobs.hold(call, () =>
+        tick().catch((error) => logFailure(`the job '${cron.name}' has failed`, error)),
+      );
     });
     addJob(method, {
       name: cron.name,

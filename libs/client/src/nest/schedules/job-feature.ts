@@ -2,6 +2,7 @@ import { type Connections } from '../module/connections.js';
 import { registerFeature } from '../module/explorer.js';
 import { applicationOf } from '../shutdown/application.js';
 import { type RecordedJob } from './recorded-job.js';
+import { type Job } from './scheduled-jobs.js';
 
 interface JobMetadata {
   /** The name of its record. */
@@ -9,6 +10,7 @@ interface JobMetadata {
   /** Throws to fail the start. */
   readonly prepare?: (connections: Connections) => void;
   readonly open: (connections: Connections) => RecordedJob;
+  readonly timers?: (connections: Connections) => Pick<Job, 'context' | 'keepsEarlyTick' | 'onTimers'>;
 }
 
 const key = Symbol.for('@conclave/client/nest/jobs');
@@ -25,6 +27,7 @@ registerFeature<JobMetadata>({
     metadata.prepare?.(connections);
     applicationOf(connections).jobs.add({
       title: `${instance.constructor.name}.${methodName}`,
+      ...metadata.timers?.(connections),
       name: metadata.name,
       run: () => (instance as Record<string, () => Promise<unknown>>)[methodName]!(),
       open: () => metadata.open(connections),

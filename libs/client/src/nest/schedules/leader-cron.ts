@@ -1,5 +1,4 @@
 import { namesOf } from '../../base/unknown-options.js';
-import { joinElection } from '../leadership/join-election.js';
 import { type AsyncMethod, type Skippable, titleOf, wrapMethod } from '../methods/wrapped-method.js';
 import { type Connections, connectionsOf } from '../module/connections.js';
 import { registerFeature } from '../module/explorer.js';
@@ -8,7 +7,7 @@ import { applicationOf } from '../shutdown/application.js';
 import { cronNames, type CronOptions, scheduleMethod } from './cron-options.js';
 import { DuplicateTicks } from './duplicate-ticks.js';
 import { addJob } from './job-feature.js';
-import { LeaderJob } from './leader-job.js';
+import { LeaderJob, leaderTimers } from './leader-job.js';
 import { checkOptions, rejectStandardDecorator } from '../module/option-checks.js';
 
 export interface LeaderCronOptions extends CronOptions {
@@ -52,8 +51,17 @@ export function LeaderCron(expression: string, options: LeaderCronOptions) {
     rejectStandardDecorator('@LeaderCron', key);
     const ticks: TicksByApplication = new WeakMap();
     const title = titleOf(target, key);
-    const { name = title, waitForCompletion = false } = cron;
-    const settings = { name, title, election, connection, waitForCompletion, context: ticks };
+    const { name = title, waitForCompletion = false, disabled = false, initialDelay = 0 } = cron;
+    const settings = {
+      name,
+      title,
+      election,
+      connection,
+      waitForCompletion,
+      disabled,
+      isDelayed: initialDelay > 0,
+      context: ticks,
+    };
     const method = wrapMethod('@LeaderCron', target, key, descriptor, async (call) => {
       const connections = connectionsOf(call.instance);
       const { jobs } = applicationOf(connections);
@@ -64,8 +72,11 @@ export function LeaderCron(expression: string, options: LeaderCronOptions) {
       return ticks.get(connections)?.once(call.instance, clock, run) ?? run();
     });
     Reflect.defineMetadata(ticksKey, ticks, method);
-    joinElection({ election, connection }, method);
-    addJob(method, { name, open: (connections) => new LeaderJob(settings, connections) });
+    addJob(method, {
+      name,
+      open: (connections) => new LeaderJob(settings, connections),
+      timers: (connections) => leaderTimers(settings, connections),
+    });
     // The context identifies the timers of this method, whose names may be random.
     scheduleMethod(expression, { ...cron, context: ticks }, target, key, descriptor);
   };

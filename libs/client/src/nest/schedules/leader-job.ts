@@ -11,7 +11,7 @@ import { scopingOf } from '../module/named-scopes.js';
 import { clockOf } from '../module/started-client.js';
 import { type Application, applicationOf } from '../shutdown/application.js';
 import { isStarted, type RecordedJob, timerSource, toLogger } from './recorded-job.js';
-import { type CronJobLike } from './scheduled-jobs.js';
+import { type CronJobLike, type Job, type ScheduledJobs } from './scheduled-jobs.js';
 
 export interface LeaderSettings {
   readonly name: string;
@@ -20,6 +20,8 @@ export interface LeaderSettings {
   readonly election: string;
   readonly connection: string | undefined;
   readonly waitForCompletion: boolean;
+  readonly disabled: boolean;
+  readonly isDelayed: boolean;
   /** The `context` option of the job's timers. */
   readonly context: object;
 }
@@ -37,14 +39,12 @@ export class LeaderJob implements RecordedJob {
     private readonly settings: LeaderSettings,
     connections: Connections,
   ) {
-    const { name, election, connection, context, waitForCompletion } = settings;
+    const { name, election, connection, waitForCompletion } = settings;
     const { jobs, work } = (this.application = applicationOf(connections));
     const options = connections.options(connection);
     const { scope } = scopingOf(options, 'elections', election);
     this.clock = clockOf(options);
-    // Version 4 of @nestjs/schedule drops the option `context`.
-    const timers = (): readonly CronJobLike[] =>
-      [...jobs.withContext(context), jobs.findTimer(name) ?? []].flat();
+    const timers = (): readonly CronJobLike[] => timersOf(settings, jobs);
     if (timers().length === 0) return;
     this.ledger = jobSupportOf(connections.client(connection).schedules)?.open(
       name,
@@ -60,13 +60,16 @@ export class LeaderJob implements RecordedJob {
   }
 
   private get leadership(): Leadership | undefined {
-    return this.application.roles.join(this.settings.election, this.settings.connection).leadership;
+    return this.application.roles.declare(this.settings.election, this.settings.connection).leadership;
   }
 
   async tick(call: MethodCall): Promise<unknown> {
     const { name, title, waitForCompletion } = this.settings;
     const { jobs, work } = this.application;
     const { ledger, leadership } = this;
+    // A bootstrap hook may repeat a direct call until it leads.
+    if (!this.settings.disabled || (ledger === undefined && jobs.isOpen))
+      this.application.roles.join(this.settings.election, this.settings.connection);
     const count = (outcome: RunOutcome): void => jobs.count(name, outcome);
     if (!work.takesRuns) return count('stopping');
     if (leadership === undefined) return count('following');
@@ -91,6 +94,28 @@ export class LeaderJob implements RecordedJob {
       underLeadership(leadership, call, { scheduledAt: dateAt(occasion.at) });
     return work.track(recorded(run, store, count), title);
   }
+}
+
+/** An instance whose timer does not run must not win the election, or the job would run nowhere. */
+export function leaderTimers(
+  settings: LeaderSettings,
+  connections: Connections,
+): Pick<Job, 'context' | 'keepsEarlyTick' | 'onTimers'> {
+  const { election, connection, context, disabled, isDelayed } = settings;
+  const { roles, jobs } = applicationOf(connections);
+  const role = roles.declare(election, connection);
+  const onTimers = (): void => {
+    const timers = timersOf(settings, jobs);
+    if (timers.some(isStarted) || (!disabled && (isDelayed || timers.length === 0)))
+      roles.join(election, connection);
+  };
+  // The previous leader has run the times before this one's election.
+  return { context, onTimers, keepsEarlyTick: () => role.leadership !== undefined };
+}
+
+/** Version 4 of @nestjs/schedule drops the option `context`. */
+function timersOf({ name, context }: LeaderSettings, jobs: ScheduledJobs): readonly CronJobLike[] {
+  return [...jobs.withContext(context), jobs.findTimer(name) ?? []].flat();
 }
 
 function logUnclaimed(name: string): (error: unknown) => undefined {

@@ -4,7 +4,7 @@ import { type MigrationOptions } from '../../concurrency/claims/scopes.js';
 import { type ConfigClassRef } from '../../config/model/config-class.js';
 import { type ConfigRef } from '../../config/serving/config-ref.js';
 import { type EndRun, type JobLedger, type Occasion } from '../../services/jobs/job-ledger.js';
-import { JobRunner } from '../../services/jobs/job-runner.js';
+import { JobRunner, type RunOutcome } from '../../services/jobs/job-runner.js';
 import {
   configuredSource,
   type CronSchedule,
@@ -47,6 +47,12 @@ export class OnceJob implements RecordedJob {
     if (settings.configured !== undefined) refOf(settings, settings.configured.configClass, connections);
   }
 
+  /** Why this process claims no runs. */
+  static obstacle({ connection }: OnceSettings, connections: Connections): RunOutcome | undefined {
+    if (connections.lifecycle.application.current === 'stopping') return 'stopping';
+    return connections.options(connection).background === false ? 'following' : undefined;
+  }
+
   constructor(
     private readonly settings: OnceSettings,
     connections: Connections,
@@ -68,7 +74,9 @@ export class OnceJob implements RecordedJob {
       {
         ...{ kind: 'once', source: this.source, graceMs: ttlMs / 2, catchUpMs, log: toLogger },
         isActive: () =>
-          work.takesRuns && (config ? settings.disabled !== true : isStarted(jobs.findTimer(name))),
+          jobs.isOpen &&
+          OnceJob.obstacle(settings, connections) === undefined &&
+          (config ? settings.disabled !== true : isStarted(jobs.findTimer(name))),
         onOccasion: (occasion) => jobs.runFor(name, occasion),
         onSchedule: (times) => this.follow(times),
       },

@@ -1,6 +1,5 @@
 import { type ModuleRef } from '@nestjs/core';
 import { InvalidArgumentError } from '../../base/errors.js';
-import { nextTurn } from '../../base/runtime.js';
 import { type CronTimes } from '../../services/jobs/due-time.js';
 import { type Occasion } from '../../services/jobs/job-ledger.js';
 import { type RunOutcome } from '../../services/jobs/job-runner.js';
@@ -21,12 +20,14 @@ export interface CronJobLike {
   readonly isActive?: boolean;
   readonly running?: boolean;
   setTime(time: CronTimes): void;
+  fireOnTick(): unknown;
   start(): void;
   stop(): unknown;
 }
 
 interface Registry {
   getCronJobs(): ReadonlyMap<string, CronJobLike>;
+  addCronJob(name: string, timer: CronJobLike): void;
 }
 
 export interface Job {
@@ -35,6 +36,12 @@ export interface Job {
   readonly name: string;
   readonly run: () => Promise<unknown>;
   readonly open: () => RecordedJob;
+  /** The `context` option of its timers, whose names may be random. */
+  readonly context?: object | undefined;
+  /** Whether a tick during the start runs once the application is up. Default: true. */
+  readonly keepsEarlyTick?: () => boolean;
+  /** Called when the application is up, and whenever one of its timers is started after that. */
+  readonly onTimers?: () => void;
 }
 
 /** The `@LeaderCron` and `@CronOnce` jobs of one application. */
@@ -48,19 +55,20 @@ export class ScheduledJobs {
   private registry: Registry | undefined;
   /** One for each `ScheduleModule.forRoot()`. */
   private registries: readonly Registry[] = [];
-  private isSettled = false;
+  /** True once the application has been up. */
+  isOpen = false;
   private isEnded = false;
-  private settle: () => void = () => undefined;
+  private moduleRef: ModuleRef | undefined;
+  /** The ticks that came before the application was up. */
+  private readonly heldTicks = new Map<object, () => unknown>();
 
-  /**
-   * Resolves when the jobs are registered, or will never be. A late job may call its method before it is
-   * registered.
-   */
-  readonly settled = new Promise<void>((resolve) => {
-    this.settle = resolve;
-  });
+  useModules(moduleRef: ModuleRef): void {
+    this.moduleRef = moduleRef;
+  }
 
+  /** Call it before any bootstrap hook. @throws InvalidArgumentError when nothing would run the job. */
   add(job: Job): void {
+    if (this.jobs.length === 0) this.findRegistries(job.title);
     this.jobs.push(job);
   }
 
@@ -117,46 +125,72 @@ export class ScheduledJobs {
     const known = this.opened.get(name);
     if (known !== undefined) return known as T;
     const job = open();
-    // The timers do not exist before then.
-    if (!this.isSettled) return job;
+    // Its timer may not exist yet.
+    if (!this.isOpen && job.ledger === undefined) return job;
     this.opened.set(name, job);
-    if (!this.isEnded) job.ledger?.start();
+    if (this.isOpen && !this.isEnded) job.ledger?.start();
     return job;
   }
 
-  /** @throws InvalidArgumentError when there are jobs and nothing would run them. */
-  start(moduleRef: ModuleRef): void {
-    // The ScheduleModule registers the jobs in the same turn of the event loop, before or after this call.
-    void nextTurn().then(() => this.openAll());
-    const title = this.jobs[0]?.title;
-    if (title === undefined) return;
+  private findRegistries(title: string): void {
     const { SchedulerRegistry } = schedulePackage<{ SchedulerRegistry: new () => Registry }>();
     try {
-      this.registry = moduleRef.get(SchedulerRegistry, { strict: false });
-      this.registries = moduleRef.get(SchedulerRegistry, { strict: false, each: true });
+      this.registry = this.moduleRef?.get(SchedulerRegistry, { strict: false });
+      this.registries = this.moduleRef?.get(SchedulerRegistry, { strict: false, each: true }) ?? [];
     } catch (cause) {
       throw new InvalidArgumentError(
         `nothing would run ${title}: import ScheduleModule.forRoot() of @nestjs/schedule in the root module`,
         { cause },
       );
     }
+    for (const registry of new Set(this.registries)) {
+      const add = registry.addCronJob.bind(registry);
+      registry.addCronJob = (name, timer) => {
+        add(name, timer);
+        const job = this.jobs.find((each) => each.name === name || (each.context ?? each) === timer.context);
+        if (job !== undefined) this.control(job, timer);
+      };
+    }
   }
 
-  private openAll(): void {
-    this.isSettled = true;
-    this.settle();
-    for (const { name, open } of this.isEnded || this.registry === undefined ? [] : this.jobs) {
+  /** The scheduler starts its timers in its own bootstrap hook. Holding their ticks here leaves direct calls alone. */
+  private control(job: Job, timer: CronJobLike): void {
+    const [tick, start] = [timer.fireOnTick.bind(timer), timer.start.bind(timer)];
+    timer.fireOnTick = () => {
+      if (this.isOpen) return tick();
+      if (job.keepsEarlyTick?.() !== false)
+        this.hold(timer, () => (timer.isActive ?? timer.running) === true && tick());
+      return Promise.resolve();
+    };
+    timer.start = () => {
+      start();
+      if (this.isOpen) job.onTimers?.();
+    };
+  }
+
+  /** Runs the newest tick of each source when the application is up. */
+  hold(source: object, tick: () => unknown): void {
+    this.heldTicks.set(source, tick);
+  }
+
+  /** Call it when the application is up. */
+  openAll(): void {
+    this.isOpen = true;
+    for (const { ledger } of this.opened.values()) ledger?.start();
+    for (const { name, open, onTimers } of this.jobs) {
       try {
+        onTimers?.();
         this.recorded(name, open);
       } catch (error) {
         logFailure(`the job '${name}' cannot be scheduled`, error);
       }
     }
+    for (const tick of this.heldTicks.values()) tick();
+    this.heldTicks.clear();
   }
 
   end(): void {
     this.isEnded = true;
-    this.settle();
     for (const { ledger } of this.opened.values()) ledger?.stop();
   }
 
@@ -169,7 +203,7 @@ export class ScheduledJobs {
     const timer = this.findTimer(name);
     if (timer !== undefined) return timer;
     throw new InvalidArgumentError(
-      this.registry === undefined
+      !this.isOpen
         ? `the cron job '${name}' is not scheduled yet: the application has not started`
         : `there is no cron job '${name}': it was deleted, or has ended`,
     );

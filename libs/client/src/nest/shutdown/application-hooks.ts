@@ -21,15 +21,17 @@ export class ApplicationHooks
 {
   constructor(
     @Inject(Connections) private readonly connections: Connections,
-    @Inject(ModuleRef) private readonly moduleRef: ModuleRef,
-  ) {}
+    @Inject(ModuleRef) moduleRef: ModuleRef,
+  ) {
+    this.application.jobs.useModules(moduleRef);
+  }
 
   onApplicationBootstrap(): void {
-    this.application.start(this.moduleRef);
+    this.application.start();
   }
 
   onModuleDestroy(): void {
-    this.application.stopAcquiring();
+    this.application.stopScheduling();
   }
 
   beforeApplicationShutdown(): Promise<void> {

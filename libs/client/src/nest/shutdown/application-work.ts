@@ -8,6 +8,8 @@ import { logger } from '../module/logger.js';
 export class ApplicationWork {
   private readonly stop = new AbortController();
   private readonly running = new Map<Promise<unknown>, string | undefined>();
+  /** The locked calls that began during the drain. */
+  private readonly late = new WeakSet<Promise<unknown>>();
   private isTaking = true;
 
   /** Aborts when the work should finish, while its locks and leaderships are still held. */
@@ -25,12 +27,16 @@ export class ApplicationWork {
 
   /** Makes the shutdown wait for this promise, and returns it. @param name omit it if other work covers this. */
   track<T>(work: Promise<T>, name?: string): Promise<T> {
-    const settled: Promise<unknown> = work.then(
-      () => this.running.delete(settled),
-      () => this.running.delete(settled),
-    );
-    this.running.set(settled, name);
+    const forget = (): boolean => this.running.delete(work);
+    void work.then(forget, forget);
+    this.running.set(work, name);
     return work;
+  }
+
+  /** Like {@link track}. Steady requests would use up the drain, so it does not wait for those that begin during it. */
+  trackLocked<T>(work: Promise<T>, name: string): Promise<T> {
+    if (this.stopping.aborted) this.late.add(work);
+    return this.track(work, name);
   }
 
   takeNoMoreRuns(): void {
@@ -43,8 +49,10 @@ export class ApplicationWork {
   }
 
   /** Resolves when no work is running any more, including work that began during the wait. */
-  async settled(): Promise<void> {
-    while (this.running.size > 0) await Promise.all(this.running.keys());
+  async settled(which: 'early' | 'all'): Promise<void> {
+    const awaited = (): Promise<unknown>[] =>
+      [...this.running.keys()].filter((work) => which === 'all' || !this.late.has(work));
+    while (awaited().length > 0) await Promise.allSettled(awaited());
   }
 }
 

@@ -1,7 +1,7 @@
-import { type ModuleRef } from '@nestjs/core';
+import { stepsOf } from '../../base/application-phase.js';
 import { settledWithin } from '../../base/cancellation.js';
 import { ClosedError } from '../../base/errors.js';
-import { type Clock, nodeRuntime } from '../../base/runtime.js';
+import { type Clock, nodeRuntime, type Timer } from '../../base/runtime.js';
 import { LeaderRoles } from '../leadership/leader-roles.js';
 import { type Connections } from '../module/connections.js';
 import { clockOf } from '../module/started-client.js';
@@ -9,12 +9,15 @@ import { ScheduledJobs } from '../schedules/scheduled-jobs.js';
 import { ApplicationWork, warnOfUnfinished } from './application-work.js';
 import { closeMs, drainMsOf, resignMs } from './shutdown-times.js';
 
+/** After the drain, an acquisition still gets at least this time, which is enough for a free lock. */
+const lateWaitMs = 1_000;
+
 /**
  * The start and the end of an application's work under locks and leaderships.
  *
  * Invariant: the end has three steps. Each runs at most once, takes a bounded time, and includes the steps
- * before it. First nothing more is acquired. Then the work is told to finish, and waited for. Then
- * leaderships, locks and leases are given back.
+ * before it. Campaigns and schedules end first, then running work, and last leaderships, locks and leases.
+ * Locks can be acquired until the last step, because Nest closes its servers just before it.
  */
 export class Application {
   readonly work = new ApplicationWork();
@@ -22,23 +25,28 @@ export class Application {
   readonly jobs = new ScheduledJobs();
   private draining: Promise<void> | undefined;
   private ending: Promise<void> | undefined;
+  /** On the monotonic clock. */
+  private drainEndsAt = 0;
+  private waitLimit: Timer | undefined;
 
   constructor(private readonly connections: Connections) {
     this.roles = new LeaderRoles(connections, this.work);
+    connections.lifecycle.application.on('stopping', () => this.roles.withdraw());
   }
 
-  /** @throws InvalidArgumentError for impossible times, and for schedules without their module. */
-  start(moduleRef: ModuleRef): void {
+  /** @throws InvalidArgumentError for impossible times. */
+  start(): void {
     for (const { options } of this.connections.all()) drainMsOf(options);
-    this.jobs.start(moduleRef);
     this.roles.start();
+    this.connections.lifecycle.onUp(() => this.jobs.openAll());
   }
 
-  /** First step: schedules start no more runs, and calls that wait for a lock or a leadership give up. */
-  stopAcquiring(): void {
+  /** First step: schedules start no more runs, and campaigns end. */
+  stopScheduling(): void {
+    this.connections.lifecycle.application.stop();
     this.work.takeNoMoreRuns();
     this.jobs.end();
-    for (const { client } of this.connections.all()) client.stopAcquiring();
+    for (const { client } of this.connections.all()) stepsOf(client)?.stopCampaigning();
   }
 
   /** Second step: running work is told to finish, and waited for. Its locks and leaderships stay held. */
@@ -54,16 +62,45 @@ export class Application {
   }
 
   private async untilSettled(): Promise<void> {
-    this.stopAcquiring();
+    this.stopScheduling();
     this.work.tellToStop(new ClosedError('the application is shutting down'));
     this.roles.drain();
-    const limitMs = Math.max(0, ...this.connections.all().map(({ options }) => drainMsOf(options)));
-    await settledWithin(this.clock(), limitMs, this.work.settled());
-    warnOfUnfinished(this.work.unfinished, limitMs);
+    const limitMs = this.drainMs();
+    this.drainEndsAt = this.clock().monotonic() + limitMs;
+    this.limitWaits(Math.max(0, limitMs - lateWaitMs), Math.min(limitMs, lateWaitMs));
+    await settledWithin(this.clock(), limitMs, this.work.settled('early'));
+  }
+
+  /**
+   * A request that waits for a lock keeps the server from closing, so no later hook could cancel the wait. The calls that
+   * have begun after `delayMs` are cancelled `graceMs` later, and then this repeats.
+   */
+  private limitWaits(delayMs: number, graceMs: number): void {
+    this.waitLimit = this.clock().setTimer(delayMs, () => {
+      const cancels = this.connections
+        .all()
+        .map(({ client }) => stepsOf(client)?.detachWaits() ?? (() => client.stopAcquiring()));
+      this.waitLimit = this.clock().setTimer(graceMs, () => {
+        for (const cancel of cancels) cancel();
+        this.limitWaits(0, lateWaitMs);
+      });
+    });
+  }
+
+  private drainMs(): number {
+    return Math.max(0, ...this.connections.all().map(({ options }) => drainMsOf(options)));
   }
 
   private async giveBack(): Promise<void> {
     await this.drain();
+    this.waitLimit?.cancel();
+    for (const { client } of this.connections.all()) client.stopAcquiring();
+    await settledWithin(
+      this.clock(),
+      Math.max(0, this.drainEndsAt - this.clock().monotonic()),
+      this.work.settled('all'),
+    );
+    warnOfUnfinished(this.work.unfinished, this.drainMs());
     await settledWithin(this.clock(), resignMs, this.roles.end());
     await Promise.all(this.connections.all().map(({ client }) => client.close({ drain: closeMs })));
   }

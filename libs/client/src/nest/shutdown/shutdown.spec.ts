@@ -7,7 +7,7 @@ import {
   type OnModuleDestroy,
 } from '@nestjs/common';
 import { FastifyAdapter, type NestFastifyApplication } from '@nestjs/platform-fastify';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { type Leadership } from '../../concurrency/elections/leadership.js';
 import { type LockHandle } from '../../concurrency/locks/mutex.js';
 import { outcomeOf } from '../../testing/outcome.js';
@@ -117,7 +117,7 @@ async function serve(options: Partial<ConclaveModuleOptions> = {}): Promise<Nest
 }
 
 describe('the end of an application', () => {
-  it('goes step by step: waiters, work, servers, leaderships, locks', async () => {
+  it('goes step by step: campaigns, work, servers, waiters, leaderships, locks', async () => {
     const application = await serve();
     const worker = application.get(Worker);
     const other = await (await serve()).get(Connections).client().locks.mutex('other').acquire();
@@ -125,21 +125,20 @@ describe('the end of an application', () => {
     const own = application.get(Connections).client();
     const direct = own.locks.mutex('other').acquire();
     await world.clock.settle();
-    const waiting = outcomeOf(worker.bill());
+    const campaign = outcomeOf(own.elections.election('e').campaign());
     const waiter = outcomeOf(
       direct.catch((error: Error) => Promise.reject(error)).finally(() => told.push('a waiter gives up')),
     );
     const closing = outcomeOf(application.close());
     await world.clock.settle();
-    expect(told).toContain('a waiter gives up');
-    expect(told.filter((line) => line !== 'a waiter gives up')).toEqual([
+    expect(told).toEqual([
       'onModuleDestroy',
       'flushed',
       'beforeApplicationShutdown',
       'billing is told to stop',
       'leading is told to stop',
     ]);
-    expect([waiting.error, waiter.error]).toMatchObject([{ code: 'closed' }, { code: 'closed' }]);
+    expect([campaign.error, waiter.settled]).toMatchObject([{ code: 'closed' }, false]);
     expect((await application.inject('/')).body).toBe('answers');
     told.length = 0;
     await world.clock.advance(2_500);
@@ -149,12 +148,41 @@ describe('the end of an application', () => {
       'leading ends',
       'the leadership is held: true',
       'deposed: resigned',
-      'the server closes, with 3 keys',
-      'onApplicationShutdown, with 3 keys',
+      'the server closes, with 4 keys',
+      'onApplicationShutdown, with 4 keys',
+      'a waiter gives up',
     ]);
+    expect(waiter.error).toMatchObject({ code: 'closed' });
     expect(closing).toEqual({ settled: true, value: undefined });
     expect(work.map(({ error }) => error)).toEqual([undefined, undefined]);
     await other.release();
+  });
+
+  it('grants locks until the server has closed, and cancels waits when the drain is over', async () => {
+    const application = await serve();
+    let closeServer = (): void => undefined;
+    // As an open request does.
+    vi.spyOn(application.getHttpAdapter(), 'close').mockReturnValueOnce(
+      new Promise((resolve) => (closeServer = () => resolve(undefined))),
+    );
+    const [own, other] = [application.get(Connections).client(), world.client()];
+    const [soon] = await Promise.all(['soon', 'never'].map((name) => other.locks.mutex(name).acquire()));
+    const closing = outcomeOf(application.close());
+    await world.clock.advance(100);
+    const take = (name: string) => outcomeOf(own.locks.mutex(name).run(() => Promise.resolve(name)));
+    const [granted, cancelled] = [take('soon'), take('never')];
+    await world.clock.advance(7_400);
+    await soon!.release();
+    await world.clock.advance(499);
+    expect([granted.value, cancelled.settled]).toEqual(['soon', false]);
+    await world.clock.advance(1);
+    expect(cancelled.error).toMatchObject({ code: 'closed' });
+    const [free, busy] = [take('free'), take('never')];
+    await world.clock.advance(2_000);
+    expect([free.value, busy.error, closing.settled]).toMatchObject(['free', { code: 'closed' }, false]);
+    closeServer();
+    await world.clock.advance(100);
+    expect(closing.settled).toBe(true);
   });
 
   it('P19 is bounded: work that does not end is cut off, and what it runs under goes before the TTL', async () => {

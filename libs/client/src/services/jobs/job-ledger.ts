@@ -65,7 +65,8 @@ export class JobLedger {
   private readonly unsaved = new Map<string, JobEntry>();
   private readonly store: JobStore;
   private readonly writer: RecordWriter;
-  private readonly createdAt: number;
+  /** When the timer of this instance began. */
+  private createdAt: number;
   private readonly subscriptions = new Subscription();
   /** The results of this instance, for when the record is out of reach. */
   private results: readonly JobEntry[] = [];
@@ -112,6 +113,7 @@ export class JobLedger {
 
   start(): void {
     const { source, isActive, onOccasion } = this.options;
+    this.createdAt = this.parts.context.clock.wall();
     const review = (): void => void this.review();
     // The review reports a missing permission.
     const error = (): void => undefined;
@@ -184,10 +186,18 @@ export class JobLedger {
     this.unsaved.set(id, run);
     return async (result) => {
       const durationMs = Math.round(context.clock.monotonic() - began);
+      // A failure during a shutdown says nothing about the releases, on any instance.
+      const releases = context.phase.current === 'stopping' ? [] : run.releases;
       const ended: JobEntry =
         typeof result === 'string'
           ? { ...run, durationMs, state: result }
-          : { ...run, durationMs, state: 'failed', error: access.configuration.errorKind(result.error) };
+          : {
+              ...run,
+              durationMs,
+              releases,
+              state: 'failed',
+              error: access.configuration.errorKind(result.error),
+            };
       busy.until = startedAt + durationMs;
       this.keep(ended);
       await this.review();

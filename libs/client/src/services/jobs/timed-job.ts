@@ -72,7 +72,7 @@ export class TimedJob implements ScheduledJob {
     const isEnabled = source.config !== undefined || source.own().schedule.isEnabled;
     this.ledger = parts.open({
       ...{ kind: 'once', source, graceMs: ttlMs / 2, catchUpMs, log },
-      isActive: () => isEnabled && !context.acquiring.aborted,
+      isActive: () => isEnabled && this.mayClaim,
       onOccasion: (occasion) => this.run(occasion),
       onSchedule: () => this.wait(),
     });
@@ -87,8 +87,19 @@ export class TimedJob implements ScheduledJob {
     });
     this.release = context.host.hold?.();
     context.open.add(this);
-    ledger.start();
-    if (source.config === undefined) this.wait();
+    if (context.phase.current === 'starting') context.phase.on('up', () => this.start());
+    else this.start();
+  }
+
+  private get mayClaim(): boolean {
+    const { phase, closing } = this.parts.context;
+    return phase.claimsJobs && !closing.aborted;
+  }
+
+  private start(): void {
+    if (this.stopping.signal.aborted) return;
+    this.ledger.start();
+    if (this.parts.source.config === undefined) this.wait();
   }
 
   async stop(): Promise<void> {
@@ -130,8 +141,8 @@ export class TimedJob implements ScheduledJob {
   }
 
   private run(occasion: Occasion): void {
-    const { context, name, work } = this.parts;
-    if (context.acquiring.aborted) return;
+    const { name, work } = this.parts;
+    if (!this.mayClaim) return;
     const running: Promise<unknown> = this.runner
       .run(occasion, async (run) => work(run))
       .catch((error: unknown) => this.log('error', `the job '${name}' has failed`, error))
