@@ -9,6 +9,7 @@ import { type Clock } from '../base/runtime.js';
 import { readTtl } from './adoption.js';
 import { LeaseTerm, type Stamp, stampOf } from './lease-term.js';
 import { LiveLease } from './live-lease.js';
+import { LostLeases } from './lost-leases.js';
 import { type Leases, type LeaseOptions, type LeaseInfo, defaultMarginMs, leaseTimes } from './leases.js';
 
 const keepAliveDelay = 'conclave_client_keepalive_delay_seconds';
@@ -30,13 +31,16 @@ function starvation(leaseId: LeaseId, ttlMs: number, delayMs: number): ClientWar
  */
 export class ClientLeases implements Leases {
   private readonly alive = new Set<LiveLease>();
+  private readonly lost: LostLeases;
 
   constructor(
     private readonly store: KvStore,
     private readonly names: KeyNamespace,
     private readonly clock: Clock,
     private readonly host: Host = nodeHost,
-  ) {}
+  ) {
+    this.lost = new LostLeases(store, clock);
+  }
 
   async grant(options: LeaseOptions & CallOptions = {}): Promise<LiveLease> {
     const { ttlMs, marginMs } = leaseTimes(options);
@@ -100,6 +104,11 @@ export class ClientLeases implements Leases {
     await this.store.leaseRevoke({ ID: id }, options);
   }
 
+  /** Only for a lease that no other process may renew. See {@link LostLeases}. */
+  revokeAfterLoss(lease: LiveLease, idle: () => Promise<void>): void {
+    lease.state$.subscribe({ complete: () => void this.lost.revoke(lease, idle) });
+  }
+
   async timeToLive(id: LeaseId, options: { readonly keys?: boolean } & CallOptions = {}): Promise<LeaseInfo> {
     const answer = await this.store.leaseTimeToLive({ ID: id, keys: options.keys ?? false }, options);
     return {
@@ -117,6 +126,7 @@ export class ClientLeases implements Leases {
 
   /** Revokes every lease that this object has granted. */
   async close(): Promise<void> {
+    this.lost.close();
     await Promise.all([...this.alive].map((lease) => lease.revoke()));
   }
 }

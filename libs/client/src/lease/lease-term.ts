@@ -56,6 +56,14 @@ export class LeaseTerm {
     return this.clock.monotonic() + this.remainingMs();
   }
 
+  /**
+   * The time that holders get to stop after a loss: the rest of the full TTL, and at least the margin, because a
+   * stalled process notices the loss late. It ignores the wall clock, which may have jumped.
+   */
+  graceMs(): number {
+    return Math.max(0, this.monotonicRemainingMs()) + this.marginMs;
+  }
+
   /** Why the term is over, or undefined while it is not. */
   over(): LossReason | undefined {
     if (this.monotonicRemainingMs() <= 0) return 'lease-expired-local';

@@ -79,6 +79,11 @@ export class LiveLease implements Lease {
     return this.isAlive() ? this.term.remainingMs() : 0;
   }
 
+  /** See {@link LeaseTerm.graceMs}. */
+  graceMs(): number {
+    return this.term.graceMs();
+  }
+
   isAlive(): boolean {
     if (this.loss !== undefined) return false;
     const reason = this.term.over();

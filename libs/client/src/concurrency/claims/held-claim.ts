@@ -64,6 +64,8 @@ export abstract class HeldClaim implements Held {
   private watchTimer: Timer | undefined;
   private ownKeyWatch: Subscription | undefined;
   private isUnwatched = false;
+  /** True until the application releases or resigns, also after a loss. */
+  private isInUse = true;
   private over: 'released' | LossReason | undefined;
   private releasing: Promise<void> | undefined;
 
@@ -78,6 +80,7 @@ export abstract class HeldClaim implements Held {
   ) {
     Object.defineProperty(this, 'signal', HeldClaim.lazySignal);
     this.validity$ = this.validity.asObservable();
+    claim.session.work.begin();
   }
 
   /** Starts to follow the session and the own key. Called once, after the lock was acquired. */
@@ -141,10 +144,11 @@ export abstract class HeldClaim implements Held {
   runWithin<T>(fn: () => T): T {
     const { keys, clusterId } = this.claim;
     const link = { type: this.kind.type, clusterId, owner: this.context, held: this };
-    return runHolding(
+    const result = runHolding(
       keys.map(({ name, prefix }) => ({ ...link, name, prefix })),
       fn,
     );
+    return this.claim.session.work.track(result);
   }
 
   get leaseId(): LeaseId {
@@ -231,8 +235,14 @@ export abstract class HeldClaim implements Held {
    * the local deadline. After that the key goes with its lease.
    */
   protected giveBack(): Promise<void> {
+    this.endUse();
     this.releasing ??= heldUntil(this.context.host, () => this.finish());
     return this.releasing;
+  }
+
+  protected endUse(): void {
+    if (this.isInUse) this.claim.session.work.end();
+    this.isInUse = false;
   }
 
   protected ended(_how: 'released' | LossReason): void {}

@@ -4,6 +4,7 @@ import { LeaseExpiredError } from '../../base/errors.js';
 import { type Holder, type Release } from '../../base/process-hold.js';
 import { type LeaseState } from '../../lease/lease.js';
 import { type LiveLease } from '../../lease/live-lease.js';
+import { SessionWork } from './session-work.js';
 import { type Session } from './session.js';
 
 /**
@@ -11,6 +12,7 @@ import { type Session } from './session.js';
  * retired session closes when none is left.
  */
 export class LiveSession implements Session {
+  readonly work = new SessionWork();
   private uses = 0;
   private isRetired = false;
   private release: Release | undefined;
@@ -61,13 +63,18 @@ export class LiveSession implements Session {
     this.uses -= 1;
     if (this.uses === 0) this.release?.();
     this.lease.unhold();
-    if (this.isRetired && this.uses === 0) void this.close();
+    if (this.isRetired) this.closeIfUnused();
   }
 
   /** Takes no new claims, and closes after the last one. */
   retire(): void {
     this.isRetired = true;
-    if (this.uses === 0) void this.close();
+    this.closeIfUnused();
+  }
+
+  private closeIfUnused(): void {
+    // A loss ends the claims but not their work. The pool waits for that before it revokes the lease.
+    if (this.uses === 0 && (!this.isShared || this.isAlive())) void this.close();
   }
 
   close(): Promise<void> {

@@ -8,6 +8,8 @@ import { LiveSession } from './live-session.js';
 /**
  * The shared sessions of a client, one per TTL and margin. A session is granted on first use, and replaced
  * when it is lost or retired. So a process has one lease, however many locks it takes.
+ *
+ * Only these sessions are revoked after a loss: `Leadership.record` rejects them, so no other process resumes one.
  */
 export class SessionPool {
   private readonly granted = new Map<string, LiveSession>();
@@ -45,6 +47,7 @@ export class SessionPool {
     try {
       const lease = await this.leases.grant({ ttl: ttlMs, margin: marginMs });
       const session = new LiveSession(lease, true, this.holder);
+      this.leases.revokeAfterLoss(lease, () => session.work.idle());
       if (this.isClosed) await session.close();
       else this.granted.set(name, this.log.opened(session));
       return session;

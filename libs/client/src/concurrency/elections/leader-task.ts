@@ -78,6 +78,8 @@ export class LeaderTask {
     }
     const how = await leadership.done;
     if (how === 'resigned') return this.settledBeforeNext(outcome);
+    // The lost session is revoked only when its leaderships have resigned and their functions have settled.
+    void leadership.resign();
     return this.lost(how, outcome);
   }
 

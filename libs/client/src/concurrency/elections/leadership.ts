@@ -46,7 +46,7 @@ export interface Leadership extends Held {
    * lost.
    */
   proclaim(value: Value, options?: CallOptions): Promise<void>;
-  /** Makes `resign` wait until this work has settled, within its limits. */
+  /** Makes `resign` wait until this work has settled, within its limits. After a loss, it delays revoking the lease. */
   waitUntil(work: Promise<unknown>): void;
   /**
    * Lets the work finish, then hands the leadership to the next candidate. The work may take as long as

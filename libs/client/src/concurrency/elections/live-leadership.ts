@@ -59,6 +59,7 @@ export class LiveLeadership extends HeldClaim implements Leadership {
       () => this.work.delete(settled),
     );
     this.work.add(settled);
+    void this.claim.session.work.track(settled);
   }
 
   /** Adds a step to a resignation. It follows the work of {@link waitUntil} within the same drain, while the key is held. */
@@ -68,6 +69,7 @@ export class LiveLeadership extends HeldClaim implements Leadership {
 
   async resign(options: ResignOptions = {}): Promise<void> {
     const drainMs = durationMs(options.drain ?? '5s', 'drain');
+    this.endUse();
     this.resigning ??= heldUntil(this.context.host, () => this.drainAndGo(drainMs, options.to));
     return this.resigning;
   }
