@@ -43,6 +43,9 @@ export class RoleListener {
   /** Reports a leadership. Called for each one, in order. */
   follow(leadership: Leadership): void {
     this.told = this.told.then(() => this.lead(leadership));
+    // A lost lease must not be revoked before `@OnDeposed` has settled. Any earlier, this would block a resignation.
+    const { told } = this;
+    void leadership.done.then(() => leadership.waitUntil(told));
   }
 
   /** Resolves when all calls have settled. */
