@@ -8,7 +8,8 @@ import {
 import { etcdserverpb, mvccpb } from '@conclave/protocol';
 import { oldKeyPrefix } from '../workers/migration.js';
 
-const { LeaseGrantResponse, LeaseKeepAliveResponse, TxnRequest, TxnResponse } = etcdserverpb;
+const { LeaseGrantResponse, LeaseKeepAliveResponse, LeaseRevokeRequest, TxnRequest, TxnResponse } =
+  etcdserverpb;
 
 /** The client subtracts at least this from a TTL. */
 const marginSeconds = 1n;
@@ -206,4 +207,32 @@ function hasPut({ success }: etcdserverpb.TxnRequest): boolean {
   return success.some(({ request }) =>
     request?.$case === 'request_txn' ? hasPut(request.value) : request?.$case === 'request_put',
   );
+}
+
+/** Planted bug: as soon as a member responds, the client revokes each lease whose TTL has passed. */
+export function revokeWithoutWaiting(transports: TransportFactory, clock: Clock): TransportFactory {
+  const expiries = new Map<bigint, number>();
+  const renewed = ({ ID, TTL }: etcdserverpb.LeaseKeepAliveResponse): void => {
+    if (TTL > 0n) expiries.set(ID, clock.monotonic() + Number(TTL) * 1_000);
+  };
+  return wrap(transports, (inner) => ({
+    unary: async (path, request, options) => {
+      const response = await inner.unary(path, request, options);
+      for (const [ID, expiry] of expiries) {
+        if (expiry > clock.monotonic()) continue;
+        expiries.delete(ID);
+        const revocation = LeaseRevokeRequest.encode({ ID }).finish();
+        inner.unary('/etcdserverpb.Lease/LeaseRevoke', revocation, options).catch(() => undefined);
+      }
+      return response;
+    },
+    stream: (path, options, observer) =>
+      inner.stream(path, options, {
+        message: (bytes) => {
+          if (path.endsWith('/LeaseKeepAlive')) renewed(LeaseKeepAliveResponse.decode(bytes));
+          observer.message(bytes);
+        },
+        end: (error) => observer.end(error),
+      }),
+  }));
 }

@@ -5,9 +5,10 @@ import {
   leasesCounted,
   oneQueueCombined,
   ownKeyNotReadAgain,
+  revokeWithoutWaiting,
 } from './client-transports.js';
 import { ForgivingDisk, UnsyncedDisk } from './disk-wrappers.js';
-import { busyQueue, locksProfile, slowWays } from '../workers/worker-profile.js';
+import { busyQueue, locksProfile, outagesProfile, slowWays } from '../workers/worker-profile.js';
 import { jobBugs } from './job-bugs.js';
 import { type PlantedBug } from './planted-bug.js';
 import { compactionForgotten, markAhead, markBehind, revisionOfSurvivors } from './store-restarts.js';
@@ -112,6 +113,14 @@ export const plantedBugs: readonly PlantedBug[] = [
     profile: locksProfile,
     violates: 'M2',
     transports: (transports) => oneQueueCombined(transports),
+  },
+  {
+    name: 'revoke-without-waiting',
+    story: 'a client revokes a lost lease when its TTL has passed, although work under its locks still runs',
+    members: 3,
+    profile: outagesProfile,
+    violates: 'M6',
+    transports: (transports, clock) => revokeWithoutWaiting(transports, clock),
   },
   ...jobBugs,
 ];

@@ -8,7 +8,7 @@ import {
   type UnaryOptions,
 } from '@conclave/client';
 import { type Guest } from '@conclave/grpc';
-import { GrpcStatus, joined } from '@conclave/protocol';
+import { etcdserverpb, GrpcStatus, joined } from '@conclave/protocol';
 import { administrator, requestContext } from '../clients/connection.js';
 import { type Invocation, type Outcome, type Request } from '../clients/invocation.js';
 import { isTurnedAway, isUnknown } from '../checks/oracle.js';
@@ -19,6 +19,7 @@ import { refused, statusOf } from './transport-errors.js';
 import { type ProcessParts } from './worker-process.js';
 
 const grantPath = '/etcdserverpb.Lease/LeaseGrant';
+const revokePath = '/etcdserverpb.Lease/LeaseRevoke';
 
 /** A call whose caller still waits. */
 interface Waiting {
@@ -89,6 +90,7 @@ export class MemberTransport implements Transport, Guest {
     return new Promise((resolve, reject) => {
       const { schedule, oracle, clock, leases } = this.parts;
       const request = sdkRequest(path, bytes, (ttl) => leases.name(ttl));
+      if (path === revokePath) this.checkRevocation(bytes);
       const invocation = oracle.invoke(request, administrator, schedule.now, 0);
       const finish = (): boolean => {
         timer.cancel();
@@ -114,6 +116,15 @@ export class MemberTransport implements Transport, Guest {
         resolve(outcome.response);
       });
     });
+  }
+
+  private checkRevocation(bytes: Uint8Array): void {
+    try {
+      this.parts.leases.revocations.revoking(etcdserverpb.LeaseRevokeRequest.decode(bytes).ID);
+    } catch (violation) {
+      // The client would treat a thrown violation as a failed call.
+      this.parts.schedule.fail(violation);
+    }
   }
 
   stream(path: string, { metadata }: StreamOptions, observer: TransportObserver): TransportStream {

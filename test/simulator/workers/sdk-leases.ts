@@ -1,6 +1,7 @@
 import { etcdserverpb } from '@conclave/protocol';
 import { type CommittedLog } from '../checks/committed-log.js';
 import { type LeaseCheck } from '../checks/lease-check.js';
+import { RevocationCheck } from '../checks/revocation-check.js';
 import { type LeaseBook } from '../clients/lease-client.js';
 import { Violation } from '../world/violation.js';
 
@@ -18,13 +19,16 @@ const firstId = 0x7000_0000_0000n;
 
 /** The leases of production clients. E1, E4 and E6 are checked for them like for all others. */
 export class SdkLeases {
+  readonly revocations: RevocationCheck;
   private count = 0n;
 
   constructor(
     private readonly book: LeaseBook,
     private readonly check: LeaseCheck,
     private readonly log: CommittedLog,
-  ) {}
+  ) {
+    this.revocations = new RevocationCheck(log);
+  }
 
   /** Returns the id of the next lease, which the server would choose otherwise. */
   name(ttlSeconds: bigint): bigint {

@@ -22,6 +22,8 @@ export interface WorkerProfile {
   readonly hasBursts?: boolean;
   /** The mean time between two orderly stops of a member. */
   readonly drainEveryMs?: number;
+  /** The mean time between two outages of all members. With it, work also outlasts the loss of its lock. */
+  readonly outageEveryMs?: number;
   /** When set, the workers are in the middle of a scope migration. */
   readonly deployment?: Deployment;
 }
@@ -70,6 +72,13 @@ export const locksProfile: Partial<Profile> = {
     troubleEveryMs: 4_000,
     drainEveryMs: 1_000,
   },
+};
+
+/** Outages that outlast the TTL, so that the store returns with leases that their holders have lost. */
+export const outagesProfile: Partial<Profile> = {
+  ...locksProfile,
+  lastsMs: 20_000,
+  workers: { ...busyQueue, workers: 3, ttl: 3_000, holdMs: 800, troubleEveryMs: 6_000, outageEveryMs: 5_000 },
 };
 
 /** Most worlds have no workers, because production clients take as much time as the members. */

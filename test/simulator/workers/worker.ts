@@ -18,6 +18,11 @@ export interface WorkShare {
   readonly callers: OverlappingCallers;
 }
 
+/** The SDK's default margin is at least this. */
+const marginMs = 500;
+
+type WorkingHolder = Holder & { letGo(): void };
+
 type TurnKind = 'lock' | 'election' | 'names' | 'semaphore' | 'burst';
 
 /**
@@ -123,7 +128,7 @@ export class Worker {
         this.share.lock.accepted(holder, Number(revision));
       }
     } finally {
-      holder.letGo();
+      await this.endWork(process, draw, holder, (work) => void handle.runWithin(() => work));
       await handle.release();
     }
   }
@@ -140,9 +145,23 @@ export class Worker {
         await leadership.proclaim(`${this.name}/${this.turns}/${proclamation}`);
       }
     } finally {
-      holder.letGo();
+      await this.endWork(process, draw, holder, (work) => leadership.waitUntil(work));
       await leadership.resign();
     }
+  }
+
+  /** In a world with outages, work outlasts a loss: before the release, or in the background after it. */
+  private async endWork(
+    process: WorkerProcess,
+    draw: Draw,
+    holder: WorkingHolder,
+    detach: (work: Promise<void>) => void,
+  ): Promise<void> {
+    const { outageEveryMs, ttl } = this.share.profile;
+    if (outageEveryMs === undefined || holder.believes()) return holder.letGo();
+    const work = process.pause(draw.below(2 * ttl)).then(() => holder.letGo());
+    if (draw.chance(0.5)) detach(work);
+    else await work;
   }
 
   private callerTurn(process: WorkerProcess, draw: Draw): CallerTurn {
@@ -169,11 +188,23 @@ export class Worker {
    * From now on the client believes that it holds the lock, until its deadline, until it learns of a loss, or
    * until it lets go.
    */
-  private holds(process: WorkerProcess, held: Held, check: HolderCheck): Holder & { letGo(): void } {
+  private holds(process: WorkerProcess, held: Held, check: HolderCheck): WorkingHolder {
     let validity: Validity | undefined;
     let isOver = false;
-    held.validity$.subscribe((next) => (validity = next));
+    let deadline = 0;
+    held.validity$.subscribe((next) => {
+      validity = next;
+      if (next.kind !== 'lost') deadline = next.deadline;
+    });
     const { name } = this;
+    this.parts.leases.revocations.used(held.leaseId, {
+      who: name,
+      isWorking: () => !isOver,
+      ttlLeftMs: () =>
+        validity?.kind === 'lost' && validity.reason !== 'key-deleted'
+          ? deadline + marginMs - process.clock.monotonic()
+          : undefined,
+    });
     const holder = {
       who: name,
       token: Number(held.token),

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { reportOf } from '../report.js';
 import { runSeed, type RunResult } from '../run.js';
 import { type WorkerCounts } from './workforce.js';
-import { locksProfile, slowWays } from './worker-profile.js';
+import { locksProfile, outagesProfile, slowWays } from './worker-profile.js';
 
 const firstSeed = Number(process.env.CONCLAVE_SEED ?? 30_001);
 const profile = { workers: { ...slowWays, thinkMs: 100, holdMs: 200, troubleEveryMs: 1_000 } };
@@ -67,6 +67,17 @@ describe('locks and elections of the production client in the simulator', () => 
         totals[kind] += result.workers[kind] ?? 0;
     }
     for (const [kind, total] of Object.entries(totals)) expect(total, kind).toBeGreaterThan(0);
+  }, 900_000);
+
+  it('keep them while they revoke the leases that they lost in an outage', async () => {
+    let revoked = 0;
+    const seeds = process.env.CONCLAVE_FULL === '1' ? 200 : 6;
+    for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
+      const result = await runSeed(seed, { members: 3, profile: outagesProfile });
+      if (result.violation !== undefined) expect.fail(reportOf(result));
+      revoked += result.workers.lostLeasesRevoked ?? 0;
+    }
+    expect(revoked).toBeGreaterThan(0);
   }, 900_000);
 
   it('do the same for the same seed', async () => {

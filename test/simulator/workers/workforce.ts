@@ -6,6 +6,7 @@ import { MemberDrains } from './member-drains.js';
 import { completeQueue } from './migration.js';
 import { Observer } from './observer.js';
 import { OverlappingCallers } from './overlapping-callers.js';
+import { StoreOutages } from './store-outages.js';
 import { guardedKey, Worker } from './worker.js';
 import { type WorkerMachine, type WorkerParts } from './worker-process.js';
 import { machineOf, WorkerTrouble } from './worker-trouble.js';
@@ -24,6 +25,8 @@ export interface WorkerCounts extends PathCounts {
   /** Set when the profile drains members. */
   memberDrains?: number;
   clientMoves?: number;
+  /** Set when the profile has outages. */
+  lostLeasesRevoked?: number;
   /** The number of leaders and proclamations that the observer has seen. */
   leadersSeen: number;
 }
@@ -55,6 +58,7 @@ export class Workforce {
   private readonly observerMachine: WorkerMachine;
   private readonly trouble: WorkerTrouble;
   private readonly drains: MemberDrains;
+  private readonly outages: StoreOutages;
 
   constructor(private readonly parts: WorkforceParts) {
     const { log, profile } = parts;
@@ -74,6 +78,7 @@ export class Workforce {
     this.observerMachine = machineOf(parts, 50);
     this.observer = new Observer(parts, this.observerMachine, new ObserverCheck(log));
     this.trouble = new WorkerTrouble(parts, this.workers);
+    this.outages = new StoreOutages(parts);
     this.drains = new MemberDrains(parts, () =>
       this.workers.flatMap(({ process }) => [...(process?.transports ?? [])]),
     );
@@ -84,6 +89,7 @@ export class Workforce {
     this.observer.start();
     this.trouble.start();
     this.drains.start();
+    this.outages.start();
   }
 
   broken(member: Member): void {
@@ -110,10 +116,12 @@ export class Workforce {
     const holderTurns = this.lock.turns + this.election.turns;
     const further = this.parts.profile.callers === undefined ? {} : this.callers.counts;
     const drains = this.parts.profile.drainEveryMs === undefined ? {} : this.drains.counts;
+    const lostLeasesRevoked = this.parts.leases.revocations.revokedAfterLoss.size;
     return {
       ...this.parts.counts,
       ...further,
       ...drains,
+      ...(this.parts.profile.outageEveryMs === undefined ? {} : { lostLeasesRevoked }),
       holderTurns,
       leadersSeen: this.observer.check.seen,
     };
@@ -124,6 +132,7 @@ export class Workforce {
     this.observerMachine.path.isCalm = true;
     this.trouble.stop();
     this.drains.stop();
+    this.outages.stop();
     for (const worker of this.workers) worker.finish();
   }
 }
