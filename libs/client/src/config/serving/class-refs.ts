@@ -104,9 +104,9 @@ export class ClassRefs {
     name: string,
     definition: ConfigClassDefinition<C>,
     source: RefSource,
-    start: { readonly value: C; readonly revision: bigint },
+    start: { readonly value: C; readonly view: DocumentView },
   ): LiveConfigRef<C> {
-    const ref = new LiveConfigRef(definition, this.surroundings(), source, start.value, start.revision);
+    const ref = new LiveConfigRef(definition, this.surroundings(), source, start.value, start.view);
     const refs = this.adopting.get(name) ?? new Set<AnyRef>();
     this.adopting.set(name, refs.add(ref as unknown as AnyRef));
     return ref;
@@ -171,7 +171,7 @@ export class ClassRefs {
       throw new ConfigInvalidError(shownName(reader.settings, name), view.revision, first.violations);
     running.started(name, definition);
     const source = { freshness: () => freshness(reader.freshness(name)), judge, effective };
-    return this.register(name, definition, source, { value: first.value, revision: view.revision });
+    return this.register(name, definition, source, { value: first.value, view });
   }
 
   /** The other namespaces of the rejected release return to the cache too, and so do their startup values. */
@@ -212,10 +212,7 @@ export class ClassRefs {
       judge: () => undefined,
       effective: (same) => same,
     };
-    return this.register(`keys:${prefix}`, definition, refSource, {
-      value: result.value,
-      revision: view.revision,
-    });
+    return this.register(`keys:${prefix}`, definition, refSource, { value: result.value, view });
   }
 
   private plainSource(prefix: string): PlainClassSource {

@@ -6,6 +6,7 @@ import { type BatchCause } from '../../watch/revision-batch.js';
 import { environmentPaths, evaluateEffective, frozenValue, type ValueFallbacks } from './class-values.js';
 import { type ConfigClassDefinition } from '../model/config-class.js';
 import { type ConfigFreshness, type DocumentView } from '../model/document-view.js';
+import { type ClassInputs } from './shared-value.js';
 
 export interface ConfigChange<C> {
   readonly previous: Readonly<C>;
@@ -59,7 +60,7 @@ export class LiveConfigRef<C extends object> implements ConfigRef<C> {
     private readonly surroundings: ValueFallbacks & Holder,
     private readonly source: RefSource,
     value: C,
-    private at: Revision,
+    private view: DocumentView,
   ) {
     this.current = frozenValue(value);
     this.changes$ = heldWhileSubscribed(surroundings, this.changes.asObservable());
@@ -70,7 +71,12 @@ export class LiveConfigRef<C extends object> implements ConfigRef<C> {
   }
 
   get revision(): Revision {
-    return this.at;
+    return this.view.revision;
+  }
+
+  get inputs(): ClassInputs<C> {
+    const { definition, view, surroundings } = this;
+    return { definition, view, effective: this.source.effective(view), fallbacks: surroundings };
   }
 
   get freshness(): ConfigFreshness {
@@ -102,7 +108,7 @@ export class LiveConfigRef<C extends object> implements ConfigRef<C> {
     const previous = this.current;
     const current = frozenValue(result.value);
     const changedKeys = keysThatDiffer(previous, current);
-    this.at = view.revision;
+    this.view = view;
     if (changedKeys.length === 0) return undefined;
     this.current = current;
     const change: ConfigChange<C> = { previous, current, changedKeys, revision: view.revision, cause };

@@ -175,15 +175,15 @@ function isGray(view: DocumentView): boolean {
   return documentsOf(inputsOf(view)).some(({ release }) => release.gray !== undefined);
 }
 
-function pathsOf(views: readonly (DocumentView | undefined)[]): readonly string[] {
+export function pathsOf(views: readonly (DocumentView | undefined)[]): readonly string[] {
   return [...new Set(views.flatMap((view) => [...(view?.values.keys() ?? [])]))];
 }
 
-function differs(path: string, a: DocumentView | undefined, b: DocumentView): boolean {
+export function differs(path: string, a: DocumentView | undefined, b: DocumentView): boolean {
   return !sameValue(a?.values.get(path) ?? null, b.values.get(path) ?? null);
 }
 
-function withValuesOf(sources: ReadonlyMap<string, DocumentView>, view: DocumentView): DocumentView {
+export function withValuesOf(sources: ReadonlyMap<string, DocumentView>, view: DocumentView): DocumentView {
   if (sources.size === 0) return view;
   const [values, origins] = [new Map(view.values), new Map(view.origins)];
   for (const [path, source] of sources) {
