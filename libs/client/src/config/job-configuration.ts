@@ -3,6 +3,7 @@ import { merge, type Observable } from 'rxjs';
 import { type Revision } from '../base/entry.js';
 import { InvalidArgumentError } from '../base/errors.js';
 import { type ConfigSettings } from './model/config-options.js';
+import { type DocumentView } from './model/document-view.js';
 import { type KnownSecrets } from './model/known-secrets.js';
 import { errorKind } from './model/redaction.js';
 import { documentsOf, inputsOf } from './receiving/effective-document.js';
@@ -10,6 +11,7 @@ import { type RolloutPresence } from './reporting/health-checks.js';
 import { type LiveConfigRef } from './serving/config-ref.js';
 import { type JobOutcomes } from './serving/job-outcomes.js';
 import { type Outcomes } from './serving/outcomes.js';
+import { sharedValue } from './serving/shared-value.js';
 
 interface Parts {
   readonly settings: ConfigSettings | undefined;
@@ -25,6 +27,11 @@ interface Origin {
   readonly revision: Revision;
   readonly isGray: boolean;
   readonly rows: ReadonlyMap<string, Revision> | undefined;
+}
+
+interface SharedValues<C> {
+  readonly value: C | undefined;
+  readonly withoutModuleValues: C | undefined;
 }
 
 /** The configuration as scheduled jobs see it. It implements `JobConfiguration` of `services/jobs`. */
@@ -64,7 +71,7 @@ export class ConfigForJobs {
   follow<C>(
     given: { readonly value: C },
     rule: (value: C) => string | undefined,
-  ): { readonly changes$: Observable<unknown>; origin(): Origin; stop(): void } {
+  ): { readonly changes$: Observable<unknown>; origin(): Origin; shared(): SharedValues<C>; stop(): void } {
     if (!('addRule' in given))
       throw new InvalidArgumentError('config: must be the result of `await client.config.ref(…)`');
     const ref = given as unknown as LiveConfigRef<C & object>;
@@ -72,6 +79,7 @@ export class ConfigForJobs {
       // A promotion changes the origin of a canary's value, but not the value.
       changes$: merge(this.parts.deliveries$, ref.unheldChanges$),
       origin: () => this.originOf(ref),
+      shared: sharedValuesOf(ref, (value) => rule(value) === undefined),
       stop: ref.addRule(rule),
     };
   }
@@ -90,4 +98,21 @@ export class ConfigForJobs {
       rows: new Map([[keyOf(name), 0n], ...rows]),
     };
   }
+}
+
+/** Evaluates once per view, because every claim reads the result. */
+function sharedValuesOf<C extends object>(
+  ref: LiveConfigRef<C>,
+  isValid: (value: C) => boolean,
+): () => SharedValues<C> {
+  const cache = new WeakMap<DocumentView, SharedValues<C>>();
+  return () => {
+    const { inputs } = ref;
+    const values = cache.get(inputs.view) ?? {
+      value: sharedValue(inputs, isValid, 'shared'),
+      withoutModuleValues: sharedValue(inputs, isValid, 'local'),
+    };
+    cache.set(inputs.view, values);
+    return values;
+  };
 }

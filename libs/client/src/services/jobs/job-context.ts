@@ -14,10 +14,12 @@ export interface ValueOrigin {
 }
 
 /** A config class that provides a schedule. */
-export interface FollowedClass {
+export interface FollowedClass<C = unknown> {
   /** Emits when the value or its origin may have changed. */
   readonly changes$: Observable<unknown>;
   origin(): ValueOrigin;
+  /** The value without this instance's local values. Undefined when those hide an invalid release. */
+  shared(): { readonly value: C | undefined; readonly withoutModuleValues: C | undefined };
   /** Removes the rule. */
   stop(): void;
 }
@@ -33,7 +35,7 @@ export interface JobConfiguration {
   /** The name and code of an error, without secrets. */
   errorKind(error: unknown): string;
   /** @param rule returns why a value is invalid, which rejects its release. */
-  follow<C>(ref: { readonly value: C }, rule: (value: C) => string | undefined): FollowedClass;
+  follow<C>(ref: { readonly value: C }, rule: (value: C) => string | undefined): FollowedClass<C>;
   /** Call this when a run begins. The result takes that run after it has ended, and the job's recent ones. */
   beginRun(job: string): (run: JobEntry, recent: readonly JobEntry[]) => void;
   /** Takes the runs of all instances. Returns true while the job counts against a release on this one. */

@@ -14,7 +14,7 @@ import { JobStore } from './job-store.js';
 import { type DraftContext } from './record-draft.js';
 import { RecordWriter } from './record-writer.js';
 import { type RunLease } from './run-lease.js';
-import { type ScheduleSource } from './schedule-source.js';
+import { type ScheduleSource, withLocalValues } from './schedule-source.js';
 import { isSameSchedule, type Timetable } from './timetable.js';
 
 /** Why a run begins. */
@@ -107,16 +107,21 @@ export class JobLedger {
 
   /** The schedule by which this instance ticks. */
   get times(): Timetable {
-    return this.followed ?? this.options.source.own();
+    const { source } = this.options;
+    return this.followed ?? this.writer.timesOf(withLocalValues(source.own().schedule, source));
+  }
+
+  private isActive(): boolean {
+    return this.options.isActive() && this.options.source.local?.().isEnabled !== false;
   }
 
   start(): void {
-    const { source, isActive, onOccasion } = this.options;
+    const { source, onOccasion } = this.options;
     const review = (): void => void this.review();
     // The review reports a missing permission.
     const error = (): void => undefined;
     const requested = (request: JobRequest): void => {
-      if (isActive()) onOccasion({ ...request, trigger: 'request' });
+      if (this.isActive()) onOccasion({ ...request, trigger: 'request' });
     };
     this.subscriptions.add(this.parts.access.configuration.add(this.parts.location.name));
     this.subscriptions.add(this.store.requests$().subscribe({ next: requested, error }));
@@ -124,7 +129,7 @@ export class JobLedger {
     if (source.config !== undefined) {
       const next = (record: JobRecord): void => this.onRecord(record, []);
       this.subscriptions.add(this.store.records$().subscribe({ next, error }));
-      this.subscriptions.add(source.config.changes$.subscribe(() => this.isOutdated() && review()));
+      this.subscriptions.add(source.config.changes$.subscribe(() => this.onConfigChange()));
       this.subscriptions.add(() => source.config?.stop());
     }
     review();
@@ -222,12 +227,12 @@ export class JobLedger {
 
   private async reviewNow(): Promise<void> {
     const { clock } = this.parts.context;
-    const { isActive, graceMs, kind } = this.options;
-    if (this.unsaved.size === 0 && (this.subscriptions.closed || !isActive())) return this.idle();
+    const { graceMs, kind } = this.options;
+    if (this.unsaved.size === 0 && (this.subscriptions.closed || !this.isActive())) return this.idle();
     this.pausedUntil = Math.min(this.pausedUntil, clock.wall());
     // The claim of an earlier SDK is the only sign that it has run a time.
     const recent = kind === 'once' ? this.times.latest(clock.wall() - graceMs, graceMs) : undefined;
-    if ((await this.writer.write(recent)) === 'none') this.warnOfCanary();
+    if ((await this.writer.write(recent)) === 'none') this.warnOfNoSchedule();
     await this.catchUp();
     this.retryRequest();
   }
@@ -236,7 +241,7 @@ export class JobLedger {
     const { unclaimed, options } = this;
     if (unclaimed === undefined || this.unsaved.has(unclaimed.id ?? '')) return;
     this.unclaimed = undefined;
-    if (options.isActive() && !this.subscriptions.closed) options.onOccasion(unclaimed);
+    if (this.isActive() && !this.subscriptions.closed) options.onOccasion(unclaimed);
   }
 
   private async idle(): Promise<void> {
@@ -248,7 +253,7 @@ export class JobLedger {
   }
 
   private async catchUp(): Promise<void> {
-    const { catchUpMs, isActive, onOccasion } = this.options;
+    const { catchUpMs, onOccasion } = this.options;
     // During a migration, instances in the former scope run times that this record does not show.
     if (catchUpMs === undefined || this.record === undefined || this.parts.location.former !== undefined)
       return;
@@ -258,15 +263,17 @@ export class JobLedger {
     const isMissed =
       at > this.record.through ? at < this.createdAt : entryAt(this.record, at)?.state === 'missed';
     if (!isMissed) return;
-    if ((await this.writer.canCatchUp(at)) && isActive() && !this.subscriptions.closed)
+    if ((await this.writer.canCatchUp(at)) && this.isActive() && !this.subscriptions.closed)
       onOccasion({ at, trigger: 'catch-up' });
   }
 
   private onRecord(record: JobRecord, missed: readonly JobEntry[]): void {
     const { context, access, location } = this.parts;
+    const isRescheduled = !isSameSchedule(record.schedule, this.record?.schedule);
     this.record = record;
     for (const gap of missed) this.logMiss(gap);
     this.follow(record);
+    if (isRescheduled && this.isOutdated()) void this.review();
     this.isBlamed = access.configuration.observe(location.name, record.entries);
     const isWaiting =
       this.isBlamed ||
@@ -280,16 +287,27 @@ export class JobLedger {
     this.reviewIn(delayMs + jitterMs * (0.1 + 0.9 * context.random()));
   }
 
-  private follow({ schedule }: JobRecord): void {
-    const { source, onSchedule } = this.options;
-    if (source.config === undefined || isSameSchedule(schedule, this.followed?.schedule)) return;
-    this.followed = this.writer.timesOf(schedule);
-    if (!this.subscriptions.closed) onSchedule?.(this.followed);
+  private onConfigChange(): void {
+    if (this.record !== undefined) this.follow(this.record);
     if (this.isOutdated()) void this.review();
   }
 
+  private follow(record: JobRecord): void {
+    const { source, onSchedule } = this.options;
+    const schedule = withLocalValues(record.schedule, source);
+    if (source.config === undefined || isSameSchedule(schedule, this.followed?.schedule)) return;
+    this.followed = this.writer.timesOf(schedule);
+    if (!this.subscriptions.closed) onSchedule?.(this.followed);
+    if (schedule.isEnabled && !isSameSchedule(schedule, record.schedule))
+      this.warnOnce(
+        'local',
+        'has a local schedule, which only this instance follows; release the value to change it for all instances',
+      );
+  }
+
   private isOutdated(): boolean {
-    return !isSameSchedule(this.options.source.own().schedule, this.followed?.schedule);
+    const { source } = this.options;
+    return source.config !== undefined && !isSameSchedule(source.own().schedule, this.record?.schedule);
   }
 
   private reviewIn(delayMs: number): void {
@@ -342,11 +360,12 @@ export class JobLedger {
     );
   }
 
-  private warnOfCanary(): void {
-    this.warnOnce(
-      'canary',
-      'has no stored schedule, and a canary may not set it; finish the rollout or trial',
-    );
+  private warnOfNoSchedule(): void {
+    const reason =
+      this.options.source.config?.shared().value === undefined
+        ? 'the released one is invalid without local values; correct the release'
+        : 'a canary may not set it; finish the rollout or trial';
+    this.warnOnce(reason, `has no stored schedule, and ${reason}`);
     this.reviewIn(pollMs);
   }
 

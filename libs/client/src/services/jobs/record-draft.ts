@@ -67,9 +67,14 @@ export class RecordDraft {
     return dueMs > through || !this.times.has(dueMs) || (dueMs <= since && this.hasAllEntries);
   }
 
-  /** True for a time of the stored schedule that has come since it was stored, or that the former one had too. */
-  isDue(dueMs: number): boolean {
-    return this.times.has(dueMs) && (dueMs > this.record.since || entryAt(this.record, dueMs) !== undefined);
+  /**
+   * True for a time of the stored schedule that has come since it was stored, or that the former one had too.
+   *
+   * @param local the fields that this instance overrides.
+   */
+  isDue(dueMs: number, local: Partial<JobSchedule> = {}): boolean {
+    const times = this.context.timesOf({ ...this.record.schedule, ...local });
+    return times.has(dueMs) && (dueMs > this.record.since || entryAt(this.record, dueMs) !== undefined);
   }
 
   canCatchUp(dueMs: number): boolean {

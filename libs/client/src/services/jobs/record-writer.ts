@@ -10,7 +10,7 @@ import { isSameRun } from './entries.js';
 import { isCurrent, type JobStore, type StoredJob, type Subject } from './job-store.js';
 import { type DraftContext, RecordDraft, type RecordSettings } from './record-draft.js';
 import { type RunLease } from './run-lease.js';
-import { type ScheduleSource, supersedes } from './schedule-source.js';
+import { maySetSchedule, type ScheduleSource, supersedes, withLocalValues } from './schedule-source.js';
 import { isSameSchedule, Timetable } from './timetable.js';
 
 export interface WriterParts {
@@ -28,7 +28,7 @@ export interface WriterParts {
   readonly onRecord: (record: JobRecord, missed: readonly JobEntry[]) => void;
 }
 
-/** `none`: there is no record, and a canary may not create one with its schedule. */
+/** `none`: there is no record, and this instance may not create one with its schedule. */
 export type WriteResult = 'claimed' | 'not-claimed' | 'none';
 
 interface Attempt {
@@ -125,7 +125,7 @@ export class RecordWriter {
     if (run !== undefined && attempt.isUncertain === true && hasClaim(stored, run)) return 'claimed';
     // Most instances come too late, and this spares them the work below.
     if (run !== undefined && run.trigger === undefined && typeof claim === 'object') return 'not-claimed';
-    if (record === undefined && stored.isWritable && source.config?.origin().isGray === true) return 'none';
+    if (record === undefined && stored.isWritable && !maySetSchedule(source.config)) return 'none';
     const own = source.own().schedule;
     const unsaved = [...this.parts.unsaved.values()];
     const edit = await this.edited(stored, attempt, unsaved);
@@ -177,6 +177,8 @@ export class RecordWriter {
     const { source, store } = this.parts;
     if (source.config === undefined || !supersedes(source.config, record, this.offered === undefined))
       return undefined;
+    // Earlier SDKs stored local values. If the whole fleet has this one, the record is correct.
+    if (isSameSchedule(withLocalValues(source.own().schedule, source), record.schedule)) return undefined;
     const conditions = isCurrent(source.config.origin().rows ?? new Map());
     return (await store.commit(conditions, [])) ? conditions : undefined;
   }
@@ -185,7 +187,8 @@ export class RecordWriter {
     if (run.trigger === 'request') return stored.request?.id === run.id;
     if (stored.claim === 'foreign') return false;
     if (run.trigger === 'catch-up') return draft.canCatchUp(run.at);
-    return draft.isFree(run.at) && (this.parts.source.config === undefined || draft.isDue(run.at));
+    const { source } = this.parts;
+    return draft.isFree(run.at) && (source.config === undefined || draft.isDue(run.at, source.local?.()));
   }
 
   private async commit(

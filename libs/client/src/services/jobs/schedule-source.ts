@@ -17,7 +17,10 @@ export interface CronSchedule {
 /** The schedule that this instance has for a job. */
 export interface ScheduleSource {
   readonly parser: CronParser;
+  /** The schedule that this instance would store. */
   own(): Timetable;
+  /** The fields that local values change. They apply to this instance only. */
+  local?(): Partial<JobSchedule>;
   /** Present for a schedule from configuration. All instances then follow the stored one. */
   readonly config?: FollowedClass;
 }
@@ -70,22 +73,51 @@ export function configuredSource<C>(
     }
   };
   throwIfInvalid(rule(from.config.value));
-  return {
-    parser,
-    own: () => Timetable.of(scheduleOf(from.schedule(from.config.value)), parser),
-    config: configuration.follow(from.config, rule),
-  };
+  const config = configuration.follow(from.config, rule);
+  const scheduleFor = (value: C): JobSchedule => scheduleOf(from.schedule(value));
+  const compute = (): SplitSchedule => splitSchedule(scheduleFor(from.config.value), config, scheduleFor);
+  return { parser, config, own: () => Timetable.of(compute().shared, parser), local: () => compute().local };
+}
+
+interface SplitSchedule {
+  readonly shared: JobSchedule;
+  readonly local: Partial<JobSchedule>;
+}
+
+function splitSchedule<C>(
+  own: JobSchedule,
+  config: FollowedClass<C>,
+  scheduleFor: (value: C) => JobSchedule,
+): SplitSchedule {
+  const { value, withoutModuleValues } = config.shared();
+  if (value === undefined) return { shared: own, local: own };
+  const built = scheduleFor(value);
+  // A module value may be computed from a variable. It must not disable the job everywhere, which raises no alert.
+  const isEnabled = built.isEnabled || scheduleFor(withoutModuleValues ?? value).isEnabled;
+  const shared = { ...built, isEnabled };
+  const changed = Object.entries(own).filter(([field, each]) => each !== shared[field as keyof JobSchedule]);
+  return { shared, local: Object.fromEntries(changed) };
+}
+
+/** The schedule by which this instance runs while the others follow `shared`. */
+export function withLocalValues(shared: JobSchedule, source: ScheduleSource): JobSchedule {
+  return { ...shared, ...source.local?.() };
 }
 
 /**
  * Whether an instance should store its configured schedule, which differs, if its releases are the current ones.
- * With the same releases, instances differ only by their builds or local values, and the newest start decides.
+ * With the same releases, instances differ only by their builds, and the newest start decides.
  */
 export function supersedes(config: FollowedClass, stored: JobRecord, isStarting: boolean): boolean {
-  const { revision, isGray, rows } = config.origin();
+  const { revision, rows } = config.origin();
   const { configRevision = -1n } = stored;
-  if (isGray) return false;
+  if (!maySetSchedule(config)) return false;
   return revision === configRevision ? isStarting : rows !== undefined || revision > configRevision;
+}
+
+/** False on a canary, and while local values hide an invalid release. */
+export function maySetSchedule(config: FollowedClass | undefined): boolean {
+  return config === undefined || (!config.origin().isGray && config.shared().value !== undefined);
 }
 
 export function machineZone(): string {
