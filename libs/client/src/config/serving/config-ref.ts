@@ -15,6 +15,7 @@ import { fingerprintOfPart, keysThatDiffer, valuesDiffer } from '../values/conve
 import { isSameFingerprint } from '../values/fingerprint.js';
 import { observedCopy } from '../values/observed-copy.js';
 import { unobserved } from '../../base/snapshot-of.js';
+import { type ClassInputs } from './shared-value.js';
 
 export interface ConfigChange<C> {
   readonly previous: Readonly<C>;
@@ -71,7 +72,7 @@ export class LiveConfigRef<C extends object> implements ConfigRef<C> {
     private readonly surroundings: ValueFallbacks & Holder,
     private readonly source: RefSource,
     value: C,
-    private at: Revision,
+    private view: DocumentView,
   ) {
     this.current = frozenValue(value);
     this.changes$ = heldWhileSubscribed(surroundings, this.changes.asObservable());
@@ -86,7 +87,12 @@ export class LiveConfigRef<C extends object> implements ConfigRef<C> {
   }
 
   get revision(): Revision {
-    return this.at;
+    return this.view.revision;
+  }
+
+  get inputs(): ClassInputs<C> {
+    const { definition, view, surroundings } = this;
+    return { definition, view, effective: this.source.effective(view), fallbacks: surroundings };
   }
 
   get freshness(): ConfigFreshness {
@@ -123,7 +129,7 @@ export class LiveConfigRef<C extends object> implements ConfigRef<C> {
     this.source.judge(undefined);
     const previous = this.current;
     const current = frozenValue(result.value);
-    this.at = view.revision;
+    this.view = view;
     if (!valuesDiffer(previous, current)) return undefined;
     const changedKeys = keysThatDiffer(previous, current);
     this.current = current;
