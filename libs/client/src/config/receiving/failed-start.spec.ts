@@ -17,7 +17,7 @@ async function run(accepted: string, mode?: StartMode): Promise<string[]> {
   const client = center.client({
     start: { up: 'manual', mode },
     [internal]: { process },
-  } as InternalConfigOptions);
+  } as Partial<InternalConfigOptions>);
   const builds = new Set<string>();
   await client.config
     .resource(await client.config.ref(Login), {

@@ -155,7 +155,7 @@ describe('an application that is stopping', () => {
     work.calls.clear();
     release(2);
     await pass(8);
-    expect([...work.calls]).toEqual(['leader job']);
+    expect([...work.calls]).toEqual(['handler', 'leader job']);
     expect(await leaving.report()).toMatchObject({
       stopping: true,
       outcome: { state: 'not-exercised', cause: 'stop' },
