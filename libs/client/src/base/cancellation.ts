@@ -64,9 +64,14 @@ const responseStepMs = 125;
  * Like {@link pause}, for a wait for a response. A stall of this process counts as one short step: afterwards, timers
  * fire before the sockets are read, so the other side would seem silent.
  */
-export async function pauseWithoutStalls(clock: Clock, delayMs: number, signal: StopSignal): Promise<void> {
-  for (let leftMs = delayMs; leftMs > 0; leftMs -= responseStepMs)
-    await pause(clock, Math.min(leftMs, responseStepMs), signal);
+export async function pauseWithoutStalls(
+  clock: Clock,
+  delayMs: number,
+  signal: StopSignal,
+  stepMs: number = responseStepMs,
+): Promise<void> {
+  for (let leftMs = delayMs; leftMs > 0; leftMs -= stepMs)
+    await pause(clock, Math.min(leftMs, stepMs), signal);
 }
 
 /** Resolves when the promise settles or after `limitMs`, whichever is first; never rejects. */

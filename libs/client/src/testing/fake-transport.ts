@@ -74,6 +74,11 @@ export class FakeNetwork {
     }
   }
 
+  /** Drops the open connections without notice, as a NAT gateway does. New ones work. */
+  dropSilently(): void {
+    for (const transport of this.open) transport.isDropped = true;
+  }
+
   closed(transport: FakeTransport): void {
     this.open.delete(transport);
   }
@@ -84,6 +89,7 @@ export class FakeNetwork {
 }
 
 class FakeTransport implements Transport {
+  isDropped = false;
   private readonly running = new Set<(error: TransportError) => void>();
   private isClosed = false;
 
@@ -111,7 +117,7 @@ class FakeTransport implements Transport {
       options.signal?.addEventListener('abort', () =>
         end(new TransportError(GrpcStatus.Canceled, 'cancelled', true)),
       );
-      if (member.mode === 'silent') return;
+      if (member.mode === 'silent' || this.isDropped) return;
       const respond = (): Promise<Uint8Array> => answerOf(member, path, request, options);
       (member.beforeResponse?.(path, options).then(respond) ?? respond()).then(
         (bytes) => {

@@ -255,9 +255,12 @@ export class Caller {
 
   /** Waits for a link until the deadline. Nothing was sent so far, so a failure here is always retryable. */
   private linkBefore(path: string, attempts: Attempts): Link | Promise<Link> {
-    return (
-      this.connection.current() ?? this.before(path, attempts, (signal) => this.connection.acquire(signal))
-    );
+    const { connection } = this;
+    // A write that is sent over a dead connection has an unknown outcome, and cannot be retried.
+    const verification = connection.verification();
+    if (verification !== undefined)
+      return this.before(path, attempts, (signal) => verification.then(() => connection.acquire(signal)));
+    return connection.current() ?? this.before(path, attempts, (signal) => connection.acquire(signal));
   }
 
   /**
@@ -284,7 +287,10 @@ export class Caller {
   private neverSent(path: string): ConclaveError {
     const connected = this.connection.current()?.endpoint;
     if (connected !== undefined) {
-      const problem = `authentication at ${connected} timed out; the cluster may have no quorum`;
+      const problem =
+        this.connection.verification() === undefined
+          ? `authentication at ${connected} timed out; the cluster may have no quorum`
+          : `${connected} has not responded since this process was frozen or blocked; retry the call`;
       return new TimeoutError(`${path} was not sent: ${problem}`, { endpoint: connected });
     }
     const cause = this.connection.failure;

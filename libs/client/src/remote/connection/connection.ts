@@ -12,6 +12,7 @@ import { type DiscoveredMembers, Endpoints } from './endpoints.js';
 import { checkFailover } from './failover-check.js';
 import { type Link } from './link.js';
 import { StoreIdentity } from './store-identity.js';
+import { ThawCheck } from './thaw-check.js';
 
 export interface ClusterConnectionOptions extends DialerOptions {
   readonly endpoints: readonly string[] | Observable<readonly string[]>;
@@ -52,6 +53,8 @@ export class ClusterConnection {
   private checking = false;
   /** The link for which a failover check is running. */
   private overdue: Link | undefined;
+  /** Belongs to the link in use. */
+  private thawCheck: ThawCheck | undefined;
   private lastError: Error = new UnavailableError('no endpoint was tried yet');
   private listChanged: (() => void) | undefined;
   private readonly events: LinkEvents = {
@@ -105,6 +108,11 @@ export class ClusterConnection {
     return this.link;
   }
 
+  /** Defined while the link is being verified after a freeze. Resolves when calls can be sent again. */
+  verification(): Promise<void> | undefined {
+    return this.thawCheck?.pending();
+  }
+
   /** Acts on a failed call or stream, according to what the failure says about the member of its link. */
   report(link: Link, failure: Failure): void {
     if (link !== this.link) return;
@@ -139,7 +147,7 @@ export class ClusterConnection {
   /** Gives up the link and looks for another member. Unary calls that run on the link may finish. */
   drop(link: Link, error: Error): void {
     if (link !== this.link) return;
-    this.link = undefined;
+    this.setLink(undefined);
     // Clients often connect during an election. Otherwise each failover would double the pause of the next.
     if (this.options.runtime.clock.monotonic() - this.connectedAt >= provenAfterMs) this.backoff.reset();
     this.endpoints.failed(link.endpoint);
@@ -155,7 +163,7 @@ export class ClusterConnection {
     this.options.tls.stop();
     this.listChanged?.();
     const { link } = this;
-    this.link = undefined;
+    this.setLink(undefined);
     link?.close();
     this.states.next({ kind: 'closed' });
     this.states.complete();
@@ -195,6 +203,24 @@ export class ClusterConnection {
     }
     await this.options.tokens.introduce(next.link);
     this.replace(link, next);
+  }
+
+  private setLink(link: Link | undefined): void {
+    this.link = link;
+    this.thawCheck?.stop();
+    this.thawCheck = link && this.thawCheckOf(link);
+  }
+
+  private thawCheckOf(link: Link): ThawCheck {
+    return new ThawCheck(link, {
+      clock: this.options.runtime.clock,
+      dialer: this.dialer,
+      dial: (signal) => this.bestOf([link.endpoint, ...this.alternativesTo(link)], signal),
+      replace: (next) => {
+        this.replace(link, next);
+        link.abandonRepeatable();
+      },
+    });
   }
 
   private alternativesTo(link: Link): readonly string[] {
@@ -268,12 +294,15 @@ export class ClusterConnection {
     throw new ClosedError();
   }
 
-  private bestOf(endpoints: readonly string[]): Promise<Dialled | undefined> {
+  private bestOf(
+    endpoints: readonly string[],
+    signal: StopSignal = this.stop.signal,
+  ): Promise<Dialled | undefined> {
     const { runtime, dialTimeoutMs } = this.options;
     return dialRound(endpoints, {
       clock: runtime.clock,
       dialTimeoutMs,
-      signal: this.stop.signal,
+      signal,
       dial: (endpoint, limits) => this.dialOne(endpoint, limits),
       onSlow: (endpoint) => {
         if (this.endpoints.isFallback(endpoint)) return;
@@ -298,7 +327,7 @@ export class ClusterConnection {
   private use(dialled: Dialled): Link {
     const { link, status, kind } = dialled;
     const clusterId = status?.header?.cluster_id ?? 0n;
-    this.link = link;
+    this.setLink(link);
     this.connectedAt = this.options.runtime.clock.monotonic();
     this.memberId = status?.header?.member_id ?? 0n;
     this.dialing = undefined;
