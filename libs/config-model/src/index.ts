@@ -146,6 +146,7 @@ export {
   expandReferences,
   type References,
   variablesIncluding,
+  variablesWithUnbraced,
 } from './pasted/env-references.js';
 export { envFileName, isEnvFile } from './pasted/env-file-name.js';
 export { likelySecrets } from './pasted/likely-secrets.js';

@@ -76,6 +76,13 @@ describe('import --expand', () => {
     expect(await fixture.import(file, '--fail-on-drift', ...flags)).toMatchObject({ code: 0 });
   });
 
+  it('with --expand-all, also encrypts a value that includes a secret without braces', async () => {
+    const file = join(fixture.folder({ '.env': 'PIN=12\nA=a$PIN\nHOST=db\nB=$HOST/$other' }), '.env');
+    await fixture.import(file, '--create', '--app', 'all', '--expand-all', '--secret', 'PIN');
+    expect(await secretsOf(idOf('all'))).toEqual(['PIN', 'A']);
+    expect(await drafted(idOf('all'))).toMatchObject({ B: 'db/$other' });
+  });
+
   it('encrypts a cleartext key once it includes a stored, inherited or recognized secret', async () => {
     await importText('later', 'PIN=12\nA=a12\nB=b', { secrets: ['PIN'] });
     await importText('later', 'PIN=12\nA=a${PIN}\nB=b', { expand: true });

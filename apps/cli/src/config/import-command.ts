@@ -34,6 +34,7 @@ interface ImportFlags {
   readonly namespace?: string;
   readonly secret?: readonly string[];
   readonly expand?: boolean;
+  readonly expandAll?: boolean;
   readonly layout?: Layout;
   readonly encoding?: string;
   readonly forceEncoding?: boolean;
@@ -59,6 +60,7 @@ export function importArguments(command: Command): void {
     .option('--namespace <name>', 'namespace of a .env file (default: env, or billing for billing.env)')
     .option('--secret <name...>', 'variables of a .env file to encrypt before they are stored')
     .option('--expand', 'replace ${NAME} in a .env file with its value from that file, never from the shell')
+    .option('--expand-all', 'like --expand, and also replace $NAME if the file sets that name')
     .option('--encoding <name>', 'encoding of files that are not UTF-8, such as gbk or windows-1252')
     .option('--force-encoding', 'also apply --encoding to files that are valid UTF-8')
     .addOption(new Option('--layout <layout>', 'layout of the source; detected by default').choices(layouts));
@@ -152,6 +154,7 @@ async function readAndPlan(
     namespace,
     secrets: flags.secret?.flatMap((names) => names.split(',')),
     expand: flags.expand,
+    expandAll: flags.expandAll,
     layout,
     encoding,
     forceEncoding,

@@ -29,7 +29,9 @@ async function preview(
   const options = {
     ...settings,
     // These fields are hidden for other files.
-    ...(isEnvFile(file.name) ? {} : { namespace: undefined, secrets: undefined, expand: undefined }),
+    ...(isEnvFile(file.name)
+      ? {}
+      : { namespace: undefined, secrets: undefined, expand: undefined, expandAll: undefined }),
     env,
     envs,
     name: file.name,

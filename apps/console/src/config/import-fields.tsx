@@ -1,12 +1,12 @@
 import { type Layout } from '@conclave/center-api/archive';
 import { useRef } from 'react';
 import { useTexts } from '../texts/texts.js';
+import { ExpandChoice, type Expansion } from './expand-choice.js';
 
-export interface ImportSettings {
+export interface ImportSettings extends Expansion {
   readonly app?: string | undefined;
   readonly namespace?: string | undefined;
   readonly secrets?: readonly string[] | undefined;
-  readonly expand?: boolean | undefined;
   readonly encoding?: string | undefined;
   readonly forceEncoding?: boolean | undefined;
   readonly layout?: Layout | undefined;
@@ -87,35 +87,29 @@ export function ImportFields({ settings, disabled, onChange }: Props) {
 
 /** The console's counterparts of `--namespace`, `--secret` and `--expand`. */
 export function EnvFileFields({ settings, disabled, onChange }: Props) {
-  const { namespace = '', secrets = [], expand = false } = settings;
+  const { namespace = '', secrets = [] } = settings;
   const { say } = useTexts();
   return (
-    <div className="row" style={{ flexWrap: 'wrap', gap: '8px 20px', margin: '12px 0' }}>
-      <NameField
-        label={say('importNamespace')}
-        hint={say('importNamespaceHint')}
-        value={namespace}
-        disabled={disabled}
-        onChange={(name) => onChange({ namespace: given(name) })}
-      />
-      <NameField
-        label={say('importSecrets')}
-        hint="DB_PASSWORD, JWT_SECRET"
-        value={secrets.join(', ')}
-        disabled={disabled}
-        isWide
-        onChange={(names) => onChange({ secrets: names.split(/[\s,，]+/).filter((name) => name !== '') })}
-      />
-      <label className="row">
-        <input
-          type="checkbox"
-          checked={expand}
+    <>
+      <div className="row" style={{ flexWrap: 'wrap', gap: '8px 20px', margin: '12px 0' }}>
+        <NameField
+          label={say('importNamespace')}
+          hint={say('importNamespaceHint')}
+          value={namespace}
           disabled={disabled}
-          onChange={({ target }) => onChange({ expand: target.checked })}
+          onChange={(name) => onChange({ namespace: given(name) })}
         />
-        {say('importExpand')}
-      </label>
-    </div>
+        <NameField
+          label={say('importSecrets')}
+          hint="DB_PASSWORD, JWT_SECRET"
+          value={secrets.join(', ')}
+          disabled={disabled}
+          isWide
+          onChange={(names) => onChange({ secrets: names.split(/[\s,，]+/).filter((name) => name !== '') })}
+        />
+      </div>
+      <ExpandChoice value={settings} disabled={disabled} onChange={onChange} />
+    </>
   );
 }
 

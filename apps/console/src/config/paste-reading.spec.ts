@@ -14,3 +14,11 @@ it('expands pasted references on request, and encrypts the values that include a
   expect(read(true).keys).toContainEqual({ path: 'C', state: 'likely' });
   expect(JSON.stringify(read(true).changes)).not.toMatch(/12|34/);
 });
+
+it('expands references without braces on request', () => {
+  const pasted = { kind: 'env', text: 'PIN=12\nA=$PIN\nB=$other', chosen: ['PIN'], expand: true } as const;
+  const read = (expandAll: boolean) =>
+    readPaste({ ...pasted, expandAll }, { format: 'yaml', content: '' }, new SecretPaths([]));
+  expect(read(false)).toMatchObject({ edit: { set: { A: '$PIN' } }, unbraced: ['A'] });
+  expect(read(true)).toMatchObject({ edit: { set: { A: '12' }, encrypt: ['PIN', 'A'] }, unresolved: ['B'] });
+});

@@ -27,7 +27,7 @@ export interface PastedKey {
 }
 
 export interface PasteReading extends Partial<
-  Pick<EnvFile & ExpandedValues, 'repeated' | 'truncated' | 'unbraced'>
+  Pick<EnvFile & ExpandedValues, 'repeated' | 'truncated' | 'unbraced' | 'unresolved'>
 > {
   readonly edit: EditDraft;
   readonly changes: readonly ChangedValue[];
@@ -41,7 +41,9 @@ export interface Pasted {
   /** The paths that the user chose to encrypt. Those that the text no longer has are ignored. */
   readonly chosen: readonly string[];
   /** Expands the references in `.env` text. */
-  readonly expand?: boolean;
+  readonly expand?: boolean | undefined;
+  /** With `expand`, also expands references without braces. */
+  readonly expandAll?: boolean | undefined;
 }
 
 export type Inherited = readonly { readonly path: string; readonly value: ConfigValue }[];
@@ -53,7 +55,7 @@ const ciphertext = 'enc:v0:';
 
 /** The preview comes from the edit itself, so it also lists the keys that a pasted value replaces. */
 export function readPaste(
-  { kind, text, chosen, expand = false }: Pasted,
+  { kind, text, chosen, expand = false, expandAll }: Pasted,
   { format, content }: DocumentText,
   declared: SecretPaths,
   inherited: Inherited = [],
@@ -63,7 +65,7 @@ export function readPaste(
     const present = parseStored(format, content).values;
     const given = readPasted(kind, text);
     const file = kind === 'env' ? parseEnvFile(text) : undefined;
-    const expanded = file !== undefined && expand ? expandReferences(file.values) : undefined;
+    const expanded = file !== undefined && expand ? expandReferences(file.values, expandAll) : undefined;
     const pasted = expanded?.values ?? given;
     const ownKeys = keysOf(pasted, present, chosen, declared);
     const keys =
@@ -92,7 +94,7 @@ export function readPaste(
       keys,
       repeated,
       truncated,
-      ...(expanded && { unbraced: expanded.unbraced }),
+      ...(expanded && { unbraced: expanded.unbraced, unresolved: expanded.unresolved }),
     };
   } catch (error) {
     return { ...nothing, error };

@@ -13,6 +13,7 @@ import { Failure } from '../parts/failure.js';
 import { Diff } from '../parts/values.js';
 import { WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
+import { ExpandChoice, type Expansion } from './expand-choice.js';
 import { type Inherited, type PasteReading, readPaste } from './paste-reading.js';
 import { PasteSecrets } from './paste-secrets.js';
 
@@ -36,11 +37,11 @@ export function PasteValues({
   const [text, setText] = useState('');
   const [chosenKind, setChosenKind] = useState<PastedKind>();
   const [chosen, setChosen] = useState<readonly string[]>([]);
-  const [expand, setExpand] = useState(false);
+  const [expansion, setExpansion] = useState<Expansion>({});
   const kind = chosenKind ?? kindOfPasted(text);
   const reading = useMemo(
-    () => readPaste({ kind, text, chosen, expand }, { format, content }, secrets, inherited),
-    [kind, text, chosen, expand, format, content, secrets, inherited],
+    () => readPaste({ kind, text, chosen, ...expansion }, { format, content }, secrets, inherited),
+    [kind, text, chosen, expansion, format, content, secrets, inherited],
   );
   const { edit, changes, keys, error } = reading;
   const count = changes.filter(
@@ -69,7 +70,7 @@ export function PasteValues({
           value={text}
           onChange={({ target }) => setText(target.value)}
         />
-        {kind === 'env' && text.includes('$') && <ExpandChoice expand={expand} choose={setExpand} />}
+        {kind === 'env' && text.includes('$') && <ExpandChoice value={expansion} onChange={setExpansion} />}
         <Failure error={taking.error ?? error} />
         {text !== '' && error === undefined && changes.length === 0 && (
           <p className="dim">{say('pasteNothing')}</p>
@@ -94,33 +95,18 @@ export function PasteValues({
   );
 }
 
-function ExpandChoice({
-  expand,
-  choose,
-}: {
-  readonly expand: boolean;
-  readonly choose: (expand: boolean) => void;
-}) {
-  const { say } = useTexts();
-  return (
-    <label className="row" style={{ margin: '12px 0' }}>
-      <input type="checkbox" checked={expand} onChange={({ target }) => choose(target.checked)} />
-      {say('importExpand')}
-    </label>
-  );
-}
-
 /** Reports the lines of a `.env` file that lose all or part of their value. */
 function EnvNotices({ reading }: { readonly reading: PasteReading }) {
-  const { repeated = [], truncated = [], unbraced = [] } = reading;
+  const { repeated = [], truncated = [], unbraced = [], unresolved = [] } = reading;
   const { say } = useTexts();
   const names = (list: readonly string[]) => ({ names: list.join(say('listSeparator')) });
-  if (repeated.length + truncated.length + unbraced.length === 0) return null;
+  if (repeated.length + truncated.length + unbraced.length + unresolved.length === 0) return null;
   return (
     <div className="notice" role="status" style={{ marginTop: 12 }}>
       {repeated.length > 0 && <div>{say('pasteRepeated', names(repeated))}</div>}
       {truncated.length > 0 && <div>{say('pasteTruncated', names(truncated))}</div>}
       {unbraced.length > 0 && <div>{say('pasteUnbraced', names(unbraced))}</div>}
+      {unresolved.length > 0 && <div>{say('pasteUnresolved', names(unresolved))}</div>}
     </div>
   );
 }

@@ -74,12 +74,12 @@ export async function readSource(
 function chosenEnvFile(
   [path = '']: readonly string[],
   { kind }: SourceLayout,
-  { isSingleFile, namespace, secrets = [], expand = false }: SourceOptions,
+  { isSingleFile, namespace, secrets = [], expand = false, expandAll = false }: SourceOptions,
 ): string | undefined {
   if (isSingleFile === true && kind === 'folder' && isEnvFile(path)) return path;
-  if (namespace === undefined && secrets.length === 0 && !expand) return undefined;
+  if (namespace === undefined && secrets.length === 0 && !expand && !expandAll) return undefined;
   throw invalidSource(
-    'a namespace (--namespace), secrets (--secret) and expansion (--expand) apply only to a single .env file',
+    'a namespace (--namespace), secrets (--secret) and expansion (--expand, --expand-all) apply only to a single .env file',
     'choose a file such as .env, .env.production or production.env',
   );
 }

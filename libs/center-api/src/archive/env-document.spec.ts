@@ -39,6 +39,7 @@ describe('a .env file', () => {
   it('leaves a file with the extension of another format to that format', async () => {
     expect((await read('app.env.txt')).documents).toMatchObject([{ namespace: 'app.env', format: 'text' }]);
     await expect(read('a.yaml', 'A: 1', { secrets: ['A'] })).rejects.toThrow('only to a single .env file');
+    await expect(read('a.yaml', 'A: 1', { expandAll: true })).rejects.toThrow('only to a single .env file');
   });
 
   it('takes its app from the path, and never leaves the selected environment', async () => {
@@ -71,6 +72,20 @@ describe('a .env file', () => {
     expect(rejected[0]?.reason).toContain(reason);
     expect(rejected[0]?.reason).not.toContain('hunter2');
   });
+
+  it.each([
+    [{}, '$HOST', [/--expand-all.*: URL$/]],
+    [{ expand: true }, '$HOST', [/--expand-all.*: URL$/]],
+    [{ expandAll: true }, 'db', [/^expands.*: URL$/, /does not set that name.*: PIN$/]],
+  ])(
+    'with %j turns a reference without braces into %s, and names only keys',
+    async (options, URL, notices) => {
+      const [document] = (await read('.env', 'HOST=db\nURL=$HOST\nPIN=a$hunter2', options)).documents;
+      expect(Object.fromEntries(document!.variables!)).toEqual({ HOST: 'db', URL, PIN: 'a$hunter2' });
+      expect(document!.notices).toEqual(notices.map((notice) => expect.stringMatching(notice)));
+      expect(document!.notices!.join()).not.toMatch(/hunter2|HOST/);
+    },
+  );
 
   it('keeps its names and strings in every format with keys', async () => {
     const [document] = (await read('.env')).documents;

@@ -13,6 +13,7 @@ import {
   parseEnvFile,
   pathSegment,
   placeOf,
+  variablesWithUnbraced,
 } from '@conclave/config-model';
 import { type ArchivedDocument, DocumentRejection } from './archived-document.js';
 import { checkNoNul } from './convert-document.js';
@@ -27,6 +28,8 @@ export interface EnvFileOptions {
   readonly secrets?: readonly string[] | undefined;
   /** Replaces `${NAME}` in a `.env` file with the value that the same file gives it. */
   readonly expand?: boolean | undefined;
+  /** Implies `expand`, and also replaces `$NAME` if the file sets that name. */
+  readonly expandAll?: boolean | undefined;
 }
 
 type ParsedFile = EnvFile & Partial<ExpandedValues>;
@@ -44,7 +47,7 @@ export function readEnvDocument(
     // The files of all environments belong in one namespace.
     const named = /^(?:\.|$)/.test(stem) || isEnvName(stem, [options.env]) ? defaultNamespace : stem;
     const id = placeOfEnvFile(file, options);
-    const parsed = parse(text, options.expand === true);
+    const parsed = parse(text, options);
     const chosen = [...new Set(options.secrets)];
     checkChosen(parsed.values, chosen);
     return {
@@ -85,12 +88,12 @@ function placeOfEnvFile(file: string, { app, env, onlyEnv }: FolderOptions): { e
   return place.id;
 }
 
-function parse(text: string, expand: boolean): ParsedFile {
+function parse(text: string, { expand = false, expandAll = false }: EnvFileOptions): ParsedFile {
   checkNoNul(text);
   return rejecting(() => {
     const file = parseEnvFile(text);
     checkNoDotenvxCiphertext(file.values);
-    return expand ? { ...file, ...expandReferences(file.values) } : file;
+    return expand || expandAll ? { ...file, ...expandReferences(file.values, expandAll) } : file;
   });
 }
 
@@ -133,7 +136,8 @@ function envNotices(nameParts: readonly string[], env: string): string[] {
 }
 
 function valueNotices(file: ParsedFile, chosen: readonly string[]): string[] {
-  const { values, repeated, truncated, references, unbraced = [] } = file;
+  const { values, repeated, truncated, references, unresolved = [] } = file;
+  const unbraced = file.unbraced ?? variablesWithUnbraced(values, 'set');
   const notices: readonly (readonly [string, readonly string[]])[] = [
     ['repeated names keep their last value', repeated],
     ["an unquoted '#' starts a comment; if it belongs to the value, add quotes", truncated],
@@ -142,7 +146,8 @@ function valueNotices(file: ParsedFile, chosen: readonly string[]): string[] {
       [...values.keys()].filter((name) => references === undefined && /\$\{\w/.test(values.get(name)!)),
     ],
     ['expands the references once, so these do not follow later changes', [...(references?.keys() ?? [])]],
-    ['$NAME without braces stays text; to expand it, write ${NAME}', unbraced],
+    ['$NAME without braces stays text; to expand it, add --expand-all or write ${NAME}', unbraced],
+    ['$NAME stays text because the file does not set that name; if it is a reference, set it', unresolved],
     ['empty values are not encrypted', chosen.filter((name) => values.get(name) === '')],
   ];
   return notices.flatMap(([text, names]) => (names.length === 0 ? [] : [`${text}: ${names.join(', ')}`]));

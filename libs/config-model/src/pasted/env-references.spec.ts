@@ -1,3 +1,5 @@
+import dotenv from 'dotenv';
+import dotenvExpand from 'dotenv-expand';
 import fc from 'fast-check';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { ConfigModelError } from '../error.js';
@@ -66,6 +68,62 @@ describe('references in a .env file', () => {
         }
       }),
       { numRuns: 1_000, seed: 58 },
+    );
+  });
+});
+
+describe('references without braces', () => {
+  const expandAll = (text: string) => expandReferences(parseEnvFile(text).values, true);
+
+  it.each([
+    ['$HOST.$LATER', 'db.5432', []],
+    ['\\$HOST\\$NONE', '$HOST$NONE', []],
+    ['\\$HOST$HOST', '$HOSTdb', []],
+    ['$HOST_NAME/$host', '$HOST_NAME/$host', ['A']],
+    ['$2b$10$abc', '$2b$10$abc', ['A']],
+    ['<$RAW>', '<$HOST$&>', []],
+  ])('expands %s to %s', (given, expected, unresolved) => {
+    const result = expandAll(`HOST=db\nRAW=\\$HOST$&\nA=${given}\nLATER=5432`);
+    expect(result.values.get('A')).toBe(expected);
+    expect(result).toMatchObject({ unbraced: [], unresolved });
+  });
+
+  it('rejects a cycle and ciphertext', () => {
+    expect(() => expandAll('A=$A:/bin')).toThrow('(A -> A)');
+    expect(() => expandAll('B=enc:v1:k:abc\nA=$B')).toThrow('B, which is encrypted');
+  });
+
+  it('gives the values of dotenv-expand for references to earlier lines', () => {
+    const names = ['EMPTY', 'DB', 'DB_1', '_db', 'db', 'URL'];
+    const line = (at: number): fc.Arbitrary<string> => {
+      const name = fc.constantFrom(...names.slice(0, at));
+      const operator = fc.constantFrom(':-', '-', ':+', '+');
+      // dotenv-expand rescans its output, and replaces the first equal text even if that is escaped.
+      // So no text here can extend a name, and escapes come last.
+      const escapes = at === names.length - 1 ? ['\\$DB', '\\${DB}', '$5'] : [];
+      const piece = fc.oneof(
+        fc.constantFrom('.a', '-1', '://', ' x', 'é', '@h', '='),
+        name.map((each) => `$${each}`),
+        name.map((each) => `\${${each}}`),
+        fc
+          .tuple(fc.oneof(name, fc.constant('NONE')), operator, name)
+          .map(([a, op, b]) => `\${${a}${op}/$${b}}`),
+      );
+      return fc
+        .tuple(
+          fc.constantFrom('', '"', "'", '`'),
+          fc.array(piece, { maxLength: 4 }),
+          fc.constantFrom('', ...escapes),
+        )
+        .map(([quote, pieces, end]) => `${names[at]}=${quote}${pieces.join('')}${end}${quote}`);
+    };
+    fc.assert(
+      fc.property(fc.tuple(...[1, 2, 3, 4, 5].map(line)), (lines) => {
+        const text = ['EMPTY=', ...lines].join('\n');
+        const { parsed } = dotenvExpand.expand({ parsed: dotenv.parse(text), processEnv: {} });
+        expect(Object.fromEntries(expandAll(text).values)).toEqual(parsed);
+      }),
+      { numRuns: 3_000 },
     );
   });
 });

@@ -13,6 +13,8 @@ export interface ExpandedValues {
   readonly references: References;
   /** The variables in which `$NAME`, without braces, names a variable of the file. It stays text. */
   readonly unbraced: readonly string[];
+  /** With `all`, the variables in which `$NAME` names no variable of the file. It stays text too. */
+  readonly unresolved: readonly string[];
 }
 
 type Part = string | Reference;
@@ -24,7 +26,7 @@ interface Reference {
   readonly operand: Part[];
 }
 
-const token = /\\\$|\$\{([\w.]+)(\}|:?[-+?=])|\}/g;
+const token = /\\\$|\$\{([\w.]+)(\}|:?[-+?=])|\}|\$([A-Za-z_]\w*)/g;
 const depthMax = 100;
 
 /**
@@ -32,17 +34,26 @@ const depthMax = 100;
  * That package is not used, because it also expands `$word` in a password, and turns an unknown name into an empty
  * string. Inserted text is never scanned again.
  *
+ * @param all also replaces `$NAME` if the file sets that name.
  * @throws ConfigModelError `invalid-document` for an unknown name, a cycle or a malformed reference; LimitError.
  */
-export function expandReferences(values: Values): ExpandedValues {
-  const expansion = new Expansion(values);
-  const isUnbraced = (text: string): boolean =>
-    [...text.matchAll(/(?<!\\)\$([A-Za-z_]\w*)/g)].some(([, name]) => values.has(name!));
+export function expandReferences(values: Values, all: boolean = false): ExpandedValues {
+  const expansion = new Expansion(values, (name) => all && values.has(name));
   return {
     values: new Map([...values.keys()].map((name) => [name, expansion.valueOf(name, 0)])),
     references: expansion.references,
-    unbraced: [...values].flatMap(([name, text]) => (isUnbraced(text) ? [name] : [])),
+    unbraced: all ? [] : variablesWithUnbraced(values, 'set'),
+    unresolved: all ? variablesWithUnbraced(values, 'unset') : [],
   };
+}
+
+/** The variables that contain `$NAME`, for a name that is set or unset in the file. */
+export function variablesWithUnbraced(values: Values, kind: 'set' | 'unset'): string[] {
+  const matches = (text: string): boolean =>
+    [...text.matchAll(token)].some(
+      ({ 3: name }) => name !== undefined && values.has(name) === (kind === 'set'),
+    );
+  return [...values].flatMap(([name, text]) => (matches(text) ? [name] : []));
 }
 
 /** The other variables that include one of `names`, directly or through further references. */
@@ -68,7 +79,10 @@ class Expansion {
   private readonly open: string[] = [];
   private length = 0;
 
-  constructor(private readonly values: Values) {}
+  constructor(
+    private readonly values: Values,
+    private readonly expandsUnbraced: (name: string) => boolean,
+  ) {}
 
   valueOf(name: string, depth: number): string {
     const known = this.done.get(name);
@@ -78,7 +92,7 @@ class Expansion {
       throw invalid(`the references form a cycle (${cycle}); replace one of them with a value`);
     }
     this.open.push(name);
-    const text = this.textOf(name, partsOf(name, this.values.get(name)!), depth);
+    const text = this.textOf(name, partsOf(name, this.values.get(name)!, this.expandsUnbraced), depth);
     this.open.pop();
     this.length += text.length;
     this.done.set(name, text);
@@ -114,15 +128,17 @@ class Expansion {
   }
 }
 
-function partsOf(owner: string, text: string): readonly Part[] {
+function partsOf(owner: string, text: string, expandsUnbraced: (name: string) => boolean): readonly Part[] {
   const levels: Part[][] = [[]];
   const lastBrace = text.lastIndexOf('}');
   let at = 0;
-  for (const { 0: found, 1: name, 2: end = '', index } of text.matchAll(token)) {
+  for (const { 0: found, 1: name, 2: end = '', 3: unbraced, index } of text.matchAll(token)) {
     const parts = levels.at(-1)!;
     parts.push(text.slice(at, index));
     at = index + found.length;
     if (found === '}' && levels.length > 1) levels.pop();
+    else if (unbraced !== undefined && expandsUnbraced(unbraced))
+      parts.push({ name: unbraced, operator: undefined, operand: [] });
     else if (name === undefined || index > lastBrace) parts.push(found === '\\$' ? '$' : found);
     else if (/[?=]/.test(end)) throw malformed(owner);
     else {

@@ -161,14 +161,17 @@ describe.skipIf(browserPath === undefined)('editing in the console', () => {
       await ui.text('keeps the secrets that the file omits: password').waitFor();
       await draftOneDocument();
       expect(await drafted('mail/sender')).toMatch(/a@example\.com/);
-      await choose('.env', strToU8('PORT=25\nSMTP_PASSWORD=hunter2\nAPI_TOKEN=abc'));
+      await choose('.env', strToU8('PORT=25\nSMTP_PASSWORD=hunter2\nAPI_TOKEN=abc\nRELAY=mx:$PORT'));
       await ui.page.getByRole('textbox', { name: 'App' }).fill('mail');
       await ui.page.getByRole('textbox', { name: 'Variables to encrypt' }).fill('SMTP_PASSWORD');
       await ui.page.keyboard.press('Enter');
       await ui.text('encrypts: SMTP_PASSWORD').waitFor();
       await ui.text('look like secrets: API_TOKEN').waitFor();
+      await ui.page.getByRole('checkbox', { name: 'Also expand $NAME' }).check();
+      await ui.text('do not follow later changes: RELAY').waitFor();
       await draftOneDocument();
       expect(await drafted('mail/env')).toMatch(/SMTP_PASSWORD.*secret/);
+      expect(await drafted('mail/env')).toMatch(/mx:25/);
     });
 
     it('come from a single file in another encoding, and a bad file is listed with its reason', async () => {
