@@ -57,6 +57,7 @@ class GrpcTransport implements Transport {
         connectTimeoutMs,
         keepaliveIntervalMs: options.keepalive.timeMs,
         keepaliveTimeoutMs: options.keepalive.timeoutMs,
+        keepaliveToleratesStalls: true,
         ...(keepalive.probeMs === undefined || onOverdue === undefined
           ? {}
           : { probe: { intervalMs: keepalive.probeMs, timeoutMs: probeTimeoutMs, onOverdue } }),

@@ -23,6 +23,8 @@ export interface GrpcChannelOptions {
    * do so.
    */
   readonly keepaliveWithoutStreams?: boolean;
+  /** True to extend a keepalive timeout that expired while this process was stalled. Default: false. */
+  readonly keepaliveToleratesStalls?: boolean;
   /**
    * True to replace a connection that the server ends without an error (GOAWAY with NO_ERROR). It finishes
    * its calls, and the next call opens a new connection. Default false: the owner gets the state
@@ -92,6 +94,7 @@ export function resolveChannelOptions(options: GrpcChannelOptions): ChannelSetti
         intervalMs: positive('keepaliveIntervalMs', options.keepaliveIntervalMs ?? 10_000),
         timeoutMs: positive('keepaliveTimeoutMs', options.keepaliveTimeoutMs ?? 3_000),
         withoutStreams: options.keepaliveWithoutStreams ?? false,
+        toleratesStalls: options.keepaliveToleratesStalls ?? false,
       },
       handshakeTimeoutMs: positive('connectTimeoutMs', options.connectTimeoutMs ?? 5_000),
       headersTimeoutMs: 10_000,

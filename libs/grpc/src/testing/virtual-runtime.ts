@@ -105,6 +105,11 @@ export class VirtualRuntime implements Runtime {
     }
   }
 
+  /** Moves time forward without firing timers, as a blocked event loop does. */
+  stall(milliseconds: number): void {
+    this.time += milliseconds;
+  }
+
   /** Moves time forward, fires timers in order, and settles after each. */
   async advance(milliseconds: number): Promise<void> {
     const end = this.time + milliseconds;

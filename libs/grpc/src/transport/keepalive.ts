@@ -8,7 +8,13 @@ export interface KeepaliveOptions {
   readonly timeoutMs: number;
   /** True to ping even while no call is open. Servers may disconnect clients that do so. */
   readonly withoutStreams: boolean;
+  /** True to extend a timeout that fires late. After a stall, timers fire before the response is read. */
+  readonly toleratesStalls?: boolean;
 }
+
+/** Each extension is as long as the response is overdue, up to this, and allows one more turn of the event loop. */
+const extensionMaxMs = 250;
+const extensionsPerPing = 3;
 
 /** Pings that detect silence earlier than the keepalive, and only report it. */
 export interface ProbeOptions {
@@ -35,6 +41,7 @@ export interface KeepaliveTarget {
 export class Keepalive {
   private lastReceivedAt: number;
   private pingSentAt: number | undefined;
+  private extensionsLeft = 0;
   private isDormant = false;
   private isSilent = false;
   private timer: Timer | undefined;
@@ -80,6 +87,10 @@ export class Keepalive {
     if (this.pingSentAt !== undefined && this.lastReceivedAt < this.pingSentAt) {
       const left = this.pingSentAt + this.options.timeoutMs - now;
       if (left > 0) return this.arm(left);
+      if (left < 0 && this.extensionsLeft > 0) {
+        this.extensionsLeft -= 1;
+        return this.arm(Math.min(-left, extensionMaxMs));
+      }
       this.isSilent = true;
       this.target.peerIsSilent();
       return;
@@ -92,6 +103,7 @@ export class Keepalive {
       this.isDormant = true;
     } else {
       this.pingSentAt = now;
+      this.extensionsLeft = this.options.toleratesStalls === true ? extensionsPerPing : 0;
       this.target.sendPing();
       this.arm(this.options.timeoutMs);
     }

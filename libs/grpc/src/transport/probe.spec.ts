@@ -29,7 +29,10 @@ async function idleStream(options: GrpcServerOptions) {
   const start = runtime.now();
   const overdueAt: number[] = [];
   const probe = { intervalMs: 2_000, timeoutMs: 500, onOverdue: () => overdueAt.push(runtime.now() - start) };
-  const channel = new GrpcChannel({ target: { host: 'h', port: 1 }, probe }, runtime);
+  const channel = new GrpcChannel(
+    { target: { host: 'h', port: 1 }, probe, keepaliveToleratesStalls: true },
+    runtime,
+  );
   channel.stream('/t.T/Stream');
   await runtime.advance(1);
   return { runtime, channel, pipe: pipes[0], overdueAt };
@@ -68,4 +71,15 @@ describe('probes', () => {
     }
     expect(channel.openCalls).toBe(1);
   });
+});
+
+it.each([true, false])('a stall during a ping closes only a dead connection (alive: %s)', async (isAlive) => {
+  const { runtime, channel, pipe } = await idleStream({});
+  pipe?.pause();
+  await runtime.advance(10_000);
+  runtime.stall(60_000);
+  await runtime.advance(10);
+  if (isAlive) pipe?.resume();
+  await runtime.advance(750);
+  expect(channel.openCalls).toBe(isAlive ? 1 : 0);
 });
