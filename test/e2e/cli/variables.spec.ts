@@ -167,3 +167,15 @@ describe('export as .env', () => {
     await expect(readEnvExport(ann, idOf('mine', 'open'))).rejects.toMatchObject({ code: 'forbidden' });
   });
 });
+
+describe('the notes of an import', () => {
+  it.each([
+    ['zeros.yaml', 'pin: 0987654'],
+    ['long.yaml', 'pin: 98765432109876543210'],
+    ['large.json', '{"pin": 98765432109876543210}'],
+  ])('give the position of a number in %s, but not its digits', async (name, content) => {
+    const { text } = await fixture.import(fixture.folder({ [`notes/${name}`]: content }), '--create');
+    expect(text).toMatch(/note: .*line 1, column \d+: the number/);
+    expect(text).not.toContain('987654');
+  });
+});

@@ -70,12 +70,14 @@ export function chosenText(
   if (other === undefined || /^utf-?16/i.test(encoding)) return { text: utf8 };
   const at = utf8.search(/\P{ASCII}/u);
   if (at < 0) return { text: utf8 };
-  const [asUtf8, asOther] = [utf8, other].map((text) => `'${/^.{0,12}/u.exec(text.slice(at))?.[0]}'`);
+  // The characters may belong to a secret, so the notice gives only their position.
+  const lines = utf8.slice(0, at).split(/\r\n?|\n/);
+  const difference = `which differs at line ${lines.length}, column ${lines.at(-1)!.length + 1}`;
   if (isAccidentalUtf8(utf8, other)) {
-    const notice = `read as ${encoding} (${asOther}), but also valid as UTF-8 (${asUtf8}); if it is UTF-8, import it without --encoding`;
+    const notice = `read as ${encoding}, but also valid as UTF-8, ${difference}; if it is UTF-8, import it without --encoding`;
     return { text: other, notice };
   }
-  const notice = `read as UTF-8 (${asUtf8}), but also valid as ${encoding} (${asOther}); if it is ${encoding}, add --force-encoding`;
+  const notice = `read as UTF-8, but also valid as ${encoding}, ${difference}; if it is ${encoding}, add --force-encoding`;
   return { text: utf8, notice };
 }
 

@@ -113,10 +113,10 @@ describe('encodings', () => {
 
   const force = { forceEncoding: true };
   it.for<[string, string, RegExp, Partial<SourceOptions>?]>([
-    ['c4a3cabd', '模式', /^read as gbk \('模式'\).*UTF-8 \('ģʽ'\).*without --encoding/],
+    ['c4a3cabd', '模式', /^read as gbk, but also valid as UTF-8.*without --encoding/],
     ['d4aa', '元', /^read as gbk/],
     ['e7abafe58fa3', '端口', /^read as UTF-8.*--force-encoding/],
-    ['c3ab', 'ë', /^read as UTF-8 \('ë'\).*gbk \('毛'\)/],
+    ['0a61c3ab', '\naë', /^read as UTF-8.*gbk, which differs at line 2, column 2;/],
     ['c3ab', '毛', /^converted from gbk/, force],
     ['d4aa', 'Ԫ', /^read as UTF-8/, { encoding: 'windows-1252' }],
     ['efbbbfd4aa61', 'Ԫa', /^$/, force],
@@ -126,6 +126,7 @@ describe('encodings', () => {
     const { documents } = await read({ 'a/b.txt': Buffer.from(hex, 'hex') }, { encoding: 'gbk', ...options });
     expect(documents).toMatchObject([{ content }]);
     expect(documents[0]?.notices?.join() ?? '').toMatch(notice);
+    expect(documents[0]?.notices?.join() ?? '').not.toMatch(/\P{ASCII}/u);
   });
 
   it('rejects a file that is invalid in a forced encoding', async () => {

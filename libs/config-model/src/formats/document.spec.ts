@@ -129,7 +129,7 @@ describe('JSON and YAML', () => {
     [
       'json',
       '{"a": 12345678901234567890}',
-      'line 1, column 7: the number 12345678901234567890 cannot be stored exactly; write it in double quotes',
+      'line 1, column 7: the number cannot be stored exactly; write it in double quotes',
     ],
     ['json', '[1]', 'line 1, column 1: the root of a JSON document must be an object, not a list'],
     ['json', '{"a"', "line 1, column 5: expected ':' after the key"],
@@ -139,7 +139,7 @@ describe('JSON and YAML', () => {
     [
       'yaml',
       'a: 12345678901234567890',
-      'line 1, column 4: the number 12345678901234567890 cannot be stored exactly; write it in quotes',
+      'line 1, column 4: the number cannot be stored exactly; write it in quotes',
     ],
     ['yaml', 'a: .inf', 'line 1, column 4: Infinity is not a finite number; write it in quotes'],
     ['yaml', '- 1', 'line 1, column 1: the root of a YAML document must be a map, not a list'],

@@ -102,7 +102,7 @@ class JsonReader {
       throw this.error(this.at < this.text.length ? 'expected a value' : 'unexpected end of the document');
     const value = Number(source);
     if (!isExact(value, source)) {
-      throw this.error(`the number ${source} cannot be stored exactly; write it in double quotes`, start);
+      throw this.error('the number cannot be stored exactly; write it in double quotes', start);
     }
     return value;
   }

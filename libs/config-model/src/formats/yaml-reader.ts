@@ -196,11 +196,12 @@ export class YamlReader {
     if (typeof value !== 'number' && typeof value !== 'bigint') return null;
     if (typeof value === 'bigint' ? !Number.isSafeInteger(Number(value)) : !Number.isFinite(value)) {
       throw typeof value === 'bigint'
-        ? this.wrong(`the number ${value} cannot be stored exactly; write it in quotes`, node)
+        ? this.wrong('the number cannot be stored exactly; write it in quotes', node)
         : this.wrong(`${value} is not a finite number; write it in quotes`, node);
     }
     if (hasLossySpelling(node)) {
-      const message = `the number ${source} would become ${value}; write it in quotes, or as ${value}`;
+      const message =
+        'the number would lose its leading zeros or plus sign; write it in quotes, or without them';
       this.object({ message, position: this.place(node) });
       // Removing a plus sign only changes the look of a number. Removing leading zeros would damage postal
       // codes, telephone numbers and account numbers.

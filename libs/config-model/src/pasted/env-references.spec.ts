@@ -35,6 +35,7 @@ describe('references in a .env file', () => {
   it.each([
     ['a variable of the shell', 'A=${FROM_SHELL}', 'A refers to FROM_SHELL, which the file does not set'],
     ['a part of a password', 'DB_PASSWORD=x${hunter2}', 'DB_PASSWORD refers to a variable, which'],
+    ['a part of a password in a URL', 'DB=pg://u:x${hunter2}@db', 'DB refers to a variable, which'],
     ['a cycle', 'X=${A}\nA=${B}\nB=${A}', '(A -> B -> A)'],
     ['a reference to itself', 'A=${A}:/bin', '(A -> A)'],
     ['an unsupported operator', 'A=${B:?hunter2}', 'A has an unsupported reference'],

@@ -152,8 +152,9 @@ function partsOf(owner: string, text: string, expandsUnbraced: (name: string) =>
 }
 
 function unknownName(owner: string, name: string): ConfigModelError {
-  // In a password, the apparent name is probably a part of the secret.
-  const shown = isSecretName(owner) && !/^[A-Z][A-Z\d]*_\w+$/.test(name) ? 'a variable' : name;
+  // The apparent name may be a part of a password, also inside a URL.
+  const conventional = isSecretName(owner) ? /^[A-Z][A-Z\d]*_[A-Z\d_]+$/ : /^[A-Z][A-Z\d_]*$/;
+  const shown = conventional.test(name) ? name : 'a variable';
   return invalid(
     `${owner} refers to ${shown}, which the file does not set; the shell's variables are never used; ` +
       'set it in the file, or write \\$ for a literal dollar sign',
