@@ -170,6 +170,20 @@ describe('export as .env', () => {
 
 describe('the notes of an import', () => {
   it.each([
+    ['yaml', 'ttl: ~\ndb:\n  ssl:\nlist: [null]\nword: "null"'],
+    ['json', '{"ttl": null, "db": {"ssl": null}, "list": [null], "word": "null"}'],
+  ])('list the keys whose null no application receives, in %s', async (format, content) => {
+    const { text } = await fixture.import(
+      fixture.folder({ [`nulls/${format}.${format}`]: content }),
+      '--create',
+    );
+    expect(text).toMatch(/null removes a key.*: ttl, db\.ssl$/m);
+    await fixture.api.release({ env: 'dev', documents: [{ app: 'nulls', namespace: format }] });
+    const values = await fixture.read(idOf('nulls', format), ['ttl', 'db.ssl', 'list', 'word']);
+    expect(values).toEqual(['(none)', '(none)', [null], 'null']);
+  });
+
+  it.each([
     ['zeros.yaml', 'pin: 0987654'],
     ['long.yaml', 'pin: 98765432109876543210'],
     ['large.json', '{"pin": 98765432109876543210}'],

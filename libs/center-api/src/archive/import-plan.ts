@@ -224,6 +224,7 @@ async function planDraft(planning: Planning, document: Located, target: Target):
   const newBases = (document.extends ?? []).filter((base) => state?.current?.extends.includes(base) !== true);
   notices.push(...secretNotices, ...file.notices, ...changeNotices({ ...file, content }, state));
   notices.push(...baseNotices(saved, there?.extends ?? []), ...variableNotices(saved, there, variables));
+  notices.push(...nullNotices(saved));
   const unchanged = encrypts &&
     there !== undefined &&
     hasSettings(format) && { unchanged: { content: there.content, notices: keptNotices } };
@@ -254,6 +255,14 @@ function variableNotices(
   const remaining = new Set([...(valuesOf(saved)?.keys() ?? [])].map(plainPath));
   const removed = [...(valuesOf(there)?.keys() ?? [])].map(plainPath).filter((path) => !remaining.has(path));
   return pathsNotice('removes the keys that the file omits', removed);
+}
+
+/** The draft keeps a `null`, but no application receives it. Lists are single values, and keep theirs. */
+function nullNotices(saved: DocumentText): readonly string[] {
+  const paths = [...(valuesOf(saved) ?? [])].flatMap(([path, value]) =>
+    value === null ? [plainPath(path)] : [],
+  );
+  return pathsNotice('null removes a key, so applications do not receive these', paths);
 }
 
 function checkEditor(grants: readonly Grant[], document: Located): void {
