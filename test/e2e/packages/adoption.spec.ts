@@ -114,6 +114,23 @@ describe.runIf(hasExample)('an application that has moved from .env', () => {
     expect(await reports()).toEqual([]);
   });
 
+  it('passes the deploy check with a warning about listed variables that have no value', async () => {
+    const app = await fixture.adopt('unset', { BLANK: '' });
+    writeFileSync(
+      app.path('.env.example'),
+      'JWT_SECRET=\nBLANK=\nLOCAL=\nSHELL_SET=\nQUEUE=example\nMAIL=\n',
+    );
+    writeFileSync(app.path('.env'), 'LOCAL=1\n');
+    writeFileSync(app.path('any.mjs'), 'export const validate = (values) => values;');
+    const words = ['node', 'node_modules/.bin/conclave-check', '--schema', 'any.mjs'];
+    const check = () => app.start(words, { SHELL_SET: '1' }).exits(0);
+    const { output, stdout } = await check();
+    expect(output).toContain('.env.example lists variables that have no value: QUEUE, MAIL;');
+    expect(stdout).toMatch(/^valid .*\n$/);
+    await app.release({ QUEUE: 'jobs', MAIL: 'mx' });
+    expect((await check()).output).not.toContain('have no value');
+  });
+
   it('keeps its last good release from conclave run, but does not start from one that a preload without the schema has cached', async () => {
     const app = await fixture.adopt('cached');
     await app.preloaded('print.js').exits(0);

@@ -6,7 +6,8 @@ import { checkBuild, checkEnvironment, redacted } from './deploy-check.js';
 const help = `Usage: conclave-check [--schema FILE] [MODULE...]
 
 Validates this build against the current releases of the environment in CONCLAVE_URL.
-It starts no providers and reports no instance.
+It starts no providers and reports no instance. It warns about variables in
+.env.example that have no value, which does not change the exit code.
 
   MODULE         a compiled file that exports a Nest module or config classes,
                  such as dist/app.module.js; not the file that starts the application

@@ -78,6 +78,20 @@ async function* checkVariablesOf(
   const plan = planOf('preload', { url, read: filesIn('.') });
   if (schema === undefined && plan.variables === undefined) return;
   yield* checkVariables(plan, schema, (schema ?? url.namespaces) === undefined);
+  warnOfUnset(plan);
+}
+
+/** The file's variables are optional, so this is no violation. The released ones must be set already. */
+function warnOfUnset({ varsFile, variables, required, namespaces, env }: ProcessPlan): void {
+  const values = { ...envFileValues(filesIn('.')), ...process.env };
+  const unset = (variables?.only ?? []).filter(
+    (name) => !Object.hasOwn(values, name) && !required.includes(name),
+  );
+  if (varsFile === undefined || unset.length === 0) return;
+  warn(
+    `${varsFile} lists variables that have no value: ${unset.join(', ')}; ` +
+      `unless they are optional or set at deployment, release them in ${namespaces.join(' or ')} in '${env}'`,
+  );
 }
 
 /**
