@@ -63,6 +63,32 @@ describe("a variable's JSON", () => {
   });
 });
 
+describe('the notes of an import', () => {
+  it.each([
+    ['yaml', 'ttl: ~\ndb:\n  ssl:\nlist: [null]\nword: "null"'],
+    ['json', '{"ttl": null, "db": {"ssl": null}, "list": [null], "word": "null"}'],
+  ])('list the keys whose null no application receives, in %s', async (format, content) => {
+    const { text } = await fixture.import(
+      fixture.folder({ [`nulls/${format}.${format}`]: content }),
+      '--create',
+    );
+    expect(text).toMatch(/null removes a key.*: ttl, db\.ssl$/m);
+    await fixture.api.release({ env: 'dev', documents: [{ app: 'nulls', namespace: format }] });
+    const values = await fixture.read(idOf('nulls', format), ['ttl', 'db.ssl', 'list', 'word']);
+    expect(values).toEqual(['(none)', '(none)', [null], 'null']);
+  });
+
+  it.each([
+    ['zeros.yaml', 'pin: 0987654'],
+    ['long.yaml', 'pin: 98765432109876543210'],
+    ['large.json', '{"pin": 98765432109876543210}'],
+  ])('give the position of a number in %s, but not its digits', async (name, content) => {
+    const { text } = await fixture.import(fixture.folder({ [`notes/${name}`]: content }), '--create');
+    expect(text).toMatch(/note: .*line 1, column \d+: the number/);
+    expect(text).not.toContain('987654');
+  });
+});
+
 describe('import --expand', () => {
   it('encrypts every value that includes a secret, and finds no drift afterwards', async () => {
     const text = 'PIN=12\nA=a${PIN}\nB=b${A}\nAPI_TOKEN=34\nC=c${API_TOKEN}\nHOST=db\nD=${HOST}$';
@@ -165,31 +191,5 @@ describe('export as .env', () => {
     });
     expect(await readEnvExport(ann, idOf('mine'))).toMatchObject({ content: "A='1'\n" });
     await expect(readEnvExport(ann, idOf('mine', 'open'))).rejects.toMatchObject({ code: 'forbidden' });
-  });
-});
-
-describe('the notes of an import', () => {
-  it.each([
-    ['yaml', 'ttl: ~\ndb:\n  ssl:\nlist: [null]\nword: "null"'],
-    ['json', '{"ttl": null, "db": {"ssl": null}, "list": [null], "word": "null"}'],
-  ])('list the keys whose null no application receives, in %s', async (format, content) => {
-    const { text } = await fixture.import(
-      fixture.folder({ [`nulls/${format}.${format}`]: content }),
-      '--create',
-    );
-    expect(text).toMatch(/null removes a key.*: ttl, db\.ssl$/m);
-    await fixture.api.release({ env: 'dev', documents: [{ app: 'nulls', namespace: format }] });
-    const values = await fixture.read(idOf('nulls', format), ['ttl', 'db.ssl', 'list', 'word']);
-    expect(values).toEqual(['(none)', '(none)', [null], 'null']);
-  });
-
-  it.each([
-    ['zeros.yaml', 'pin: 0987654'],
-    ['long.yaml', 'pin: 98765432109876543210'],
-    ['large.json', '{"pin": 98765432109876543210}'],
-  ])('give the position of a number in %s, but not its digits', async (name, content) => {
-    const { text } = await fixture.import(fixture.folder({ [`notes/${name}`]: content }), '--create');
-    expect(text).toMatch(/note: .*line 1, column \d+: the number/);
-    expect(text).not.toContain('987654');
   });
 });
