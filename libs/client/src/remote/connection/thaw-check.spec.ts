@@ -52,6 +52,19 @@ describe('a connection that was dropped during a freeze', () => {
     expect(dials).toEqual(['a']);
   });
 
+  it('is replaced as quickly after the process has read an earlier probe late', async () => {
+    const { clock, network, dials, respondAfter } = await connected();
+    respondAfter(10);
+    for (const ms of [60_000, 1_000]) {
+      clock.stall(ms);
+      await clock.advance(1);
+    }
+    network.dropSilently();
+    clock.stall(60_000);
+    await clock.advance(200);
+    expect(dials).toEqual(['a']);
+  });
+
   it('has its pending read retried, but not its pending write', async () => {
     const { clock, network, put, read, sent } = await connected();
     network.dropSilently();

@@ -5,9 +5,9 @@ import { Stop, type StopSignal } from '../../base/stop.js';
 import { type Dialled, type Dialer } from './dialer.js';
 import { type Link } from './link.js';
 
-/** The head start of the old connection is twice its previous response time, within these limits. */
+/** Limits of the old connection's head start. After a needless attempt, it is twice the last response time. */
 const headStartMinMs = 200;
-const headStartMaxMs = 2_000;
+const headStartMaxMs = 1_000;
 /** A busy event loop needs up to three turns to send the probe and read its response. */
 const headStartTurns = 4;
 const probeTimeoutMs = 10_000;
@@ -28,6 +28,7 @@ export class ThawCheck {
   private readonly freezes: FreezeDetector;
   private running: { readonly stop: Stop; readonly done: Promise<void> } | undefined;
   private headStartMs = headStartMinMs;
+  private hasDialed = false;
 
   constructor(
     private readonly link: Link,
@@ -49,6 +50,7 @@ export class ThawCheck {
 
   private start(): void {
     this.running?.stop.abort();
+    this.hasDialed = false;
     const stop = new Stop();
     const end = (): void => {
       if (this.running?.stop === stop) this.running = undefined;
@@ -65,7 +67,9 @@ export class ThawCheck {
     await dialer.probe(this.link, probeTimeoutMs);
     this.freezes.check();
     if (signal.aborted) return;
-    this.headStartMs = Math.min(headStartMaxMs, Math.max(headStartMinMs, 2 * (clock.monotonic() - sentAt)));
+    // A response that was only read late must not delay the next replacement.
+    const limitMs = this.hasDialed ? headStartMaxMs : this.headStartMs;
+    this.headStartMs = Math.min(limitMs, Math.max(headStartMinMs, 2 * (clock.monotonic() - sentAt)));
   }
 
   /** @throws CancelledError (rejects) when the check ends during the head start. */
@@ -76,6 +80,7 @@ export class ThawCheck {
       received = link.received;
       await pauseWithoutStalls(options.clock, headStartMs, signal, headStartMs / headStartTurns);
     }
+    this.hasDialed = true;
     const next = await options.dial(signal);
     if (next === undefined) return;
     const isSameMember = next.link.endpoint === link.endpoint && next.kind !== 'foreign';
