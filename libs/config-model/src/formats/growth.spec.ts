@@ -1,8 +1,12 @@
-import { describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import * as yaml from 'yaml';
 import { editDocument } from '../editing/edit-document.js';
 import { overlay } from '../overlay.js';
 import { type DocumentFormat, parseDocument } from './document.js';
+import { setParseCache } from './parse-cache.js';
+
+// A config center of an earlier spec in this worker may have left its cache, which would hide the work.
+beforeAll(() => setParseCache(undefined));
 
 type Walk = (this: { readonly length: number }, ...values: unknown[]) => unknown;
 
