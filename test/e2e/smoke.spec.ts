@@ -23,6 +23,7 @@ describe('a three-member cluster with config center, CLI and SDK', () => {
 
   beforeAll(async () => {
     fixture = await ClusterFixture.start(3);
+    await fixture.members[0].waitForCenter();
     service = fixture.client(fixture.members, {
       requestTimeout: '30s',
       config: { app: 'shop', env: 'prod', cache: false, environment: {} },

@@ -114,7 +114,7 @@ export class SignInStage {
     });
     await cluster.call('userGrantRole', { user: 'root', role: 'root' });
     await cluster.call('authEnable', {});
-    if (kind === 'conclave') return;
+    if (kind === 'conclave') return this.member.waitForCenter();
     const keyring = join(directory, 'master.keys');
     await createKeyringFile(keyring);
     this.center = await CenterProcess.start(address, [

@@ -2,6 +2,7 @@ import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { existsSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { until } from '../production/until.js';
 import { createDataFolder } from './data-folder.js';
 import { freePorts } from './free-ports.js';
 import { NginxProcess } from './nginx-process.js';
@@ -86,6 +87,8 @@ export class MemberProcess {
   private text = '';
   /** The program of our own members. Another release can take over between two starts. */
   program = conclaveProgram;
+  /** The Node.js executable that runs `program`. */
+  node = process.execPath;
   /** Receives all output, also after a restart. */
   onOutput: ((chunk: Buffer) => void) | undefined;
 
@@ -183,6 +186,21 @@ export class MemberProcess {
     this.proxy ??= await NginxProcess.start({ members, port: this.clientPort });
   }
 
+  /** Also waits for the config center, whose start would otherwise count against the deadline of the first request. */
+  async startWithCenter(send: typeof fetch = fetch): Promise<void> {
+    await this.start();
+    await this.waitForCenter(send);
+  }
+
+  /** Starts the config center with an anonymous request. The member responds with 503 while that start fails. */
+  async waitForCenter(send: typeof fetch = fetch): Promise<void> {
+    await until(`the config center of ${this.name}`, async () => {
+      const response = await send(`${this.ownUrl}/api/v1/session`);
+      await response.arrayBuffer();
+      return response.status !== 503;
+    });
+  }
+
   /** Starts the member and waits for its end, for starts that must fail. Returns the exit code. */
   async startExpectingEnd(): Promise<number | string> {
     return this.spawn();
@@ -226,7 +244,7 @@ export class MemberProcess {
     const own =
       this.kind === 'etcd'
         ? [etcdProgram.path]
-        : [process.execPath, ...(this.options.nodeArguments ?? []), this.program, 'server'];
+        : [this.node, ...(this.options.nodeArguments ?? []), this.program, 'server'];
     const [command, ...args] = [
       ...(this.options.wrapper ?? []),
       ...own,

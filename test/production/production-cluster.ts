@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { createDataFolder } from '../members/data-folder.js';
 import { conclaveProgram, type MemberProcess } from '../members/member-process.js';
 import { type ClusterCredentials, readCredentials } from './credentials.js';
+import { httpsFetch } from './https-fetch.js';
 import { initMembers } from './init-members.js';
 import { until } from './until.js';
 
@@ -48,7 +49,8 @@ export class ProductionCluster {
   }
 
   async start(): Promise<void> {
-    await Promise.all(this.members.map((member) => member.start()));
+    const send = httpsFetch({ ca: Buffer.from(this.credentials.ca) });
+    await Promise.all(this.members.map((member) => member.startWithCenter(send)));
   }
 
   /** The secret of the first member's one-time link, which creates root. */

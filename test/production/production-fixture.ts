@@ -1,4 +1,4 @@
-import { CenterClient, type CenterClientOptions, CenterError } from '@conclave/center-api';
+import { CenterClient, type CenterClientOptions } from '@conclave/center-api';
 import { type ClientOptions, type ConclaveClient, type ConfigRef, createClient } from '@conclave/client';
 import { type CommandResult, runCommand } from '../e2e/server/command.js';
 import { TestProvider } from '../identity/test-provider.js';
@@ -172,24 +172,10 @@ export class ProductionFixture {
 
   /** `prod` is protected from the start, so each of its releases has an approval. */
   private async secure(): Promise<void> {
-    await until('the config center', () => this.tryCreateRoot());
+    const link = await this.cluster.firstAdministratorSecret();
+    await this.connectCenter().createAdministrator({ password, link });
     for (const name of environments) await this.root.createEnv({ name, isProduction: name === 'prod' });
     await this.root.approvals.setProtected('prod', true);
-  }
-
-  /** The first request starts the config center. On a busy machine, it can time out without changing anything. */
-  private async tryCreateRoot(): Promise<boolean> {
-    const link = await this.cluster.firstAdministratorSecret();
-    try {
-      await this.connectCenter().createAdministrator({ password, link });
-      return true;
-    } catch (error) {
-      // An error with a cause means that the member itself is unreachable, as after Ctrl-C.
-      const isStarting =
-        error instanceof CenterError && error.code === 'unavailable' && error.cause === undefined;
-      if (isStarting) return false;
-      throw error;
-    }
   }
 
   /** Starts one instance in `dev` and two in `prod`, and waits until the config center lists them. */

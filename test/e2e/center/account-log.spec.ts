@@ -8,7 +8,7 @@ const author = { kind: 'person', name: 'Ann' } as const;
 it('logs every change to users and roles with its caller, and never a password or a hash', async () => {
   const member = await MemberProcess.create('conclave', { flags: ['--bcrypt-cost=4', '--log-level=debug'] });
   onTestFinished(() => member.remove());
-  await member.start();
+  await member.startWithCenter();
   let authorization = '';
   const post = async (path: string, body: object): Promise<{ token?: string }> => {
     const request = { method: 'POST', headers: { authorization }, body: JSON.stringify(body) };

@@ -33,7 +33,23 @@ export class CenterFixture {
     symlinkSync(program, join(this.path, 'conclave'));
   }
 
+  /** Resolves when the config center responds. */
   static async start(kind: MemberKind, standaloneFlags: readonly string[] = []): Promise<CenterFixture> {
+    const fixture = await CenterFixture.startLazily(kind, standaloneFlags);
+    try {
+      if (kind === 'conclave') await fixture.member.waitForCenter();
+    } catch (error) {
+      await fixture.end();
+      throw error;
+    }
+    return fixture;
+  }
+
+  /** Sends no request to the config center, for tests in which the member must start it. */
+  static async startLazily(
+    kind: MemberKind,
+    standaloneFlags: readonly string[] = [],
+  ): Promise<CenterFixture> {
     const member = await MemberProcess.create(kind, { flags: ['--bcrypt-cost=4'] });
     await member.start();
     if (kind === 'conclave') return new CenterFixture(member, member.url, undefined);

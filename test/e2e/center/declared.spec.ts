@@ -21,8 +21,6 @@ const output = async (...words: string[]): Promise<string> =>
 beforeAll(async () => {
   fixture = await CenterFixture.start('conclave');
   const center = new CenterClient({ url: fixture.url });
-  // The member starts its center with the first request, which can time out on a busy machine.
-  await vi.waitFor(() => center.envs(), { timeout: 90_000 });
   for (const env of ['dev', 'prod']) {
     await fixture.config(
       'set',

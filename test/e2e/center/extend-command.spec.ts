@@ -1,9 +1,14 @@
-import { expect, it, onTestFinished } from 'vitest';
+import { beforeEach, expect, it } from 'vitest';
 import { CenterFixture } from './center-fixture.js';
 
+let fixture: CenterFixture;
+
+beforeEach(async () => {
+  fixture = await CenterFixture.start('conclave');
+  return () => fixture.end();
+});
+
 it('conclave config extend sets and removes the bases of a draft', async () => {
-  const fixture = await CenterFixture.start('conclave');
-  onTestFinished(() => fixture.end());
   await fixture.config('set', 'shop/common', 'level=info', '--create');
   await fixture.config('set', 'shop/main', 'port=1', '--create');
   for (let run = 0; run < 2; run += 1) {
@@ -23,8 +28,6 @@ it('conclave config extend sets and removes the bases of a draft', async () => {
 });
 
 it('conclave config instances names the base whose release an instance has rejected', async () => {
-  const fixture = await CenterFixture.start('conclave');
-  onTestFinished(() => fixture.end());
   await fixture.config('set', 'shop/common', 'level=info', '--create');
   await fixture.config('set', 'shop/main', 'port=1', '--create');
   await fixture.config('extend', 'shop/main', 'shop/common');

@@ -58,6 +58,7 @@ describe.each([
       await store.cluster.call('authEnable', {});
       if (kind === 'etcd')
         standalone = await CenterProcess.start(member.address, ['--login', '--user', `root:${password}`]);
+      else await member.waitForCenter();
       url = standalone?.url ?? member.url;
       center = new CenterClient({ url, author: { kind: 'person', name: 'tester' }, user });
       await center.createEnv({ name: env });

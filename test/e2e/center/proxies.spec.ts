@@ -30,7 +30,7 @@ describe.skipIf(browserPath === undefined || !hasProgram('nginx'))('the console 
     const started = await MemberProcess.create('conclave', {
       flags: [`--host-whitelist=${host}`, '--bcrypt-cost=4'],
     });
-    await started.start();
+    await started.startWithCenter();
     const center = new CenterClient({ url: started.url, author });
     await center.createEnv({ name: 'dev' });
     await center.createApp({ name: 'shop' });

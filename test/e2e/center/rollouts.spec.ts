@@ -106,7 +106,7 @@ describe.skipIf(process.platform !== 'linux')('a rollout whose driving member is
     };
     const { kv, elections } = connect();
     const center = new CenterClient({ url: cluster.urls[0]!, author });
-    await center.envs();
+    await cluster.members[0]!.waitForCenter();
     // Before any instance reports, because that also starts the leader's center.
     const hasCenter = cluster.members.map(({ dataDirectory }) =>
       existsSync(join(dataDirectory, 'center', 'run')),

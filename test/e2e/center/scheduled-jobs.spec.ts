@@ -11,7 +11,7 @@ const schedules = '/conclave/scopes/dev/shop/schedules/';
 describe.each(quickTargets)('scheduled jobs on %s', (kind) => {
   let fixture: CenterFixture;
   beforeAll(async () => {
-    fixture = await CenterFixture.start(kind);
+    fixture = await CenterFixture.startLazily(kind);
   });
   afterAll(() => fixture.end());
 

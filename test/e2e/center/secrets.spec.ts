@@ -105,7 +105,7 @@ describe('a secret that is encrypted from its first write', () => {
     member = await MemberProcess.create('conclave', {
       flags: ['--log-level=debug', '--restore-grace=1s', '--bcrypt-cost=4'],
     });
-    await member.start();
+    await member.startWithCenter();
     keyring = join(member.dataDirectory, 'center', 'master.keys');
     const anybody = new CenterClient({ url: member.url, author });
     await anybody.createAdministrator({ password });

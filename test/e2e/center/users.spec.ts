@@ -73,6 +73,7 @@ describe.each([
       const flags = ['--login', '--user', `center:${password}`];
       for (let count = 0; isStandalone && count < (kind === 'etcd' ? 2 : 1); count += 1)
         centers.push(await CenterProcess.start(member.address, flags));
+      if (!isStandalone) await member.waitForCenter();
       url = centers[0]?.url ?? member.url;
       otherUrl = centers[1]?.url ?? member.url;
       await as('root').createEnv({ name: 'prod' });

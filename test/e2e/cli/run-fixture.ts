@@ -25,7 +25,7 @@ export class RunFixture {
 
   static async start(): Promise<RunFixture> {
     const member = await MemberProcess.create('conclave', { flags: ['--bcrypt-cost=4'] });
-    await member.start();
+    await member.startWithCenter();
     const options = { url: member.url, author: { kind: 'program', name: 'test' } } as const;
     const open = new CenterClient(options);
     await open.createEnv({ name: 'dev' });

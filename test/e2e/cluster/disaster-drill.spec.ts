@@ -52,6 +52,7 @@ async function createMembers(): Promise<MemberProcess[]> {
 
 /** Returns the app token of the workers. */
 async function secure(): Promise<string> {
+  await members[0].waitForCenter();
   const open = centerOf(members[0]);
   await open.createEnv({ name: 'prod', isProduction: true });
   await open.createApp({ name: 'shop' });

@@ -49,7 +49,7 @@ describe.runIf(hasRelease(previousCommit)).each(kinds)(
     /** The previous release creates the token, and then the member is upgraded. Returns the center's URL. */
     async function startConclave(): Promise<string> {
       member.program = releasedProgram(previousCommit);
-      await member.start();
+      await member.startWithCenter();
       const previous = new CenterClient({ url: member.url, author });
       await fill(previous);
       await previous.createAdministrator({ password: root.password });
@@ -59,7 +59,7 @@ describe.runIf(hasRelease(previousCommit)).each(kinds)(
       await previous.enableAuthentication({ mayShutOut: 10 });
       await member.stop();
       member.program = conclaveProgram;
-      await member.start();
+      await member.startWithCenter();
       return member.url;
     }
 

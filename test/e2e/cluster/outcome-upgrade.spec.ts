@@ -29,7 +29,7 @@ it.runIf(hasRelease(previousCommit))(
   async () => {
     const member = await MemberProcess.create('conclave');
     onTestFinished(() => member.remove());
-    await member.start();
+    await member.startWithCenter();
     const older = await CenterProcess.start(member.address, [], releasedProgram(previousCommit));
     onTestFinished(() => older.end());
     const center = new CenterClient({ url: member.url, author });

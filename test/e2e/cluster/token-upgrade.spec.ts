@@ -35,6 +35,7 @@ it.runIf(hasRelease(commit))(
     for (const member of cluster.members) member.program = previous;
     await cluster.start();
     const [first] = cluster.members;
+    await first.waitForCenter();
     const [username, password] = (await createToken(first.url)).split(':');
     const writeEverywhere = async (): Promise<void> => {
       for (const { url, name } of cluster.members) {

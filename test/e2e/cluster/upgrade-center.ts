@@ -20,8 +20,6 @@ export function centerOf({ url }: MemberProcess): CenterClient {
 
 /** Stores catalogue rows, a group release with inheritance, and an unreleased draft. */
 export async function fillCenter(center: CenterClient): Promise<void> {
-  // The center of an earlier release starts with its first request. On a busy machine, that request can time out.
-  await expect.poll(() => center.envs(), { timeout: 120_000 }).toBeDefined();
   await center.createEnv({ name: env, isProduction: true });
   await center.createApp({ name: 'platform' });
   await center.createApp({ name: 'shop', description: '商店' });

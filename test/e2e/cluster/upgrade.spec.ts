@@ -144,6 +144,7 @@ describe.runIf(canRun(secondCommit))('a cluster of the second release', { timeou
     fixture = await ClusterFixture.start(3, {}, 'conclave', previous);
     const [one, two, three] = fixture.members;
     const center = centerOf(one);
+    await one.waitForCenter();
     await fillCenter(center);
     const service = subscribeWith(secondCommit, fixture.cluster.urls, ['billing', 'flags', 'mail', 'hosts']);
     await expect.poll(() => service['billing']).toEqual({ region: 'eu', 'retry.max': 3 });

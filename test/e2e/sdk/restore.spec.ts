@@ -17,7 +17,7 @@ it('keeps subscriptions and registrations across a restore, ends rollouts, and s
     await client.close({ drain: '1s' });
     await member.remove();
   });
-  await member.start();
+  await member.startWithCenter();
   const center = centerOf(member);
   await fillCenter(center);
   const billing = { app: 'shop', namespace: 'billing' };
