@@ -11,7 +11,7 @@ const fullRunOnly = [
   ['test/e2e/cli/login.spec.ts', 'in every other command'],
   ['test/e2e/cluster/cohort-upgrade.spec.ts'],
   ['test/e2e/cluster/upgrade.spec.ts', 'a cluster of the first release'],
-  ['test/e2e/cluster/sign-in-upgrade.spec.ts'],
+  ['test/e2e/cluster/sign-in-upgrade.spec.ts', 'next to the center of 63fc425'],
   ['test/e2e/cluster/webhook-upgrade.spec.ts'],
   ['test/e2e/docker/center-alerts.spec.ts'],
   ['test/e2e/docker/runbooks.spec.ts'],

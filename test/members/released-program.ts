@@ -5,10 +5,13 @@ import { pathToFileURL } from 'node:url';
 import { repositoryRoot } from './member-process.js';
 
 /** Change this after you publish a version. */
-export const latestRelease = '26d3cb7';
+export const latestRelease = '0c23fc1';
+
+/** Version 0.2.0, the last one without job records, outcomes and sign-in restrictions. */
+export const release020 = '26d3cb7';
 
 /** The releases from which CI upgrades. Only full runs build the others. */
-export const releasesInCi = ['6c23ad2', latestRelease] as const;
+export const releasesInCi = ['6c23ad2', release020, latestRelease] as const;
 
 /** For installs from a registry. The manifests of earlier releases do not opt out of telemetry, so the environment must. */
 export const releaseEnvironment = {

@@ -1,5 +1,5 @@
 import type * as sdk from '@conclave/client';
-import { latestRelease, releasedSdk } from '../../members/released-program.js';
+import { release020, releasedSdk } from '../../members/released-program.js';
 import { type Effort } from '../requests.js';
 import { alternate } from '../rounds.js';
 import {
@@ -127,9 +127,9 @@ async function uncontendedLock(stage: Stage, effort: Effort): Promise<RatioRow[]
 
 async function distinctLocks(stage: Stage, effort: Effort): Promise<RatioRow[]> {
   const [conclave, etcd] = [await stage.cluster('conclave', 'leader'), await stage.cluster('etcd', 'leader')];
-  const released = await stage.temporary(3, latestRelease);
+  const released = await stage.temporary(3, release020);
   await released.connectTo('leader');
-  const { createClient } = (await import(releasedSdk(latestRelease))) as typeof sdk;
+  const { createClient } = (await import(releasedSdk(release020))) as typeof sdk;
   const load =
     (acquire: Acquire): Side =>
     (seconds) =>
@@ -137,7 +137,7 @@ async function distinctLocks(stage: Stage, effort: Effort): Promise<RatioRow[]> 
   const sides: Sides = {
     Conclave: [conclave, load(sdkLock(stage.client(conclave)))],
     etcd: [etcd, load(sdkLock(stage.client(etcd)))],
-    [latestRelease]: [released, load(sdkLock(stage.client(released, createClient)))],
+    [release020]: [released, load(sdkLock(stage.client(released, createClient)))],
   };
   const redis = await stage.redis();
   for (const [name, servers] of redis) sides[name] = load(servers.client());
@@ -148,7 +148,7 @@ async function distinctLocks(stage: Stage, effort: Effort): Promise<RatioRow[]> 
   const what = 'Lock cycles on distinct names, 100 callers';
   return [
     rateRow(`${what}, over etcd`, series['Conclave'], series['etcd'], 1.5),
-    rateRow(`${what}, over ${latestRelease}`, series['Conclave'], series[latestRelease], 1.5),
+    rateRow(`${what}, over ${release020}`, series['Conclave'], series[release020], 1.5),
     ...redis.map(([name]) => redlockRow(what, series['Conclave'], series[name])),
   ];
 }

@@ -3,7 +3,7 @@ import { type IncomingMessage } from 'node:http';
 import { request } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { CenterClient } from '@conclave/center-api';
-import { latestRelease, releasedSdk } from '../../members/released-program.js';
+import { release020, releasedSdk } from '../../members/released-program.js';
 import { type FleetTask, fleetNamespace } from '../center/fleet.js';
 import { type Fleet, prepareReleases, startFleet, warmUps } from '../center/release-times.js';
 import { type MixTarget } from '../mix/mix-target.js';
@@ -30,10 +30,10 @@ export async function releaseDelays(stage: Stage, rounds: number, instances: num
   return [
     ...delayRows(instances, rounds, ours.delays, earlier.delays),
     {
-      name: `Response time of saving and releasing, over ${latestRelease}`,
+      name: `Response time of saving and releasing, over ${release020}`,
       unit,
       dividend: { name: 'Conclave', figures: ours.responseMs },
-      divisor: { name: latestRelease, figures: earlier.responseMs },
+      divisor: { name: release020, figures: earlier.responseMs },
     },
   ];
 }
@@ -44,12 +44,12 @@ async function releaseInTurns(stage: Stage, rounds: number, instances: number): 
   const task = { warmUps, releases: warmUps + rounds * releasesPerRound, releasesPerRound };
   const fleets = {
     Conclave: await start(stage, await stage.temporary(3), instances, task),
-    [latestRelease]: await start(stage, await stage.temporary(3, latestRelease), instances, {
+    [release020]: await start(stage, await stage.temporary(3, release020), instances, {
       ...task,
-      sdk: releasedSdk(latestRelease),
+      sdk: releasedSdk(release020),
     }),
   };
-  const names = ['Conclave', latestRelease] as const;
+  const names = ['Conclave', release020] as const;
   const times = await alternate('release (ms until saved and released)', names, task.releases, (name) =>
     fleets[name].release(),
   );
@@ -82,12 +82,12 @@ function delayRows(instances: number, rounds: number, ours: Figures, earlier: Fi
       dividend: byRound('p99', rounds, ours, 'p99Ms'),
       divisor: byRound('median', rounds, ours, 'medianMs'),
     },
-    { name: `The same for all releases of ${latestRelease}`, ...tail(earlier) },
+    { name: `The same for all releases of ${release020}`, ...tail(earlier) },
     {
-      name: `The median, over ${latestRelease}`,
+      name: `The median, over ${release020}`,
       unit,
       dividend: byRound('Conclave', rounds, ours, 'medianMs'),
-      divisor: byRound(latestRelease, rounds, earlier, 'medianMs'),
+      divisor: byRound(release020, rounds, earlier, 'medianMs'),
       atMost: 1.05,
     },
   ];

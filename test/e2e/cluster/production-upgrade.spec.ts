@@ -1,5 +1,5 @@
 import { type CenterClient, type CenterError } from '@conclave/center-api';
-import type * as Sdk from '@conclave/client';
+import * as currentSdk from '@conclave/client';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { WebhookReceiver } from '../../../apps/center/src/testing/webhook-receiver.js';
 import { signIn } from '../../identity/console-client.js';
@@ -10,6 +10,14 @@ import { httpsFetch } from '../../production/https-fetch.js';
 import { ProductionFixture } from '../../production/production-fixture.js';
 import { password } from '../../production/team.js';
 import { findViews, type Get, readViews } from './center-views.js';
+import {
+  digestJob,
+  expectProgress,
+  mailDocument,
+  releasePool,
+  runDigest,
+  startMailer,
+} from './upgrade-mailer.js';
 
 const patience = { timeout: 90_000, interval: 500 };
 const nameOf = (env: string, app: string, namespace = 'main') => ({ env, app, namespace });
@@ -20,20 +28,28 @@ let fixture: ProductionFixture;
 let receiver: WebhookReceiver;
 let issuer: TokenIssuer;
 let send: typeof fetch;
+let sdk: typeof currentSdk;
 
-/** A worker of `shop` in `prod` on the released SDK. It reads a secret and an inherited value, holds a lock and leads. */
-async function startWorker() {
-  const sdk = (await import(releasedSdk(latestRelease))) as typeof Sdk;
-  const { token, appKey } = await fixture.deploy('prod', 'shop');
+async function releasedClient(
+  env: string,
+  app: string,
+  instanceId: string,
+): Promise<currentSdk.ConclaveClient> {
+  const { token, appKey } = await fixture.deploy(env, app);
   const [username, secret] = token.split(':');
-  const client = sdk.createClient({
+  return sdk.createClient({
     endpoints: fixture.cluster.urls,
     tls: { ca: fixture.cluster.credentials.ca },
     auth: { username, password: secret },
     scope: 'app',
-    config: { app: 'shop', env: 'prod', appKey, instanceId: 'worker', cache: false, environment: {} },
+    config: { app, env, appKey, instanceId, cache: false, environment: {} },
     onWarning: () => undefined,
   });
+}
+
+/** A worker of `shop` in `prod` on the released SDK. It reads a secret and an inherited value, holds a lock and leads. */
+async function startWorker() {
+  const client = await releasedClient('prod', 'shop', 'worker');
   const properties = {
     max: { path: 'retry.max' },
     level: { path: 'log.level' },
@@ -52,6 +68,20 @@ async function startWorker() {
   return { client, config, lock, leadership };
 }
 
+/** Records two job runs and a failed outcome with the released SDK, and returns its client. */
+async function recordRunsAndOutcome(): Promise<currentSdk.ConclaveClient> {
+  await fixture.root.createApp({ name: 'mail' });
+  await fixture.root.createNamespace('mail', { name: 'main' });
+  await releasePool(fixture, 1);
+  const client = await releasedClient('dev', 'mail', 'released');
+  await startMailer(sdk, client);
+  await runDigest(fixture, 'failed');
+  await runDigest(fixture, 'succeeded');
+  await releasePool(fixture, 11);
+  await expectProgress(fixture, { applied: 0, failed: 1 });
+  return client;
+}
+
 /** Leaves a request, a rollout, a trial and a deletion unfinished. */
 async function startChanges() {
   const { root, shop, pay } = fixture;
@@ -66,7 +96,6 @@ async function startChanges() {
   await shop.editor.editDraft(nameOf('dev', 'shop'), { set: { 'retry.max': 6 } });
   // A trial ends with the center that started it, and the first member restarts before the rows are compared.
   const [, second] = fixture.cluster.members;
-  await untilCenterResponds(second);
   await fixture
     .center('shop-releaser', second.url)
     .tryOn({ ...selection('dev', 'shop'), app: 'shop', instance: 'shop-dev-1' });
@@ -101,13 +130,8 @@ async function switchTo(program: string, members: readonly MemberProcess[]): Pro
   for (const member of members) {
     await member.stop();
     member.program = program;
-    await member.start();
-    await untilCenterResponds(member);
+    await member.startWithCenter(send);
   }
-}
-
-async function untilCenterResponds({ url }: MemberProcess): Promise<void> {
-  await vi.waitFor(() => fixture.center('root', url).envs(), patience);
 }
 
 const running = (id: string) => fixture.instances.find((each) => each.id === id)?.config.value.maxRetries;
@@ -119,6 +143,7 @@ describe.runIf(hasRelease(latestRelease))(
   () => {
     let worker: Awaited<ReturnType<typeof startWorker>>;
     let changes: Awaited<ReturnType<typeof startChanges>>;
+    let mailer: currentSdk.ConclaveClient;
     let person: CenterClient;
     let views: readonly string[];
 
@@ -126,12 +151,15 @@ describe.runIf(hasRelease(latestRelease))(
       [receiver, issuer] = await Promise.all([WebhookReceiver.start(), TokenIssuer.start()]);
       fixture = await ProductionFixture.start({ program: releasedProgram(latestRelease) });
       send = httpsFetch({ ca: Buffer.from(fixture.cluster.credentials.ca) });
+      sdk = (await import(releasedSdk(latestRelease))) as typeof currentSdk;
       worker = await startWorker();
+      mailer = await recordRunsAndOutcome();
       changes = await startChanges();
       person = await configureAccess();
     }, 1_200_000);
     afterAll(async () => {
       await worker?.client.close({ drain: '1s' });
+      await mailer?.close({ drain: '1s' });
       await fixture?.end();
       receiver.close();
       issuer.close();
@@ -155,6 +183,7 @@ describe.runIf(hasRelease(latestRelease))(
         ...queues.map(({ items: [{ id }] }) => ({ id })),
         { ...common, env: 'prod', app: 'shop', instance: 'worker', id: changes.request.id },
         { ...common, env: 'dev', app: 'pay', instance: 'pay-dev-1', id: changes.rollout.id },
+        { ...common, ...mailDocument, instance: 'released', id: digestJob },
       ]);
       await switchTo(conclaveProgram, [first]);
       await expectSameViews(first, second);
@@ -209,24 +238,32 @@ describe.runIf(hasRelease(latestRelease))(
       expect(value).toBe('pay-prod-db-password');
     });
 
-    it('shows the same rows at a member that is downgraded again', async () => {
-      const [first, second] = fixture.cluster.members;
-      await switchTo(releasedProgram(latestRelease), [second]);
-      await expectSameViews(first, second);
+    it('keeps its failed outcome until a release repairs it', async () => {
+      await expectProgress(fixture, { applied: 0, failed: 1 });
+      await releasePool(fixture, 2);
+      await expectProgress(fixture, { applied: 1, rejected: 0 });
     });
 
-    it('keeps a sign-in restriction when its center edits the provider', async () => {
-      const released = fixture.center('root', fixture.cluster.members[1].url);
-      const { settings } = await fixture.startProvider();
-      await fixture.root.signIn.configureProvider({ ...settings, allowedGroups: ['ops'] });
-      await fixture.root.signIn.createRule({
-        ...issuer.rule('nightly'),
-        workflow: '.github/workflows/a.yml',
-      });
-      await released.signIn.configureProvider({ ...settings, label: 'Edited' });
-      expect((await released.signIn.settings()).rules).toHaveLength(2);
-      const { provider } = await fixture.root.signIn.settings();
-      expect(provider).toMatchObject({ label: 'Edited', allowedGroups: ['ops'] });
+    it('continues its job record with its SDK, and then with the current one', async () => {
+      await runDigest(fixture, 'succeeded');
+      await mailer.close();
+      const options = { config: { instanceId: 'current' }, onWarning: () => undefined };
+      await startMailer(currentSdk, fixture.instance(await fixture.deploy('dev', 'mail'), options));
+      await runDigest(fixture, 'failed');
+      expect((await fixture.root.scheduledJobs.job(digestJob)).runs).toMatchObject([
+        { instance: 'current', state: 'failed', error: 'RangeError' },
+        { instance: 'released', state: 'succeeded' },
+        { instance: 'released', state: 'succeeded' },
+        { instance: 'released', state: 'failed', error: 'RangeError' },
+      ]);
+    });
+
+    it('shows the same rows at a member that is downgraded again', async () => {
+      const [first, second] = fixture.cluster.members;
+      await releasePool(fixture, 12);
+      await expectProgress(fixture, { applied: 0, failed: 1 });
+      await switchTo(releasedProgram(latestRelease), [second]);
+      await expectSameViews(first, second);
     });
   },
 );

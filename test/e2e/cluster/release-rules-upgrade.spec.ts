@@ -4,7 +4,13 @@ import { CenterClient } from '@conclave/center-api';
 import type * as Sdk from '@conclave/client';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { conclaveProgram, MemberProcess } from '../../members/member-process.js';
-import { hasRelease, latestRelease, releasedProgram, releasedSdk } from '../../members/released-program.js';
+import {
+  hasRelease,
+  latestRelease,
+  release020,
+  releasedProgram,
+  releasedSdk,
+} from '../../members/released-program.js';
 
 const password = 'first password';
 const env = 'prod';
@@ -12,7 +18,7 @@ const patience = { timeout: 90_000 };
 const nameOf = (namespace: string) => ({ env, app: 'shop', namespace });
 const selection = (namespace: string) => ({ env, documents: [{ app: 'shop', namespace }] });
 
-const commits = process.env['CONCLAVE_FULL'] === '1' ? ['63fc425', latestRelease] : [latestRelease];
+const commits = [...(process.env['CONCLAVE_FULL'] === '1' ? ['63fc425'] : []), release020, latestRelease];
 
 describe.runIf(commits.every(hasRelease)).each(commits)('after an upgrade from %s', (previousCommit) => {
   it(
@@ -22,7 +28,7 @@ describe.runIf(commits.every(hasRelease)).each(commits)('after an upgrade from %
       const member = await MemberProcess.create('conclave');
       onTestFinished(() => member.remove());
       member.program = releasedProgram(previousCommit);
-      await member.start();
+      await member.startWithCenter();
       const [root, bob] = ['root', 'bob'].map(
         (name) =>
           new CenterClient({ url: member.url, author: { kind: 'person', name }, user: { name, password } }),
@@ -76,7 +82,7 @@ describe.runIf(commits.every(hasRelease)).each(commits)('after an upgrade from %
 
       await member.stop();
       member.program = conclaveProgram;
-      await member.start();
+      await member.startWithCenter();
       const check = () => root.release({ ...selection('pending'), dryRun: true });
       await expect.poll(async () => (await check()).preflight?.state, patience).toBe('passed');
       expect(await root.rollouts.promote(rollout)).toMatchObject({ state: 'promoted' });
@@ -106,7 +112,7 @@ describe.runIf(commits.every(hasRelease)).each(commits)('after an upgrade from %
       // The earlier release reads the rows of a restore, and can undo it.
       await member.stop();
       member.program = releasedProgram(previousCommit);
-      await member.start();
+      await member.startWithCenter();
       expect(await bob.approvals.list(env)).toMatchObject({ isProtected: true, unapproved: [] });
       await pipeline('rollback', 'shop/staged');
       await expect.poll(running, patience).toBe('221');

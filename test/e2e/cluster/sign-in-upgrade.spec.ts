@@ -1,8 +1,8 @@
 import { CenterClient } from '@conclave/center-api';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { consoleClient } from '../../identity/console-client.js';
 import { password, SignInStage } from '../../identity/sign-in-stage.js';
-import { hasRelease, releasedProgram } from '../../members/released-program.js';
+import { hasRelease, release020, releasedProgram } from '../../members/released-program.js';
 import { CenterProcess } from '../center/center-process.js';
 
 const previousCommit = '63fc425';
@@ -57,3 +57,28 @@ describe.runIf(isFull && hasRelease(previousCommit))(
     );
   },
 );
+
+describe.runIf(hasRelease(release020))(`a downgrade to ${release020}`, () => {
+  const stage = new SignInStage();
+  beforeAll(() => stage.start('conclave'));
+  afterAll(() => stage.end());
+
+  async function switchTo(program: string): Promise<void> {
+    await stage.member.stop();
+    stage.member.program = program;
+    await stage.member.startWithCenter();
+  }
+
+  it('keeps a sign-in restriction when its center edits the provider', async () => {
+    const { signIn } = stage.root;
+    const { settings } = stage.provider;
+    const current = stage.member.program;
+    await signIn.configureProvider({ ...settings, allowedGroups: ['ops'] });
+    await signIn.createRule({ ...stage.ci.rule('nightly'), workflow: '.github/workflows/a.yml' });
+    await switchTo(releasedProgram(release020));
+    await signIn.configureProvider({ ...settings, label: 'Edited' });
+    expect((await signIn.settings()).rules).toHaveLength(1);
+    await switchTo(current);
+    expect((await signIn.settings()).provider).toMatchObject({ label: 'Edited', allowedGroups: ['ops'] });
+  });
+});
