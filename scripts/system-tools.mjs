@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, symlinkSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
 
-/** The Debian package of each executable or absolute path pattern. Those of actionlint and Helm are on conda-forge. */
+/** The Debian package of each executable or absolute path pattern. Those of actionlint, Helm and Node.js are on conda-forge. */
 export const systemTools = {
   actionlint: 'actionlint',
   caddy: 'caddy',
@@ -35,6 +35,7 @@ export const systemTools = {
   'systemd-analyze': 'systemd',
   'systemd-notify': 'systemd',
   unshare: 'util-linux',
+  '/opt/conclave-node-24/bin/node': 'nodejs=24',
   '/usr/include/dlfcn.h': 'libc6-dev',
   '/usr/lib/postgresql/*/bin/postgres': 'postgresql',
   '/usr/lib/python3/dist-packages/etcd3': 'python3-etcd3',

@@ -29,12 +29,16 @@ export class AdoptionFixture {
     readonly center: CenterClient,
   ) {}
 
-  static async start(install: (packed: PackedPackages) => void = installExample): Promise<AdoptionFixture> {
+  static async start(
+    install: (packed: PackedPackages) => void = installExample,
+    node: string = process.execPath,
+  ): Promise<AdoptionFixture> {
     const packed = PackedPackages.create();
     install(packed);
     const member = await MemberProcess.create('conclave', { flags: ['--bcrypt-cost=4'] });
     member.program = join(packed.folder('server'), 'bin/conclave');
-    await member.start();
+    member.node = node;
+    await member.startWithCenter();
     const options = { url: member.url, author: { kind: 'program', name: 'test' } } as const;
     await new CenterClient(options).createAdministrator({ password: rootPassword });
     const center = new CenterClient({ ...options, user: { name: 'root', password: rootPassword } });
@@ -150,7 +154,7 @@ export class AdoptedApp {
   /** It inherits only the PATH: the variables of Vitest would disable the preload. */
   start(words: readonly string[], variables: NodeJS.ProcessEnv = {}): Command {
     return new Command(words, this.folder, {
-      PATH: `${dirname(process.execPath)}:${process.env['PATH']}`,
+      PATH: `${dirname(this.fixture.member.node)}:${process.env['PATH']}`,
       HOME: this.folder,
       XDG_CACHE_HOME: this.path('cache'),
       NO_COLOR: '1',

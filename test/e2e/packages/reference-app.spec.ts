@@ -5,10 +5,9 @@ import { hasMariaDb } from '../sdk/mariadb-server.js';
 import { postgresPrograms } from '../sdk/postgres-server.js';
 import { firstSecret, preload, secondSecret, session } from './adoption-fixture.js';
 import { configureJob, PurgeJob } from './job-story.js';
-import { databasePassword, ReferenceApp, sample } from './reference-app.js';
+import { databasePassword, guide, ReferenceApp, sample } from './reference-app.js';
 import { addResources, Logins, traffic } from './rotation-story.js';
 
-const guide = (text: string) => sample('guides/adopt.md', text);
 const nodeOptions = { NODE_OPTIONS: preload.join(' ') };
 const schema = { CONCLAVE_SCHEMA: 'dist/config/env.schema.js,dist/**/*.config.js' };
 const serving = { secret: firstSecret, status: 200 };
@@ -25,30 +24,13 @@ describe.runIf(hasServers)(
     afterAll(() => app?.remove());
 
     it('is imported, and builds with a live variable and a job that runs once', async () => {
-      app.writeEnvFile(app.variables);
-      const steps = `${await guide('config import')}\necho "$CONCLAVE_URL"`;
-      app.url = (await app.administer(['bash', '-ec', steps]).exits(0)).stdout.trim().split('\n').at(-1)!;
-      rmSync(app.path('.env'));
+      await app.adopt();
       const stored = JSON.stringify(await app.conclaveServer.center.namespace(app.namespace));
       for (const secret of [firstSecret, databasePassword]) expect(stored).not.toContain(secret);
-
-      const module = (await guide('liveVariables')).replace(/;$/, ',');
-      app.edit(
-        'src/app.module.ts',
-        ['import ', "import { ConclaveModule } from '@conclave/client/nest';\nimport "],
-        ['ScheduleModule.forRoot(),', `ScheduleModule.forRoot(), ${module}`],
-      );
-      app.edit(
-        'src/notes/notes.service.ts',
-        ["{ Cron } from '@nestjs/schedule'", "{ CronOnce } from '@conclave/client/nest'"],
-        ['@Cron(', '@CronOnce('],
-      );
-      await app.shell('npm run build').exits(0);
     });
 
     it('migrates from three instances at once, seeds with ts-node, and lists none of them', async () => {
-      const migrate = await guide('conclave lock');
-      const runs = await Promise.all([1, 2, 3].map(() => app.shell(migrate).exits(0)));
+      const runs = await Promise.all([1, 2, 3].map(() => app.migrateUnderLock()));
       expect(runs.filter(({ stdout }) => stdout.includes('No migrations are pending'))).toHaveLength(2);
       expect(await app.column('SELECT name FROM migrations')).toHaveLength(2);
 

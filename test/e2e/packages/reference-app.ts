@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
-import { cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { basename, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { parse } from 'dotenv';
 import { Client } from 'pg';
 import { expect, onTestFinished } from 'vitest';
@@ -35,8 +35,9 @@ export class ReferenceApp extends AdoptedApp {
     super(conclaveServer, 'shop', folderIn(conclaveServer.packed));
   }
 
-  static async install(): Promise<ReferenceApp> {
-    const fixture = await AdoptionFixture.start(installWithNpm);
+  /** @param node the executable for npm, the member, the CLI and the application. */
+  static async install(node: string = process.execPath): Promise<ReferenceApp> {
+    const fixture = await AdoptionFixture.start((packed) => installWithNpm(packed, node), node);
     const [port] = await freePorts(1);
     const postgres = await PostgresServer.start(port);
     const databases = ['shop', 'shop_test'].map((name) => `CREATE DATABASE ${name} OWNER shop`);
@@ -54,6 +55,31 @@ export class ReferenceApp extends AdoptedApp {
 
   get postgresLogins(): LoginServer {
     return loginsOf(this.postgres, Number(this.variables['DB_PORT']), 'shop');
+  }
+
+  /** Follows the guide: imports `.env`, and builds with a live variable and a job that runs once. */
+  async adopt(): Promise<void> {
+    this.writeEnvFile(this.variables);
+    const steps = `${await guide('config import')}\necho "$CONCLAVE_URL"`;
+    this.url = (await this.administer(['bash', '-ec', steps]).exits(0)).stdout.trim().split('\n').at(-1)!;
+    rmSync(this.path('.env'));
+
+    const module = (await guide('liveVariables')).replace(/;$/, ',');
+    this.edit(
+      'src/app.module.ts',
+      ['import ', "import { ConclaveModule } from '@conclave/client/nest';\nimport "],
+      ['ScheduleModule.forRoot(),', `ScheduleModule.forRoot(), ${module}`],
+    );
+    this.edit(
+      'src/notes/notes.service.ts',
+      ["{ Cron } from '@nestjs/schedule'", "{ CronOnce } from '@conclave/client/nest'"],
+      ['@Cron(', '@CronOnce('],
+    );
+    await this.shell('npm run build').exits(0);
+  }
+
+  async migrateUnderLock(): Promise<Command> {
+    return this.shell(await guide('conclave lock')).exits(0);
   }
 
   /** A busy machine must not look like an outage. */
@@ -138,16 +164,20 @@ export async function sample(page: string, text: string): Promise<string> {
   return blocks[0]!.value!;
 }
 
+export function guide(text: string): Promise<string> {
+  return sample('guides/adopt.md', text);
+}
+
 function folderIn(packed: PackedPackages): string {
   return packed.emptyFolder('shop');
 }
 
-function installWithNpm(packed: PackedPackages): void {
+function installWithNpm(packed: PackedPackages, node: string): void {
   const cwd = folderIn(packed);
   const filter = (path: string): boolean => !['node_modules', 'dist', '.env'].includes(basename(path));
   cpSync(join(repositoryRoot, 'examples/adopted-app'), cwd, { recursive: true, filter });
   const flags = ['--no-audit', '--no-fund', '--loglevel=error'];
-  const env = { ...process.env, ...releaseEnvironment };
+  const env = { ...process.env, ...releaseEnvironment, PATH: `${dirname(node)}:${process.env['PATH']}` };
   // The story adds a MariaDB data source.
   execFileSync(
     'npm',
