@@ -1,16 +1,18 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { relative } from 'node:path';
+import { flakyFilesMax, hasRecovered, mayRepeat } from './test-retry.mjs';
 
 /** @import { ExpectedSkip } from './expected-skips.mjs' */
+/** @import { RunReport, SpecResult } from './test-report.mjs' */
+
+/** @typedef {[report: string, exitCode: number | null]} Run */
 
 /**
- * One spec in Vitest's JSON report.
- *
- * @typedef {object} SpecResult
- * @property {string} name
- * @property {string} status
- * @property {{ fullName: string, status: string }[]} assertionResults
+ * @param {string} path
+ * @returns {RunReport | undefined}
  */
+function readReport(path) {
+  return existsSync(path) ? JSON.parse(readFileSync(path, 'utf8')) : undefined;
+}
 
 /** Adds up the results of several Vitest runs. */
 export class TestSummary {
@@ -20,6 +22,8 @@ export class TestSummary {
   failures = [];
   /** @type {string[]} */
   unexpectedSkips = [];
+  /** @type {string[]} */
+  flaky = [];
 
   /** @param {{ root: string, expected: readonly ExpectedSkip[], isStrict: boolean }} options */
   constructor(options) {
@@ -32,18 +36,22 @@ export class TestSummary {
   }
 
   /**
-   * @param {string} report path of the JSON report
+   * @param {string} path of the report
    * @param {number | null} exitCode
+   * @param {(spec: string) => Run} [runAlone] repeats a spec that has only timed out
    */
-  addRun(report, exitCode) {
-    if (!existsSync(report)) {
+  addRun(path, exitCode, runAlone) {
+    const report = readReport(path);
+    if (report === undefined) {
       this.failures.push('Vitest wrote no report');
       return;
     }
-    const before = this.failures.length;
-    for (const spec of JSON.parse(readFileSync(report, 'utf8')).testResults) this.addSpec(spec);
+    for (const spec of report.specs) {
+      const isRepeated = runAlone !== undefined && !report.isBroken && mayRepeat(this.options.root, spec);
+      this.addSpec(isRepeated ? this.repeat(spec, runAlone) : spec);
+    }
     // An unhandled error or a crashed worker belongs to no test.
-    if (exitCode !== 0 && this.failures.length === before)
+    if (exitCode !== 0 && !report.specs.some(({ hasFailed }) => hasFailed))
       this.failures.push(`Vitest exited with ${exitCode}`);
   }
 
@@ -60,6 +68,7 @@ export class TestSummary {
   /** @returns {string[]} `.ci/run` parses the last two lines. */
   lines() {
     return [
+      ...this.flaky.map((text) => `FLAKY ${text}`),
       ...this.unexpectedSkips.map((title) => `Unexpected skip: ${title}`),
       ...this.failures.map((title) => `Failed: ${title}`),
       `${this.skipped} skipped, ${this.unexpectedSkips.length} of them unexpected`,
@@ -69,18 +78,36 @@ export class TestSummary {
 
   /**
    * @private
+   * @param {SpecResult} first
+   * @param {(spec: string) => Run} runAlone
+   * @returns {SpecResult} the result that counts
+   */
+  repeat(first, runAlone) {
+    const [{ title, message }] = first.errors;
+    const error = `${first.path}${title && ` > ${title}`}: ${message}`;
+    if (this.flaky.length >= flakyFilesMax) {
+      this.flaky.push(`${error} (not repeated: more than ${flakyFilesMax} files timed out)`);
+      return first;
+    }
+    const [report, exitCode] = runAlone(first.path);
+    const second = readReport(report)?.specs.find(({ path }) => path === first.path);
+    const hasPassed = exitCode === 0 && second !== undefined && hasRecovered(first, second);
+    this.flaky.push(`${error} (${hasPassed ? 'passed alone' : 'failed again'})`);
+    return hasPassed ? second : first;
+  }
+
+  /**
+   * @private
    * @param {SpecResult} result
    */
-  addSpec({ name, status, assertionResults }) {
-    const spec = relative(this.options.root, name);
-    for (const test of assertionResults) {
-      if (test.status === 'passed') this.passed++;
-      else if (test.status === 'failed') this.failures.push(`${spec} > ${test.fullName}`);
-      else this.addSkip(spec, test.fullName);
+  addSpec({ path, hasFailed, tests }) {
+    for (const { title, state } of tests) {
+      if (state === 'passed') this.passed++;
+      else if (state === 'failed') this.failures.push(`${path} > ${title}`);
+      else this.addSkip(path, title);
     }
     // A spec that fails to load, or fails in a hook, has no failed test.
-    if (status === 'failed' && assertionResults.every((test) => test.status !== 'failed'))
-      this.failures.push(spec);
+    if (hasFailed && tests.every(({ state }) => state !== 'failed')) this.failures.push(path);
   }
 
   /**

@@ -19,11 +19,11 @@ function runVitest(specs: Record<string, string>): [report: string, exitCode: nu
     vitest,
     'run',
     '--globals',
-    '--reporter=json',
-    `--outputFile=${report}`,
+    `--reporter=${join(import.meta.dirname, 'test-report.mjs')}`,
     ...Object.keys(specs),
   ];
-  return [report, spawnSync(process.execPath, args, { cwd: root }).status];
+  const env = { ...process.env, CONCLAVE_TEST_REPORT: report };
+  return [report, spawnSync(process.execPath, args, { cwd: root, env }).status];
 }
 
 it('counts every kind of skip, and fails on unexpected ones only in strict mode', () => {

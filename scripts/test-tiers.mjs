@@ -1,5 +1,5 @@
 // Assigns every spec to exactly one tier by its path. The tiers are the projects of vitest.config.ts.
-import { readdirSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 export const tiers = /** @type {const} */ (['quick', 'system', 'faults', 'mutants', 'upgrade', 'extended']);
@@ -32,10 +32,15 @@ export const overrides = {
     'apps/center/src/fleet/declared/',
     'apps/center/src/fleet/journal/',
     'apps/center/src/pipeline/preflight/',
-    'apps/center/src/release/approval/',
     'apps/center/src/release/delivery/',
-    'apps/center/src/release/restore/',
-    'apps/center/src/release/rollout/',
+    'apps/center/src/release/restore/restore.property.spec.ts',
+    'apps/center/src/release/rollout/aborts.spec.ts',
+    'apps/center/src/release/rollout/cohort-shards.spec.ts',
+    'apps/center/src/release/rollout/containment.spec.ts',
+    'apps/center/src/release/rollout/jobs.spec.ts',
+    'apps/center/src/release/rollout/outcomes.spec.ts',
+    'apps/center/src/release/rollout/restart-only.spec.ts',
+    'apps/center/src/release/rollout/secret-rollouts.spec.ts',
     'apps/console/src/first-run/snippet.spec.ts',
     'apps/server/src/engine/backend/lmdb-backend.spec.ts',
     'apps/server/src/engine/backend/lmdb-crash.spec.ts',
@@ -43,14 +48,20 @@ export const overrides = {
     'apps/server/src/engine/mvcc/mvcc-store.property.spec.ts',
     'apps/server/src/engine/raft/cluster.spec.ts',
     'apps/server/src/engine/replica/',
+    'apps/server/src/engine/requests/kv/sliced-read.spec.ts',
+    'apps/server/src/engine/requests/maintenance/maintenance.spec.ts',
     'apps/server/src/engine/snapshot/install-crash.spec.ts',
     'apps/server/src/engine/snapshot/snapshot-file.spec.ts',
     'apps/server/src/engine/wal/segment-reuse.spec.ts',
     'apps/server/src/engine/watch/watch-hub.property.spec.ts',
     'apps/server/src/etcd-snapshot/conversion.spec.ts',
     'apps/server/src/supervisor/center-supervisor.spec.ts',
+    'libs/client/src/remote/connection/spreading.spec.ts',
     'libs/client/src/services/jobs/due-time.spec.ts',
     'libs/config-model/src/editing/generated-edits.spec.ts',
+    'libs/grpc/src/grpc/gradual-drain.spec.ts',
+    'scripts/ci-run.spec.ts',
+    'scripts/test-retry.spec.ts',
     'scripts/test-summary.spec.ts',
   ],
   // These keep whole clusters or simulations under load, so they do not share the cores with other specs.
@@ -85,6 +96,7 @@ export const overrides = {
     'test/e2e/cluster/webhook-upgrade.spec.ts',
     'test/e2e/cluster/production-upgrade.spec.ts',
     'test/e2e/packages/applications.spec.ts',
+    'test/e2e/packages/node-24.spec.ts',
     'test/e2e/packages/reference-app.spec.ts',
     // It adds an address to this machine, at which a browser aborts its requests. This tier and `faults` have no browser.
     'test/production/production-page.spec.ts',
@@ -92,6 +104,7 @@ export const overrides = {
   // Slow specs outside the release path.
   extended: [
     'apps/server/src/engine/backend/lmdb-install.spec.ts',
+    'apps/server/src/engine/mvcc/key-pages.spec.ts',
     'apps/server/src/restore/snapshot-command.spec.ts',
     'test/compat/differential.spec.ts',
     'test/e2e/center/data-directory.spec.ts',
@@ -156,4 +169,24 @@ export function findSpecs(root, folder = '') {
     if (path === 'examples') return [];
     return /^(\..*|node_modules|dist|.*\.etcd)$/.test(entry.name) ? [] : findSpecs(root, `${path}/`);
   });
+}
+
+const clusterFixtures =
+  /\b(ClusterFixture|(Member|Tested|Loaded)Cluster|Production(Cluster|Console|Fixture)|Local(Compose|Helm)|initialCluster)\b/;
+
+/**
+ * Separates the specs of a tier that name a cluster fixture, so that fewer of them run at once.
+ *
+ * @param {string} root
+ * @param {Tier} tier
+ * @returns {{ clusters: string[], others: string[] }}
+ */
+export function groupByLoad(root, tier) {
+  const specs = findSpecs(root).filter((spec) => tierOf(spec) === tier);
+  const clusters = specs.filter(
+    (spec) =>
+      spec.startsWith('test/production/') ||
+      (spec.startsWith('test/') && clusterFixtures.test(readFileSync(join(root, spec), 'utf8'))),
+  );
+  return { clusters, others: specs.filter((spec) => !clusters.includes(spec)) };
 }

@@ -5,7 +5,7 @@ import { join, resolve } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { expectedSkips } from './expected-skips.mjs';
 import { linkBaseTools, missingPackages, systemTools } from './system-tools.mjs';
-import { findSpecs, overrides, startedFirst, tierOf } from './test-tiers.mjs';
+import { findSpecs, groupByLoad, overrides, startedFirst, tierOf } from './test-tiers.mjs';
 
 const root = resolve(import.meta.dirname, '..');
 const specs = findSpecs(root);
@@ -26,6 +26,16 @@ describe('tiers', () => {
     expect(specs.filter((spec) => prefixes.filter((prefix) => spec.startsWith(prefix)).length > 1)).toEqual(
       [],
     );
+  });
+
+  it.each([
+    ['system', 'test/e2e/center/stories/releasing.spec.ts', 'test/e2e/center/trial.spec.ts'],
+    ['extended', 'test/e2e/cluster/first-start.spec.ts', 'test/simulator/cluster.spec.ts'],
+  ] as const)('separate the specs of %s that start clusters, and omit none', (tier, cluster, other) => {
+    const { clusters, others } = groupByLoad(root, tier);
+    expect(clusters).toContain(cluster);
+    expect(others).toContain(other);
+    expect([...clusters, ...others].sort()).toEqual(specs.filter((spec) => tierOf(spec) === tier).sort());
   });
 
   it('start only specs first that exist', () => {

@@ -7,8 +7,9 @@ import { expectedSkips } from './expected-skips.mjs';
 import { slowestFiles } from './file-times.mjs';
 import { linkBaseTools, missingPackages, systemTools } from './system-tools.mjs';
 import { TestSummary } from './test-summary.mjs';
-import { tiers } from './test-tiers.mjs';
+import { groupByLoad, tiers } from './test-tiers.mjs';
 
+/** @import { Run } from './test-summary.mjs' */
 /** @import { Tier } from './test-tiers.mjs' */
 
 const root = resolve(import.meta.dirname, '..');
@@ -19,7 +20,10 @@ const isFull = args.includes('--full') || process.env['CONCLAVE_FULL'] === '1';
 const isRoot = process.getuid?.() === 0;
 const named = args.flatMap((arg) => /^--tier=(.*)/.exec(arg)?.slice(1) ?? []);
 const forwarded = args.filter((arg) => !/^--(full$|strict$|tier=)/.test(arg));
-const hasFilter = forwarded.some((arg) => !arg.startsWith('-'));
+/** @type {(arg: string, index: number) => boolean} */
+const isOption = (arg, index) => arg.startsWith('-') || forwarded[index - 1] === '-t';
+const vitestOptions = forwarded.filter(isOption);
+const filters = forwarded.filter((arg, index) => !isOption(arg, index));
 
 const unknown = named.find((name) => !tiers.some((tier) => tier === name));
 if (unknown !== undefined) {
@@ -41,12 +45,16 @@ const fileTimes = join(folder, 'file-times');
 /**
  * @param {readonly string[]} selection
  * @param {NodeJS.ProcessEnv} environment
+ * @param {{ workers: number, niceness: number }} load
+ * @returns {Run}
  */
-function runVitest(selection, environment = {}, { workers = 2, niceness = 0 } = {}) {
+function spawnVitest(selection, environment, { workers, niceness }) {
   const report = join(folder, 'report.json');
   rmSync(report, { force: true });
-  const reporters = ['default', 'json', './scripts/file-times.mjs'].map((name) => `--reporter=${name}`);
-  const options = [...reporters, `--outputFile.json=${report}`, ...forwarded];
+  const reporters = ['default', './scripts/test-report.mjs', './scripts/file-times.mjs'].map(
+    (name) => `--reporter=${name}`,
+  );
+  const options = [...reporters, ...vitestOptions];
   if (!forwarded.some((arg) => arg.startsWith('--maxWorkers'))) options.push(`--maxWorkers=${workers}`);
   const vitest = ['node_modules/vitest/vitest.mjs', 'run', ...selection, ...options];
   const { status } = spawnSync(
@@ -58,11 +66,23 @@ function runVitest(selection, environment = {}, { workers = 2, niceness = 0 } = 
         ...process.env,
         ...(isFull ? { CONCLAVE_FULL: '1' } : {}),
         CONCLAVE_FILE_TIMES: fileTimes,
+        CONCLAVE_TEST_REPORT: report,
         ...environment,
       },
     },
   );
-  summary.addRun(report, status);
+  return [report, status];
+}
+
+/**
+ * @param {readonly string[]} selection
+ * @param {NodeJS.ProcessEnv} environment
+ */
+function runVitest(selection, environment = {}, load = { workers: 2, niceness: 0 }) {
+  summary.addRun(...spawnVitest(selection, environment, load), (spec) => {
+    console.log(`Running ${spec} again, alone, because it timed out.`);
+    return spawnVitest([spec], environment, load);
+  });
 }
 
 /** Node 20 parses these certificates at every start, which doubles its start time. Installs get them back through `releaseEnvironment`. */
@@ -104,13 +124,23 @@ function packed() {
  * its own priority to this niceness, and would starve next to other processes with a higher one.
  */
 const crowded = { workers: 3, niceness: 10 };
+/** A cluster adds three members and their centers. */
+const clustered = { ...crowded, workers: 2 };
 /** Above a niceness of 5, members of 0.2.0 start only as root. */
-const crowdedUpgrade = isRoot ? crowded : { ...crowded, niceness: 5 };
+const clusteredUpgrade = isRoot ? clustered : { ...clustered, niceness: 5 };
+
+/** @param {Tier} tier */
+function runByLoad(tier) {
+  const { clusters, others } = groupByLoad(root, tier);
+  const environment = { ...packed(), ...offline, ...cheapMembers };
+  runVitest([`--project=${tier}`, ...others], environment, crowded);
+  runVitest([`--project=${tier}`, ...clusters], environment, clustered);
+}
 
 function runSystemTier() {
   const missing = missingPackages();
   for (const name of missing) summary.addMissingPackage(name);
-  runVitest(['--project=system'], { ...packed(), ...offline, ...cheapMembers }, crowded);
+  runByLoad('system');
   if (missing.includes(systemTools.nginx)) return;
   const proxied = isFull ? ['test/e2e/sdk', 'test/e2e/client'] : ['test/e2e/sdk/failures/loss.spec.ts'];
   runVitest(proxied, { ...packed(), ...offline, CONCLAVE_THROUGH: 'nginx' });
@@ -123,15 +153,15 @@ const runners = {
   faults: () => runVitest(['--project=faults'], { ...packed(), ...offline }),
   mutants: () => runVitest(['--project=mutants'], offline),
   upgrade: () =>
-    runVitest(['--project=upgrade'], { ...packed(), ...offline, ...cheapMembers }, crowdedUpgrade),
-  extended: () => runVitest(['--project=extended'], { ...packed(), ...offline, ...cheapMembers }, crowded),
+    runVitest(['--project=upgrade'], { ...packed(), ...offline, ...cheapMembers }, clusteredUpgrade),
+  extended: () => runByLoad('extended'),
 };
 
 try {
   const chosen = tiers.filter((tier) =>
     named.length > 0 ? named.includes(tier) : isFull || tier === 'quick',
   );
-  if (hasFilter) runVitest(named.map((tier) => `--project=${tier}`));
+  if (filters.length > 0) runVitest([...named.map((tier) => `--project=${tier}`), ...filters]);
   else for (const tier of chosen) runners[tier]();
   for (const line of slowestFiles(fileTimes)) console.log(line);
 } finally {
