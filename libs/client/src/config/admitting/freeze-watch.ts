@@ -3,14 +3,14 @@ import { type Backoff } from '../../base/backoff.js';
 import { abortable, pause } from '../../base/cancellation.js';
 import { asConclaveError } from '../../base/error-mapping.js';
 import { ClosedError, UnavailableError } from '../../base/errors.js';
-import { type Clock, type Timer } from '../../base/runtime.js';
+import { type Freeze, FreezeDetector } from '../../base/freeze-detector.js';
+import { type Clock } from '../../base/runtime.js';
 import { type ConfigReader } from './config-reader.js';
 import { type ConfigFreshness } from '../model/document-view.js';
 import { type TrackedNamespace } from '../receiving/tracked-namespace.js';
 
-const tickMs = 2_500;
-/** A longer gap between two ticks counts as a freeze. */
-const gapMaxMs = 5_000;
+/** The extra wait after an error that a quick retry cannot fix. */
+const slowRetryMs = 5_000;
 
 /**
  * Notices that the process was frozen, as a serverless runtime or a sleeping machine does it. Its watches still look
@@ -20,56 +20,35 @@ export class FreezeWatch {
   private readonly changes = new Subject<void>();
   /** Hot. Emits when {@link freshness} may have changed. */
   readonly changes$: Observable<void> = this.changes.asObservable();
-  private timer: Timer;
-  private last: { readonly wall: number; readonly monotonic: number };
+  private readonly detector: FreezeDetector;
   /** Set from a freeze until the store has confirmed every namespace. */
   private doubt: { readonly stale: ConfigFreshness; readonly attempt: AbortController } | undefined;
-  private isClosed = false;
 
   constructor(
     private readonly context: { readonly clock: Clock; readonly newBackoff: () => Backoff },
     private readonly reader: Pick<ConfigReader, 'all' | 'news$'>,
   ) {
-    this.last = this.now();
-    this.timer = this.nextTick();
+    this.detector = new FreezeDetector(context.clock, (freeze) => this.onFreeze(freeze));
   }
 
   /** Corrects the freshness of a watch. The application may run before any timer does, so this checks the clock. */
   freshness(watched: ConfigFreshness): ConfigFreshness {
-    this.check();
+    this.detector.check();
     return watched.kind === 'live' ? (this.doubt?.stale ?? watched) : watched;
   }
 
   close(): void {
-    this.isClosed = true;
-    this.timer.cancel();
+    this.detector.stop();
     this.doubt?.attempt.abort();
     this.changes.complete();
   }
 
-  private now(): FreezeWatch['last'] {
-    const { clock } = this.context;
-    return { wall: clock.wall(), monotonic: clock.monotonic() };
-  }
-
-  private nextTick(): Timer {
-    return this.context.clock.setTimer(tickMs, () => {
-      this.timer = this.nextTick();
-      this.check();
-    });
-  }
-
-  private check(): void {
-    const { last } = this;
-    const now = (this.last = this.now());
-    // The monotonic clock of Linux stops while the machine sleeps.
-    const gapMs = Math.max(now.wall - last.wall, now.monotonic - last.monotonic);
-    if (gapMs <= gapMaxMs || this.isClosed) return;
+  private onFreeze({ since, gapMs }: Freeze): void {
     this.doubt?.attempt.abort();
     const error = new UnavailableError(
       `the process was frozen for up to ${Math.round(gapMs / 1_000)} s, and the store has not confirmed the configuration yet`,
     );
-    this.doubt = { stale: { kind: 'stale', since: last.wall, error }, attempt: new AbortController() };
+    this.doubt = { stale: { kind: 'stale', since, error }, attempt: new AbortController() };
     // It rejects only after another freeze, or when the client closes.
     this.confirmAll(this.doubt.attempt.signal).catch(() => undefined);
   }
@@ -103,7 +82,7 @@ export class FreezeWatch {
         if (signal.aborted) throw error;
         await pause(
           this.context.clock,
-          (asConclaveError(error).retryable ? 0 : gapMaxMs) + backoff.next(),
+          (asConclaveError(error).retryable ? 0 : slowRetryMs) + backoff.next(),
           signal,
         );
       }
