@@ -196,7 +196,7 @@ export interface Progress {
   readonly rejected: number;
   /** The rejected instances whose handler, resource, job, restart or health checks have failed. Each of these fields is absent for 0. */
   readonly failed?: number;
-  /** The pending instances that are restarting their application. */
+  /** The pending instances that are starting or restarting their application. */
   readonly restarting?: number;
   /** The applied instances on which nothing has tested the release, and the causes of {@link InstanceOutcome}. */
   readonly notExercised?: { readonly instances: number; readonly causes: readonly string[] };

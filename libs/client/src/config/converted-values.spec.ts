@@ -12,6 +12,7 @@ const named = { name: 'Settings', namespace: 'main' };
 const validate = (value: object) => ({ value: value as Record<string, unknown> });
 
 class Login {
+  // oxlint-disable-next-line conclave/no-restricted-syntax -- the content must be invisible at run time
   readonly #password: unknown;
   constructor(password: unknown) {
     this.#password = password;

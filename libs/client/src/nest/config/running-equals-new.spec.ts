@@ -21,6 +21,7 @@ type Input = Record<string, number>;
 type Values = Record<string, unknown>;
 
 class Private {
+  // oxlint-disable-next-line conclave/no-restricted-syntax -- the content must be invisible at run time
   readonly #text: string;
   constructor(text: string) {
     this.#text = text;
