@@ -103,6 +103,20 @@ tests:
           - { labels: '{alertname="ConclaveDataCorrupt", job="test/conclave"}', value: 1 }
           - { labels: '{alertname="ConclaveMemberDiverged", job="conclave", instance="b"}', value: 1 }
 
+  - name: a member that stays out of service, and one that has returned
+    interval: 1m
+    input_series:
+      - { series: 'conclave_server_out_of_service{job="conclave", instance="a", cause="full"}', values: 1x3 }
+      - {
+          series: 'conclave_server_out_of_service{job="conclave", instance="b", cause="stalled"}',
+          values: 1 stale,
+        }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 3m
+        exp_samples:
+          - { labels: '{alertname="ConclaveMemberOutOfService", job="conclave", instance="a"}', value: 1 }
+
   - name: backups that are disabled, never succeeded, stopped, or fail on one member only
     interval: 1m
     input_series:

@@ -10,6 +10,13 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} is unreachable. Restart or replace it before another member fails.'
+      # ConclaveMemberDiverged covers the cause "damaged".
+      - alert: ConclaveMemberOutOfService
+        expr: conclave_server_out_of_service{job=~".*conclave.*", cause!="damaged"} > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} is out of service ({{ $labels.cause }}). Check its disk and peer network before another member fails.'
       - alert: ConclaveQuorumLost
         expr: sum by (job) (up{job=~".*conclave.*", standalone!="center"}) <= count by (job) (up{job=~".*conclave.*", standalone!="center"}) / 2
         for: 1m

@@ -11,10 +11,17 @@ export interface MemberBackup {
   readonly isOverdue: boolean;
 }
 
+/** Why a member sends its clients to the others. */
+export type OutOfServiceCause = 'stalled' | 'lagging' | 'full' | 'damaged';
+
 /** What a member reports about itself. Members exchange this as JSON, so new fields must be optional. */
 export interface MemberReport {
   /** The Conclave version. A standalone config center sees only the etcd API version. */
   readonly version: string;
+  /** The hexadecimal id of the leader that the member knows. */
+  readonly leaderId?: string;
+  /** Absent while the member serves clients. */
+  readonly outOfService?: OutOfServiceCause;
   readonly commitIndex: number;
   readonly appliedIndex: number;
   /** The bytes that count against the quota. */
@@ -50,6 +57,8 @@ export interface ClusterMember {
 export interface Quorum {
   readonly voters: number;
   readonly reachable: number;
+  /** How many of the reachable voters are out of service. Absent if none is. */
+  readonly outOfService?: number;
   readonly required: number;
   readonly hasLeader: boolean;
 }
@@ -63,6 +72,7 @@ export type ClusterBackup =
 export type ClusterProblem =
   | { readonly kind: 'no-leader' }
   | { readonly kind: 'corrupt' | 'no-space' | 'unreachable' | 'backup-overdue'; readonly member: string }
+  | { readonly kind: 'out-of-service'; readonly member: string; readonly cause: OutOfServiceCause }
   | { readonly kind: 'clock-skew'; readonly member: string; readonly seconds: number }
   | { readonly kind: 'certificate-expired'; readonly member: string }
   | { readonly kind: 'certificate-expiring'; readonly member: string; readonly days: number }

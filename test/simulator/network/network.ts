@@ -1,4 +1,5 @@
 import { type PeerMessage } from '../../../apps/server/src/engine/replica/peer-message.js';
+import { type MemberCondition } from '../../../apps/server/src/engine/replica/peer-transport.js';
 import { type Fate } from '../world/fate.js';
 import { type Schedule } from '../world/schedule.js';
 import { messageText } from './message-text.js';
@@ -16,6 +17,7 @@ export interface Endpoint {
   unreachable(member: number): void;
   /** Another member says that this one was removed. */
   toldRemoved(): void;
+  reportCondition(respond: (condition: MemberCondition) => void): void;
   takeSnapshot(state: CarriedSnapshot, done: (error: Error | undefined) => void): void;
 }
 
@@ -51,6 +53,7 @@ export class Network {
   isCalm = false;
   private readonly links = new Map<number, Link>();
   private readonly endpoints = new Map<number, Endpoint>();
+  private readonly withoutEntries = new Set<number>();
 
   constructor(
     private readonly parts: NetworkParts,
@@ -93,7 +96,7 @@ export class Network {
     counts.messages++;
     const isLost = !this.isCalm && fate.chance(profile.lossShare, 'loss', link.id, number);
     const text = `${from} to ${to}: ${messageText(message)}`;
-    if (isLost || link.cuts > 0) {
+    if (isLost || link.cuts > 0 || (message.kind === 'append' && this.withoutEntries.has(to))) {
       if (isLost) counts.losses++;
       schedule.note(`lost, ${text}`);
       return;
@@ -107,6 +110,22 @@ export class Network {
   /** A member connects to another one, whether or not it has a message to send. */
   introduce(from: number, to: number): void {
     if (this.link(from, to).cuts + this.link(to, from).cuts === 0) this.endpoints.get(to)?.introduced(from);
+  }
+
+  /** `respond` is not called if the request or the response meets a link that is cut or clogged. */
+  requestCondition(from: number, to: number, respond: (condition: MemberCondition) => void): void {
+    const carry = (sender: number, receiver: number, text: string, arrive: () => void): void =>
+      this.later('condition', sender, receiver, `${sender} to ${receiver}: ${text}`, () => {
+        const { cuts, clogs } = this.link(sender, receiver);
+        if (cuts + clogs === 0) arrive();
+      });
+    carry(from, to, 'condition request', () =>
+      this.endpoints
+        .get(to)
+        ?.reportCondition((condition) =>
+          carry(to, from, JSON.stringify(condition), () => respond(condition)),
+        ),
+    );
   }
 
   /** A removed member learns of its removal when it connects to another one. */
@@ -138,7 +157,13 @@ export class Network {
       !this.isCalm && fate.chance(profile.brokenStateShare / 2, 'unheard state', link.id, number);
     schedule.after(took, `${from} to ${to}: state at ${state.index}@${state.term}`, () => {
       const target = this.endpoints.get(to);
-      if (isBroken || link.cuts > 0 || link.clogs > 0 || target === undefined) {
+      if (
+        isBroken ||
+        this.withoutEntries.has(to) ||
+        link.cuts > 0 ||
+        link.clogs > 0 ||
+        target === undefined
+      ) {
         counts.brokenStates++;
         return done(new Error(`the state did not reach member ${to}`));
       }
@@ -163,6 +188,12 @@ export class Network {
     const link = this.link(from, to);
     link.cuts++;
     return () => link.cuts--;
+  }
+
+  /** Only small messages reach the member, and no entries or snapshots, until the returned function is called. */
+  withholdEntries(to: number): () => void {
+    this.withoutEntries.add(to);
+    return () => this.withoutEntries.delete(to);
   }
 
   /** Holds messages back until the returned function is called. */

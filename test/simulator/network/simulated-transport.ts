@@ -3,6 +3,7 @@ import { newestCommandFormat } from '../../../apps/server/src/engine/apply/comma
 import { type MemberId } from '../../../apps/server/src/engine/raft/message.js';
 import { type PeerMessage } from '../../../apps/server/src/engine/replica/peer-message.js';
 import {
+  type MemberCondition,
   type PeerTransport,
   type SnapshotFile,
 } from '../../../apps/server/src/engine/replica/peer-transport.js';
@@ -40,6 +41,7 @@ export class SimulatedTransport implements PeerTransport, Endpoint {
   onRemoved: PeerTransport['onRemoved'];
 
   isRemoved: PeerTransport['isRemoved'];
+  condition: PeerTransport['condition'];
 
   private received = 0;
   private peers: ReadonlySet<MemberId> = new Set();
@@ -102,6 +104,21 @@ export class SimulatedTransport implements PeerTransport, Endpoint {
   /** Nobody in the simulated world asks for clients. */
   askForClients(): Promise<Uint8Array> {
     return Promise.reject(new Error('the simulated network carries no questions about clients'));
+  }
+
+  requestCondition(to: MemberId, timeoutMs: number): Promise<MemberCondition> {
+    const { network, schedule, gate, member, identities } = this.parts;
+    const target = identities.numberOf(to);
+    return new Promise((resolve, reject) => {
+      const expire = (): void => reject(new Error(`member ${to.toString(16)} did not respond`));
+      schedule.after(timeoutMs, `a condition request of ${member} expires`, () => gate.pass(expire));
+      if (target !== undefined && this.reaches(to))
+        network.requestCondition(member, target, (condition) => gate.pass(() => resolve(condition)));
+    });
+  }
+
+  reportCondition(respond: (condition: MemberCondition) => void): void {
+    this.parts.gate.pass(() => this.condition && respond(this.condition()));
   }
 
   close(): Promise<void> {

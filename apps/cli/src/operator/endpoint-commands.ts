@@ -5,7 +5,6 @@ import { hexId, parseInteger } from './arguments.js';
 import { formatBytes } from './byte-output.js';
 import { type DefineCommand } from './define-command.js';
 import { knownMembers, memberAddresses } from './members.js';
-import { quorumRemedy } from './outage.js';
 import { type OperatorSession } from './session.js';
 
 interface EndpointFlags {
@@ -62,11 +61,17 @@ async function status(session: OperatorSession, flags: EndpointFlags): Promise<n
 
 async function health(session: OperatorSession, flags: EndpointFlags): Promise<number> {
   const { client, terminal } = session;
-  return report(session, await endpointsOf(session, flags), ['HEALTH', 'LATENCY'], async (endpoint) => {
+  const endpoints = await endpointsOf(session, flags);
+  return report(session, endpoints, ['HEALTH', 'LATENCY'], async (endpoint) => {
     const startedAt = terminal.now();
     const { errors, isLearner } = await client.cluster.call('status', {}, { endpoint });
-    if (errors.length > 0)
-      throw new Error(['unhealthy: ' + problemsOf(errors), ...remediesOf(errors)].join('; '));
+    if (errors.length > 0) {
+      const isLeaderless = errors.some((error) => error.includes('no leader'));
+      const outage = isLeaderless ? await session.outageOf([endpoint], endpoints) : undefined;
+      throw new Error(
+        ['unhealthy: ' + problemsOf(errors), outage ?? [], remediesOf(errors)].flat().join('; '),
+      );
+    }
     // A learner rejects linearizable requests.
     if (!isLearner) await client.cluster.call('memberList', { linearizable: true }, { endpoint });
     const latencyMs = Math.round(terminal.now() - startedAt);
@@ -84,7 +89,6 @@ function problemsOf(errors: readonly string[]): string {
 
 function remediesOf(errors: readonly string[]): readonly string[] {
   const remedies = {
-    'no leader': `the member has no quorum; ${quorumRemedy}`,
     NOSPACE: 'the store is full; run `conclave alarm recover`',
     CORRUPT: 'follow "Data corruption" in the troubleshooting guide',
   };
@@ -160,7 +164,7 @@ async function report(
         const { fields, cells } = await inspect(endpoint);
         return { json: { endpoint, ...fields }, row: [endpoint, ...cells] };
       } catch (caught) {
-        const error = await session.explain(caught, [endpoint]);
+        const error = await session.explain(caught, [endpoint], endpoints);
         session.terminal.tell(`${endpoint}: ${error}`);
         return { json: { endpoint, error } };
       }

@@ -1,7 +1,6 @@
 import { type ConclaveError } from '@conclave/client';
 import { tlsRemedy } from '../connection/tls.js';
 import { exitCodes, UsageError } from '../exit-codes.js';
-import { quorumRemedy } from './outage.js';
 
 type Reason = NonNullable<ConclaveError['reason']>;
 
@@ -16,7 +15,8 @@ const remedies: Readonly<Partial<Record<Reason, string>>> = {
   LeaseNotFound: 'it may have expired; see `conclave lease list`',
   LearnerNotReady: 'start the learner, wait until it has caught up, and retry',
   MemberExist: memberRemedy,
-  NoLeader: `nothing was changed; ${quorumRemedy}`,
+  NoLeader:
+    'nothing was changed; the member has no quorum or is out of service; check `conclave endpoint health --cluster`',
   NotSupportedForLearner: 'use the endpoint of a voting member',
   PeerURLExist: memberRemedy,
   PermissionDenied: 'pass --user with a user that has the permission, such as root',

@@ -5,26 +5,38 @@ import { type TlsMaterial } from '../connection/tls.js';
 
 const probeTimeoutMs = 2_000;
 
-export const quorumRemedy =
-  'start a majority of the members, or follow "Recover from quorum loss" in the troubleshooting guide';
+/** Members that the command does not know may have a leader, and a recovery would then split the cluster. */
+const quorumRemedy =
+  'start a majority of the members; only if no member has a leader, follow "Recover from quorum loss" in the troubleshooting guide';
 
 /**
  * Explains why reachable members did not serve a request. It uses `/health`, which needs no credentials: a
  * password cannot be checked without quorum. Undefined if no member reports a cause, or if one is healthy.
+ *
+ * @param others further members, which show whether the cluster has a leader.
  */
 export async function findOutage(
   endpoints: readonly string[],
   tls: TlsMaterial | undefined,
+  others: readonly string[],
 ): Promise<string | undefined> {
-  const reasons = await Promise.all(
-    endpoints.map((endpoint) => healthReason(endpoint, tls).catch(() => undefined)),
-  );
+  const reasonsOf = (urls: readonly string[]): Promise<(string | undefined)[]> =>
+    Promise.all(urls.map((url) => healthReason(url, tls).catch(() => undefined)));
+  const reasons = await reasonsOf(endpoints);
   if (reasons.includes('')) return undefined;
   const restoring = endpoints.find((_, at) => reasons[at]?.startsWith('RESTORING'));
   if (restoring !== undefined)
     return `${restoring} is reachable, but the cluster is restoring; start a majority of the members, and retry after --restore-grace has passed`;
+  const [departure] = reasons.flatMap(
+    (reason) => /^(?:OUT OF SERVICE|IN DOUBT):(.*)/.exec(reason ?? '')?.[1] ?? [],
+  );
+  if (departure !== undefined) return `${departure}; use another member meanwhile`;
   const leaderless = endpoints.find((_, at) => reasons[at] === 'RAFT NO LEADER');
-  return leaderless && `${leaderless} is reachable, but has no quorum; ${quorumRemedy}`;
+  if (leaderless === undefined) return undefined;
+  const healthy = others[(await reasonsOf(others)).indexOf('')];
+  return healthy === undefined
+    ? `${leaderless} is reachable, but has no quorum; ${quorumRemedy}`
+    : `${leaderless} has no leader, but ${healthy} has one; check the network between the members`;
 }
 
 /** Empty for a healthy member. */

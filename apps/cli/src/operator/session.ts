@@ -109,11 +109,20 @@ export class OperatorSession {
   }
 
   /** Describes a failure. After a timeout, it requests the cause from the members. */
-  async explain(error: unknown, endpoints = this.endpoints): Promise<string> {
+  async explain(error: unknown, endpoints = this.endpoints, others: readonly string[] = []): Promise<string> {
     if (this.denial !== undefined) return this.denial.message;
     if (this.hasOnlySession && isSdkError(error) && error.reason === 'UserEmpty')
       return `authentication required: ${storeCredentials}`;
-    return describeFailure(error, mayBeOutage(error) ? await findOutage(endpoints, this.tls) : undefined);
+    return describeFailure(error, mayBeOutage(error) ? await this.outageOf(endpoints, others) : undefined);
+  }
+
+  /** See {@link findOutage}. */
+  outageOf(endpoints: readonly string[], others: readonly string[]): Promise<string | undefined> {
+    return findOutage(
+      endpoints,
+      this.tls,
+      others.filter((other) => !endpoints.includes(other)),
+    );
   }
 
   /** Prints the lines, or the result as one line of JSON. 64-bit integers become strings. */

@@ -13,16 +13,17 @@ export function MemberCard({
 }) {
   const { say, language } = useTexts();
   const { id, name, role, clientUrls, isReachable, unreachableSince, report, lag = 0 } = member;
+  const isServing = isReachable && report?.outOfService === undefined;
   return (
     <section className="panel member" aria-label={name}>
       <div className="head row">
-        <span className={`dot ${isReachable ? '' : 'bad'}`} />
+        <span className={`dot ${isServing ? '' : 'bad'}`} />
         <h2 className="cut" title={name}>
           {name}
         </h2>
         <span className="grow small faint cut">{isConnected && say('thisMember')}</span>
-        <span className={`chip ${!isReachable ? 'bad' : role === 'leader' ? 'good' : ''}`}>
-          {say(isReachable ? `role_${role}` : 'unreachable')}
+        <span className={`chip ${!isServing ? 'bad' : role === 'leader' ? 'good' : ''}`}>
+          {say(isServing ? `role_${role}` : isReachable ? 'outOfService' : 'unreachable')}
         </span>
       </div>
       <p className="address mono">{clientUrls.length === 0 ? say('notStarted') : clientUrls.join('\n')}</p>

@@ -9,10 +9,11 @@ export function problemKey(problem: ClusterProblem): string {
 export function Problem({ problem }: { readonly problem: ClusterProblem }) {
   const { say } = useTexts();
   const plural: { count?: number } = 'days' in problem ? { count: problem.days } : {};
+  const topic = problem.kind === 'out-of-service' ? problem.cause : problem.kind;
   return (
     <span className="grow problem">
-      <strong>{say(`problem_${problem.kind}`, { ...problem, ...plural })}</strong>
-      <WithCode text={say(`remedy_${problem.kind}`)} />
+      <strong>{say(`problem_${topic}`, { ...problem, ...plural })}</strong>
+      <WithCode text={say(`remedy_${topic}`)} />
     </span>
   );
 }

@@ -3,7 +3,7 @@ import { type Say } from '../texts/texts.js';
 
 /** Quorum in words, and whether it is safe to stop a member. */
 export function quorumText(
-  { voters, reachable, required, hasLeader }: Quorum,
+  { voters, reachable, required, hasLeader, outOfService = 0 }: Quorum,
   say: Say,
 ): { readonly tone: 'good' | 'warn' | 'bad'; readonly headline: string; readonly advice: string } {
   const members = say('membersReachable', { reachable, count: voters });
@@ -15,10 +15,10 @@ export function quorumText(
   // Either the leader has just lost quorum, or it reaches members that this center does not.
   if (reachable < required)
     return { tone: 'warn', headline: describe(say('quorumUnknown')), advice: say('doNotRestart') };
-  const spare = reachable - required;
+  const spare = reachable - outOfService - required;
   if (spare > 0)
     return {
-      tone: reachable < voters ? 'warn' : 'good',
+      tone: reachable - outOfService < voters ? 'warn' : 'good',
       headline: describe(say('mayFail', { spare })),
       advice: say('safeToRestart'),
     };

@@ -23,6 +23,7 @@ export const clusterEn = {
   role_follower: 'Follower',
   role_learner: 'Learner',
   unreachable: 'Unreachable',
+  outOfService: 'Out of service',
   unreachableSince: 'Unreachable at least since {{time}}.',
   noResponse: 'The member did not respond.',
   noReport: 'Running, but details are unavailable: it runs an older release or denied the request.',
@@ -60,13 +61,22 @@ export const clusterEn = {
   chartNow: 'now',
   'problem_no-leader': 'No leader: writes and locks are unavailable',
   'remedy_no-leader':
-    'Start the stopped members and check the network between them. If a majority is lost permanently, rebuild from a survivor with `--recover-member`, as the troubleshooting guide describes.',
+    'Start the stopped members and check the network between them. If no member has a leader and a majority is lost permanently, rebuild from a survivor with `--recover-member`, as the troubleshooting guide describes.',
   problem_corrupt: 'CORRUPT alarm for {{member}}: writes are rejected',
   remedy_corrupt:
     'Compare the members with `conclave endpoint hashkv --cluster`, replace those with incorrect data, then run `conclave alarm disarm`.',
   'problem_no-space': 'NOSPACE alarm on {{member}}: writes are rejected',
   'remedy_no-space':
     'Free disk space if the disk is full, then run `conclave alarm recover`. To prevent a recurrence, limit retention with `--auto-compaction-retention=1h`.',
+  problem_stalled: 'Member {{member}} is out of service: its disk has stalled',
+  remedy_stalled: 'Check its disk and kernel log. It returns by itself when the disk works again.',
+  problem_lagging: 'Member {{member}} is out of service: it lags behind the others',
+  remedy_lagging: 'Check its peer network and its disk. It returns by itself when it has caught up.',
+  problem_full: 'Member {{member}} is out of service: its disk is full',
+  remedy_full: 'Free space on its disk. It then returns by itself.',
+  problem_damaged: 'Member {{member}} is out of service: its data differs from the majority',
+  remedy_damaged:
+    'It returns by itself with a snapshot from the leader. If this recurs, replace its machine.',
   problem_unreachable: 'Member {{member}} is unreachable',
   remedy_unreachable:
     'Check its process and network. If it lost its disk, replace it with `conclave member remove` and `conclave member add`.',
@@ -112,6 +122,7 @@ export const clusterZh: Readonly<Record<keyof typeof clusterEn, string>> = {
   role_follower: '从节点',
   role_learner: '学习节点',
   unreachable: '无法连接',
+  outOfService: '暂停服务',
   unreachableSince: '至少从 {{time}} 起无法连接。',
   noResponse: '节点没有响应。',
   noReport: '节点在线，但因版本较旧或拒绝访问，无法获取详情。',
@@ -149,13 +160,21 @@ export const clusterZh: Readonly<Record<keyof typeof clusterEn, string>> = {
   chartNow: '现在',
   'problem_no-leader': '没有主节点，写入和锁不可用',
   'remedy_no-leader':
-    '请启动已停止的节点，并检查节点间的网络。若多数节点已无法恢复，请按故障排查文档，用 `--recover-member` 从存活节点重建集群。',
+    '请启动已停止的节点，并检查节点间的网络。若所有节点都没有主节点，且多数节点已无法恢复，请按故障排查文档，用 `--recover-member` 从存活节点重建集群。',
   problem_corrupt: '{{member}} 触发 CORRUPT 告警，写入已被拒绝',
   remedy_corrupt:
     '请用 `conclave endpoint hashkv --cluster` 对比各节点，替换数据有误的节点，再执行 `conclave alarm disarm`。',
   'problem_no-space': '{{member}} 触发 NOSPACE 告警，写入已被拒绝',
   'remedy_no-space':
     '若磁盘已满请先清理，再执行 `conclave alarm recover`。为避免复发，请用 `--auto-compaction-retention=1h` 限制历史保留时长。',
+  problem_stalled: '节点 {{member}} 已暂停服务：磁盘无响应',
+  remedy_stalled: '请检查其磁盘和内核日志。磁盘正常后，节点会自动恢复服务。',
+  problem_lagging: '节点 {{member}} 已暂停服务：落后于其他节点',
+  remedy_lagging: '请检查节点间的网络及其磁盘。追上进度后，节点会自动恢复服务。',
+  problem_full: '节点 {{member}} 已暂停服务：磁盘已满',
+  remedy_full: '请清理其磁盘空间，之后节点会自动恢复服务。',
+  problem_damaged: '节点 {{member}} 已暂停服务：数据与多数节点不一致',
+  remedy_damaged: '从主节点获取快照后，节点会自动恢复服务。若反复出现，请更换机器。',
   problem_unreachable: '节点 {{member}} 无法连接',
   remedy_unreachable:
     '请检查其进程和网络。若磁盘已丢失，请用 `conclave member remove` 和 `conclave member add` 替换该节点。',

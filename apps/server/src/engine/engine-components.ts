@@ -16,6 +16,7 @@ import { type PeerTransport } from './replica/peer-transport.js';
 import { Replica } from './replica/replica.js';
 import { type ReplicaListener } from './replica/replica-listener.js';
 import { Roster } from './replica/roster.js';
+import { ServiceState } from './replica/service-state.js';
 import { CheckedStreams } from './requests/guards/checked-stream.js';
 import { RejectedLogins } from './requests/auth/rejected-logins.js';
 import { ClientList } from './requests/clients/client-list.js';
@@ -38,6 +39,8 @@ export interface EngineComponents extends MemberComponents {
 export interface ComponentsListener extends ReplicaListener {
   /** Called when watches lag. `hub.runCatchUp` must then be called, but not within this call. */
   readonly catchUpWanted: () => void;
+  /** This member has left service, so it must send its clients away. */
+  readonly left: () => void;
 }
 
 /**
@@ -79,6 +82,7 @@ export function assemble(
   const compactor = new Compactor(store, machine, backend, clock, platform.meter, compactionRowsPerSlice);
   return {
     replica,
+    service: new ServiceState({ ...listener, replica, transport, logger }, options),
     machine,
     store,
     lessor,

@@ -15,6 +15,7 @@ import { LeaseExpiry } from './replica/lease-expiry.js';
 import { type PeerTransport } from './replica/peer-transport.js';
 import { type Replica } from './replica/replica.js';
 import { RestoreCompletion } from './replica/restore-completion.js';
+import { type ServiceCause } from './replica/service-cause.js';
 import { AutoPromotion } from './requests/cluster/auto-promotion.js';
 import { type UserRejections } from './requests/auth/rejected-logins.js';
 import { answerMember } from './requests/clients/list-clients.js';
@@ -43,6 +44,10 @@ export interface EngineState {
   raisedAlarms(): readonly { readonly memberId: bigint; readonly kind: AlarmName }[];
   /** The result of comparing this member with the others. If it is not `sound`, the member serves nobody. */
   integrity(): Integrity;
+  /** Undefined while this member serves clients. */
+  outOfServiceCause(): ServiceCause | undefined;
+  /** The same as a sentence, with the member's name and the next step. */
+  outOfServiceText(): string | undefined;
   /** True while a restored member holds requests, until the cluster has raised its revision. */
   isRestoring(): boolean;
   /** Undefined until the cluster has agreed on a version. */
@@ -136,8 +141,7 @@ class RunningEngine implements Engine {
     this.autoCompaction = new AutoCompaction({ replica, store, clock, disk, logger }, options.autoCompaction);
     this.promotion = options.promotesLearners === true ? new AutoPromotion(parts) : undefined;
     this.restore = new RestoreCompletion(parts, options.restore);
-    const { wal, backend } = storage;
-    this.quota = new SpaceQuota(parts, () => wal.stats.noSpace || backend.stats.noSpace !== undefined);
+    this.quota = new SpaceQuota(parts, () => parts.service.needsSpaceAlarm);
     this.methods = createMethods(parts, this.quota);
     this.answer = leaderAnswers(parts);
     transport.onAskedForClients = (request) => answerMember(parts, request);
@@ -190,12 +194,11 @@ class RunningEngine implements Engine {
       ticked: () => {
         this.observeMembers();
         this.restore.tick();
+        this.parts.service.tick();
       },
-      noSpace: () => this.quota.raiseAlarm(),
-      doubted: () => {
-        this.parts.early.failAll(ProtocolError.of('Unhealthy'));
-        this.parts.watches.endAll(ProtocolError.of('Unhealthy'));
-      },
+      noSpace: () => this.quota.raiseAlarmIfFull(),
+      doubted: () => this.dismissClients(),
+      left: () => this.dismissClients(),
       restored: () => {
         this.parts.hub.restored();
         this.parts.compactor.wake();
@@ -205,6 +208,15 @@ class RunningEngine implements Engine {
       answer: (question, reply) => this.answer(question, reply),
       catchUpWanted: () => this.catchUpLater(),
     };
+  }
+
+  /** Released SDKs move to another member after "no leader", but not after "unhealthy cluster". */
+  private dismissClients(): void {
+    const error = ProtocolError.of('NoLeader');
+    this.parts.early.failAll(error);
+    this.parts.watches.endAll(error);
+    this.parts.streams.endAll(error);
+    this.replica.abandonRequests();
   }
 
   /** A leader is known. Begins to serve clients, unless a restore is pending. Idempotent. */
@@ -270,6 +282,7 @@ class RunningEngine implements Engine {
   }
 
   private agreeOnVersion(): void {
+    this.parts.service.started();
     if (this.machine.cluster.version !== undefined) return this.markReady();
     this.replica.propose(
       ownMember,
@@ -299,6 +312,8 @@ class RunningEngine implements Engine {
       isLearner: () => this.replica.isLearner,
       alarms: () => [...new Set(raisedAlarms().map(({ kind }) => kind))],
       integrity: () => this.machine.chains.integrity,
+      outOfServiceCause: () => this.parts.service.cause,
+      outOfServiceText: () => this.parts.service.explanation,
       isRestoring: () => this.machine.restore.pending !== undefined,
       clusterVersion: () => this.machine.cluster.version,
       storageVersion: () => storageVersion,

@@ -51,12 +51,15 @@ export class HealthChecker {
     this.failures = meter.counter('etcd_server_health_failures', 'The total number of failed health checks.');
     const serializableRead: [string, Check] = ['serializable_read', () => this.read(true)];
     this.checks = {
-      // A member whose state is in doubt refuses reads until it has a new state. It counts as alive, because
-      // a restart would not bring the new state sooner. The same holds while a restore is pending.
+      // A member that is out of service rejects reads. It counts as alive, because it returns by itself, and a
+      // restart would only cost its vote. The same holds while a restore is pending.
       livez: new Map<string, Check>([
         [
           'serializable_read',
-          async () => (doubtOf(state) === undefined && !isRestoring(state) ? this.read(true) : undefined),
+          async () =>
+            (doubtOf(state) ?? state.outOfServiceText()) === undefined && !isRestoring(state)
+              ? this.read(true)
+              : undefined,
         ],
       ]),
       readyz: new Map<string, Check>([
@@ -93,7 +96,9 @@ export class HealthChecker {
     const alarm = this.services.state.alarms().find((kind: AlarmKind) => !excluded.has(kind));
     if (alarm !== undefined) return `ALARM ${alarm}`;
     const doubt = doubtOf(this.services.state);
-    if (doubt !== undefined) return `IN DOUBT:${doubt}`;
+    const outOfService = this.services.state.outOfServiceText();
+    if (doubt !== undefined) return `IN DOUBT:${[doubt, outOfService ?? []].flat().join('; ')}`;
+    if (outOfService !== undefined) return `OUT OF SERVICE:${outOfService}`;
     if (isRestoring(this.services.state)) return serializable ? undefined : restoring;
     if (!serializable && this.services.state.leader() === 0n) return 'RAFT NO LEADER';
     const problem = await this.read(serializable || this.services.state.isLearner());
@@ -136,6 +141,8 @@ export class HealthChecker {
    */
   private read(serializable: boolean): Promise<string | undefined> {
     if (isRestoring(this.services.state)) return Promise.resolve(restoring);
+    const outOfService = this.services.state.outOfServiceText();
+    if (outOfService !== undefined) return Promise.resolve(outOfService);
     const range = this.services.methods.get('/etcdserverpb.KV/Range');
     if (range?.kind !== 'unary') return Promise.resolve('the store is not served');
     const request = etcdserverpb.RangeRequest.encode(

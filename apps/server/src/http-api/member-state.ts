@@ -12,6 +12,8 @@ export interface MemberState {
    * The result of comparing this member with the others. Unless it is `sound`, the member serves no requests.
    */
   integrity(): 'sound' | 'results-differ' | 'log-differs';
+  /** Names the member, the cause and the next step. Undefined while the member serves clients. */
+  outOfServiceText(): string | undefined;
   /** The version of the cluster (`3.6.0`); undefined until the cluster has decided it. */
   clusterVersion(): string | undefined;
   /** The version of the storage schema (`3.6.0`); undefined until it is known. */

@@ -153,6 +153,7 @@ describe('registerServerMetrics', () => {
       memberId: 0x8e9e05c52164694dn,
       serverVersion: '3.6.0',
       clusterVersion: () => cluster.version,
+      outOfServiceCause: () => undefined,
       raisedAlarms: () => [],
     });
     const exposition = new Exposition(registry);
@@ -167,7 +168,11 @@ describe('registerServerMetrics', () => {
     const registry = new MetricRegistry();
     let raisedAlarms = [{ memberId: 0xabn, kind: 'NOSPACE' }];
     const identity = { memberId: 1n, serverVersion: '3.6.0', clusterVersion: () => undefined };
-    registerServerMetrics(registry, { ...identity, raisedAlarms: () => raisedAlarms });
+    registerServerMetrics(registry, {
+      ...identity,
+      outOfServiceCause: () => undefined,
+      raisedAlarms: () => raisedAlarms,
+    });
     const exposition = new Exposition(registry);
     const series = 'etcd_debugging_server_alarms{server_id="ab",alarm_type="NOSPACE"}';
     expect(valueOf(await exposition.render(), series)).toBe(1);

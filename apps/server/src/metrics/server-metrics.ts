@@ -5,6 +5,7 @@ export interface MemberIdentity {
   readonly memberId: bigint;
   readonly serverVersion: string;
   clusterVersion(): string | undefined;
+  outOfServiceCause(): string | undefined;
   raisedAlarms(): readonly { readonly memberId: bigint; readonly kind: string }[];
 }
 
@@ -48,5 +49,14 @@ export function registerServerMetrics(registry: MetricRegistry, identity: Member
         labels: { server_id: memberId.toString(16), alarm_type: kind },
         value: 1,
       })),
+  );
+  registry.collected(
+    'gauge',
+    'conclave_server_out_of_service',
+    '1 while this member is out of service, with the cause.',
+    () => {
+      const cause = identity.outOfServiceCause();
+      return cause === undefined ? [] : [{ labels: { cause }, value: 1 }];
+    },
   );
 }

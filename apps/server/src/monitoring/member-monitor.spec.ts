@@ -28,6 +28,7 @@ beforeEach(() => {
       memberId: 1n,
       leader: () => 1n,
       isLearner: () => false,
+      outOfServiceCause: () => undefined,
       raisedAlarms: () => [],
       rejectedLogins: () => [],
     },

@@ -44,6 +44,7 @@ export interface MemberMonitorOptions {
     readonly memberId: bigint;
     leader(): bigint;
     isLearner(): boolean;
+    outOfServiceCause(): MemberReport['outOfService'];
     rejectedLogins(): readonly LoginRejections[];
     raisedAlarms(): readonly { readonly memberId: bigint; readonly kind: string }[];
   };
@@ -226,12 +227,16 @@ export class MemberMonitor implements ClusterSource {
   }
 
   private report(): MemberReport {
-    const { registry, version } = this.options;
+    const { registry, version, state } = this.options;
+    const outOfService = state.outOfServiceCause();
+    const leader = state.leader();
     const syncP99Ms = this.history.syncP99Ms();
     const jobs = this.centerJobs();
     const [certificate] = this.certificates.expiring();
     return {
       version,
+      ...(leader === 0n ? {} : { leaderId: leader.toString(16) }),
+      ...(outOfService === undefined ? {} : { outOfService }),
       commitIndex: registry.total('etcd_server_proposals_committed_total'),
       appliedIndex: registry.total('etcd_server_proposals_applied_total'),
       databaseBytes: databaseBytes(registry),

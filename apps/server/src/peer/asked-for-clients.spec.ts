@@ -7,7 +7,7 @@ import { clusterId, TestMember } from './testing/test-member.js';
 
 const question = Buffer.from('question');
 
-describe('a question about clients', () => {
+describe('a question to another member', () => {
   let members: [TestMember, TestMember];
 
   beforeEach(async () => {
@@ -30,6 +30,15 @@ describe('a question about clients', () => {
     members[1].transport.onAskedForClients = (request) => Buffer.concat([request, Buffer.from('!')]);
     expect(await ask()).toBe('question!');
     await expect(members[0].transport.askForClients(3n, question, 2_000)).rejects.toThrow('no member 3');
+  });
+
+  it('about its condition gets only a complete response', async () => {
+    const [a, b] = members;
+    const condition = { isWorking: true, isDiskFull: false, appliedIndex: 7, slowestWrite: 0.1 };
+    b.transport.condition = () => condition;
+    await expect.poll(() => a.transport.requestCondition(2n, 2_000), { timeout: 10_000 }).toEqual(condition);
+    b.transport.condition = () => ({ ...condition, appliedIndex: Number.NaN });
+    await expect(a.transport.requestCondition(2n, 10_000)).rejects.toThrow('incomplete');
   });
 
   it('that a member does not understand is refused, and nothing else happens', async () => {

@@ -1,5 +1,7 @@
 import {
   type ClientTlsOptions,
+  GrpcError,
+  GrpcStatus,
   type Pipe,
   type Runtime,
   type StreamCall,
@@ -11,7 +13,12 @@ import { type Meter } from '../engine/platform/meter.js';
 import { type Random } from '../engine/platform/random.js';
 import { type MemberId } from '../engine/raft/message.js';
 import { type PeerMessage } from '../engine/replica/peer-message.js';
-import { type PeerTransport, type SnapshotFile } from '../engine/replica/peer-transport.js';
+import {
+  type MemberCondition,
+  type PeerTransport,
+  type SnapshotFile,
+} from '../engine/replica/peer-transport.js';
+import { decodeCondition } from './condition-codec.js';
 import { type Introduction, peerPaths } from './introduction.js';
 import { type WireMessage } from './message-kinds.js';
 import { defaultLimits, idText, type PeerDependencies, type PeerLimits } from './peer-dependencies.js';
@@ -67,6 +74,7 @@ export class GrpcPeerTransport implements PeerTransport, PeerReceiver {
   onSendFailed: PeerTransport['onSendFailed'];
   onRemoved: PeerTransport['onRemoved'];
   onAskedForClients: PeerTransport['onAskedForClients'];
+  condition: PeerTransport['condition'];
   report: PeerReceiver['report'];
   /** Set by the replica. Returns true when the replicated state knows the id of a removed member. */
   isRemoved: ((member: MemberId) => boolean) | undefined;
@@ -174,6 +182,15 @@ export class GrpcPeerTransport implements PeerTransport, PeerReceiver {
   /** Requests another member's {@link report}. An older release rejects with the gRPC status Unimplemented. */
   requestReport(member: MemberId, request: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
     return this.call(member, peerPaths.report, request, timeoutMs);
+  }
+
+  async requestCondition(member: MemberId, timeoutMs: number): Promise<MemberCondition | 'unsupported'> {
+    try {
+      return decodeCondition(await this.call(member, peerPaths.condition, new Uint8Array(0), timeoutMs));
+    } catch (error) {
+      if (error instanceof GrpcError && error.code === GrpcStatus.Unimplemented) return 'unsupported';
+      throw error;
+    }
   }
 
   private async call(

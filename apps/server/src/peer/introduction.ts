@@ -15,6 +15,7 @@ export const peerPaths = {
   members: '/conclave.Peer/Members',
   clients: '/conclave.Peer/Clients',
   report: '/conclave.Peer/Report',
+  condition: '/conclave.Peer/Condition',
 } as const;
 
 /** The sender, and the member that it wants to reach. Every stream begins with this. */

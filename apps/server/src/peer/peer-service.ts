@@ -8,7 +8,9 @@ import {
   type UnaryCall,
 } from '@conclave/grpc';
 import { type MemberId } from '../engine/raft/message.js';
+import { type PeerTransport } from '../engine/replica/peer-transport.js';
 import { MalformedMessageError } from './byte-fields.js';
+import { encodeCondition } from './condition-codec.js';
 import { IncomingStreams, isSameUrls } from './incoming-streams.js';
 import {
   encodeGreeting,
@@ -48,6 +50,7 @@ export interface PeerReceiver {
   answerAboutClients(request: Uint8Array): Uint8Array | undefined;
   /** Returns this member's report for the Cluster page. Unset while this member is starting. */
   readonly report?: ((request: Uint8Array) => Promise<Uint8Array>) | undefined;
+  readonly condition?: PeerTransport['condition'];
 }
 
 /**
@@ -107,6 +110,11 @@ export class PeerService {
     this.server.register(peerPaths.report, {
       kind: 'unary',
       handle: (request, call) => void this.respondToMember(call, () => host.report?.(request)),
+    });
+    this.server.register(peerPaths.condition, {
+      kind: 'unary',
+      handle: (_, call) =>
+        void this.respondToMember(call, () => host.condition && encodeCondition(host.condition())),
     });
     this.server.register(peerPaths.members, {
       kind: 'unary',

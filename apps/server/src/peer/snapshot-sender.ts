@@ -2,7 +2,7 @@ import { createHash, type Hash } from 'node:crypto';
 import { type ClientStream, GrpcError, GrpcStatus, type Timer } from '@conclave/grpc';
 import { type Disk, type DiskFile } from '../engine/platform/disk.js';
 import { type MemberId } from '../engine/raft/message.js';
-import { type SnapshotFile } from '../engine/replica/peer-transport.js';
+import { ReceiverFullError, type SnapshotFile } from '../engine/replica/peer-transport.js';
 import { metadataOf, peerPaths, refusalCauseOf } from './introduction.js';
 import { openPeerChannel, type PeerDependencies } from './peer-dependencies.js';
 import { RetryDelay } from './retry-delay.js';
@@ -58,7 +58,7 @@ export class SnapshotSender {
 
   /**
    * @throws SnapshotTransferError when the member refuses or cannot be reached, DiskError when the file
-   * cannot be read.
+   * cannot be read, ReceiverFullError.
    */
   async send(senderTerm: number, state: SnapshotFile): Promise<void> {
     this.file = await this.disk.open(state.path, 'read');
@@ -99,9 +99,10 @@ export class SnapshotSender {
     }
   }
 
-  private failure(error: GrpcError): SnapshotTransferError {
+  private failure(error: GrpcError): Error {
     const cause = refusalCauseOf(error.metadata) ?? error.codeName;
-    return new SnapshotTransferError(
+    const Failure = error.code === GrpcStatus.ResourceExhausted ? ReceiverFullError : SnapshotTransferError;
+    return new Failure(
       `the snapshot could not be sent to member ${this.to.toString(16)} (${cause}): ${error.message}`,
       { cause: error },
     );

@@ -368,6 +368,7 @@ class RunningServer implements Server {
       memberId: state.memberId,
       serverVersion,
       clusterVersion: () => state.clusterVersion(),
+      outOfServiceCause: () => state.outOfServiceCause(),
       raisedAlarms: () => state.raisedAlarms(),
     });
     registerAccessMetrics(registry, { ...state, hasOpenPeerPort: openPeerUrls(this.options).length > 0 });

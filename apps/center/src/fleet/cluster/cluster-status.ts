@@ -11,12 +11,15 @@ const quotaWarningPercent = 80;
 
 /** Derives roles, lag, quorum and problems from an observation. */
 export function clusterStatusOf(observed: ObservedCluster): ClusterStatus {
-  const { connectedId, leaderId, alarms } = observed;
-  const members = membersOf(observed);
+  const { connectedId, alarms } = observed;
+  const leaderId = leaderOf(observed);
+  const members = membersOf(observed, leaderId);
   const voters = members.filter(({ role }) => role !== 'learner');
+  const outOfService = voters.flatMap(outOfServiceProblem).length;
   const quorum: Quorum = {
     voters: voters.length,
     reachable: voters.filter(({ isReachable }) => isReachable).length,
+    ...(outOfService === 0 ? {} : { outOfService }),
     required: Math.floor(voters.length / 2) + 1,
     hasLeader: leaderId !== undefined,
   };
@@ -29,7 +32,12 @@ export function clusterStatusOf(observed: ObservedCluster): ClusterStatus {
   };
 }
 
-function membersOf({ members, leaderId }: ObservedCluster): ClusterMember[] {
+/** The connected member may be the only one without a leader, and then quorum recovery would destroy data. */
+function leaderOf({ leaderId, members }: ObservedCluster): string | undefined {
+  return leaderId ?? members.flatMap(({ report }) => report?.leaderId ?? [])[0];
+}
+
+function membersOf({ members }: ObservedCluster, leaderId: string | undefined): ClusterMember[] {
   const committed = Math.max(...members.map(({ report }) => report?.commitIndex ?? 0));
   return members
     .map(({ isLearner, clockOffsetMs: _, ...member }): ClusterMember => ({
@@ -77,10 +85,16 @@ function problemsOf(
     ...(full === undefined ? [] : [{ kind: 'no-space', member: full } as const]),
     ...named('certificate-expired', ({ report }) => (report?.certificateDaysLeft ?? 1) <= 0),
     ...named('unreachable', ({ isReachable }) => !isReachable),
+    ...members.flatMap(outOfServiceProblem),
     ...(full === undefined ? quotaProblems(members) : []),
     ...named('backup-overdue', ({ report }) => report?.backup?.isOverdue === true),
     ...members.flatMap(expiringCertificate),
   ];
+}
+
+function outOfServiceProblem({ name, report }: ClusterMember): ClusterProblem[] {
+  const cause = report?.outOfService;
+  return cause === undefined ? [] : [{ kind: 'out-of-service', member: name, cause }];
 }
 
 function expiringCertificate({ name, report }: ClusterMember): ClusterProblem[] {

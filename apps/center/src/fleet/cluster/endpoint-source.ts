@@ -1,4 +1,4 @@
-import { CenterError, type ClusterMetrics } from '@conclave/center-api';
+import { CenterError, type ClusterMetrics, type OutOfServiceCause } from '@conclave/center-api';
 import { type ClusterApi, type MemberInfo } from '@conclave/client';
 import { type etcdserverpb } from '@conclave/protocol';
 import { firstValueFrom } from 'rxjs';
@@ -80,7 +80,9 @@ function observedMember(
   const status = statuses.find(({ header }) => header?.member_id === id);
   if (status === undefined)
     return { ...member, isReachable: clientUrls.some((url) => probes.get(url) === 'denied') };
+  const outOfService = causeIn(status.errors);
   const report = {
+    ...(outOfService === undefined ? {} : { outOfService }),
     version: status.version,
     commitIndex: Number(status.raftIndex),
     appliedIndex: Number(status.raftAppliedIndex),
@@ -90,6 +92,11 @@ function observedMember(
       : { databaseBytes: Number(status.dbSize) }),
   };
   return { ...member, isReachable: true, report };
+}
+
+function causeIn(errors: readonly string[]): OutOfServiceCause | undefined {
+  const causes: readonly OutOfServiceCause[] = ['stalled', 'lagging', 'full', 'damaged'];
+  return causes.find((cause) => errors.some((error) => error.includes(`out of service (${cause})`)));
 }
 
 /** A status lists each alarm as `memberID:123 alarm:NOSPACE`, and omits a member ID of 0. */

@@ -48,7 +48,7 @@ describe('a member whose results differ', () => {
     const states = statesFrom(cluster);
     doubted.loseKey('k1');
     await cluster.answered(remove(cluster.leader, 'k1'));
-    await cluster.until(() => cluster.get(doubted, 'k2', true).error === 'Unhealthy');
+    await cluster.until(() => cluster.get(doubted, 'k2', true).error === 'NoLeader');
     expect(doubted.engine!.state.integrity()).toBe('results-differ');
     expect(await refusalOf(cluster, sound)).toBeUndefined();
     await cluster.until(() => states() > 0);
@@ -70,7 +70,7 @@ describe('a member whose results differ', () => {
     doubted.loseKey('k1');
     await cluster.answered(remove(cluster.leader, 'k1'));
     await cluster.until(() => stream.ended !== undefined);
-    expect(stream.ended).toBe('Unhealthy');
+    expect(stream.ended).toBe('NoLeader');
   });
 
   it('keeps the entries that it acknowledged, even if snapshots arrive late under load', async () => {
@@ -97,11 +97,11 @@ describe('a member whose results differ', () => {
     leader.transport!.sendSnapshot = () => Promise.reject(new Error('the network is down'));
     doubted.loseKey('k1');
     await cluster.answered(remove(leader, 'k1'));
-    await cluster.until(() => cluster.get(doubted, 'k2', true).error === 'Unhealthy');
+    await cluster.until(() => cluster.get(doubted, 'k2', true).error === 'NoLeader');
     await cluster.run(3_000);
     doubted.kill();
     await cluster.restart(doubted);
-    expect(await refusalOf(cluster, doubted)).toBe('Unhealthy');
+    expect(await refusalOf(cluster, doubted)).toBe('NoLeader');
   });
 
   it('steps down when it leads, and another leads', async () => {
@@ -110,7 +110,7 @@ describe('a member whose results differ', () => {
     await putMany(cluster, 5);
     former.loseKey('k1');
     await cluster.answered(remove(cluster.followers[0], 'k1'));
-    await cluster.until(() => cluster.get(former, 'k2', true).error === 'Unhealthy');
+    await cluster.until(() => cluster.get(former, 'k2', true).error === 'NoLeader');
     await cluster.until(
       () => former.engine!.state.leader() !== former.id && former.engine!.state.leader() !== 0n,
     );
@@ -146,7 +146,7 @@ describe('a member whose log differs', () => {
     damageFor(cluster, doubted, 'precious');
     await cluster.answered(cluster.put(leader, 'k1', 'precious'));
     cluster.network.alter = undefined;
-    await cluster.until(() => cluster.get(doubted, 'k2', true).error === 'Unhealthy');
+    await cluster.until(() => cluster.get(doubted, 'k2', true).error === 'NoLeader');
     const before = cluster.network.sent.length;
     await putMany(cluster, 20);
     await cluster.run(3_000);
@@ -186,7 +186,7 @@ describe('members without a majority on one side', () => {
     await cluster.answered(remove(cluster.leader, 'k1'));
     await cluster.run(4_000);
     cluster.network.rejoin(silent.id);
-    await cluster.until(() => cluster.get(doubted, 'k2', true).error === 'Unhealthy');
+    await cluster.until(() => cluster.get(doubted, 'k2', true).error === 'NoLeader');
     await cluster.until(() => cluster.get(doubted, 'k2', true).error === undefined);
     expect(cluster.leader.engine!.state.alarms()).toEqual([]);
   });

@@ -55,6 +55,8 @@ export interface IntegrityDependencies {
  * restart.
  */
 export class IntegrityCheck {
+  /** The highest index that another member has reported as applied. Reports arrive even when entries do not. */
+  highestReported = 0;
   private readonly rounds: ChainRounds;
   /** The next index for which this member must report. */
   private awaited = Number.POSITIVE_INFINITY;
@@ -102,6 +104,7 @@ export class IntegrityCheck {
 
   received({ from, index, log, results }: ChainReport): void {
     if (this.integrity !== 'sound' || !this.members().includes(from)) return;
+    this.highestReported = Math.max(this.highestReported, index);
     const round = this.rounds.add(from, index, { log, results });
     if (round === undefined) return;
     const own = round.reports.get(this.host.memberId);

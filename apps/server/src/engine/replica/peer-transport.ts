@@ -21,6 +21,19 @@ export interface ReceivedSnapshot extends SnapshotFile {
   readonly senderTerm: number;
 }
 
+/** A snapshot was not sent, because its receiver has no space for it. */
+export class ReceiverFullError extends Error {}
+
+/** What a member reports to another one that considers leaving service. */
+export interface MemberCondition {
+  /** True if it has no fault, knows a leader, and sees its entries committed. */
+  readonly isWorking: boolean;
+  readonly isDiskFull: boolean;
+  readonly appliedIndex: number;
+  /** Its longest recent wait for the log, in election timeouts, or in seconds if those are longer. */
+  readonly slowestWrite: number;
+}
+
 /**
  * The network between members, as the replica sees it. `send` never blocks and never fails. Messages that
  * cannot be sent are dropped, and Raft sends newer ones later. Messages may arrive late, twice, in another
@@ -48,6 +61,10 @@ export interface PeerTransport {
   askForClients(member: MemberId, request: Uint8Array, timeoutMs: number): Promise<Uint8Array>;
   /** Answers that question of another member. The engine sets it. */
   onAskedForClients?: ((request: Uint8Array) => Uint8Array) | undefined;
+  /** Resolves with `unsupported` if the member runs an earlier release. Rejects if it does not respond in time. */
+  requestCondition(member: MemberId, timeoutMs: number): Promise<MemberCondition | 'unsupported'>;
+  /** Returns this member's response to that request. The engine sets it. */
+  condition?: (() => MemberCondition) | undefined;
   /** Called with each message that arrived. Cluster and addressee were checked. The replica sets it. */
   onMessage: ((message: PeerMessage) => void) | undefined;
   /** Called with each snapshot that arrived completely. The replica sets it. */
@@ -87,16 +104,24 @@ export class NoPeers implements PeerTransport {
   }
 
   sendSnapshot(to: MemberId): Promise<void> {
-    return Promise.reject(new Error(`member ${to.toString(16)} cannot be reached: this member has no peers`));
+    return unreachable(to);
   }
 
   askForClients(member: MemberId): Promise<Uint8Array> {
-    return Promise.reject(
-      new Error(`member ${member.toString(16)} cannot be reached: this member has no peers`),
-    );
+    return unreachable(member);
+  }
+
+  requestCondition(member: MemberId): Promise<MemberCondition> {
+    return unreachable(member);
   }
 
   close(): Promise<void> {
     return Promise.resolve();
   }
+}
+
+function unreachable(member: MemberId): Promise<never> {
+  return Promise.reject(
+    new Error(`member ${member.toString(16)} cannot be reached: this member has no peers`),
+  );
 }

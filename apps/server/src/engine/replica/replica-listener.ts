@@ -8,7 +8,7 @@ export interface ReplicaListener {
   readonly leaderKnown: () => void;
   /** A snapshot from the leader replaced this member's data. */
   readonly restored: () => void;
-  /** This member's data is in doubt, so it serves nobody any more. */
+  /** This member's data is in doubt, so it must send its clients away and call `abandonRequests`. */
   readonly doubted: () => void;
   /** The disk has no room for the next log segment, for a flush, or for a snapshot from the leader. */
   readonly noSpace: () => void;

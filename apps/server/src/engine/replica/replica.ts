@@ -9,6 +9,7 @@ import { type RaftStatus, type RoleChange, type SnapshotInstall, type Work } fro
 import { type LeaderLink } from './leader-link.js';
 import { ApplyDurations } from './apply-durations.js';
 import { FastTicker } from './fast-ticker.js';
+import { type ProgressSample } from './fault-detector.js';
 import { FlushDurations } from './flush-durations.js';
 import { type ApplyListener, ApplyQueue } from './apply-queue.js';
 import { IntegrityCheck } from './integrity.js';
@@ -181,6 +182,29 @@ export class Replica {
     return this.parts.raft.status();
   }
 
+  /** True while this member's data differs from the majority's. */
+  get isDiverged(): boolean {
+    return this.queue.isPaused;
+  }
+
+  get progress(): ProgressSample {
+    const { backend, wal } = this.parts;
+    const { lastIndex, commit } = this.status;
+    const { noSpace, mustPushBack } = backend.stats;
+    return {
+      writtenBatch: this.stepAside.written,
+      durableBatch: this.stepAside.durable,
+      lastIndex,
+      commit,
+      clusterCommit: Math.max(commit, this.check.highestReported),
+      applied: backend.applied.index,
+      flushed: backend.flushed.index,
+      isApplying: this.queue.size > 0,
+      isFlushBlocking: mustPushBack,
+      isDiskFull: wal.stats.noSpace || noSpace !== undefined || this.installation.lacksSpace,
+    };
+  }
+
   /** The connection between this member and the leader for everything beside Raft. */
   get link(): LeaderLink {
     return this.submissions.link;
@@ -237,6 +261,14 @@ export class Replica {
     const isBegun = this.parts.raft.transferLeadership(to);
     this.scheduleTurn();
     return isBegun;
+  }
+
+  /** Ends all pending requests with "timed out". After "no leader", SDKs would repeat writes that may take effect. */
+  abandonRequests(): void {
+    const error = ProtocolError.of('Timeout');
+    this.submissions.forgetProposed();
+    this.submissions.failAll(error);
+    this.reads.failAll(error);
   }
 
   /** Stops the member in order. Proposals under way are answered or fail, and new ones are refused. */
@@ -410,8 +442,6 @@ export class Replica {
   private doubted(): void {
     this.refused = ProtocolError.of('Unhealthy');
     this.queue.isPaused = true;
-    this.submissions.forgetProposed();
-    this.reads.failAll(this.refused);
     this.listener.doubted();
     this.scheduleTurn();
   }

@@ -72,8 +72,15 @@ export class SnapshotInstallation {
   private isStaging = false;
   /** Runs after a snapshot could not be stored. */
   private pause: Timer | undefined;
+  /** The applied index at which a snapshot did not fit on the disk. */
+  private noSpaceAt: number | undefined;
 
   constructor(private readonly parts: SnapshotInstallDependencies) {}
+
+  /** True from a snapshot that did not fit on the disk until the member makes progress again. */
+  get lacksSpace(): boolean {
+    return this.noSpaceAt === this.parts.backend.applied.index;
+  }
 
   /**
    * True when a message must be dropped. That applies to entries while a snapshot is being installed, and for
@@ -175,7 +182,10 @@ export class SnapshotInstallation {
       term,
       reason,
     });
-    if (isLackOfSpace(error)) noSpace();
+    if (isLackOfSpace(error)) {
+      this.noSpaceAt = this.parts.backend.applied.index;
+      noSpace();
+    }
     if (this.isStaging) this.pause ??= clock.after(pauseMs, () => (this.pause = undefined));
     this.done();
   }

@@ -1,4 +1,3 @@
-import { etcdserverpb } from '@conclave/protocol';
 import { describe, expect, it } from 'vitest';
 import { type AppliedMark, type Backend } from '../backend/backend.js';
 import { ManualClock } from '../platform/manual-clock.js';
@@ -6,10 +5,11 @@ import { type Disk } from '../platform/disk.js';
 import { type MemberId } from '../raft/message.js';
 import { type RawNode } from '../raft/raw-node.js';
 import { type LogCut } from './log-cut.js';
-import { NoPeers } from './peer-transport.js';
+import { NoPeers, ReceiverFullError } from './peer-transport.js';
 import { SnapshotTransfer } from './snapshot-transfer.js';
 import { TestCluster } from './testing/test-cluster.js';
 import { type TestMember } from './testing/test-member.js';
+import { delivered, lost } from './testing/test-network.js';
 
 /** A cluster that keeps few entries, with a member that needs a snapshot. */
 async function lagging(): Promise<{ cluster: TestCluster; member: TestMember }> {
@@ -26,22 +26,8 @@ function alarms(member: TestMember): readonly string[] {
   return member.engine!.state.alarms();
 }
 
-function disarm(cluster: TestCluster, memberID: bigint) {
-  const request = etcdserverpb.AlarmRequest.fromPartial({
-    action: etcdserverpb.AlarmRequest_AlarmAction.DEACTIVATE,
-    alarm: etcdserverpb.AlarmType.NOSPACE,
-    memberID,
-  });
-  return cluster.leader.call(
-    'Maintenance/Alarm',
-    etcdserverpb.AlarmRequest,
-    request,
-    etcdserverpb.AlarmResponse,
-  );
-}
-
 describe('a member whose disk has no room for the snapshot that it is sent', () => {
-  it('drops the snapshot, raises NOSPACE and continues; with room it installs the next one', async () => {
+  it('drops the snapshot and leaves service; with room it installs the next one', async () => {
     const { cluster, member } = await lagging();
     let states = 0;
     const { transport } = member;
@@ -54,22 +40,29 @@ describe('a member whose disk has no room for the snapshot that it is sent', () 
     };
     cluster.network.rejoin(member.id);
     await cluster.until(() => states === 2);
-    await cluster.run(500);
-    await cluster.until(() => alarms(cluster.leader).includes('NOSPACE'));
+    await cluster.until(() => member.engine!.state.outOfServiceCause() === 'full');
     expect(member.failure).toBeUndefined();
     expect(await cluster.read(cluster.leader, 'k39')).toMatch(/@1$/);
-    // The member still has its old state and answers from it.
-    expect((await cluster.answered(cluster.get(member, 'k39', true))).answer!.kvs).toEqual([]);
     member.leaveRoom(10_000_000);
-    await cluster.until(() => states >= 3);
+    await cluster.until(() => member.engine!.state.outOfServiceCause() === undefined);
     expect(await cluster.read(member, 'k39')).toMatch(/@1$/);
-    expect(alarms(member)).toEqual(['NOSPACE']);
-    await cluster.answered(disarm(cluster, member.id));
-    await cluster.until(() => alarms(member).length === 0);
+    expect(alarms(member)).toEqual([]);
     expect((await cluster.answered(cluster.put(member, 'after'))).error).toBeUndefined();
     member.kill();
     await cluster.restart(member);
     expect(await cluster.read(member, 'after')).toBe('v@1');
+  });
+
+  it('gets the next snapshot later if the last one took long, when it cannot even receive them', async () => {
+    const { cluster, member } = await lagging();
+    const sentAt: number[] = [];
+    cluster.leader.transport!.sendSnapshot = () => {
+      sentAt.push(cluster.clock.now());
+      return new Promise((_, reject) => cluster.clock.after(1_000, () => reject(new ReceiverFullError())));
+    };
+    cluster.network.rejoin(member.id);
+    await cluster.until(() => sentAt.length === 2);
+    expect(sentAt[1] - sentAt[0]).toBeGreaterThan(10_000);
   });
 
   it('does not make the leader send snapshots without a pause', async () => {
@@ -91,12 +84,13 @@ describe('a member whose disk has no room for the snapshot that it is sent', () 
 
 /**
  * A member without a leader whose disk had no room for the next log segment. It has given up proposing the
- * alarm.
+ * alarm, which it needs because the others run an earlier release.
  */
 async function fullAndAlone(): Promise<{ cluster: TestCluster; member: TestMember }> {
   const cluster = await TestCluster.found(3);
   const member = cluster.leader;
-  cluster.network.isolate(member.id);
+  for (const { transport } of cluster.followers) transport!.condition = undefined;
+  cluster.network.fateOf = ({ from, to }) => (from === member.id || to === member.id ? lost : delivered);
   member.leaveRoom(0);
   for (let n = 0; n < 20; n++) cluster.put(member, `k${n}`, 'v'.repeat(4_000));
   await cluster.run(5_000);
@@ -107,7 +101,7 @@ describe('the alarm of a full disk that could not be proposed', () => {
   it('is raised later, while there is no room', async () => {
     const { cluster, member } = await fullAndAlone();
     await cluster.run(10_000);
-    cluster.network.rejoin(member.id);
+    cluster.network.fateOf = undefined;
     await cluster.until(() => alarms(cluster.leader).includes('NOSPACE'));
   });
 
@@ -115,7 +109,7 @@ describe('the alarm of a full disk that could not be proposed', () => {
     const { cluster, member } = await fullAndAlone();
     member.leaveRoom(10_000_000);
     await cluster.run(10_000);
-    cluster.network.rejoin(member.id);
+    cluster.network.fateOf = undefined;
     await cluster.run(20_000);
     expect(alarms(cluster.leader)).toEqual([]);
     expect((await cluster.answered(cluster.put(member, 'after'))).error).toBeUndefined();

@@ -113,6 +113,7 @@ describe('a member that lags behind the log', () => {
     expect((await cluster.answered(removed)).error).toBeUndefined();
     copies.release();
     await cluster.until(() => lagging.engine!.state.leader() === leader.id && sent.length > 0);
+    await cluster.until(() => lagging.engine!.state.outOfServiceCause() === undefined);
     expect(await cluster.read(lagging, 'k99')).toBe(`6499@65`);
     expect(sent.map(({ learners }) => learners)).toEqual([[]]);
   });

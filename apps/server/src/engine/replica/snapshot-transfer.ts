@@ -8,7 +8,7 @@ import { type ConfState, type MemberId } from '../raft/message.js';
 import { type RawNode } from '../raft/raw-node.js';
 import { ConfigurationHistory } from './configuration-history.js';
 import { type LogCut } from './log-cut.js';
-import { type PeerTransport } from './peer-transport.js';
+import { type PeerTransport, ReceiverFullError } from './peer-transport.js';
 import { isLackOfSpace, isStorageFailure } from './storage-failure.js';
 
 /**
@@ -18,6 +18,8 @@ import { isLackOfSpace, isStorageFailure } from './storage-failure.js';
 const holdMs = 30_000;
 /** When this member has no room for the copy of a snapshot, it does not make another for this long. */
 const noSpacePauseMs = 2_000;
+/** A receiver can stay full for days. Copies for it may take about this fraction of the leader's time. */
+const fullReceiverDuty = 0.1;
 
 export interface SnapshotTransferDependencies {
   readonly raft: RawNode;
@@ -46,6 +48,7 @@ export class SnapshotTransfer {
   private receiver: MemberId | undefined;
   private isStopped = false;
   private holding: Timer | undefined;
+  private readonly retries = new Map<MemberId, Timer>();
   private readonly configurations: ConfigurationHistory;
 
   constructor(private readonly parts: SnapshotTransferDependencies) {
@@ -80,11 +83,12 @@ export class SnapshotTransfer {
 
   /** The member itself requested this transfer. It asks again when nothing arrives. */
   offer(to: MemberId): void {
-    if (this.receiver !== to && !this.waiting.includes(to)) this.send(to);
+    if (this.receiver !== to && !this.waiting.includes(to) && !this.retries.has(to)) this.send(to);
   }
 
   stop(): void {
     this.isStopped = true;
+    for (const retry of this.retries.values()) retry.cancel();
     this.holding?.cancel();
   }
 
@@ -128,7 +132,8 @@ export class SnapshotTransfer {
         reason,
       });
       if (isLackOfSpace(error)) await new Promise<void>((resolve) => clock.after(noSpacePauseMs, resolve));
-      if (!this.isStopped) raft.snapshotSent(to, undefined);
+      if (error instanceof ReceiverFullError) this.retryLater(to, clock.now() - began);
+      else if (!this.isStopped) raft.snapshotSent(to, undefined);
     }
     this.holding = clock.after(holdMs, () => logCut.release());
     if (isWritten) {
@@ -137,6 +142,17 @@ export class SnapshotTransfer {
         .catch((error: unknown) => this.failed('a sent snapshot could not be removed', error));
     }
     if (!this.isStopped) wake();
+  }
+
+  /** The core requests the next transfer once it knows of the failure. Other members get theirs meanwhile. */
+  private retryLater(to: MemberId, tookMs: number): void {
+    const { clock, raft } = this.parts;
+    if (this.isStopped || this.retries.has(to)) return;
+    const retry = clock.after(Math.max(noSpacePauseMs, tookMs / fullReceiverDuty), () => {
+      this.retries.delete(to);
+      raft.snapshotSent(to, undefined);
+    });
+    this.retries.set(to, retry);
   }
 
   private failed(what: string, error: unknown): void {

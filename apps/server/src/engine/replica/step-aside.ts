@@ -19,8 +19,9 @@ export interface StepAsideOptions {
  * only two assignments per write.
  */
 export class StepAside {
-  private written = 0;
-  private durable = 0;
+  /** The last batch that was passed to the disk, and the last one that is durable. */
+  written = 0;
+  durable = 0;
   private watched = 0;
   private watchedAt = 0;
   private lastTickAt: number | undefined;

@@ -15,6 +15,7 @@ import { type LeadershipTransfer } from '../replica/leadership-transfer.js';
 import { type LeaseRenewal } from '../replica/lease-renewal.js';
 import { type MemberHealth } from '../replica/member-health.js';
 import { type Replica } from '../replica/replica.js';
+import { type ServiceState } from '../replica/service-state.js';
 import { type WatchHub } from '../watch/watch-hub.js';
 import { type RejectedLogins } from './auth/rejected-logins.js';
 import { type CheckedStreams } from './guards/checked-stream.js';
@@ -45,6 +46,7 @@ export interface RequestLimits {
 /** The components that requests use to read and to propose. */
 export interface MemberComponents {
   readonly replica: Replica;
+  readonly service: ServiceState;
   readonly machine: StateMachine;
   readonly store: MvccStore;
   readonly lessor: Lessor;

@@ -35,7 +35,7 @@ export function createMethods(parts: MemberComponents, quota: SpaceQuota): Metho
  *
  * - Callers that require a leader (metadata `hasleader`) are refused at once when it is lost.
  * - A learner refuses methods that it does not serve.
- * - A member whose data is in doubt refuses nearly all methods.
+ * - A member that is out of service rejects nearly all methods.
  * - Before the first leader is known, requests that need one wait.
  * - While a restore is pending, all requests wait, except those for diagnosis.
  * - While authentication is on, the caller needs the rights that the method names.
@@ -140,12 +140,15 @@ const withoutUsers = ProtocolError.unnamed(
 );
 
 function refusalOf(
-  { replica, machine, requiresAuth }: MemberComponents,
-  { onLearner, inDoubt, access }: MethodDefinition,
+  { replica, machine, service, requiresAuth }: MemberComponents,
+  { onLearner, inDoubt, outOfService = false, access }: MethodDefinition,
 ): (caller: RequestCaller) => ProtocolError | undefined {
   const isForUsers = requiresAuth && access !== 'nothing';
   return (caller) => {
     if (isForUsers && !machine.auth.isEnabled && caller.isOwn !== true) return withoutUsers;
+    const { cause } = service;
+    if (cause !== undefined && !inDoubt && (cause === 'damaged' || !outOfService))
+      return ProtocolError.of('NoLeader');
     if (replica.refusal !== undefined && !inDoubt) return replica.refusal;
     if (replica.isLearner && !onLearner) return ProtocolError.of('NotSupportedForLearner');
     const isLost = replica.leader === 0n && !isEarly(replica);

@@ -32,7 +32,7 @@ export class Wal {
   /** Called once, when the disk failed. The member must stop, and this process must not restart it. */
   onFailure: ((error: Error) => void) | undefined;
   /**
-   * Called when the next segment cannot be prepared for lack of disk space. The member raises NOSPACE.
+   * Called when the next segment cannot be prepared for lack of disk space.
    * Appends go on.
    */
   onNoSpace: ((error: DiskError) => void) | undefined;

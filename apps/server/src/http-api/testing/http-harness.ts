@@ -41,6 +41,12 @@ export class FakeState implements MemberState {
     return this.integrityNow;
   }
 
+  outOfServiceNow: string | undefined;
+
+  outOfServiceText(): string | undefined {
+    return this.outOfServiceNow;
+  }
+
   clusterVersion(): string {
     return '3.6.0';
   }

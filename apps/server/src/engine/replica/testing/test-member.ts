@@ -51,6 +51,7 @@ export class TestMember {
   private model = new DiskModel();
   private store: MemoryBackend | undefined;
   private starts = 0;
+  private stalledEffects: (() => void)[] | undefined;
 
   constructor(
     readonly id: bigint,
@@ -65,7 +66,8 @@ export class TestMember {
     this.starts++;
     this.failure = undefined;
     const disk = new SimulatedDisk({
-      schedule: (_effect, callback) => this.clock.after(this.diskMs, callback),
+      schedule: (_effect, callback) =>
+        this.clock.after(this.diskMs, () => this.stalledEffects?.push(callback) ?? callback()),
       random: random(Number(this.id) * 100 + this.starts),
       model: this.model,
     });
@@ -117,6 +119,16 @@ export class TestMember {
   /** From now on the disk has room for only this many more bytes, until the process ends. */
   leaveRoom(bytes: number): void {
     this.disk!.capacityBytes = this.disk!.model.usedBytes + bytes;
+  }
+
+  /** The disk completes nothing until the returned function is called. */
+  stallDisk(): () => void {
+    const effects: (() => void)[] = [];
+    this.stalledEffects = effects;
+    return () => {
+      this.stalledEffects = undefined;
+      for (const complete of effects) complete();
+    };
   }
 
   /** Kills the process. Its written data stays. */

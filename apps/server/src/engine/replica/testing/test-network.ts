@@ -3,7 +3,7 @@ import { type Clock } from '../../platform/clock.js';
 import { type SimulatedDisk } from '../../platform/simulated-disk.js';
 import { type MemberId } from '../../raft/message.js';
 import { type PeerMessage } from '../peer-message.js';
-import { type PeerTransport, type SnapshotFile } from '../peer-transport.js';
+import { type MemberCondition, type PeerTransport, type SnapshotFile } from '../peer-transport.js';
 
 const latencyMs = 1;
 
@@ -85,11 +85,16 @@ export class TestNetwork {
   }
 
   /** Carries a question and its answer. An isolated member never gets it. */
-  async ask(from: MemberId, to: MemberId, request: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
+  async ask<T>(
+    from: MemberId,
+    to: MemberId,
+    timeoutMs: number,
+    respond: (target: TestTransport) => T | undefined,
+  ): Promise<T> {
     const target = this.ports.get(to)?.transport;
     const isHeard = target !== undefined && this.isConnected(from, to);
     await new Promise<void>((resolve) => this.clock.after(isHeard ? 2 * latencyMs : timeoutMs, resolve));
-    const answer = isHeard ? target.onAskedForClients?.(request) : undefined;
+    const answer = isHeard ? respond(target) : undefined;
     if (answer === undefined) throw new Error(`member ${to.toString(16)} does not answer`);
     return answer;
   }
@@ -106,6 +111,8 @@ export class TestTransport implements PeerTransport {
   onSendFailed: PeerTransport['onSendFailed'];
   onRemoved: PeerTransport['onRemoved'];
   onAskedForClients: PeerTransport['onAskedForClients'];
+  /** Unset it to simulate an earlier release. */
+  condition: PeerTransport['condition'];
   /** The argument of the last call of `setPeers`. */
   peers: ReadonlyMap<MemberId, readonly string[]> = new Map();
   /** What the other members say about the command formats that they read. */
@@ -129,7 +136,11 @@ export class TestTransport implements PeerTransport {
   }
 
   askForClients(to: MemberId, request: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
-    return this.network.ask(this.member, to, request, timeoutMs);
+    return this.network.ask(this.member, to, timeoutMs, (target) => target.onAskedForClients?.(request));
+  }
+
+  requestCondition(to: MemberId, timeoutMs: number): Promise<MemberCondition | 'unsupported'> {
+    return this.network.ask(this.member, to, timeoutMs, (target) => target.condition?.() ?? 'unsupported');
   }
 
   sendSnapshot(to: MemberId, senderTerm: number, state: SnapshotFile): Promise<void> {

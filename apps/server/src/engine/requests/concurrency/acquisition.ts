@@ -44,6 +44,7 @@ export class Acquisition {
   private readonly queue: Queue;
   private readonly call: WaitingCall;
   private isReplied = false;
+  private isEnqueued = false;
 
   constructor(
     private readonly store: CallerStore,
@@ -53,7 +54,7 @@ export class Acquisition {
     private readonly reply: Reply,
   ) {
     this.queue = new Queue(request.name);
-    this.call = new WaitingCall(store, this.queue, context, (reason) => this.respond(reason, undefined));
+    this.call = new WaitingCall(store, this.queue, context, (reason) => this.fail(reason));
   }
 
   start(): void {
@@ -82,6 +83,7 @@ export class Acquisition {
     let entry: QueueEntry | undefined;
     try {
       entry = await this.enqueue();
+      this.isEnqueued = true;
       await this.waitForTurn(entry);
       return this.grant(entry);
     } catch (error) {
@@ -162,6 +164,12 @@ export class Acquisition {
   private throwIfExpired({ key, created }: QueueEntry): void {
     if (this.store.parts.store.head(key.toString('latin1'))?.create !== Number(created))
       throw this.kind.expired;
+  }
+
+  /** A member that leaves service cannot withdraw a write that is still pending, so the outcome is unknown. */
+  private fail(reason: ProtocolError): void {
+    const isDismissed = reason.reason === 'NoLeader' && this.store.parts.service.cause !== undefined;
+    this.respond(isDismissed && !this.isEnqueued ? ProtocolError.of('Timeout') : reason, undefined);
   }
 
   private respond(...outcome: Parameters<Reply>): void {

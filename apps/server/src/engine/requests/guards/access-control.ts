@@ -91,7 +91,8 @@ export class AccessControl {
    * so that a refusal might be wrong.
    */
   whenUpToDate(context: RequestCaller, done: (error: ProtocolError | undefined) => void): void {
-    const { replica, jsonWebTokens, sessions, clock } = this.parts;
+    const { replica, jsonWebTokens, sessions, clock, service } = this.parts;
+    if (service.cause !== undefined) return done(ProtocolError.of('NoLeader'));
     const { token } = context;
     const catchUp = (): void => replica.linearizable(done);
     if (token === undefined || jsonWebTokens === undefined) return catchUp();

@@ -11,6 +11,8 @@ import { type MemberComponents } from '../member-components.js';
 /** A stream, or a unary call that waits. */
 interface CheckedCall {
   rightsChanged(): void;
+  /** A unary call ends through its `WaitingCall` instead. */
+  refuse?(error: ProtocolError): void;
 }
 
 /** All open streams that need rights, by the names of their users. Nobody and members have the name ''. */
@@ -23,6 +25,10 @@ export class CheckedStreams {
     for (const name of users) {
       for (const stream of [...(this.byUser.get(name) ?? [])]) stream.rightsChanged();
     }
+  }
+
+  endAll(error: ProtocolError): void {
+    for (const stream of [...this.byUser.values()].flatMap((streams) => [...streams])) stream.refuse?.(error);
   }
 
   add(name: string, stream: CheckedCall): void {
@@ -135,7 +141,7 @@ export class CheckedStream implements RequestStream {
     if (this.isHalfClosed && this.held === undefined && !this.isOver) this.inner.halfClose();
   }
 
-  private refuse(error: ProtocolError): void {
+  refuse(error: ProtocolError): void {
     if (this.isOver) return;
     this.release();
     this.inner.cancel();

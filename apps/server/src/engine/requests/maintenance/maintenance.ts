@@ -121,7 +121,8 @@ function statusBody(parts: MemberComponents): Uint8Array {
   const writer = new WireWriter()
     .string(2, serverVersion)
     .uint(3, fileBytes)
-    .bigint(4, raft.leader)
+    // SDKs prefer a member that reports a leader when they connect.
+    .bigint(4, parts.service.cause === undefined ? raft.leader : 0n)
     .uint(5, raft.commit)
     .uint(6, raft.term)
     .uint(7, parts.backend.applied.index);
@@ -138,6 +139,8 @@ function statusErrors(parts: MemberComponents): string[] {
   const errors = parts.machine.cluster.alarms.map(
     ({ memberId, alarm }) => `memberID:${memberId} alarm:${etcdserverpb.AlarmType[alarm]} `,
   );
+  const { explanation } = parts.service;
+  if (explanation !== undefined) errors.unshift(explanation);
   if (parts.replica.leader === 0n) errors.unshift(ProtocolError.of('NoLeader').message);
   return errors;
 }

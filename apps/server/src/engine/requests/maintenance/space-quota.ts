@@ -29,10 +29,7 @@ export class SpaceQuota {
 
   constructor(
     private readonly parts: MemberComponents,
-    /**
-     * Returns true when the last attempt to prepare a log segment or to flush the store failed for lack of
-     * disk space.
-     */
+    /** Returns true while this member's disk is full, and the others cannot continue without it. */
     private readonly isDiskFull: () => boolean,
   ) {
     this.warning = new QuotaWarning(parts.logger, parts.limits.quotaBackendBytes);
@@ -59,8 +56,7 @@ export class SpaceQuota {
     this.admit(leaseBytes);
   }
 
-  /** Raises the alarm regardless of the quota, because the disk itself is full. */
-  raiseAlarm(): void {
+  private raiseAlarm(): void {
     if (this.raising || this.parts.machine.cluster.isRaised(etcdserverpb.AlarmType.NOSPACE)) return;
     this.raising = true;
     const request = etcdserverpb.AlarmRequest.encode({
@@ -77,7 +73,7 @@ export class SpaceQuota {
   }
 
   /**
-   * Raises the alarm again if the disk is still full. The log reports a full disk only once, so its alarm
+   * Raises the alarm if the disk is full. The log reports a full disk only once, so its alarm
    * must not be lost with a dropped proposal. But if there is space by now, an alarm would stop all writes
    * for nothing. The other causes, refused writes and snapshots that do not fit, report again by themselves.
    */
