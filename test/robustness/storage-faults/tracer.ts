@@ -1,4 +1,4 @@
-import { spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { hasProgram } from '../../members/member-process.js';
 import { delay } from '../traffic/within.js';
@@ -43,6 +43,31 @@ export function tracing(log: string, { path, call, fault, when }: Injection): st
     '-e',
     `inject=${call}:${fault}:when=${when}`,
   ];
+}
+
+/**
+ * Injects a fault, in the syntax of strace, into the syncs of a running process. Resolves when it is in effect, with
+ * the function that ends it.
+ */
+export async function injectIntoSyncs(pid: number, fault: string): Promise<() => Promise<void>> {
+  const inject = `inject=fdatasync,fsync:${fault}`;
+  const args = ['-f', '-p', String(pid), '-o', '/dev/null', '-e', 'trace=fdatasync,fsync', '-e', inject];
+  const tracer = spawn('strace', args, { stdio: ['ignore', 'ignore', 'pipe'] });
+  const exited = new Promise<void>((resolve) => tracer.once('exit', () => resolve()));
+  await new Promise<void>((resolve, reject) => {
+    let text = '';
+    tracer.stderr.on('data', (chunk: Buffer) => {
+      text += chunk.toString('utf8');
+      if (text.includes('attached')) resolve();
+    });
+    tracer.once('error', reject);
+    tracer.once('exit', () => reject(new Error(`strace ended before it was attached: ${text}`)));
+  });
+  return () => {
+    // The kernel then detaches the process, and resumes its delayed calls.
+    tracer.kill('SIGKILL');
+    return exited;
+  };
 }
 
 /** The tracer cannot see calls through io_uring, so it is switched off. */
