@@ -19,6 +19,11 @@ it.each([
   });
 });
 
+it('advises against a restart while a member is out of service', () => {
+  const quorum = { voters: 3, reachable: 3, outOfService: 1, required: 2, hasLeader: true };
+  expect(quorumText(quorum, (key) => key)).toMatchObject({ tone: 'warn', advice: 'doNotRestart' });
+});
+
 it('leaves a gap where a value is unknown', () => {
   const points = [0, 5, undefined, 10].map((value, at) => ({ at, value }));
   expect(linePath(points, { from: 0, to: 4, max: 10 })).toBe('M0.00 100.00h0L25.00 50.00M75.00 0.00h0');

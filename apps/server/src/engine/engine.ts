@@ -77,6 +77,8 @@ export interface Engine {
   readonly ready: Promise<void>;
   /** Resolves with the cause when the member cannot continue. The process must end then. */
   readonly failed: Promise<Error>;
+  /** Called when this member leaves service. */
+  onOutOfService?: (() => void) | undefined;
   /** Prepares for its clients to leave: reports the progress of watches, and transfers leadership. It keeps serving. */
   prepareMoves(): Promise<void>;
   /** Ends the requests that wait, and steps down. */
@@ -106,6 +108,7 @@ class RunningEngine implements Engine {
   readonly state: EngineState;
   readonly ready: Promise<void>;
   readonly failed: Promise<Error>;
+  onOutOfService: Engine['onOutOfService'];
   private readonly replica: Replica;
   private readonly machine: StateMachine;
   private readonly expiry: LeaseExpiry;
@@ -217,6 +220,7 @@ class RunningEngine implements Engine {
     this.parts.watches.endAll(error);
     this.parts.streams.endAll(error);
     this.replica.abandonRequests();
+    this.onOutOfService?.();
   }
 
   /** A leader is known. Begins to serve clients, unless a restore is pending. Idempotent. */

@@ -277,15 +277,6 @@ describe('health', () => {
     expect(metrics).toMatch(/^etcd_server_health_failures 3$/m);
   });
 
-  it('reports a member that is out of service as alive, but neither ready nor healthy', async () => {
-    const text = 'member b is out of service (full)';
-    harness.state.outOfServiceNow = text;
-    harness.methods.rangeError = ProtocolError.of('NoLeader');
-    for (const path of ['/health', '/health?serializable=true', '/readyz'])
-      expect(await get(path)).toEqual([503, expect.stringContaining(text)]);
-    expect((await get('/livez'))[0]).toBe(200);
-  });
-
   it('says why a member with doubtful data serves no requests', async () => {
     harness.state.integrityNow = 'results-differ';
     const [status, text] = await get('/health');

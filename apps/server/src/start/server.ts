@@ -282,6 +282,9 @@ class RunningServer implements Server {
       registry: this.parts.registry,
     });
     const proxy: CenterProxy = new CenterProxy(center);
+    proxy.outOfServiceText = () => this.engine.state.outOfServiceText();
+    // Long polls would otherwise miss releases until they expire.
+    this.engine.onOutOfService = () => proxy.disconnect();
     this.front.delegate(proxy);
     this.monitor.centerJobs = () => center.jobs();
     this.monitor.masterKeys = () => center.masterKeys();

@@ -22,8 +22,11 @@ async function proxied(handle?: RequestListener, ready = (path: string) => Promi
   const proxy = new CenterProxy({ ready: () => ready(path) });
   const front = closeLater(createServer((request, response) => proxy.forward(request, response)));
   await once(front.listen(0, '127.0.0.1'), 'listening');
-  const send = async (method: string): Promise<Partial<Failure> & { status: number }> => {
-    const url = `http://127.0.0.1:${(front.address() as AddressInfo).port}/api/v1/releases`;
+  const send = async (
+    method: string,
+    route = '/api/v1/releases',
+  ): Promise<Partial<Failure> & { status: number }> => {
+    const url = `http://127.0.0.1:${(front.address() as AddressInfo).port}${route}`;
     const response = await fetch(url, { method, body: ['GET', 'HEAD'].includes(method) ? null : '{}' });
     return { status: response.status, ...(JSON.parse((await response.text()) || '{}') as object) };
   };
@@ -74,4 +77,17 @@ it('fails waiting requests when it disconnects from a center that hangs', async 
   await expect.poll(() => received).toBe(2);
   proxy.disconnect();
   expect(await waiting).toMatchObject([unavailable, unknownOutcome]);
+});
+
+it('serves only the Cluster page while its member is out of service', async () => {
+  const { proxy, send } = await proxied((_, response) => response.end());
+  proxy.outOfServiceText = () => 'member b is out of service';
+  for (const method of ['GET', 'POST'])
+    expect(await send(method)).toEqual({
+      ...unavailable,
+      message: 'member b is out of service; nothing was changed; use another member',
+    });
+  for (const path of ['/console/-/cluster', '/api/v1/session', '/api/v1/cluster/metrics'])
+    expect(await send('GET', path)).toEqual({ status: 200 });
+  expect(await send('POST', '/api/v1/session')).toMatchObject(unavailable);
 });

@@ -16,6 +16,7 @@ export interface CenterPlaceSource {
 }
 
 const centerPaths = /^\/(?:api|console)(?:\/|\?|$)/;
+const clusterPagePaths = /^\/(?:console|api\/v1\/(?:cluster|session|info))(?:\/|\?|$)/;
 
 const unavailable: Failure = {
   code: 'unavailable',
@@ -31,6 +32,8 @@ const unknownOutcome: Failure = {
  * Forwards requests for the config center and its console. It adds how the client came, and changes nothing else.
  */
 export class CenterProxy {
+  /** While this returns a text, only the Cluster page is served, so that clients move to another member at once. */
+  outOfServiceText: () => string | undefined = () => undefined;
   /** A release completes thousands of long polls at once, and their clients return at once. So no connection closes. */
   private readonly agent = new Agent({ keepAlive: true, maxFreeSockets: Infinity, timeout: 5_000 });
 
@@ -42,6 +45,9 @@ export class CenterProxy {
   }
 
   forward(request: IncomingMessage, response: ServerResponse): void {
+    const rejection = this.outOfService();
+    if (rejection !== undefined && !(request.method === 'GET' && clusterPagePaths.test(request.url ?? '')))
+      return fail(response, rejection);
     const failed = (): void => fail(response, unavailable);
     this.center.ready().then((socketPath) => {
       // The client may have left while the center was starting.
@@ -55,7 +61,9 @@ export class CenterProxy {
       });
       const mayHaveArrived = trackDelivery(onward);
       const isWrite = method !== 'GET' && method !== 'HEAD';
-      onward.on('error', () => fail(response, isWrite && mayHaveArrived() ? unknownOutcome : unavailable));
+      onward.on('error', () =>
+        fail(response, isWrite && mayHaveArrived() ? unknownOutcome : (this.outOfService() ?? unavailable)),
+      );
       response.on('close', () => onward.destroy());
       request.pipe(onward);
     }, failed);
@@ -93,6 +101,12 @@ export class CenterProxy {
       });
       onward.end();
     }, end);
+  }
+
+  private outOfService(): Failure | undefined {
+    const cause = this.outOfServiceText();
+    if (cause === undefined) return undefined;
+    return { code: 'unavailable', message: `${cause}; nothing was changed; use another member` };
   }
 }
 

@@ -29,6 +29,17 @@ it('excludes learners from the quorum', () => {
   expect(quorum).toEqual({ voters: 3, reachable: 2, required: 2, hasLeader: true });
 });
 
+it('names a member that is out of service, with the cause', () => {
+  const { quorum, problems } = statusOf([running('1'), running('2'), running('3', { outOfService: 'full' })]);
+  expect(problems).toEqual([{ kind: 'out-of-service', member: 'm3', cause: 'full' }]);
+  expect(quorum).toMatchObject({ reachable: 3, outOfService: 1 });
+});
+
+it('reports no lost leader while another member has one', () => {
+  const members = [running('1'), running('2', { leaderId: '3' }), unreachable('3')];
+  expect(clusterStatusOf({ members, alarms: [] }).problems).toEqual([{ kind: 'unreachable', member: 'm3' }]);
+});
+
 it('sorts members by name, and measures lag against the highest commit index', () => {
   const behind = running('10', { commitIndex: 4, appliedIndex: 3 });
   const { members } = statusOf([behind, unreachable('2'), running('1'), { ...unreachable('f'), name: '' }]);

@@ -1,6 +1,7 @@
 import { Buffer } from 'node:buffer';
 import { etcdserverpb, v3lockpb } from '@conclave/protocol';
 import { describe, expect, it } from 'vitest';
+import { type UnaryMethod } from '../requests/method.js';
 import { type ServiceCause } from './service-cause.js';
 import { TestCluster } from './testing/test-cluster.js';
 import { type TestMember } from './testing/test-member.js';
@@ -73,6 +74,27 @@ describe('a member with a stalled disk', () => {
       member.call('Cluster/MemberList', MemberListRequest, { linearizable: each }, MemberListResponse),
     );
     expect([local.answer?.members.length, linearizable.error]).toEqual([3, 'NoLeader']);
+  });
+
+  it.each([
+    [true, undefined],
+    [false, 'NoLeader'],
+  ])('lets its own center read locally (serializable: %s)', async (serializable, expected) => {
+    const cluster = await TestCluster.found(3);
+    const [member] = cluster.followers;
+    await stallUntilOut(cluster, member);
+    const { RangeRequest } = etcdserverpb;
+    const request = RangeRequest.encode(
+      RangeRequest.fromPartial({ key: Buffer.from('k'), serializable }),
+    ).finish();
+    const range = member.engine!.methods.get('/etcdserverpb.KV/Range') as UnaryMethod;
+    const outcomes: (string | undefined)[] = [];
+    range.call(
+      request,
+      { token: undefined, isOwn: true, requireLeader: false, onCancel: undefined },
+      (error) => outcomes.push(error?.reason),
+    );
+    expect(outcomes).toEqual([expected]);
   });
 
   it('returns by itself, and later after each relapse', async () => {

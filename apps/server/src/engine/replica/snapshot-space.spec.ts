@@ -99,7 +99,7 @@ async function fullAndAlone(): Promise<{ cluster: TestCluster; member: TestMembe
 
 describe('the alarm of a full disk that could not be proposed', () => {
   it('is raised later, while there is no room', async () => {
-    const { cluster, member } = await fullAndAlone();
+    const { cluster } = await fullAndAlone();
     await cluster.run(10_000);
     cluster.network.fateOf = undefined;
     await cluster.until(() => alarms(cluster.leader).includes('NOSPACE'));

@@ -28,8 +28,8 @@ export interface MethodDefinition {
    * the fault.
    */
   readonly inDoubt: boolean;
-  /** True when a member that is out of service serves the method while its data is sound. `inDoubt` implies it. */
-  readonly outOfService?: boolean;
+  /** Who may make the calls that need no leader while the member is out of service, but its data is sound. */
+  readonly outOfService?: 'any caller' | 'own center';
   /**
    * True when a request needs a leader. It then waits for the member's first leader. A function decides by
    * the request, and may throw when the request is unreadable.

@@ -60,7 +60,7 @@ function guardedCall(
   const refusal = refusalOf(parts, definition);
   const { access } = definition;
   const call: UnaryMethod['call'] = (request, context, reply) => {
-    const error = refusal(context);
+    const error = refusal(context, request);
     if (error !== undefined) return reply(error, undefined);
     const waits =
       awaitsRestore(parts, definition) ||
@@ -133,6 +133,12 @@ function needsLeader({ needsLeader: rule }: MethodDefinition, request: Uint8Arra
   }
 }
 
+function isDiagnostic(definition: MethodDefinition, caller: RequestCaller, request?: Uint8Array): boolean {
+  const { outOfService } = definition;
+  const mayCall = outOfService === 'any caller' || (outOfService === 'own center' && caller.isOwn === true);
+  return mayCall && request !== undefined && !needsLeader(definition, request);
+}
+
 /** The answer of a member with `--require-auth` to everybody but its own config center. */
 const withoutUsers = ProtocolError.unnamed(
   GrpcStatus.Unauthenticated,
@@ -141,13 +147,18 @@ const withoutUsers = ProtocolError.unnamed(
 
 function refusalOf(
   { replica, machine, service, requiresAuth }: MemberComponents,
-  { onLearner, inDoubt, outOfService = false, access }: MethodDefinition,
-): (caller: RequestCaller) => ProtocolError | undefined {
+  definition: MethodDefinition,
+): (caller: RequestCaller, request?: Uint8Array) => ProtocolError | undefined {
+  const { onLearner, inDoubt, access } = definition;
   const isForUsers = requiresAuth && access !== 'nothing';
-  return (caller) => {
+  return (caller, request) => {
     if (isForUsers && !machine.auth.isEnabled && caller.isOwn !== true) return withoutUsers;
     const { cause } = service;
-    if (cause !== undefined && !inDoubt && (cause === 'damaged' || !outOfService))
+    if (
+      cause !== undefined &&
+      !inDoubt &&
+      (cause === 'damaged' || !isDiagnostic(definition, caller, request))
+    )
       return ProtocolError.of('NoLeader');
     if (replica.refusal !== undefined && !inDoubt) return replica.refusal;
     if (replica.isLearner && !onLearner) return ProtocolError.of('NotSupportedForLearner');

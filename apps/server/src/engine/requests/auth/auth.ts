@@ -42,6 +42,7 @@ export const authMethods: readonly MethodDefinition[] = [
     json: [],
     needsLeader: false,
     onLearner: true,
+    outOfService: 'own center',
   },
   method('UserAdd', 'user/add', 'administrator', (parts) =>
     unary((bytes, reply, context) => {

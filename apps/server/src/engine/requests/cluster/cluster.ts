@@ -1,4 +1,4 @@
-import { etcdserverpb, ProtocolError } from '@conclave/protocol';
+import { etcdserverpb } from '@conclave/protocol';
 import { type QueryMethod } from '../../replica/peer-message.js';
 import { nobody } from '../../auth/caller.js';
 import { decodeRequest } from '../decode.js';
@@ -22,7 +22,7 @@ export const clusterMethods: readonly MethodDefinition[] = [
     onLearner: false,
     inDoubt: false,
     // Operators find the other members with it.
-    outOfService: true,
+    outOfService: 'any caller',
     needsLeader: (bytes) => etcdserverpb.MemberListRequest.decode(bytes).linearizable,
     access: 'user',
     create: listMethod,
@@ -65,7 +65,6 @@ function listMethod(parts: MemberComponents): UnaryMethod {
     const answer = (): void =>
       reply(undefined, parts.header.response(0, parts.machine.membership.listBody(2)));
     if (!request.linearizable) return answer();
-    if (parts.service.cause !== undefined) return reply(ProtocolError.of('NoLeader'), undefined);
     parts.replica.linearizable((error) => (error === undefined ? answer() : reply(error, undefined)));
   });
 }

@@ -50,6 +50,8 @@ export const kvMethods: readonly MethodDefinition[] = [
   {
     path: '/etcdserverpb.KV/Range',
     json: ['kv/range'],
+    // The Cluster page needs the user's session.
+    outOfService: 'own center',
     onLearner: true,
     inDoubt: false,
     needsLeader: isLinearizableRange,
