@@ -39,6 +39,7 @@ describe('clusters in the simulator', () => {
   it.each([
     ['several members change at once, again and again', 'joint-changes'],
     ['users lose and get rights', 'rights'],
+    ['one member stays sick', 'sick-member'],
   ])(
     'finds nothing where %s',
     async (_what, name) => {

@@ -149,10 +149,8 @@ export class FinalChecks {
     }
   }
 
-  private async within(property: string, what: string, ms: number, isSo: () => boolean): Promise<void> {
-    const { schedule } = this.parts;
-    if (await schedule.run(schedule.now + ms, isSo)) return;
-    if (!isSo()) throw new Violation(property, `after ${ms} ms it is not so that ${what}`);
+  private within(property: string, what: string, ms: number, isSo: () => boolean): Promise<void> {
+    return this.parts.schedule.within(property, what, ms, isSo);
   }
 
   private async pause(ms: number): Promise<void> {

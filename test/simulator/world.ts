@@ -16,6 +16,7 @@ import { judgeStore, type StoreCall } from '../linearizability/store-checker.js'
 import { FinalChecks } from './final-checks.js';
 import { JobFleet } from './jobs/job-fleet.js';
 import { drawJobs } from './jobs/job-profile.js';
+import { SickMember } from './liveness/sick-member.js';
 import { Network } from './network/network.js';
 import { noNetworkFaults } from './network/network-counts.js';
 import { Trouble } from './network/trouble.js';
@@ -61,6 +62,7 @@ export class World {
   private readonly fate: Fate;
   private readonly profile: Profile;
   private readonly network: Network | undefined;
+  private readonly sickMember: SickMember | undefined;
   private readonly kvClients: KvClient[];
   private readonly leaseClients: LeaseClient[];
   private readonly witnesses: WitnessClient[];
@@ -122,6 +124,8 @@ export class World {
     this.workforce = profile.workers.workers > 0 ? new Workforce(workerParts) : undefined;
     const jobs = profile.hasJobs === true ? drawJobs(fate) : undefined;
     this.jobs = jobs && new JobFleet({ ...workerParts, profile: jobs.instances }, jobs);
+    this.sickMember =
+      profile.hasSickMember === true ? this.network && new SickMember(workerParts, this.network) : undefined;
     this.tellEndpoints();
   }
 
@@ -137,7 +141,8 @@ export class World {
     this.workforce?.start();
     this.jobs?.start();
     const machines = new MachineTrouble({ ...this, fate: this.fate, profile, operator: this.operator });
-    machines.start();
+    // These faults are scheduled in advance, and could strike a second member while one is sick.
+    if (this.sickMember === undefined) machines.start();
     const trouble = this.makeTrouble();
     trouble?.start();
     configuration.onJoint = (leaving) =>
@@ -149,8 +154,9 @@ export class World {
     trouble?.stop();
     for (const each of [...this.administrators, this.auditor, this.rights]) each.stop();
     if (network !== undefined) network.isCalm = true;
-    this.isCalm = true;
     for (const member of members) member.calmDown();
+    if (this.sickMember !== undefined) await this.sickMember.run();
+    this.isCalm = true;
     this.leaseCheck.isLenient = false;
     this.leaseCheck.disturbed();
     for (const client of [...this.leaseClients, ...this.watchClients]) client.stop();

@@ -32,7 +32,10 @@ describe('mutants', () => {
   });
 
   const cpuSecondsMax = process.env['CONCLAVE_FULL'] === '1' ? 7 : 3.5;
-  const quick = readTable().filter(({ cpuSeconds }) => cpuSeconds <= cpuSecondsMax);
+  // No cheaper mutant shows that the check of R14 can fail.
+  const quick = readTable().filter(
+    ({ name, cpuSeconds }) => cpuSeconds <= cpuSecondsMax || name === 'sick-member-keeps-its-streams',
+  );
   it.each(quick)('$name is found', ({ name }) => {
     const mutant = mutants.find((each) => each.name === name)!;
     const { found } = search(mutant, '1..40', 30);

@@ -132,7 +132,8 @@ export class Member {
       () => this.stall(),
     );
     const disk = new SimulatedDisk({
-      schedule: (effect, callback) => this.scheduleEffect(number, effect, () => gate.pass(callback)),
+      schedule: (effect, callback) =>
+        this.faults.whenResponsive(() => this.scheduleEffect(number, effect, () => gate.pass(callback))),
       random: fate.draw('disk', number),
       now: () => schedule.now,
       model: this.files,

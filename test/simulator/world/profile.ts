@@ -49,6 +49,8 @@ export interface Profile {
   readonly workers: WorkerProfile;
   /** True when further workers run scheduled jobs. No drawn world has them. */
   readonly hasJobs?: boolean;
+  /** True when one member stays sick after all other faults have ended. No drawn world has one. */
+  readonly hasSickMember?: boolean;
   /** The mean time between two changes of users and roles; 0 for a world without them. */
   readonly rightsEveryMs: number;
 }

@@ -76,6 +76,12 @@ export class Schedule {
     }
   }
 
+  /** Runs until the condition holds. @throws Violation of the property if that takes longer than `ms`. */
+  async within(property: string, what: string, ms: number, isSo: () => boolean): Promise<void> {
+    if (await this.run(this.now + ms, isSo)) return;
+    if (!isSo()) throw new Violation(property, `after ${ms} ms it is not so that ${what}`);
+  }
+
   private countEvent(): void {
     const second = Math.floor(this.now / 1_000);
     if (second !== this.second) this.eventsOfSecond = 0;

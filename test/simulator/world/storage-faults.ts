@@ -37,6 +37,7 @@ export class StorageFaults {
   isCalm = false;
   /** True when a write or sync failed in the running process. It must then stop. */
   isFatal = false;
+  private stalled: (() => void)[] | undefined;
 
   constructor(
     private readonly fate: Fate,
@@ -45,6 +46,21 @@ export class StorageFaults {
     /** The additional milliseconds that everything takes on a slowly failing disk. */
     private readonly grayMs: number,
   ) {}
+
+  /** No effect begins until the returned function is called. */
+  stall(): () => void {
+    const effects: (() => void)[] = [];
+    this.stalled = effects;
+    return () => {
+      this.stalled = undefined;
+      for (const begin of effects) begin();
+    };
+  }
+
+  whenResponsive(begin: () => void): void {
+    if (this.stalled === undefined) begin();
+    else this.stalled.push(begin);
+  }
 
   /** How long an effect takes in milliseconds. */
   latencyOf(process: number, effect: number): number {
