@@ -35,7 +35,7 @@ export function createMethods(parts: MemberComponents, quota: SpaceQuota): Metho
  *
  * - Callers that require a leader (metadata `hasleader`) are refused at once when it is lost.
  * - A learner refuses methods that it does not serve.
- * - A member whose data is in doubt refuses nearly all methods.
+ * - A member that is out of service rejects nearly all methods.
  * - Before the first leader is known, requests that need one wait.
  * - While a restore is pending, all requests wait, except those for diagnosis.
  * - While authentication is on, the caller needs the rights that the method names.
@@ -60,7 +60,7 @@ function guardedCall(
   const refusal = refusalOf(parts, definition);
   const { access } = definition;
   const call: UnaryMethod['call'] = (request, context, reply) => {
-    const error = refusal(context);
+    const error = refusal(context, request);
     if (error !== undefined) return reply(error, undefined);
     const waits =
       awaitsRestore(parts, definition) ||
@@ -133,6 +133,12 @@ function needsLeader({ needsLeader: rule }: MethodDefinition, request: Uint8Arra
   }
 }
 
+function isDiagnostic(definition: MethodDefinition, caller: RequestCaller, request?: Uint8Array): boolean {
+  const { outOfService } = definition;
+  const mayCall = outOfService === 'any caller' || (outOfService === 'own center' && caller.isOwn === true);
+  return mayCall && request !== undefined && !needsLeader(definition, request);
+}
+
 /** The answer of a member with `--require-auth` to everybody but its own config center. */
 const withoutUsers = ProtocolError.unnamed(
   GrpcStatus.Unauthenticated,
@@ -140,12 +146,20 @@ const withoutUsers = ProtocolError.unnamed(
 );
 
 function refusalOf(
-  { replica, machine, requiresAuth }: MemberComponents,
-  { onLearner, inDoubt, access }: MethodDefinition,
-): (caller: RequestCaller) => ProtocolError | undefined {
+  { replica, machine, service, requiresAuth }: MemberComponents,
+  definition: MethodDefinition,
+): (caller: RequestCaller, request?: Uint8Array) => ProtocolError | undefined {
+  const { onLearner, inDoubt, access } = definition;
   const isForUsers = requiresAuth && access !== 'nothing';
-  return (caller) => {
+  return (caller, request) => {
     if (isForUsers && !machine.auth.isEnabled && caller.isOwn !== true) return withoutUsers;
+    const { cause } = service;
+    if (
+      cause !== undefined &&
+      !inDoubt &&
+      (cause === 'damaged' || !isDiagnostic(definition, caller, request))
+    )
+      return ProtocolError.of('NoLeader');
     if (replica.refusal !== undefined && !inDoubt) return replica.refusal;
     if (replica.isLearner && !onLearner) return ProtocolError.of('NotSupportedForLearner');
     const isLost = replica.leader === 0n && !isEarly(replica);

@@ -21,6 +21,8 @@ export const clusterMethods: readonly MethodDefinition[] = [
     json: ['cluster/member/list'],
     onLearner: false,
     inDoubt: false,
+    // Operators find the other members with it.
+    outOfService: 'any caller',
     needsLeader: (bytes) => etcdserverpb.MemberListRequest.decode(bytes).linearizable,
     access: 'user',
     create: listMethod,
