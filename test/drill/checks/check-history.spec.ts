@@ -1,0 +1,192 @@
+import { describe, expect, it } from 'vitest';
+import {
+  emptyHistory,
+  type Exchange,
+  type Exit,
+  type History,
+  type Release,
+  type Row,
+  type RowKind,
+} from '../history.js';
+import { checkHistory } from './check-history.js';
+
+type Case = readonly [title: string, history: Partial<History>, ...problems: string[]];
+
+function row(process: string, kind: RowKind, at: number, subject: string | number = ''): Row {
+  return { process, kind, at, subject: String(subject), role: process === 'web' ? 'web' : 'worker' };
+}
+
+const kill = (process: string, at: number): Partial<History> => ({ kills: [{ process, at }] });
+
+/** The processes `a`, `b` and `web` have started at 0. */
+function check(cases: readonly Case[]): void {
+  for (const [title, { rows = [], ...rest }, ...problems] of cases)
+    it(title, () => {
+      const starts = ['a', 'b', 'web'].map((process) => row(process, 'started', 0));
+      const findings = checkHistory({ ...emptyHistory(), ...rest, rows: [...starts, ...rows] });
+      expect(findings.map(({ problem }) => problem)).toEqual(problems);
+    });
+}
+
+describe('requests', () => {
+  const response = (status: number, fields: Partial<Exchange> = {}): Partial<History> => ({
+    exchanges: [{ path: '/payments/1', endedAt: 100, process: 'a', status, body: '', ...fields }],
+  });
+  const failed = 'a request failed';
+  check([
+    ['a payment with its row', { ...response(201), rows: [row('a', 'unlocking', 90, '/payments/1')] }],
+    [
+      'a payment without its row',
+      { ...response(201), rows: [row('a', 'unlocking', 90, '/payments/2')] },
+      'a confirmed payment has no row',
+    ],
+    [
+      'a 500 during a stop',
+      { ...response(500), rows: [row('a', 'stopping', 50)] },
+      `${failed} during a graceful shutdown`,
+    ],
+    ['a connection that a kill closed', { ...response(502), ...kill('a', 99) }],
+    ['a connection that closed before the kill', { ...response(502), ...kill('a', 101) }, failed],
+    [
+      'a connection that closed at the kill of another process',
+      { ...response(502), ...kill('b', 99) },
+      failed,
+    ],
+    ['a 500 from a killed process', { ...response(500), ...kill('a', 99) }, failed],
+    ['no process to accept it', { ...response(503, { process: undefined }), ...kill('a', 99) }, failed],
+  ]);
+});
+
+describe.each([
+  ['lock holders', 'locked', 'unlocking'],
+  ['leaders', 'elected', 'deposed'],
+] as const)('%s', (name, begin, end) => {
+  const [first, second] = [row('a', begin, 10, 1), row('b', begin, 20, 2)];
+  const overlap = `${name} overlapped`;
+  check([
+    ['in turns', { rows: [first, row('a', end, 20, 1), second] }],
+    ['an end after the next beginning', { rows: [first, second, row('a', end, 20, 1)] }, overlap],
+    ['two in one process', { rows: [first, row('a', begin, 20, 2)] }, overlap],
+    ['the end of another turn', { rows: [first, row('a', end, 15, 0), second] }, overlap],
+    [
+      'a successor after a failed start',
+      { rows: [row('c', begin, 10), second], crashes: [{ process: 'c', at: 15 }] },
+    ],
+    [
+      'a successor before a failed start',
+      { rows: [row('c', begin, 10), second], crashes: [{ process: 'c', at: 25 }] },
+      overlap,
+    ],
+    ['a successor after a kill', { rows: [first, second], ...kill('a', 15) }],
+    ['a successor before a kill', { rows: [first, second], ...kill('a', 25) }, overlap],
+    ['a successor after the kill of another process', { rows: [first, second], ...kill('web', 15) }, overlap],
+  ]);
+});
+
+describe('jobs', () => {
+  const due = 10_000;
+  const run = (process: string, at = due): Row[] => [
+    row(process, 'run-began', at + 50, at),
+    row(process, 'run-ended', at + 250, at),
+  ];
+  const [began] = run('a');
+  const tick = row('a', 'tick', due + 5);
+  const missed = 'a scheduled time did not run';
+  const misplaced = 'an HTTP-only process took background work';
+  check([
+    ['one run', { rows: [tick, ...run('b')] }],
+    [
+      'two runs, despite a kill',
+      { rows: [began, ...run('b')], ...kill('a', due + 60) },
+      'a scheduled time ran twice',
+    ],
+    [
+      'a run before the start',
+      { rows: [...run('c'), row('c', 'started', due + 60)] },
+      'a starting process claimed a run',
+    ],
+    ['a run that was due before the stop', { rows: [row('a', 'stopping', due + 1), ...run('a')] }],
+    [
+      'a run that was due after the stop',
+      { rows: [row('a', 'stopping', due - 1), ...run('a')] },
+      'a stopping process claimed a run',
+    ],
+    ['a run that a kill interrupted', { rows: [began], ...kill('a', due + 60) }],
+    ['a run that a stop interrupted', { rows: [began, row('a', 'stopping', due + 60)] }, 'a run did not end'],
+    ['a run on the HTTP-only process', { rows: run('web') }, misplaced],
+    ['a leadership of the HTTP-only process', { rows: [row('web', 'elected', due)] }, misplaced],
+    ['no run on two workers', { rows: [tick, row('b', 'tick', due + 9)] }, missed],
+    ['no run after a late timer', { rows: [row('a', 'tick', due + 1_900)] }],
+    ['no run without a worker', { rows: [row('web', 'tick', due)] }],
+    ['no run just after a start', { rows: [row('c', 'started', due - 10), row('c', 'tick', due)] }],
+    ['no run just before a stop', { rows: [tick, row('a', 'stopping', due + 10)] }],
+    ['no run just before a kill', { rows: [tick], ...kill('b', due + 10) }],
+    ['no run after a kill', { rows: [tick], ...kill('b', due - 10) }, missed],
+    ['no run long before a kill', { rows: [tick], ...kill('b', due + 6_000) }, missed],
+    ['no run before a kill of the HTTP-only process', { rows: [tick], ...kill('web', due + 10) }, missed],
+    [
+      'no run, but a later one of the killed worker',
+      { rows: [tick, ...run('b', due + 2_000)], ...kill('b', due + 3_000) },
+      missed,
+    ],
+  ]);
+});
+
+describe('releases', () => {
+  const release = (
+    isHarmless: boolean,
+    status: number,
+    current: string,
+    readings: Release['readings'] = {},
+  ): Partial<History> => ({
+    releases: [
+      {
+        key: 'TOPIC',
+        value: 'new',
+        previous: 'old',
+        endedAt: 0,
+        output: '',
+        isHarmless,
+        status,
+        current,
+        readings,
+      },
+    ],
+  });
+  const reading = (TOPIC: string): Release['readings'] => ({
+    a: { broker: { TOPIC: 'new', BROKER_URL: '' }, ownConfigService: { TOPIC, BROKER_URL: '' } },
+  });
+  const undone = 'a harmless release failed or was rolled back';
+  const kept = 'a bad release was not rejected and rolled back';
+  check([
+    ['a harmless one that is served', release(true, 0, 'new', reading('new'))],
+    [
+      'a harmless one with a stale reader',
+      release(true, 0, 'new', reading('old')),
+      'a confirmed release was not served',
+    ],
+    ['a harmless one that fails', release(true, 4, 'new'), undone],
+    ['a harmless one that is silently rolled back', release(true, 0, 'old'), undone],
+    ['a bad one that is rolled back', release(false, 4, 'old')],
+    ['a bad one that succeeds', release(false, 0, 'new'), 'a bad release exited with 0'],
+    ['a bad one that stays', release(false, 4, 'new'), kept],
+    ['a command that fails for another reason', release(false, 1, 'old'), kept],
+  ]);
+});
+
+describe('exits', () => {
+  const exit = (status: Exit['status'], sent?: Exit['sent']): Partial<History> => ({
+    exits: [{ pod: 'a', at: 0, status, sent }],
+  });
+  check([
+    [
+      'a crash that the wrapper hides',
+      { crashes: [{ process: 'a', at: 1 }] },
+      'a process crashed after its start',
+    ],
+    ['a stop', exit('SIGTERM', 'SIGTERM')],
+    ['a kill', exit(137, 'SIGKILL')],
+    ['a crash during a stop', exit(1, 'SIGTERM'), 'a pod did not stop cleanly'],
+    ['an exit without a signal', exit(0), 'a pod exited by itself'],
+  ]);
+});

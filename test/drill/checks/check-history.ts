@@ -1,0 +1,22 @@
+import { type History } from '../history.js';
+import { checkExclusion } from './exclusion.js';
+import { checkExits } from './exits.js';
+import { type Finding } from './finding.js';
+import { checkMissedRuns, checkRoles, checkRuns } from './jobs.js';
+import { checkReleases } from './releases.js';
+import { checkRequests } from './requests.js';
+
+const checks = [
+  checkRequests,
+  checkReleases,
+  checkExits,
+  checkExclusion,
+  checkRuns,
+  checkMissedRuns,
+  checkRoles,
+];
+
+/** @param history of a run in which every pod has exited. */
+export function checkHistory(history: History): Finding[] {
+  return checks.flatMap((check) => [...check(history)]);
+}
