@@ -1,0 +1,111 @@
+import { CenterClient, CenterError, type Instance } from '@conclave/center-api';
+import { execFile } from 'node:child_process';
+import { rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type MemberProcess } from '../../members/member-process.js';
+import { password } from '../../production/team.js';
+import { until } from '../../production/until.js';
+import { type Settings } from '../history.js';
+
+export interface CliResult {
+  readonly status: number | string;
+  readonly stdout: string;
+  readonly output: string;
+}
+
+const namespace = { env: 'dev', app: 'shop', namespace: 'env' } as const;
+const author = { kind: 'program', name: 'drill' } as const;
+/** It only detects hangs. */
+const releaseTimeoutSeconds = 300;
+
+/** Administers the application's configuration. Everything that is checked goes through the packed CLI. */
+export class Operator {
+  private readonly center: CenterClient;
+  private readonly closed = new AbortController();
+
+  constructor(
+    private readonly member: MemberProcess,
+    private readonly folder: string,
+  ) {
+    this.center = new CenterClient({ url: member.url, author, user: { name: 'root', password } });
+  }
+
+  /** Enables authentication, follows the adoption guide, and returns the application's `CONCLAVE_URL`. */
+  async adopt(variables: Readonly<Record<string, string>>): Promise<string> {
+    const anonymous = new CenterClient({ url: this.member.url, author });
+    await until('the config center', async () => (await ifAvailable(anonymous.envs())) !== undefined);
+    await anonymous.createAdministrator({ password });
+    await this.center.enableAuthentication();
+    const entries = Object.entries(variables);
+    writeFileSync(join(this.folder, '.env.example'), entries.map(([name]) => `${name}=\n`).join(''));
+    writeFileSync(join(this.folder, '.env'), entries.map(([name, value]) => `${name}=${value}\n`).join(''));
+    await this.succeed('config import .env --app shop --create --secret DB_PASSWORD JWT_SECRET');
+    rmSync(join(this.folder, '.env'));
+    await this.succeed('config release shop/env');
+    return this.succeed('tokens create shop --url');
+  }
+
+  async release(settings: Settings): Promise<CliResult> {
+    await this.center.editDraft(namespace, { set: settings });
+    return this.cli(
+      `config release shop/env --wait 100% --rollback-on-failure --timeout ${releaseTimeoutSeconds}s`,
+    );
+  }
+
+  async rollBack(): Promise<void> {
+    await this.succeed('config rollback shop/env');
+  }
+
+  current(key: keyof Settings): Promise<string> {
+    return this.succeed(`config get shop/env ${key}`);
+  }
+
+  async instances(): Promise<readonly Instance[]> {
+    return (await ifAvailable(this.center.instances(namespace.env, namespace.app))) ?? [];
+  }
+
+  /** Stops the commands that still run. */
+  close(): void {
+    this.closed.abort();
+  }
+
+  private async succeed(line: string): Promise<string> {
+    const { status, stdout, output } = await this.cli(line);
+    if (status !== 0) throw new Error(`conclave ${line} exited with ${status}:\n${output}`);
+    return stdout.trim();
+  }
+
+  private cli(line: string): Promise<CliResult> {
+    const { address, url, program } = this.member;
+    const env = {
+      HOME: this.folder,
+      CONCLAVE_ENDPOINTS: address,
+      CONCLAVE_CENTER_URL: url,
+      CONCLAVE_USER: `root:${password}`,
+    };
+    const options = {
+      cwd: this.folder,
+      env,
+      signal: this.closed.signal,
+      timeout: 2_000 * releaseTimeoutSeconds,
+    };
+    return new Promise((resolve) => {
+      execFile(process.execPath, [program, ...line.split(' ')], options, (error, stdout, stderr) =>
+        resolve({
+          status: error === null ? 0 : (error.code ?? String(error.signal)),
+          stdout,
+          output: stderr + stdout,
+        }),
+      );
+    });
+  }
+}
+
+async function ifAvailable<T>(response: Promise<T>): Promise<T | undefined> {
+  try {
+    return await response;
+  } catch (error) {
+    if (error instanceof CenterError && error.code === 'unavailable') return undefined;
+    throw error;
+  }
+}

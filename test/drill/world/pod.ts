@@ -1,0 +1,107 @@
+import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
+import { appendFileSync } from 'node:fs';
+import { type RequestOptions } from 'node:http';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { until } from '../../production/until.js';
+import { type Exit, type History, type Readings, type Role } from '../history.js';
+import { type Launcher } from '../plan.js';
+import { type Backend, type Reply, send } from './proxy.js';
+
+export interface PodSpec {
+  readonly role: Role;
+  readonly warmsUp: boolean;
+  readonly launcher: Launcher;
+}
+
+export interface PodContext {
+  /** The application's folder. */
+  readonly folder: string;
+  readonly logFolder: string;
+  /** The `conclave` executable. */
+  readonly program: string;
+  readonly variables: NodeJS.ProcessEnv;
+  readonly history: History;
+}
+
+const application = ['--import', '@conclave/client/register', 'dist/drill/main.js'];
+const wrapper = ['run', '--restart', '--pass-credentials', '--grace=120s', '--start-timeout=60s'];
+
+/** One instance of the application. Under `conclave run`, it has a new process after each restart. */
+export class Pod implements Backend {
+  hasExited = false;
+  sent: Exit['sent'];
+  private listener: { readonly pid: number; readonly url: string } | undefined;
+  private readonly child: ChildProcessWithoutNullStreams;
+
+  constructor(
+    readonly name: string,
+    readonly spec: PodSpec,
+    private readonly context: PodContext,
+  ) {
+    const { folder, program, variables, history } = context;
+    const launcher =
+      spec.launcher === 'run' ? [program, ...wrapper, `--instance-id=${name}`, '--', process.execPath] : [];
+    const own = { POD_NAME: name, POD_ROLE: spec.role, POD_WARMS_UP: String(spec.warmsUp) };
+    const env = { ...variables, ...own, XDG_CACHE_HOME: join(folder, 'cache', name) };
+    this.child = spawn(process.execPath, [...launcher, ...application], { cwd: folder, env });
+    for (const input of [this.child.stdout, this.child.stderr])
+      createInterface({ input }).on('line', (line) => this.onLine(line));
+    this.child.once('close', (code, signal) => {
+      this.hasExited = true;
+      this.listener = undefined;
+      history.exits.push({ pod: name, at: Date.now(), status: code ?? signal!, sent: this.sent });
+    });
+  }
+
+  async send(path: string, options?: RequestOptions): Promise<Reply | undefined> {
+    const { listener } = this;
+    if (listener === undefined) return undefined;
+    const reply = await send(listener.url + path, options);
+    if (reply === undefined && this.listener === listener) this.listener = undefined;
+    return reply && { ...reply, process: `${this.name}/${listener.pid}` };
+  }
+
+  /** Waits until the pod serves, and returns its settings. Resolves to undefined if it exits instead. */
+  async readings(): Promise<Readings | undefined> {
+    let reply: Reply | undefined;
+    await until(
+      `${this.name} to serve`,
+      async () => (reply = await this.send('/settings'))?.status === 200 || this.hasExited,
+    );
+    return reply?.status === 200 ? (JSON.parse(reply.body) as Readings) : undefined;
+  }
+
+  stop(): Promise<void> {
+    return this.signal('SIGTERM');
+  }
+
+  /** Kills the application and its wrapper. The wrapper's watchdog stops an application that does not listen yet. */
+  async kill(): Promise<void> {
+    const pid = this.listener?.pid;
+    if (pid !== undefined) {
+      this.context.history.kills.push({ process: `${this.name}/${pid}`, at: Date.now() });
+      try {
+        process.kill(pid, 'SIGKILL');
+      } catch (error) {
+        if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;
+      }
+    }
+    await this.signal('SIGKILL');
+  }
+
+  private signal(signal: NonNullable<Exit['sent']>): Promise<void> {
+    this.sent = signal;
+    this.child.kill(signal);
+    return until(`${this.name} to exit after ${signal}`, () => this.hasExited);
+  }
+
+  private onLine(line: string): void {
+    appendFileSync(join(this.context.logFolder, `${this.name}.log`), `${new Date().toISOString()} ${line}\n`);
+    const match = /^Process (\d+) listens on (\S+)$/.exec(line);
+    if (match !== null) this.listener = { pid: Number(match[1]), url: match[2] };
+    const crash = /^Process (\d+) crashes at (\d+)$/.exec(line);
+    if (crash !== null)
+      this.context.history.crashes.push({ process: `${this.name}/${crash[1]}`, at: Number(crash[2]) });
+  }
+}
