@@ -21,10 +21,11 @@ const grpc = '@conclave/grpc';
 const model = '@conclave/config-model';
 
 const configBase = sdkFolders('base', 'cache', 'kv', 'lease', 'watch');
-const configPackages = [protocol, model, 'rxjs', 'node:crypto', 'node:os', buffer];
+const configPackages = [protocol, model, 'rxjs', 'node:crypto', 'node:os', 'node:util', buffer];
 
 /** The folders of `config/` follow a release. Each may import from those before it, and types count as imports. */
 const configDirections: readonly Direction[] = [
+  'values',
   'model',
   'receiving',
   'admitting',
@@ -37,6 +38,18 @@ const configDirections: readonly Direction[] = [
     folder,
     mayImport: [...configBase, ...all.slice(0, at)],
     packages: configPackages,
+  }));
+
+const concurrencyBase = sdkFolders('base', 'kv', 'lease', 'watch');
+const concurrencyPackages = [model, 'rxjs', 'node:async_hooks', buffer];
+
+/** Each folder of `concurrency/` may import from those before it. */
+const concurrencyDirections: readonly Direction[] = ['fencing', 'claims', 'locks', 'elections']
+  .map((name) => `${sdk}/concurrency/${name}`)
+  .map((folder, at, all) => ({
+    folder,
+    mayImport: [...concurrencyBase, ...all.slice(0, at)],
+    packages: concurrencyPackages,
   }));
 
 /** Each folder of the SDK may import from the folders above it in this list. */
@@ -58,11 +71,8 @@ const sdkDirections: readonly Direction[] = [
     mayImport: sdkFolders('base', 'cache', 'kv'),
     packages: [protocol, 'rxjs', buffer],
   },
-  {
-    folder: `${sdk}/concurrency`,
-    mayImport: sdkFolders('base', 'kv', 'lease', 'watch'),
-    packages: [model, 'rxjs', 'node:async_hooks', buffer],
-  },
+  { folder: `${sdk}/concurrency`, mayImport: concurrencyBase, packages: concurrencyPackages },
+  ...concurrencyDirections,
   {
     folder: `${sdk}/services`,
     mayImport: sdkFolders('base', 'kv', 'lease', 'watch', 'concurrency'),

@@ -1,4 +1,5 @@
 import {
+  type FailedElection,
   type InstanceHealth,
   type InstanceOutcome,
   isFailing,
@@ -22,6 +23,8 @@ export interface ExtendedNamespace {
   readonly state: 'applied' | 'pending' | 'rejected' | 'unknown';
   /** The release that the instance reported; absent when its SDK does not report this. */
   readonly release?: Int64;
+  /** The inherited paths among those that have changed since they were read during startup. */
+  readonly changedSinceStartup?: readonly string[];
   /** The inherited paths among those that await a restart. */
   readonly awaitsRestart?: readonly string[];
   /** As in {@link InstanceNamespace}. */
@@ -57,6 +60,8 @@ export interface InstanceNamespace {
    * center.
    */
   readonly overridden?: readonly string[];
+  /** Live variables that have changed since code read them during startup; at most 50. */
+  readonly changedSinceStartup?: readonly string[];
   /** Changed paths that keep their startup value until the instance restarts; at most 50. */
   readonly awaitsRestart?: readonly string[];
   /**
@@ -150,6 +155,10 @@ export interface Instance {
   readonly build?: string;
   /** Absent without a health check, unless a change handler or a resource has failed. */
   readonly health?: InstanceHealth | undefined;
+  /** Absent while the application is up, and where its SDK does not report this. */
+  readonly phase?: 'starting' | 'stopping';
+  /** The elections in which its `@OnElected` has failed. */
+  readonly failedElections?: readonly FailedElection[];
   /** When its report ended without an announced stop. The other fields are from its last report. */
   readonly missingSince?: number;
   /** For the namespaces that you can view. Absent from older centers. */
@@ -200,6 +209,8 @@ export interface Progress {
   readonly unknown?: number;
   /** The applied instances that keep the startup value of changed paths, and at most 50 of those paths. */
   readonly restartNeeded?: { readonly instances: number; readonly paths: readonly string[] };
+  /** The applied instances whose code has read another value of live variables during startup, and at most 50 of those paths. */
+  readonly changedSinceStartup?: { readonly instances: number; readonly paths: readonly string[] };
   /** The applied instances that override values locally, and at most 50 of those paths. */
   readonly overridden?: { readonly instances: number; readonly paths: readonly string[] };
   /** The paths that resources have followed, newest first; at most 20. */

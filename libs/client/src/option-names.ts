@@ -1,13 +1,13 @@
 import { type CallOptions, type KvStore } from './base/kv-store.js';
 import { type ExactNames, type Names, namesOf, type Remedies } from './base/unknown-options.js';
 import { type ClientOptions, type CloseOptions, type ReadyOptions } from './client.js';
-import { type Election } from './concurrency/election.js';
-import { type Held } from './concurrency/held.js';
-import { type Leadership } from './concurrency/leadership.js';
+import { type Election } from './concurrency/elections/election.js';
+import { type Held } from './concurrency/claims/held.js';
+import { type Leadership } from './concurrency/elections/leadership.js';
 import { type Elections, type Locks } from './concurrency/locks.js';
-import { type DistributedMutex } from './concurrency/mutex.js';
-import { type ReadWriteLock } from './concurrency/rwlock.js';
-import { type MigrationOptions } from './concurrency/scopes.js';
+import { type DistributedMutex } from './concurrency/locks/mutex.js';
+import { type ReadWriteLock } from './concurrency/locks/rwlock.js';
+import { type MigrationOptions } from './concurrency/claims/scopes.js';
 import { type Configs } from './config/configs.js';
 import { type ConfigOptions } from './config/model/config-options.js';
 import { type ResourceOptions } from './config/resources/resource.js';
@@ -51,7 +51,7 @@ export const configNames = namesOf<ConfigOptions>()({
   instanceId: true,
   labels: true,
   address: true,
-  start: { mode: true, timeout: true },
+  start: { mode: true, timeout: true, up: true },
   cache: true,
   overrideFile: true,
   moduleValues: true,

@@ -48,7 +48,7 @@ export function stateText(instance: Instance, clock: WallClock): string {
   if (missingSince !== undefined) return `missing since ${exactTime(missingSince, clock)}${reason}`;
   const error = instance.namespaces.find((each) => each.state === 'rejected')?.error;
   const notes: Readonly<Record<string, string>> = { unhealthy: reason, rejected: error ? ` (${error})` : '' };
-  return [...new Set([state, ...instanceProblems(instance)])]
+  return [...new Set([...(instance.phase ? [instance.phase] : []), state, ...instanceProblems(instance)])]
     .map((each) => each.replaceAll('-', ' ') + (notes[each] ?? ''))
     .join(', ');
 }
@@ -102,6 +102,7 @@ function runningText({
   keptRelease,
   trial,
   awaitsRestart,
+  changedSinceStartup,
   outcome,
   overridden = [],
   extends: bases = [],
@@ -116,6 +117,9 @@ function runningText({
     ...(outcome === undefined && state === 'applied' ? ['unconfirmed'] : []),
     ...(keptRelease === undefined || keptRelease === release ? [] : [`runs ${keptRelease}`]),
     ...(awaitsRestart === undefined ? [] : [`restart needed for ${awaitsRestart.join(', ')}`]),
+    ...(changedSinceStartup === undefined
+      ? []
+      : [`may need a restart for ${changedSinceStartup.join(', ')}`]),
     ...(overridden.length === 0 ? [] : [`local override of ${namesText(overridden)}`]),
     ...(trial === undefined ? [] : [selectionText(trial)]),
     ...bases.flatMap((base) => (base.outcome?.state === 'failed' ? `${refText(base)}: failed` : [])),

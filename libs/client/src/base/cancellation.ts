@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import { CancelledError, isConclaveError } from './errors.js';
 import { type Clock } from './runtime.js';
 import { Stop, type StopSignal, whenAborted } from './stop.js';
@@ -64,9 +65,14 @@ const responseStepMs = 125;
  * Like {@link pause}, for a wait for a response. A stall of this process counts as one short step: afterwards, timers
  * fire before the sockets are read, so the other side would seem silent.
  */
-export async function pauseWithoutStalls(clock: Clock, delayMs: number, signal: StopSignal): Promise<void> {
-  for (let leftMs = delayMs; leftMs > 0; leftMs -= responseStepMs)
-    await pause(clock, Math.min(leftMs, responseStepMs), signal);
+export async function pauseWithoutStalls(
+  clock: Clock,
+  delayMs: number,
+  signal: StopSignal,
+  stepMs: number = responseStepMs,
+): Promise<void> {
+  for (let leftMs = delayMs; leftMs > 0; leftMs -= stepMs)
+    await pause(clock, Math.min(leftMs, stepMs), signal);
 }
 
 /** Resolves when the promise settles or after `limitMs`, whichever is first; never rejects. */
@@ -75,4 +81,11 @@ export async function settledWithin(clock: Clock, limitMs: number, promise: Prom
   const limit = pause(clock, limitMs, stop).catch(() => undefined);
   await Promise.race([promise.catch(() => undefined), limit]);
   stop.abort();
+}
+
+/** Every waiting call listens to this signal, so a large number of listeners is no leak. */
+export function manyListenersController(): AbortController {
+  const controller = new AbortController();
+  setMaxListeners(0, controller.signal);
+  return controller;
 }

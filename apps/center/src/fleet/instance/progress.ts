@@ -28,10 +28,12 @@ export function progressOf(
   const laggards: Laggard[] = [];
   const listed = { pending: 0, rejected: 0 };
   const overridden: (readonly string[])[] = [];
+  const isAnyUp = readers.some(({ row }) => (row.starting ?? row.stopping) === undefined);
   for (const report of readers) {
     const known = stateOfReport(report, inForce);
-    const taken = known.taken.get(name);
-    if (taken === undefined) continue;
+    const reported = known.taken.get(name);
+    if (reported === undefined) continue;
+    const taken = isAnyUp ? reported : awaitingStart(reported);
     const state = tally.add(taken);
     const paths =
       state === 'applied' && known.hasOverrides ? overriddenPaths(report, name, inForce, canView) : [];
@@ -61,6 +63,13 @@ export function progressOf(
   };
 }
 
+/** While no instance is up, those that are starting are the only ones that can show whether the release works. */
+function awaitingStart(taken: TakenRelease): TakenRelease {
+  return taken.outcome?.cause === 'start'
+    ? { ...taken, outcome: { state: 'in-progress', cause: 'start' } }
+    : taken;
+}
+
 function errorOf(
   { row }: Report,
   name: string,
@@ -83,10 +92,11 @@ class Tally {
   private readonly parts = { unknown: 0, failed: 0, restarting: 0, unconfirmed: 0 };
   private readonly untested: string[] = [];
   private readonly awaited: (readonly string[])[] = [];
+  private readonly outdated: (readonly string[])[] = [];
 
   add(taken: TakenRelease): CountedState {
     const { counts, parts } = this;
-    const { outcome, awaitsRestart } = taken;
+    const { outcome, awaitsRestart, changedSinceStartup } = taken;
     const counted = countedState(taken);
     if (counted === 'unknown') {
       parts.unknown += 1;
@@ -94,21 +104,25 @@ class Tally {
     }
     counts[counted] += 1;
     if (outcome?.state === 'failed') parts.failed += 1;
-    if (counted === 'pending' && outcome?.cause === 'restart') parts.restarting += 1;
+    // CLIs extend their default timeout for these, so a slow start does not roll a release back.
+    if (counted === 'pending' && (outcome?.cause === 'restart' || outcome?.cause === 'start'))
+      parts.restarting += 1;
     if (counted === 'applied' && outcome === undefined) parts.unconfirmed += 1;
     if (outcome?.state === 'not-exercised') this.untested.push(outcome.cause ?? 'unchecked');
     if (counted === 'applied' && awaitsRestart !== undefined) this.awaited.push(awaitsRestart);
+    if (counted === 'applied' && changedSinceStartup !== undefined) this.outdated.push(changedSinceStartup);
     return counted;
   }
 
   totals(): Omit<Progress, keyof NumberedRelease | 'laggards'> {
-    const { counts, parts, untested, awaited } = this;
+    const { counts, parts, untested, awaited, outdated } = this;
     const notExercised = { instances: untested.length, causes: [...new Set(untested)].sort() };
     return {
       ...counts,
       ...Object.fromEntries(Object.entries(parts).filter(([, count]) => count > 0)),
       ...(untested.length === 0 ? {} : { notExercised }),
       ...(awaited.length === 0 ? {} : { restartNeeded: summaryOf(awaited) }),
+      ...(outdated.length === 0 ? {} : { changedSinceStartup: summaryOf(outdated) }),
     };
   }
 }

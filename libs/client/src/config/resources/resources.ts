@@ -11,6 +11,7 @@ import { type ConfigRef, LiveConfigRef } from '../serving/config-ref.js';
 import { isTouched } from '../serving/environment-layer.js';
 import { BuildTimeoutError, LiveResource } from './live-resource.js';
 import { type Resource, type ResourceOptions } from './resource.js';
+import { snapshotOf } from '../../base/snapshot-of.js';
 
 export interface ResourceDependencies {
   readonly clock: Clock;
@@ -22,6 +23,8 @@ export interface ResourceDependencies {
   readonly namespaceOf: (ref: object) => string | undefined;
   readonly isRestartOnly: (name: string, path: string) => boolean;
   readonly changed: () => void;
+  /** Never rejects. @param differs whether the resource would get other values from a view. */
+  readonly failedToStart: (name: string, differs: (view: DocumentView) => boolean) => Promise<void>;
 }
 
 interface Entry {
@@ -63,17 +66,22 @@ export class Resources {
     };
     this.entries.add(entry);
     this.warnOfRestartOnly(entry);
-    await resource.start();
+    await resource.start().catch(async (error: unknown) => {
+      // The process may exit as soon as it gets the error.
+      if (entry.namespace !== undefined)
+        await this.context.failedToStart(entry.namespace, (view) => differsAtStart(entry, view));
+      throw error;
+    });
     return resource;
   }
 
   /** Whether objects with an earlier value of a path are open. Undefined when no resource is built from the path. */
   stateOf(namespace: string, path: string): RotatedPath['state'] | undefined {
     const users = this.of(namespace).filter((entry) => isTouched(pathsOf(entry), path));
-    const stale = users.flatMap((entry) => {
+    const stale = this.of(namespace).flatMap((entry) => {
       const { resource } = entry;
       const isStale = (config: object): boolean =>
-        isTouched(pathsOf(entry, resource.changedKeys(config, resource.ref.value)), path);
+        isTouched(pathsOf(entry, resource.changedKeys(config, snapshotOf(resource.ref))), path);
       return resource.open.filter(({ config }) => isStale(config));
     });
     if (users.length === 0) return undefined;
@@ -87,7 +95,7 @@ export class Resources {
       const { ref, options } = resource;
       const config =
         options.preflight === true && ref instanceof LiveConfigRef ? ref.valueWith(view) : undefined;
-      if (config === undefined || !resource.differs(ref.value, config)) return [];
+      if (config === undefined || !resource.differs(snapshotOf(ref), config)) return [];
       const attempt = (): ReturnType<ResourceCandidate['try']> => {
         // An error can quote a secret of the candidate.
         this.context.secrets.remember([view], 'candidate');
@@ -122,6 +130,12 @@ export class Resources {
     const cause = error === undefined ? '' : ` (${redactReason(describe(error), secrets.all)})`;
     warn({ code: 'resource-failed', message: `the resource ${name} ${problem}${cause}` });
   }
+}
+
+function differsAtStart({ resource }: Entry, view: DocumentView): boolean {
+  const { ref } = resource;
+  const config = ref instanceof LiveConfigRef ? ref.valueAtStart(view) : undefined;
+  return config !== undefined && resource.differs(snapshotOf(ref), config);
 }
 
 async function tryEntry({ resource, reasonOf }: Entry, config: object): ReturnType<ResourceCandidate['try']> {

@@ -18,7 +18,12 @@ import {
 import { type ChangeHandlers, detachedHandlers } from '../../config/serving/change-handlers.js';
 import { changeNames } from '../../option-names.js';
 import { type ConnectionChoice } from '../module/options.js';
-import { checkOptions, choiceNames, chosenConnection } from '../module/option-checks.js';
+import {
+  checkOptions,
+  choiceNames,
+  chosenConnection,
+  rejectStandardDecorator,
+} from '../module/option-checks.js';
 
 export interface OnConfigChangeOptions<C extends object = object>
   extends ChangeOptions<C>, ConnectionChoice {}
@@ -36,7 +41,8 @@ const optionNames = namesOf<OnConfigChangeOptions>()({ ...choiceNames, ...change
 
 /**
  * Calls the method when the values of a config class have changed: once for each release, after the
- * application has started, one call at a time. A release is in progress until the call has ended. If it throws or
+ * application has started, one call at a time. That includes a release that arrived during startup.
+ * A release is in progress until the call has ended. If it throws or
  * hangs, the release has failed on this instance, until a later call succeeds. Errors are logged and counted.
  * No call begins after the object was told to be destroyed. Shutdown waits for a running call, as long as
  * `shutdown.drain` says.
@@ -53,7 +59,9 @@ export function OnConfigChange<C extends object>(
 ) => void {
   checkOptions('@OnConfigChange', options, optionNames);
   handlerTimes(options, '@OnConfigChange');
-  return (_, __, { value: method }) => {
+  return (_, property, descriptor) => {
+    rejectStandardDecorator('@OnConfigChange', property);
+    const { value: method } = descriptor;
     if (method === undefined) return;
     const others = (Reflect.getMetadata(key, method) as readonly Handled[] | undefined) ?? [];
     Reflect.defineMetadata(key, [...others, { configClass, options }], method);
@@ -79,9 +87,16 @@ function bindHandler(target: FeatureTarget, { configClass, options }: Handled): 
     (change) => call(target, configClass, change),
     options,
   );
+  handler.catchUp(connections.configs.changesDuringStartup(ref));
+  const { variables } = connections.values;
+  variables.readers.addFollower(
+    instance.constructor.name,
+    variables.ofClass(connections.client(name), configClass, options.keys),
+  );
   let stopped: Promise<void> | undefined;
   const stop = (): Promise<void> => (stopped ??= settledWithin(clock, drainMsOf(settings), handler.stop()));
-  connections.lifecycle.onStart(() => handler.start());
+  // A bootstrap hook may wait for the first call of an `initial` handler.
+  connections.lifecycle[options.initial === true ? 'onStart' : 'onUp'](() => handler.start());
   connections.lifecycle.onStop(stop);
   stopWithInstance(instance, stop);
 }

@@ -1,12 +1,12 @@
 import { InvalidArgumentError, type LossReason } from '../../base/errors.js';
-import { type Leadership } from '../../concurrency/leadership.js';
+import { type Leadership } from '../../concurrency/elections/leadership.js';
 import { namesOf } from '../../base/unknown-options.js';
 import { addToMethod } from '../methods/wrapped-method.js';
 import { registerFeature } from '../module/explorer.js';
 import { applicationOf } from '../shutdown/application.js';
 import { type NamedElection } from './join-election.js';
 import { type RoleEvent } from './role-listener.js';
-import { checkOptions } from '../module/option-checks.js';
+import { checkOptions, rejectStandardDecorator } from '../module/option-checks.js';
 
 /** The reason why a leadership ended. `closed` means that its work did not finish in time at shutdown. */
 export type Deposition = LossReason | 'resigned';
@@ -37,7 +37,9 @@ function handler<News>(
   options: RoleEventOptions,
 ): HandlerDecorator<News> {
   checkOptions(decorator, options, optionNames);
-  return (_target, name, { value }) => {
+  return (_target, name, descriptor) => {
+    rejectStandardDecorator(decorator, name);
+    const { value } = descriptor;
     if (value === undefined)
       throw new InvalidArgumentError(`${decorator} on ${String(name)}: it belongs on a method`);
     addToMethod<Handler>(key, { event, election, connection: options.connection }, value);
@@ -46,7 +48,8 @@ function handler<News>(
 
 /**
  * Calls the method with the Leadership each time that this application is elected. A resigning leader waits
- * for the method, within the drain. Errors of the method are logged, and do not end the leadership.
+ * for the method, within the drain. If the method fails, the application yields to a waiting candidate. Without
+ * one, it keeps leading.
  */
 export function OnElected(election: string, options: RoleEventOptions = {}): HandlerDecorator<Leadership> {
   return handler('@OnElected', 'elected', election, options);

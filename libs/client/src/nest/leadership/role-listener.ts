@@ -1,7 +1,7 @@
 import { settledWithin } from '../../base/cancellation.js';
 import { type Clock } from '../../base/runtime.js';
-import { type Leadership } from '../../concurrency/leadership.js';
-import { LiveLeadership } from '../../concurrency/live-leadership.js';
+import { type Leadership } from '../../concurrency/elections/leadership.js';
+import { LiveLeadership } from '../../concurrency/elections/live-leadership.js';
 import { logFailure } from '../methods/log-failure.js';
 import { type ApplicationWork, warnOfUnfinished } from '../shutdown/application-work.js';
 
@@ -34,6 +34,8 @@ export class RoleListener {
     private readonly instance: object,
     private readonly election: string,
     private readonly surroundings: RoleDependencies,
+    /** Called when an `@OnElected` method throws while its leadership continues. */
+    private readonly failed: (title: string, error: unknown) => void,
   ) {}
 
   add(event: RoleEvent, method: string): void {
@@ -43,6 +45,9 @@ export class RoleListener {
   /** Reports a leadership. Called for each one, in order. */
   follow(leadership: Leadership): void {
     this.told = this.told.then(() => this.lead(leadership));
+    // A lost lease must not be revoked before `@OnDeposed` has settled. Any earlier, this would block a resignation.
+    const { told } = this;
+    void leadership.done.then(() => leadership.waitUntil(told));
   }
 
   /** Resolves when all calls have settled. */
@@ -76,7 +81,7 @@ export class RoleListener {
    * Calls all methods for an event. Never rejects: the error of a method is logged, and affects no other
    * method.
    */
-  private async tell(event: RoleEvent, news: unknown): Promise<void> {
+  private async tell(event: RoleEvent, news: Leadership | string): Promise<void> {
     const handlers = this.instance as Record<string, (news: unknown) => unknown>;
     await Promise.all(
       this.methods[event].map(async (method) => {
@@ -86,6 +91,7 @@ export class RoleListener {
           await this.surroundings.work.track(Promise.resolve(handlers[method]?.(news)), title);
         } catch (error) {
           logFailure(`${title}, on being ${event} in '${this.election}'`, error);
+          if (typeof news === 'object' && news.isHeld() && !news.stopping.aborted) this.failed(title, error);
         } finally {
           this.running.delete(title);
         }

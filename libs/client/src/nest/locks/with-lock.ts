@@ -1,9 +1,9 @@
 import { type Duration, durationMs } from '../../base/duration.js';
 import { InvalidArgumentError } from '../../base/errors.js';
-import { lockNames } from '../../concurrency/lock-names.js';
-import { type DistributedMutex } from '../../concurrency/mutex.js';
-import { type MigrationOptions } from '../../concurrency/scopes.js';
-import { checkLimit } from '../../concurrency/semaphore.js';
+import { lockNames } from '../../concurrency/locks/lock-names.js';
+import { type DistributedMutex } from '../../concurrency/locks/mutex.js';
+import { type MigrationOptions } from '../../concurrency/claims/scopes.js';
+import { checkLimit } from '../../concurrency/locks/semaphore.js';
 import { leaseTimes } from '../../lease/leases.js';
 import { namesOf } from '../../base/unknown-options.js';
 import { migrationNames } from '../../option-names.js';
@@ -120,7 +120,7 @@ export function WithLock(
       const names = typeof lock === 'function' ? lock.apply(call.instance, [...call.args]) : fixedNames;
       const mutex = lockOf(connections, checkedNames(names, plan), plan);
       const { work } = applicationOf(connections);
-      return work.track(new LockedCall(mutex, plan, call, work.stopping).run(), title);
+      return work.trackLocked(new LockedCall(mutex, plan, call, work.stopping).run(), title);
     });
     for (const name of fixedNames) declareAtStartup(method, plan.connection, 'locks', name, plan.lock);
   };

@@ -6,13 +6,15 @@ import {
   type OnModuleDestroy,
   type OnModuleInit,
 } from '@nestjs/common';
-import { DiscoveryService, MetadataScanner } from '@nestjs/core';
+import { DiscoveryService, MetadataScanner, ModulesContainer } from '@nestjs/core';
 import { InvalidArgumentError } from '../../base/errors.js';
 import { ConclaveMetrics } from '../metrics/conclave-metrics.js';
 import { bindInstance, Connections, setRunning } from './connections.js';
 import { type ProviderWrapper as Wrapper } from './registrations.js';
 import { watchForShutdownHooks } from './shutdown-hooks.js';
 import { clockOf } from './started-client.js';
+import { afterBootstrap, watchForSlowStart } from './bootstrap-end.js';
+import { beforeShutdown } from './shutdown-start.js';
 
 /** A decorated method, on an instance that Nest made. */
 export interface FeatureTarget<M = unknown> {
@@ -63,6 +65,7 @@ export class ConclaveExplorer
     @Inject(MetadataScanner) private readonly scanner: MetadataScanner,
     @Inject(Connections) private readonly connections: Connections,
     @Inject(ConclaveMetrics) private readonly metrics: ConclaveMetrics,
+    @Inject(ModulesContainer) private readonly modules: ModulesContainer,
   ) {}
 
   onModuleInit(): void {
@@ -77,13 +80,21 @@ export class ConclaveExplorer
       if (!wrapper.isDependencyTreeStatic()) this.refuse(wrapper);
     }
     setRunning(this.connections, true);
+    const { lifecycle, values } = this.connections;
+    const { readers } = values.variables;
+    lifecycle.onStart(() => readers.beginBootstrap([...seen]));
+    lifecycle.onUp(() => readers.endStartup());
+    afterBootstrap(this.modules, () => lifecycle.endBootstrap());
+    beforeShutdown(this.modules, lifecycle.application);
   }
 
   onApplicationBootstrap(): void {
     const [first] = this.connections.all();
     if (first !== undefined) {
       const watching = watchForShutdownHooks(clockOf(first.options));
-      this.connections.lifecycle.onStop(() => watching.cancel());
+      const starting = watchForSlowStart(clockOf(first.options), this.connections.lifecycle);
+      this.connections.lifecycle.onUp(() => starting.cancel());
+      this.connections.lifecycle.onStop(() => [watching, starting].forEach((timer) => timer.cancel()));
     }
     this.metrics.publish();
     this.connections.lifecycle.start();
@@ -96,6 +107,7 @@ export class ConclaveExplorer
 
   onApplicationShutdown(): void {
     setRunning(this.connections, false);
+    this.connections.lifecycle.close();
   }
 
   private bindMethods(instance: object, { token, host }: Wrapper): void {

@@ -1,7 +1,7 @@
 import { type InjectionToken, type ModuleMetadata, type OptionalFactoryDependency } from '@nestjs/common';
 import { type Duration } from '../../base/duration.js';
 import { type ClientOptions, type ConclaveClient } from '../../client.js';
-import { type MigrationOptions } from '../../concurrency/scopes.js';
+import { type MigrationOptions } from '../../concurrency/claims/scopes.js';
 import { type ConfigOptions } from '../../config/model/config-options.js';
 import { type MetricsOptions } from '../metrics/metrics-options.js';
 import { type ResourceOptions } from '../../config/resources/resource.js';
@@ -18,6 +18,11 @@ export interface ConclaveModuleOptions extends Omit<ClientOptions, 'config'>, Pa
    * false.
    */
   readonly isGlobal?: boolean;
+  /**
+   * With false, this process runs no scheduled jobs, and is no candidate in the elections of decorators and guards. It
+   * still takes locks. Default: true.
+   */
+  readonly background?: boolean;
   readonly shutdown?: {
     /** How long lock holders and leaders may work at shutdown, always less than the TTL. Default: 8 s. */
     readonly drain?: Duration;
