@@ -39,7 +39,7 @@ function cachedDependencies(additional: readonly string[]): string {
   const hash = createHash('sha256')
     .update(readFileSync(join(example, 'package-lock.json')))
     .update(additional.join());
-  const cwd = join(repositoryRoot, 'node_modules/.cache/drill', hash.digest('hex').slice(0, 16));
+  const cwd = join(repositoryRoot, 'dist/drill', hash.digest('hex').slice(0, 16));
   const marker = join(cwd, 'installed');
   if (!existsSync(marker)) {
     rmSync(cwd, { recursive: true, force: true });
