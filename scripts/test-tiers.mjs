@@ -56,6 +56,7 @@ export const overrides = {
     'apps/server/src/engine/watch/watch-hub.property.spec.ts',
     'apps/server/src/etcd-snapshot/conversion.spec.ts',
     'apps/server/src/supervisor/center-supervisor.spec.ts',
+    'libs/client/src/nest/config/running-equals-new.spec.ts',
     'libs/client/src/remote/connection/spreading.spec.ts',
     'libs/client/src/services/jobs/due-time.spec.ts',
     'libs/config-model/src/editing/generated-edits.spec.ts',
@@ -80,6 +81,7 @@ export const overrides = {
   mutants: ['test/simulator/mutants/'],
   // These install from the npm registry: an earlier release, or the dependencies of a new application.
   upgrade: [
+    'test/drill/drill.spec.ts',
     'test/e2e/center/secrets.spec.ts',
     'test/e2e/cluster/upgrade.spec.ts',
     'test/e2e/cluster/disaster-drill.spec.ts',
@@ -141,6 +143,7 @@ export const overrides = {
 
 /** Small files that take long. Without earlier results, Vitest starts large files first, and these would finish alone. */
 export const startedFirst = [
+  'test/drill/drill.spec.ts',
   'test/e2e/cluster/production-upgrade.spec.ts',
   'test/e2e/packages/applications.spec.ts',
   'test/e2e/packages/reference-app.spec.ts',

@@ -32,6 +32,7 @@ import { type Operation } from './operations/operation.js';
 import { deploymentPlanOf, planOf, restartPlanOf } from './operations/plan.js';
 import { nameOf } from './world/cast.js';
 import { type Plant } from './world/world.js';
+import { wrap } from './wrap-method.js';
 
 export interface PlantedBug extends Plant {
   readonly name: string;
@@ -46,21 +47,6 @@ export interface PlantedBug extends Plant {
 export function operationsFor({ seed, operations, wrapper, pod }: PlantedBug): readonly Operation[] {
   if (pod !== undefined) return deploymentPlanOf(seed, operations);
   return (wrapper === undefined ? planOf : restartPlanOf)(seed, operations);
-}
-
-type Method<T> = Extract<T, (...args: never[]) => unknown>;
-
-/** Replaces a method with a function that gets the original first. */
-function wrap<Target extends object, Name extends keyof Target>(
-  target: Target,
-  name: Name,
-  wrapper: (
-    original: Target[Name],
-    ...args: Parameters<Method<Target[Name]>>
-  ) => ReturnType<Method<Target[Name]>>,
-): void {
-  const original = (target[name] as () => unknown).bind(target) as Target[Name];
-  Reflect.set(target, name, (...args: Parameters<Method<Target[Name]>>) => wrapper(original, ...args));
 }
 
 /** The SDK does not export its class for restart-only keys. */
