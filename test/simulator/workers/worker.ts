@@ -159,6 +159,8 @@ export class Worker {
   ): Promise<void> {
     const { outageEveryMs, ttl } = this.share.profile;
     if (outageEveryMs === undefined || holder.believes()) return holder.letGo();
+    // After work that stops at once, only the TTL delays the revocation.
+    if (draw.chance(0.4)) return holder.letGo();
     const work = process.pause(draw.below(2 * ttl)).then(() => holder.letGo());
     if (draw.chance(0.5)) detach(work);
     else await work;
