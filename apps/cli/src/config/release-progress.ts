@@ -162,7 +162,7 @@ export function progressLine(progress: Progress): string {
     rejected > failed && `${rejected - failed} rejected`,
     failed > 0 && `${failed} failed`,
     missing && `${missing.length} missing`,
-    restarting && `${restarting} restarting`,
+    restarting && `${restarting} starting`,
     notExercised && `not exercised on ${notExercised.instances}`,
     unconfirmed && `unconfirmed on ${unconfirmed}`,
   ];

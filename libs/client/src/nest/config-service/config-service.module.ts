@@ -4,6 +4,7 @@ import { Connections } from '../module/connections.js';
 import { providersOf } from '../module/registrations.js';
 import { extendedNestConfig, injectedObjects, type NestConfig } from './config-host.js';
 import { LiveValues } from './live-values.js';
+import { copiedVariables } from './load-factories.js';
 import { type ConfigServiceLike } from './service-hooks.js';
 import { adoptService, bridgeOf, closeBridge } from './service-registry.js';
 
@@ -53,6 +54,8 @@ function attach(
   const { values, startupReads } = bridge;
   connections.lifecycle.onStart(() => {
     startupReads.endStartup(injectedObjects(modules, peer));
+    for (const { factory, name } of copiedVariables(modules, peer, (each) => values.variables.has(each)))
+      values.variables.readers.addCopy(factory, name);
     for (const { instance } of providersOf(modules))
       if (instance instanceof peer.ConfigService) adoptService(instance, bridge);
   });

@@ -1,5 +1,5 @@
 import { decodeInstance, instanceKey, parseConnectionUrl } from '@conclave/config-model';
-import { ConfigModule, ConfigService } from '@nestjs/config';
+import { type ConfigFactory, ConfigModule, ConfigService, registerAs } from '@nestjs/config';
 import { Test } from '@nestjs/testing';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { z } from 'zod';
@@ -58,6 +58,7 @@ interface Setup {
   readonly hasSchema?: boolean;
   readonly isValidated?: boolean;
   readonly providers?: Provider[];
+  readonly load?: ConfigFactory[];
   readonly startWith?: object;
 }
 
@@ -101,6 +102,7 @@ async function start(setup: Setup = {}) {
   const imports = [
     ConfigModule.forRoot({
       ignoreEnvFile: true,
+      load: setup.load ?? [],
       ...(setup.isValidated !== false && { validate: (all) => schema.parse(all) }),
     }),
     ConclaveModule.forRoot(connectedTo(center, { liveVariables, clientFactory })),
@@ -277,7 +279,13 @@ describe('a live variable that was read during startup', () => {
     },
   };
 
-  it.for<[string, Provider[], string | undefined]>([
+  const copy = () => ({ auth: { key: process.env['SECRET'] } });
+  const named = registerAs('jwt', () => ({ SECRET: schema.parse({ ...process.env }).SECRET }));
+
+  it.for<[string, Provider[], string | undefined, ConfigFactory[]?]>([
+    ['a copy at another path', [], 'a load factory', [copy]],
+    ['a copy in a registerAs object', [], "registerAs('jwt')", [named]],
+    ['a copy under its own name', [], undefined, [() => ({ SECRET: process.env['SECRET'] })]],
     ['a factory', [{ provide: 'jwt', ...factory }], 'the application'],
     ['a bootstrap hook', [InHook], 'InHook'],
     ['a config class', [FromClass], 'FromClass'],
@@ -288,18 +296,23 @@ describe('a live variable that was read during startup', () => {
       'the factory of liveDataSource',
       [{ provide: 'database', ...liveDataSource(Login, factory) }],
       undefined,
+      [copy],
     ],
     ['only requests', [], undefined],
-  ])('is reported unless its reader follows it: %s', async ([, providers, reader]) => {
-    const { module, center, publish, reported, values } = await start({ providers, liveVariables: names });
+  ])('is reported unless its reader follows it: %s', async ([, providers, reader, load = []]) => {
+    const { module, center, publish, reported, values } = await start({
+      providers,
+      load,
+      liveVariables: names,
+    });
     await module.init();
     values();
     await publish({ SECRET: 'two', MAINTENANCE: 'true' });
     const paths = reader && ['SECRET'];
     expect((await reported())?.changedSinceStartup).toEqual(paths);
-    expect(center.warnings.map(({ message }) => /'SECRET' \(read by (.*?)\)/.exec(message)?.[1])).toEqual(
-      reader ? [reader] : [],
-    );
+    expect(
+      center.warnings.map(({ message }) => /'SECRET' \(read by (.*?)\) since/.exec(message)?.[1]),
+    ).toEqual(reader ? [reader] : []);
     await publish({});
     const { readAtStartup, changedSinceStartup } = (await reported())!;
     expect([readAtStartup, changedSinceStartup]).toEqual([paths, undefined]);

@@ -38,6 +38,7 @@ export class VariableReaders {
   private readonly reads = new Map<string, Read[]>();
   /** The variables that each reader follows, by its name. */
   private readonly followers = new Map<string, readonly string[]>();
+  private readonly replaced = new Set<string>();
   private readonly secrets = variableSecrets(process.env).filter(
     ({ text }) => text.length >= distinctiveLength,
   );
@@ -60,6 +61,17 @@ export class VariableReaders {
   addFixed(reader: string, name: string): void {
     this.addFollower(reader, []);
     this.reads.set(name, [...(this.reads.get(name) ?? []), { callers: [reader], text: startupText(name) }]);
+  }
+
+  /** Records a configuration factory's copy, unless it serves a reader that replaces it. */
+  addCopy(factory: string, name: string): void {
+    if (!this.replaced.has(name)) this.addFixed(factory, name);
+  }
+
+  /** Like {@link addFollower}, for a reader that also replaces the copies that it gets from a configuration factory. */
+  addReplacer(reader: string, variables: readonly string[]): void {
+    this.addFollower(reader, variables);
+    for (const name of variables) this.replaced.add(name);
   }
 
   /** @param reader the name of a provider's class, or of a function that is on the call stack during its reads. */

@@ -75,7 +75,7 @@ export function liveDataSource<Options extends TypeOrmAsyncOptions>(
     useFactory: async (ref: ConfigRef<DatabaseLogin>, connections: Connections, ...injected: unknown[]) => {
       const client = connections.client(connection);
       const [{ config }, { variables }] = [client, connections.values];
-      variables.readers.addFollower(
+      variables.readers.addReplacer(
         dataSourceFactory.name,
         variables.ofClass(client, configClass, resource.keys),
       );
