@@ -233,7 +233,7 @@ export class CenterClient {
 
   /**
    * The running instances of one app, or of all. `missing` adds those that ended without announcing it, and `problems`
-   * leaves out those that are up to date.
+   * leaves out those that are up to date and have not failed as a leader.
    */
   instances(
     env: string,

@@ -60,13 +60,14 @@ function Namespace({ env, app, within }: NamespaceProps): ReactElement {
   const { current, variants, omitted = 0 } = within;
   const all = instanceCount(variants);
   const count = instanceCount(variants.filter(({ differs }) => differs));
+  const isCertain = omitted === 0 && variants.every(({ startupRead }) => startupRead !== 'changed');
   return (
     <>
       <div>
         <strong>
           {within.app} / {within.namespace}
         </strong>{' '}
-        {(count > 0 || omitted === 0) && (
+        {(count > 0 || isCertain) && (
           <span className={`chip ${count > 0 ? 'warn' : all > 0 ? 'good' : ''}`}>
             {say(count > 0 ? 'explainDiffer' : all > 0 ? 'explainNoneDiffer' : 'noInstances', { count, all })}
           </span>

@@ -37,7 +37,7 @@ export const explainEn = {
   explainCause_rejected: 'release rejected',
   explainCause_pending: 'not applied yet',
   explainRead_unchanged: 'read during startup',
-  explainRead_changed: 'changed since startup read',
+  explainRead_changed: 'earlier value read during startup',
   explainCause_unused: 'not read by the application',
   'explainGap_older-sdk': '{{name}} may be incomplete: this SDK version does not report all sources.',
   'explainGap_hidden-base': '{{name}} may be incomplete: you cannot view one of its bases.',

@@ -24,7 +24,7 @@ export class InstanceController {
     name: 'problems',
     required: false,
     type: Boolean,
-    description: 'Leave out instances that are up to date.',
+    description: 'Leave out instances that are up to date and have not failed as a leader.',
   })
   instances(
     @Caller() principal: Principal,

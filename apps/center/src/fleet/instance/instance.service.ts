@@ -14,7 +14,7 @@ import { type InstanceFilter, Instances } from './instances.js';
 import { type InstanceScope } from './progress.js';
 import { viewFilter } from './report-messages.js';
 import { type Report } from './taken-releases.js';
-import { failedNames } from './troubles.js';
+import { failedNames, hasProblem } from './troubles.js';
 
 /** The instances and release progress that a caller can view. */
 @Injectable()
@@ -34,7 +34,7 @@ export class InstanceService {
   ): Promise<readonly Instance[]> {
     principal.checkAnyRole();
     const all = await this.describe(principal, env, await this.select(principal, env, app, filter));
-    return filter.problems ? all.filter(({ state }) => state !== 'up-to-date') : all;
+    return filter.problems ? all.filter(hasProblem) : all;
   }
 
   /** A running or missing instance. Only `instance` is scoped: `row` also has namespaces that the caller cannot view. */

@@ -1,3 +1,4 @@
+import { type Instance } from '@conclave/center-api';
 import { type InstanceRow } from '@conclave/config-model';
 import { stateOfReport } from './report-states.js';
 import { type InForceByName, type Report, type TakenRelease } from './taken-releases.js';
@@ -15,10 +16,14 @@ export function troublesOf(all: readonly Report[], inForce: InForceByName): Trou
   const namespaces = new Set<string>();
   for (const report of all) {
     const { instance, taken } = stateOfReport(report, inForce);
-    if (instance.state !== 'up-to-date' || instance.failedElections !== undefined) reports.push(report);
+    if (hasProblem(instance)) reports.push(report);
     for (const [name, release] of taken) if (!isSettled(release)) namespaces.add(name);
   }
   return { reports, namespaces };
+}
+
+export function hasProblem({ state, failedElections }: Instance): boolean {
+  return state !== 'up-to-date' || failedElections !== undefined;
 }
 
 function isSettled({ state, outcome, awaitsRestart }: TakenRelease): boolean {

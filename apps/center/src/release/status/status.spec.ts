@@ -67,6 +67,30 @@ describe('the status', () => {
     expect(rolloutIssues([failed], [summary('2')], world.now), 'after a later release').toEqual([]);
   });
 
+  it("lists failed leaders for their app's viewers, as an error while nobody else leads", async () => {
+    const report = async (app: string, instance: string, state: 'leading' | 'yielded') => {
+      const failedElections = [{ name: 'indexer', state, reason: 'Indexer.start threw TypeError' }];
+      const coordination = {
+        scope: 'app',
+        keyPrefix: '',
+        leases: [],
+        declared: [],
+        failedElections,
+      } as const;
+      const row = { sdk: '1', labels: {}, address: undefined, namespaces: new Map(), coordination };
+      await world.client.kv.put(instanceKey({ env: 'prod', app, instance }), encodeInstance(row));
+      await world.conclave.settle();
+    };
+    await report('shop', 'a', 'yielded');
+    await report('shop', 'b', 'leading');
+    await report('platform', 'c', 'leading');
+    expect(await issuesOf()).toMatchObject([
+      { kind: 'election', instance: 'b', severity: 'error', election: { name: 'indexer' } },
+      { kind: 'election', instance: 'a', severity: 'warning' },
+    ]);
+    expect(await issuesOf(root)).toHaveLength(3);
+  });
+
   it('keeps the failure of a release whose readers have died, until one works or a release follows', async () => {
     const sha256 = createHash('sha256').update('retries: 3\n').digest('hex');
     const rowWith = (state: 'failed' | 'working') => {
