@@ -1,9 +1,10 @@
 import { decodeInstance, instanceKey, parseConnectionUrl } from '@conclave/config-model';
 import Joi from 'joi';
-import { beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type ConclaveClient } from '../client.js';
 import { configClass } from '../config/model/config-class.js';
 import { internal, type InternalConfigOptions } from '../config/model/config-options.js';
+import { RowPlacement } from '../config/reporting/row-placement.js';
 import { FakeCenter } from '../config/testing/fake-center.js';
 import { firstDocuments } from './application.js';
 import { PreloadedInstance } from './instance.js';
@@ -53,7 +54,7 @@ async function preload(environment: Environment = {}, { query = 'env=dev', hasSc
     close: () => void own.close(),
   });
   const options: Partial<InternalConfigOptions> = { report: true, [internal]: { preloaded } };
-  const client = (): ConclaveClient => center.client(options);
+  const client = (instanceId = 'pod-1'): ConclaveClient => center.client({ ...options, instanceId });
   const own = client();
   await variables.apply(await firstDocuments(own, variables.plan));
   await preloaded.saveCache();
@@ -200,6 +201,32 @@ describe("an application's own client", () => {
     expect([rejected, { ...rejected, revision: 6n }].map((view) => rejections.has('shop/env', view))).toEqual(
       [true, false],
     );
+  });
+
+  it("with another ID announces the end of the preload's report, even if its response was pending", async () => {
+    const write = vi.spyOn(RowPlacement.prototype, 'write');
+    onTestFinished(() => write.mockRestore());
+    write.mockImplementationOnce(async function (this: RowPlacement, row, lease, signal) {
+      await this.write(row, lease, signal);
+      await new Promise((_, reject) => signal.addEventListener('abort', reject));
+    });
+    const { client } = await preload();
+    await report();
+    const changes: unknown[] = [];
+    center.world
+      .client()
+      .watch.events(key)
+      .subscribe((batch) => {
+        for (const change of batch.changes)
+          changes.push(
+            change.type === 'put'
+              ? decodeInstance(new TextDecoder().decode(change.value)).stopping
+              : 'deleted',
+          );
+      });
+    client('own-name').config.document$('env').subscribe();
+    await center.clock.advance(3_000);
+    expect(changes).toEqual([true, 'deleted']);
   });
 
   it('takes over the report without a gap, and keeps the startup values', async () => {

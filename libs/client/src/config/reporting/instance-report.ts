@@ -75,6 +75,8 @@ export class InstanceReport implements ReportPeer {
   private lease: Lease | undefined;
   /** The last row written under `lease`. */
   private told: string | undefined;
+  /** The last row sent under `lease`. A pause can abort its write after the store has applied it. */
+  private sent: string | undefined;
   private isDue = false;
   private isRunning = false;
   private hasWarned = false;
@@ -198,13 +200,13 @@ export class InstanceReport implements ReportPeer {
     void heldUntil(this.context.holder, () => this.reportStop(idleReportMs));
   }
 
-  /** Never rejects. Without a live lease there is no row to mark. */
+  /** Never rejects. A paused report is marked even without a live lease, which a blocked start may have lost only here. */
   private async reportStop(limitMs: number): Promise<void> {
-    const { lease, told, placement } = this;
-    if (lease?.isAlive() !== true) return;
+    const { lease, sent, placement } = this;
+    if (lease === undefined || !(lease.isAlive() || this.stopping.aborted)) return;
     const attempt = async (): Promise<void> => {
       if (!this.stopping.aborted) await this.write();
-      else if (told !== undefined) await placement.markIfOwn(told, lease.id, 'stopping');
+      else if (sent !== undefined) await placement.markIfOwn(sent, lease.id, 'stopping');
     };
     // A change of leader can leave the first outcome unknown.
     await settledWithin(this.context.clock, limitMs, attempt().catch(attempt));
@@ -306,6 +308,7 @@ export class InstanceReport implements ReportPeer {
     const row = encodeInstance(combinedRow(shared, this.context.settings.wiring.members?.all ?? []));
     if (row === this.told && this.placement.isSettled) return;
     const { signal } = this.stopping;
+    this.sent = row;
     await this.placement.write(row, lease.id, signal);
     this.told = row;
   }
@@ -324,7 +327,7 @@ export class InstanceReport implements ReportPeer {
     if (this.lease?.isAlive() === true) return this.lease;
     const lease = await this.context.leases.grant({ ttl: '15s', signal: this.stopping.signal });
     this.lease = lease;
-    this.told = undefined;
+    this.told = this.sent = undefined;
     // When the key is lost with its lease, the report is written again under a new lease.
     lease.signal.addEventListener('abort', () => this.due(), { once: true });
     if (this.stopping.aborted) await lease.revoke();
