@@ -387,6 +387,7 @@ export class StoreClient implements ConclaveClient {
   }
 
   private async shutDown(drainMs: number, options: CloseOptions): Promise<void> {
+    if (options.crashed !== true) this.phase.stop();
     this.closing.abort(new ClosedError());
     for (const gate of [this.acquiring, this.campaigning]) gate.close(new ClosedError());
     await heldUntil(this.host, () => settledWithin(this.runtime.clock, drainMs, this.giveBack(options)));

@@ -46,10 +46,9 @@ beforeEach(async () => {
 describe('after a resource has failed a start', () => {
   it('the next start uses the last release that ran, and then tries the current one', async () => {
     release('new');
-    for (let round = 0; round < 2; round++) {
-      expect(await run('old')).toEqual(['start new', 'exit']);
-      expect(await run('old')).toEqual(['start old', 'release new']);
-    }
+    expect(await run('old')).toEqual(['start new', 'exit']);
+    for (let round = 0; round < 3; round++) expect(await run('old')).toEqual(['start old', 'release new']);
+    expect([await run('new'), await run('new')]).toEqual([['start old', 'exit'], ['start new']]);
     expect(center.warnings.map(({ message }) => message)).toContainEqual(
       expect.stringContaining("starting with release 2 of 'db'"),
     );

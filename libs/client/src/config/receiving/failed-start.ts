@@ -31,6 +31,8 @@ export class FailedStart {
   private choices: readonly string[] = [];
   /** True from the first use of the last run until the application is up. */
   isActive = false;
+  /** Set once such a start has succeeded. */
+  private used: { readonly choices: readonly string[]; isRenewed: boolean } | undefined;
 
   constructor(
     private readonly note: CacheNote<Failure>,
@@ -57,9 +59,18 @@ export class FailedStart {
   }
 
   end(): void {
+    if (this.isActive) this.used = { choices: this.choices, isRenewed: false };
     if (this.choices.length > 0) void this.note.save({ choices: [] });
     this.choices = [];
     this.isActive = false;
+  }
+
+  /** While the current release fails in the running instance too, the next start need not fail again to find that out. */
+  setFailing(isFailing: boolean): void {
+    const { used } = this;
+    if (used === undefined || used.isRenewed === isFailing) return;
+    used.isRenewed = isFailing;
+    void this.note.save({ choices: isFailing ? used.choices : [] });
   }
 
   /** Never rejects. If the store cannot show that no release of the last run was rolled back, it records nothing. */

@@ -163,7 +163,7 @@ export class InstanceReport implements ReportPeer {
 
   /** Writes without the usual delay, because the process may exit before it closes its client. */
   announceStop(): void {
-    if (this.isStopAnnounced) return;
+    if (this.isStopAnnounced || this.stopping.aborted) return;
     this.isStopAnnounced = true;
     void this.reportStop(lastReportMs);
   }

@@ -129,6 +129,8 @@ export class InstanceReporter {
   private onOutcome(reader: ConfigReader): void {
     if (this.parts.outcomes.awaitsHealth) this.healthChecks.valuesChanged();
     reader.lastRun?.update();
+    if (!this.parts.outcomes.isStopping)
+      reader.failedStart?.setFailing(this.parts.outcomes.failure() !== undefined);
     this.due();
   }
 
