@@ -10,7 +10,7 @@ import { InstanceValues } from './instance-values.js';
 import { labelsOf } from './instances-search.js';
 import { OutcomeNote } from './outcome-note.js';
 import { displayOf } from './release-state.js';
-import { RestartNote } from './restart-note.js';
+import { RestartNote, StartupReadNote } from './restart-note.js';
 
 /** The state of one instance, its values with their sources, and the rest of its report. */
 export function InstancePanel({
@@ -113,6 +113,7 @@ function Running({
           {say(word)}
           {error !== undefined && say('colon') + error} <Causes running={running} />
           <RestartNote paths={running.awaitsRestart} />
+          <StartupReadNote paths={running.changedSinceStartup} />
           <OutcomeNote state={state} outcome={running.outcome} />
           {running.keptRelease !== undefined && running.keptRelease !== release && (
             <div>{say('stillRuns', { number: running.keptRelease })}</div>

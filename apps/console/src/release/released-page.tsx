@@ -254,6 +254,7 @@ function Line({
             {state === 'rejected' && runs.error !== undefined && say('colon') + runs.error}{' '}
             {state === 'rejected' && <Causes running={runs} />}
             {state === 'applied' && <RestartNote paths={(below ?? runs).awaitsRestart} />}{' '}
+            {state === 'applied' && <StartupReadNote paths={(below ?? runs).changedSinceStartup} />}
             {own.length > 0 && (
               <span className="dim">· {say('keepsOwn', { paths: own.join(say('listSeparator')) })}</span>
             )}
