@@ -138,6 +138,7 @@ describe('a .env file', () => {
     const likely = [
       'DB_PASS=x',
       'jwtSecret=x',
+      'JWT_PRIVATE_KEY_BASE64=x',
       'STRIPE_API_KEY=x',
       'DB=pg://app:x@db/a',
       'DSN=pwd=long-enough',
@@ -147,6 +148,7 @@ describe('a .env file', () => {
     ];
     const others = [
       'TOKEN_TTL=5',
+      'JWT_PUBLIC_KEY_BASE64=x',
       'BYPASS=x',
       'STRIPE_PUBLIC=pk_live_x',
       'RESET_URL=https://a/reset?token=',
