@@ -4,7 +4,7 @@ import { builtInContent, hidesContent, isPlainObject } from './object-kinds.js';
 /** A primitive, an object that stands for its identity, or a list of fingerprints. */
 export type Fingerprint = unknown;
 
-/** What stands in for content that cannot be read, such as a private field or a closure. */
+/** What represents content that cannot be read, such as a private field or a closure. */
 export interface Origin {
   /** The fingerprint of the values from which it was converted. */
   readonly inputs: () => Fingerprint;
