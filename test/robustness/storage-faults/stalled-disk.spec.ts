@@ -18,7 +18,7 @@ describe.skipIf(!canInject())('a member of a secured cluster whose disk stalls',
     deployment = await fixture.deploy('dev', 'shop');
   });
 
-  afterAll(() => fixture.end());
+  afterAll(() => fixture?.end());
 
   /** A client that is connected to this member, and knows the others. */
   async function clientAt({ url }: MemberProcess): Promise<ConclaveClient> {

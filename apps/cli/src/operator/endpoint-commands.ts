@@ -67,10 +67,10 @@ async function health(session: OperatorSession, flags: EndpointFlags): Promise<n
     const { errors, isLearner } = await client.cluster.call('status', {}, { endpoint });
     if (errors.length > 0) {
       const isLeaderless = errors.some((error) => error.includes('no leader'));
-      const outage = isLeaderless ? await session.outageOf([endpoint], endpoints) : undefined;
-      throw new Error(
-        ['unhealthy: ' + problemsOf(errors), outage ?? [], remediesOf(errors)].flat().join('; '),
-      );
+      const outage = isLeaderless
+        ? ((await session.outageOf([endpoint], endpoints)) ?? 'check the other members')
+        : [];
+      throw new Error(['unhealthy: ' + problemsOf(errors), outage, remediesOf(errors)].flat().join('; '));
     }
     // A learner rejects linearizable requests.
     if (!isLearner) await client.cluster.call('memberList', { linearizable: true }, { endpoint });
