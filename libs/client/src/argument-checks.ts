@@ -103,8 +103,8 @@ const contextOf = (instance: object): object => Reflect.get(instance, 'context')
 
 /** Sends the warnings about options of a client's methods to that client. */
 export function attachOptionWarnings(client: ConclaveClient, warnings: OptionWarnings): void {
-  const { kv, locks, config, store, cluster } = client;
-  for (const owner of [namespaceOf(kv), contextOf(locks), config, store, cluster])
+  const { kv, locks, elections, config, store, cluster } = client;
+  for (const owner of [namespaceOf(kv), contextOf(locks), contextOf(elections), config, store, cluster])
     warningsByOwner.set(owner, warnings);
 }
 
