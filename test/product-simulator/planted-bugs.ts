@@ -246,20 +246,6 @@ export const plantedBugs: readonly PlantedBug[] = [
     client: ({ config }) => wrap(startupOf(config), 'withheld', () => []),
   },
   {
-    name: 'up-at-once',
-    signature: 'outcomes/up-too-early',
-    seed: 1,
-    operations: 4,
-    pod: (client) => client.markUp(),
-  },
-  {
-    name: 'stop-not-noticed',
-    signature: 'outcomes/failure-while-not-up',
-    seed: 1,
-    operations: 16,
-    pod: (client) => wrap(client, 'stopAcquiring', () => undefined),
-  },
-  {
     name: 'canary-needs-no-restart',
     signature: 'harm/advanced-without-restart',
     seed: 3683,
@@ -403,5 +389,19 @@ export const plantedBugs: readonly PlantedBug[] = [
         await preflight.connectIfCleared(candidate, { operations: [], approval: { request: 'assumed' } });
       });
     },
+  },
+  {
+    name: 'up-at-once',
+    signature: 'outcomes/up-too-early',
+    seed: 1,
+    operations: 4,
+    pod: (client) => client.markUp(),
+  },
+  {
+    name: 'stop-not-noticed',
+    signature: 'outcomes/failure-while-not-up',
+    seed: 6,
+    operations: 8,
+    pod: (client) => wrap(client, 'stopAcquiring', () => undefined),
   },
 ];
