@@ -254,7 +254,9 @@ function Line({
             {state === 'rejected' && runs.error !== undefined && say('colon') + runs.error}{' '}
             {state === 'rejected' && <Causes running={runs} />}
             {state === 'applied' && <RestartNote paths={(below ?? runs).awaitsRestart} />}{' '}
-            {state === 'applied' && <StartupReadNote paths={(below ?? runs).changedSinceStartup} />}
+            {state === 'applied' && (below ?? runs).changedSinceStartup !== undefined && (
+              <span className="chip warn">{say('explainRead_changed')}</span>
+            )}{' '}
             {own.length > 0 && (
               <span className="dim">· {say('keepsOwn', { paths: own.join(say('listSeparator')) })}</span>
             )}

@@ -106,7 +106,7 @@ export class ViewDelivery {
     if (reads === (this.warnedReads.get(name) ?? '')) return;
     this.warnedReads.set(name, reads);
     const { namespace } = view;
-    const message = `the configuration '${namespace}' has changed ${reads} since startup; code that kept the earlier value uses it until a restart; read it on each use, follow it with @OnConfigChange, or remove it from liveVariables`;
+    const message = `the configuration '${namespace}' has changed ${reads} since startup; code that kept the earlier value uses it until a restart; read it by its own name on each use, follow it with @OnConfigChange, or remove it from liveVariables`;
     if (reads !== '') this.context.warn({ code: 'changed-since-startup', namespace, message });
   }
 
