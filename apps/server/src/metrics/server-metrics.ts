@@ -1,11 +1,14 @@
 import { type MetricRegistry } from './registry.js';
 
+/** Each has a series from the start, so that a missing metric differs from a member in service. */
+const causes = ['stalled', 'lagging', 'full', 'damaged'] as const;
+
 /** Facts about a member that do not change while it runs. */
 export interface MemberIdentity {
   readonly memberId: bigint;
   readonly serverVersion: string;
   clusterVersion(): string | undefined;
-  outOfServiceCause(): string | undefined;
+  outOfServiceCause(): (typeof causes)[number] | undefined;
   raisedAlarms(): readonly { readonly memberId: bigint; readonly kind: string }[];
 }
 
@@ -54,9 +57,7 @@ export function registerServerMetrics(registry: MetricRegistry, identity: Member
     'gauge',
     'conclave_server_out_of_service',
     '1 while this member is out of service, with the cause.',
-    () => {
-      const cause = identity.outOfServiceCause();
-      return cause === undefined ? [] : [{ labels: { cause }, value: 1 }];
-    },
+    () =>
+      causes.map((cause) => ({ labels: { cause }, value: Number(cause === identity.outOfServiceCause()) })),
   );
 }
