@@ -63,14 +63,13 @@ export class VariableReaders {
     this.reads.set(name, [...(this.reads.get(name) ?? []), { callers: [reader], text: startupText(name) }]);
   }
 
-  /** Records a configuration factory's copy, unless it serves a reader that replaces it. */
+  /** Records a configuration factory's copy, unless a resource has replaced it. */
   addCopy(factory: string, name: string): void {
     if (!this.replaced.has(name)) this.addFixed(factory, name);
   }
 
-  /** Like {@link addFollower}, for a reader that also replaces the copies that it gets from a configuration factory. */
-  addReplacer(reader: string, variables: readonly string[]): void {
-    this.addFollower(reader, variables);
+  /** Adopting a resource usually leaves such a copy of its keys behind. {@link served} still notices reads of a secret. */
+  addResourceKeys(variables: readonly string[]): void {
     for (const name of variables) this.replaced.add(name);
   }
 

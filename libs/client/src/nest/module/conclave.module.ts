@@ -159,14 +159,16 @@ export class ConclaveModule {
     checkOptions('forResource()', options, { ...resourceNames, connection: true });
     const { connection = defaultConnection, ...resource } = options;
     const provide = getResourceToken(resource.name, connection);
-    const useFactory = (ref: ConfigRef<C>, connections: Connections): Promise<unknown> =>
-      connections
-        .client(connection)
-        .config.resource(ref, resource)
-        .catch(async (error: unknown) => {
-          await connections.abandon();
-          throw error;
-        });
+    const useFactory = async (ref: ConfigRef<C>, connections: Connections): Promise<unknown> => {
+      const client = connections.client(connection);
+      const built = await client.config.resource(ref, resource).catch(async (error: unknown) => {
+        await connections.abandon();
+        throw error;
+      });
+      const { variables } = connections.values;
+      variables.readers.addResourceKeys(variables.ofClass(client, configClass, resource.keys));
+      return built;
+    };
     return {
       module: ConclaveResourceModule,
       imports: [ConclaveCoreModule, this.forFeature([configClass], { connection })],

@@ -75,10 +75,9 @@ export function liveDataSource<Options extends TypeOrmAsyncOptions>(
     useFactory: async (ref: ConfigRef<DatabaseLogin>, connections: Connections, ...injected: unknown[]) => {
       const client = connections.client(connection);
       const [{ config }, { variables }] = [client, connections.values];
-      variables.readers.addReplacer(
-        dataSourceFactory.name,
-        variables.ofClass(client, configClass, resource.keys),
-      );
+      const followed = variables.ofClass(client, configClass, resource.keys);
+      variables.readers.addFollower(dataSourceFactory.name, followed);
+      variables.readers.addResourceKeys(followed);
       const open: OpenPools = (create) => {
         const all = { ...resource, create, verify, dispose } as ResourceOptions<
           DatabaseLogin,
