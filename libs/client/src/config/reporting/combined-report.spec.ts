@@ -5,7 +5,7 @@ import {
   preflightCapability,
 } from '@conclave/config-model';
 import { expect, it } from 'vitest';
-import { combinedRow } from './combined-report.js';
+import { combinedRow, sharedRow } from './combined-report.js';
 
 function rowWith(base: { release: bigint; gray?: string }): InstanceRow {
   const bases = new Map([['shop/common', { sha256: 'b', ...base }]]);
@@ -34,4 +34,17 @@ it.each([
   };
   const { namespaces } = combinedRow(rowWith(own), [member]);
   expect(namespaces.get('shop/env')?.extends?.get('shop/common')).toEqual(expected);
+});
+
+it('keeps the paths that any client of a process may have outdated, in either order', () => {
+  const paths = { awaitsRestart: ['PORT'], changedSinceStartup: ['ISSUER'] };
+  const plain = rowWith({ release: 1n });
+  const applied = {
+    ...rowWith({ release: 1n, ...paths }).namespaces.get('shop/env')!,
+    ...paths,
+    readAtStartup: ['ISSUER'],
+  };
+  const module = { ...plain, namespaces: new Map([['shop/env', applied]]) };
+  for (const { namespaces } of [sharedRow(module, [plain]), sharedRow(plain, [module, module])])
+    expect(namespaces.get('shop/env')).toEqual(applied);
 });

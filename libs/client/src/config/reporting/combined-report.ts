@@ -7,6 +7,7 @@ import {
   type InstanceOutcome,
   type InstanceRow,
   preflightCapability,
+  restartLimits,
 } from '@conclave/config-model';
 import { type ReportLink, type ReportMember } from '../../base/shared-report.js';
 import { type Verdict } from '../admitting/candidate-check.js';
@@ -60,8 +61,13 @@ export function sharedRow(own: InstanceRow, others: readonly InstanceRow[]): Ins
   const readers = rows.filter(({ namespaces }) => namespaces.size > 0);
   const [{ keyIds } = own] = readers;
   const builds = distinct(readers.flatMap(({ build }) => build ?? [])).sort();
+  const row = withRotations(others.reduce(withMember, own), own, rows);
   return {
-    ...withRotations(others.reduce(withMember, own), own, rows),
+    ...row,
+    namespaces: withAllPaths(
+      row.namespaces,
+      rows.map(({ namespaces }) => namespaces),
+    ),
     // No keys are declared under a combined name, so the center assumes that the instance can read any.
     build: builds.join('+').slice(0, 200) || own.build,
     keyIds: keyIds?.filter((id) => readers.every((row) => row.keyIds?.includes(id))),
@@ -69,6 +75,27 @@ export function sharedRow(own: InstanceRow, others: readonly InstanceRow[]): Ins
     starting: rows.some(({ starting }) => starting) || undefined,
     stopping: rows.every(({ stopping }) => stopping) || undefined,
   };
+}
+
+type Entry = Pick<AppliedRelease, 'awaitsRestart' | 'readAtStartup' | 'changedSinceStartup' | 'extends'>;
+
+/** {@link worse} keeps one client's entry, but each client knows only its own restart-only keys and startup reads. */
+function withAllPaths<T extends Entry>(
+  chosen: ReadonlyMap<string, T>,
+  all: readonly ReadonlyMap<string, Entry>[],
+): ReadonlyMap<string, T> {
+  const result = new Map<string, T>();
+  for (const [name, entry] of chosen) {
+    const entries = all.flatMap((each) => each.get(name) ?? []);
+    const bases = entries.flatMap((each) => each.extends ?? []);
+    const combined = { ...entry, ...(entry.extends && { extends: withAllPaths(entry.extends, bases) }) };
+    for (const field of ['awaitsRestart', 'readAtStartup', 'changedSinceStartup'] as const) {
+      const paths = distinct(entries.flatMap((each) => each[field] ?? [])).slice(0, restartLimits.paths);
+      if (paths.length > 0) Object.assign(combined, { [field]: paths });
+    }
+    result.set(name, combined);
+  }
+  return result;
 }
 
 /** A member responds to checks once its application has started. */
