@@ -67,7 +67,7 @@ describe('the status', () => {
     expect(rolloutIssues([failed], [summary('2')], world.now), 'after a later release').toEqual([]);
   });
 
-  it("lists failed leaders for their app's viewers, as an error while nobody else leads", async () => {
+  it("lists failed leaders for their app's viewers, as an error while there is no standby", async () => {
     const report = async (app: string, instance: string, state: 'leading' | 'yielded') => {
       const failedElections = [{ name: 'indexer', state, reason: 'Indexer.start threw TypeError' }];
       const coordination = {
