@@ -1,4 +1,5 @@
 import { centerDirections } from './center-directions.js';
+import { cliDirections } from './cli-directions.js';
 
 /**
  * The allowed imports, as a table. A file in `folder` may import from its own folder and from those in
@@ -239,6 +240,7 @@ export const directions: readonly Direction[] = [
     packages: ['@conclave/config-model', '@zip.js/zip.js', 'diff', 'fflate', 'strip-json-comments', 'yaml'],
   },
   ...centerDirections,
+  ...cliDirections,
   ...sdkDirections,
 ];
 

@@ -1,53 +1,33 @@
 import { Command, Option } from 'commander';
 import { documentFormats } from '@conclave/config-model';
-import { activeContext } from '../connection/context.js';
-import { addConnectionOptions, centerOptions, endpointsOption, wantsJson } from '../connection/options.js';
-import { reportFailure } from '../failure-report.js';
 import { type InteractiveTerminal } from '../terminal.js';
-import { addApprovals } from './approval-commands.js';
-import { check } from './check-command.js';
-import { enterEnvironment } from './command-environment.js';
-import { declared } from './declared-command.js';
-import { diff, discard, edit, extend, set } from './edit-commands.js';
-import { exportArguments, exportReleases } from './export-command.js';
-import { errorLines, exitCodeOf } from './failures.js';
-import { get } from './get-command.js';
-import { importArguments, importFiles } from './import-command.js';
-import { addIncidents } from './incident-arguments.js';
-import { instances } from './instances-command.js';
-import { addLifecycle } from './lifecycle-arguments.js';
-import { addPipelineCommands } from './pipeline-commands.js';
-import { compare, compareArguments, promote, promoteArguments } from './promote-commands.js';
-import { links, linksArguments } from './link-commands.js';
-import { publishArguments, release, rollback } from './release-commands.js';
-import { addRollouts, rolloutArguments } from './rollout-arguments.js';
-import { cleartextFlag } from './cleartext.js';
-import { addSecrets } from './secret-arguments.js';
-import { type ConfigFlags, ConfigSession } from './session.js';
-import { addSessionCommands } from './session-commands.js';
-import { addSsoCommands } from './sso-commands.js';
-import { history, watch } from './status-commands.js';
-import { timeExamples } from './times.js';
-import { tryOn } from './try-command.js';
-import { nextStepLines } from './unknown-outcome.js';
-import { addUserCommands } from './user-commands.js';
-import { addWebhookCommands } from './webhook-commands.js';
-
-type Run<Arguments extends readonly unknown[]> = (
-  session: ConfigSession,
-  ...words: Arguments
-) => Promise<number | void>;
+import { addApprovals } from './releasing/approval-commands.js';
+import { centerCommands, type MakeCommand, withEnv } from './base/define-command.js';
+import { check } from './releasing/check-command.js';
+import { declared } from './reading/declared-command.js';
+import { diff, discard, edit, extend, set } from './editing/edit-commands.js';
+import { exportArguments, exportReleases } from './transfer/export-command.js';
+import { get } from './reading/get-command.js';
+import { importArguments, importFiles } from './transfer/import-command.js';
+import { addIncidents } from './incidents/incident-arguments.js';
+import { instances } from './reading/instances-command.js';
+import { addLifecycle } from './lifecycle/lifecycle-arguments.js';
+import { addPipelineCommands } from './access/pipeline-commands.js';
+import { compare, compareArguments, promote, promoteArguments } from './editing/promote-commands.js';
+import { links, linksArguments } from './lifecycle/link-commands.js';
+import { publishArguments, release, rollback } from './releasing/release-commands.js';
+import { addRollouts, rolloutArguments } from './releasing/rollout-arguments.js';
+import { cleartextFlag } from './editing/cleartext.js';
+import { addSecrets } from './secrets/secret-arguments.js';
+import { addSessionCommands } from './access/session-commands.js';
+import { addSsoCommands } from './access/sso-commands.js';
+import { history, watch } from './releasing/status-commands.js';
+import { timeExamples } from './base/times.js';
+import { tryOn } from './releasing/try-command.js';
+import { addUserCommands } from './access/user-commands.js';
+import { addWebhookCommands } from './webhooks/webhook-commands.js';
 
 const namespaceHelp = 'app/namespace';
-
-/** Makes a command with the common flags, and runs it. */
-export type MakeCommand = <Arguments extends readonly unknown[]>(
-  name: string,
-  text: string,
-  run: Run<Arguments>,
-  /** Commands in a group span all environments, so they have no `--env`. */
-  group?: Command,
-) => Command;
 
 /**
  * `conclave config`: configuration from a shell, a pipeline or a script.
@@ -71,59 +51,6 @@ export function configCommand(terminal: InteractiveTerminal, done: (exitCode: nu
   addPipelineCommands(config, make);
   addWebhookCommands(config, make);
   return config;
-}
-
-function withEnv(command: Command, { environment }: InteractiveTerminal): Command {
-  const option = new Option('--env <env>', 'environment name, or set CONCLAVE_ENV');
-  return command.addOption(option.default(environment['CONCLAVE_ENV'] ?? 'dev', "the context's, or dev"));
-}
-
-/** Defines subcommands of `parent` that connect to a config center. */
-export function centerCommands(
-  parent: Command,
-  terminal: InteractiveTerminal,
-  done: (exitCode: number) => void,
-): MakeCommand {
-  return (name, text, run, group) => {
-    const command = group === undefined ? withEnv(parent.command(name), terminal) : group.command(name);
-    // `tokens create` has its own --endpoints, for the URL that it prints.
-    const hasOwnEndpoints = parent.name() === 'tokens' && name === 'create';
-    return addConnectionOptions(command, [
-      ...centerOptions(),
-      ...(hasOwnEndpoints ? [] : [endpointsOption()]),
-    ])
-      .description(text)
-      .action(async (...given: unknown[]) => {
-        let session: ConfigSession | undefined;
-        try {
-          session = await openSession(terminal, command, hasOwnEndpoints);
-          await enterEnvironment(session, command);
-          // Commander appends the command itself to the arguments and options.
-          done((await (run as unknown as Run<readonly unknown[]>)(session, ...given.slice(0, -1))) ?? 0);
-        } catch (error) {
-          const lines = [...(session?.explain(error) ?? errorLines(error)), ...nextStepLines(error, command)];
-          const failure = { lines, exitCode: exitCodeOf(error), cause: error };
-          done(reportFailure(terminal, wantsJson(command.opts()), failure));
-        }
-      });
-  };
-}
-
-async function openSession(
-  terminal: InteractiveTerminal,
-  command: Command,
-  hasOwnEndpoints: boolean,
-): Promise<ConfigSession> {
-  const flags = (): ConfigFlags => ({
-    ...command.opts<ConfigFlags>(),
-    ...(hasOwnEndpoints && { endpoints: undefined }),
-  });
-  const context = await activeContext(flags(), terminal.environment);
-  const isDefaultEnv =
-    command.getOptionValueSource('env') === 'default' && terminal.environment['CONCLAVE_ENV'] === undefined;
-  if (isDefaultEnv && context?.env !== undefined)
-    command.setOptionValueWithSource('env', context.env, 'config');
-  return ConfigSession.open(terminal, flags(), context);
 }
 
 function addReading(make: MakeCommand): void {

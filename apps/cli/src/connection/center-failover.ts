@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { CenterError, type Failover, type SendTo } from '@conclave/center-api';
-import { isUnknownRoute } from '../config/older-center.js';
+import { isUnknownRoute } from '../config/base/older-center.js';
 import { tlsRemedy } from './tls.js';
 
 /** Resolves to false if the center responds, but does not accept the session. Rejects if it does not respond. */

@@ -1,5 +1,5 @@
 import { Command, Option } from 'commander';
-import { centerCommands, type MakeCommand } from '../config/config-command.js';
+import { centerCommands, type MakeCommand } from '../config/base/define-command.js';
 import { parseList } from '../operator/arguments.js';
 import { type InteractiveTerminal } from '../terminal.js';
 import { listJobs, removeJob, runJob, showJob } from './job-commands.js';

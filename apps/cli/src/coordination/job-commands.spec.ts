@@ -1,6 +1,6 @@
 import { type RecordedRun, type ScheduledJobDetail } from '@conclave/center-api';
 import { expect, it } from 'vitest';
-import { type ConfigSession } from '../config/session.js';
+import { type ConfigSession } from '../config/base/session.js';
 import { runJob } from './job-commands.js';
 
 type Response = Partial<ScheduledJobDetail> | Error;

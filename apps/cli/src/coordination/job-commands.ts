@@ -5,11 +5,11 @@ import {
   type ScheduledJob,
   type ScheduledJobDetail,
 } from '@conclave/center-api';
-import { errorLines } from '../config/failures.js';
-import { tooOldFor } from '../config/older-center.js';
-import { type ConfigSession } from '../config/session.js';
-import { utcTime } from '../config/status-commands.js';
-import { timeOf } from '../config/words.js';
+import { errorLines } from '../config/base/failures.js';
+import { tooOldFor } from '../config/base/older-center.js';
+import { type ConfigSession } from '../config/base/session.js';
+import { utcTime } from '../config/base/times.js';
+import { timeOf } from '../config/base/words.js';
 import { exitCodes } from '../exit-codes.js';
 import { tableLines } from '../table.js';
 import { type ListFlags, readPages } from './name-lists.js';

@@ -1,7 +1,7 @@
 import { CenterError, type NamePage, type NameQuery, type NameScope } from '@conclave/center-api';
-import { unknownEnv } from '../config/known-names.js';
-import { type ConfigSession } from '../config/session.js';
-import { positiveInteger } from '../config/words.js';
+import { unknownEnv } from '../config/base/known-names.js';
+import { type ConfigSession } from '../config/base/session.js';
+import { positiveInteger } from '../config/base/words.js';
 
 const pageMax = 100;
 const defaultEnv = 'dev';

@@ -1,7 +1,7 @@
 import { CenterError, type NameQuery, type NameScope } from '@conclave/center-api';
 import { type Scope, scopedNamePrefix, type ScopeFolder } from '@conclave/config-model';
-import { type ConfigSession } from '../config/session.js';
-import { commandLine } from '../config/words.js';
+import { type ConfigSession } from '../config/base/session.js';
+import { commandLine } from '../config/base/words.js';
 import { UsageError } from '../exit-codes.js';
 import { explainEmpty, type ReadPage, readUpTo, type Scoped } from './name-lists.js';
 

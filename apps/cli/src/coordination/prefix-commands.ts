@@ -1,5 +1,5 @@
 import { type KeyPrefixes } from '@conclave/center-api';
-import { type ConfigSession } from '../config/session.js';
+import { type ConfigSession } from '../config/base/session.js';
 import { tableLines } from '../table.js';
 
 export async function listPrefixes(session: ConfigSession): Promise<void> {

@@ -1,8 +1,8 @@
 import { type Claim, type NameScope, type Queue, type Since } from '@conclave/center-api';
 import { type ScopeFolder } from '@conclave/config-model';
-import { type ConfigSession } from '../config/session.js';
-import { utcTime } from '../config/status-commands.js';
-import { positiveInteger } from '../config/words.js';
+import { type ConfigSession } from '../config/base/session.js';
+import { utcTime } from '../config/base/times.js';
+import { positiveInteger } from '../config/base/words.js';
 import { tableLines } from '../table.js';
 import { type ListFlags, readPages } from './name-lists.js';
 import { findId, idOf, type NameFlags } from './name-scopes.js';

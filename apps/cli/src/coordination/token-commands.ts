@@ -1,7 +1,7 @@
 import { CenterError, type CreateAppToken, type KeyRight, type NewAppToken } from '@conclave/center-api';
 import { encodeSegment } from '@conclave/config-model';
-import { requireEnv } from '../config/known-names.js';
-import { type ConfigSession } from '../config/session.js';
+import { requireEnv } from '../config/base/known-names.js';
+import { type ConfigSession } from '../config/base/session.js';
 import { UsageError } from '../exit-codes.js';
 import { tableLines } from '../table.js';
 import { prepareUrl, type UrlFlags } from './token-url.js';

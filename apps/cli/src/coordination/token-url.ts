@@ -1,6 +1,6 @@
 import { type NewAppToken, revealKeyForUrl, tokenUrl, type TokenUrlOptions } from '@conclave/center-api';
 import { certificatesIn, formatConnectionUrl, objectionToFlags } from '@conclave/config-model';
-import { type ConfigSession } from '../config/session.js';
+import { type ConfigSession } from '../config/base/session.js';
 import { UsageError } from '../exit-codes.js';
 
 export interface UrlFlags {

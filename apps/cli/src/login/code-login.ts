@@ -1,5 +1,5 @@
 import { CenterError, cliLoginPath, type PipelineSession } from '@conclave/center-api';
-import { isUnknownRoute } from '../config/older-center.js';
+import { isUnknownRoute } from '../config/base/older-center.js';
 import { type CenterConnection } from '../connection/center-connection.js';
 import { type Terminal } from '../terminal.js';
 

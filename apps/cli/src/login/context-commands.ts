@@ -1,4 +1,4 @@
-import { utcTime } from '../config/status-commands.js';
+import { utcTime } from '../config/base/times.js';
 import { readContexts, updateContexts, withContext } from '../connection/context-file.js';
 import { addressVariable, contextNamed, withStorePort } from '../connection/context.js';
 import { UsageError } from '../exit-codes.js';

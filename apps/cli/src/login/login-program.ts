@@ -1,5 +1,5 @@
 import { type Command } from 'commander';
-import { errorLines, exitCodeOf } from '../config/failures.js';
+import { errorLines, exitCodeOf } from '../config/base/failures.js';
 import { outputOptions, wantsJson } from '../connection/options.js';
 import { exitCodes } from '../exit-codes.js';
 import { reportFailure } from '../failure-report.js';

@@ -1,7 +1,7 @@
 import { CenterError, type PipelineSession, type Session } from '@conclave/center-api';
-import { tooOldFor } from '../config/older-center.js';
-import { utcTime } from '../config/status-commands.js';
-import { groupsProblems } from '../config/user-lines.js';
+import { tooOldFor } from '../config/base/older-center.js';
+import { utcTime } from '../config/base/times.js';
+import { groupsProblems } from '../config/access/user-lines.js';
 import {
   type Context,
   type Contexts,

@@ -1,6 +1,6 @@
 import { CenterError } from '@conclave/center-api';
-import { errorLines } from '../config/failures.js';
-import { tooOldFor } from '../config/older-center.js';
+import { errorLines } from '../config/base/failures.js';
+import { tooOldFor } from '../config/base/older-center.js';
 import { CenterConnection, hasAccess } from '../connection/center-connection.js';
 import { type Context } from '../connection/context-file.js';
 import { contextTls } from '../connection/context.js';

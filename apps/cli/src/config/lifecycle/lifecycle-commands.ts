@@ -1,0 +1,199 @@
+import { type CloneWarning, type DeletedObject } from '@conclave/center-api';
+import { type CatalogueObject, type DocumentFormat, objectName, refText } from '@conclave/config-model';
+import { UsageError } from '../../exit-codes.js';
+import { tableLines } from '../../table.js';
+import { counted } from '../base/changes.js';
+import { requireEnv } from '../base/known-names.js';
+import { enforcementWarning } from '../releasing/preflight-flags.js';
+import { type ConfigSession } from '../base/session.js';
+import { sharedHistoryNotice } from './sharing-notice.js';
+import { utcTime } from '../base/times.js';
+import { namespaceOf, positiveInteger } from '../base/words.js';
+
+type Kind = CatalogueObject['kind'];
+
+interface Settings {
+  readonly description?: string;
+  readonly production?: boolean;
+  readonly enforcePreflight?: boolean;
+  readonly position?: string;
+  readonly public?: boolean;
+  readonly format?: DocumentFormat;
+}
+
+function objectOf(kind: Kind, name: string): CatalogueObject {
+  if (name === '') throw new UsageError('the name is empty; nothing was changed');
+  if (kind !== 'namespace') return kind === 'env' ? { kind, env: name } : { kind, app: name };
+  const { app, namespace } = namespaceOf(name, '');
+  return { kind, app, namespace };
+}
+
+export async function listEnvs(session: ConfigSession): Promise<void> {
+  const envs = await session.center.envs();
+  const rows = envs.map(({ name, isProduction, description = '' }) => [
+    name,
+    isProduction ? 'yes' : 'no',
+    description,
+  ]);
+  session.show(envs, () => tableLines(['ENVIRONMENT', 'PRODUCTION', 'DESCRIPTION'], rows));
+}
+
+export async function listApps(session: ConfigSession): Promise<void> {
+  const apps = await session.center.apps();
+  const rows = apps.map(({ name, description = '' }) => [name, description]);
+  session.show(apps, () => tableLines(['APP', 'DESCRIPTION'], rows));
+}
+
+export async function listNamespaces(session: ConfigSession, app: string | undefined): Promise<void> {
+  await requireEnv(session, session.env);
+  const found = await session.center.namespaces(session.env, app);
+  const rows = found.map((each) => [
+    refText(each),
+    each.format,
+    each.isPublic ? 'public' : 'private',
+    each.release ?? '-',
+    each.description ?? '',
+  ]);
+  session.show(found, () =>
+    tableLines(['NAMESPACE', 'FORMAT', 'VISIBILITY', 'RELEASE', 'DESCRIPTION'], rows),
+  );
+}
+
+export async function listDeleted(session: ConfigSession): Promise<void> {
+  const deleted = await session.center.lifecycle.deleted();
+  const rows = deleted.map((each) => [
+    each.object.kind,
+    objectName(each.object),
+    utcTime(each.deletedAt),
+    each.deletedBy.name,
+    purgeText(each),
+  ]);
+  session.show(deleted, () => tableLines(['KIND', 'NAME', 'DELETED (UTC)', 'BY', 'PURGE (UTC)'], rows));
+}
+
+function purgeText({ state, purgeAt = 0, suspension }: DeletedObject): string {
+  if (suspension === undefined) return state === 'purging' ? 'in progress' : utcTime(purgeAt);
+  const { at, env, app, instance, namespace } = suspension;
+  const user =
+    app === undefined ? 'another app' : `${[app, instance ?? namespace].filter(Boolean).join('/')} in ${env}`;
+  return `suspended: used by ${user} at ${utcTime(at)}`;
+}
+
+export const create =
+  (kind: Kind) =>
+  async (
+    session: ConfigSession,
+    name: string,
+    { description, production, format, public: isPublic }: Settings,
+  ): Promise<void> => {
+    const { center } = session;
+    const object = objectOf(kind, name);
+    const created =
+      object.kind === 'namespace'
+        ? await center.createNamespace(object.app, { name: object.namespace, description, format, isPublic })
+        : object.kind === 'env'
+          ? await center.createEnv({ name, description, isProduction: production })
+          : await center.createApp({ name, description });
+    session.show(created, () => [`created ${kind} ${name}`]);
+  };
+
+export const edit =
+  (kind: Kind) =>
+  async (
+    session: ConfigSession,
+    name: string,
+    { description, production, position, enforcePreflight, public: isPublic }: Settings,
+  ): Promise<void> => {
+    if (
+      [description, production, position, enforcePreflight, isPublic].every((value) => value === undefined)
+    ) {
+      throw new UsageError(
+        `no setting was given; nothing was changed; see: conclave config ${kind} edit --help`,
+      );
+    }
+    const { center } = session;
+    const object = objectOf(kind, name);
+    const place = position === undefined ? undefined : Number(positiveInteger('--position', position));
+    const changed =
+      object.kind === 'namespace'
+        ? await center.changeNamespace(object.app, object.namespace, { description, isPublic })
+        : object.kind === 'env'
+          ? await center.lifecycle.changeEnv(name, {
+              description,
+              isProduction: production,
+              position: place,
+              enforcePreflight,
+            })
+          : await center.lifecycle.changeApp(name, { description });
+    if (enforcePreflight === true) session.terminal.tell(enforcementWarning);
+    session.show(changed, () => [`updated ${kind} ${name}`]);
+    if (isPublic === true) session.terminal.tell(sharedHistoryNotice);
+  };
+
+export const clone =
+  (kind: Kind) =>
+  async (
+    session: ConfigSession,
+    name: string,
+    newName: string,
+    { description, production }: Settings,
+  ): Promise<void> => {
+    const target = objectOf(kind, newName);
+    const names =
+      target.kind === 'namespace' ? { name: target.namespace, app: target.app } : { name: newName };
+    const result = await session.center.lifecycle.clone(
+      objectOf(kind, name),
+      { ...names, description, isProduction: production },
+      (done, total) => {
+        if (done < total) session.terminal.tell(`copied ${done} of ${total}`);
+      },
+    );
+    const kept = result.skipped === 0 ? '' : `, ${result.skipped} already existed`;
+    session.show(result, () => [
+      `cloned ${kind} ${name} to ${newName}: ${counted(result.drafts, 'draft')}${kept}; nothing was released`,
+      ...result.warnings.map(
+        (warning) => `warning: ${refText(warning)} in ${warning.env} ${warningText(warning)}`,
+      ),
+    ]);
+  };
+
+function warningText({ kind, base }: CloneWarning): string {
+  switch (kind) {
+    case 'link-removed':
+      return `does not extend ${base}, which is private or deleted; add the values that it inherited`;
+    case 'encrypted':
+      return 'has encrypted values that only the source can decrypt; encrypt them again';
+    case 'not-copied':
+      return 'was not copied, because its release is unreadable or too large';
+  }
+}
+
+export const remove =
+  (kind: Kind) =>
+  async (session: ConfigSession, name: string): Promise<void> => {
+    const deleted = await session.center.lifecycle.delete(objectOf(kind, name));
+    session.show(deleted, () =>
+      deleted.state === 'purging'
+        ? [`${kind} ${name} is already being purged`]
+        : [
+            `deleted ${kind} ${name}; it will be purged after ${purgeText(deleted)} UTC`,
+            `to undo this, run: conclave config ${kind} restore ${/^[\w./%-]+$/.test(name) ? name : 'NAME'}`,
+          ],
+    );
+  };
+
+export const restore =
+  (kind: Kind) =>
+  async (session: ConfigSession, name: string): Promise<void> => {
+    const object = objectOf(kind, name);
+    await session.center.lifecycle.restore(object);
+    session.show({ object }, () => [`restored ${kind} ${name}`]);
+  };
+
+export const purge =
+  (kind: Kind) =>
+  async (session: ConfigSession, name: string): Promise<void> => {
+    const object = objectOf(kind, name);
+    await session.center.lifecycle.purge(object);
+    session.show({ object }, () => [`purged ${kind} ${name}; you can reuse the name`]);
+  };

@@ -1,0 +1,33 @@
+import { refText } from '@conclave/config-model';
+import { exitCodes } from '../../exit-codes.js';
+import { warnOfRelease } from '../reading/declared-command.js';
+import { preflightLines, withPreflight } from './preflight-flags.js';
+import { type ConfigSession } from '../base/session.js';
+import { isBlocked, withheldLines } from './withheld-changes.js';
+import { namespaceOf } from '../base/words.js';
+
+/** `conclave config check`: validates drafts on running instances without releasing. Returns the exit code. */
+export async function check(
+  session: ConfigSession,
+  refs: readonly string[],
+  { connect }: { readonly connect?: boolean },
+): Promise<number> {
+  const { center, env, terminal } = session;
+  const documents = refs.map((ref) => {
+    const { app, namespace } = namespaceOf(ref, env);
+    return { app, namespace };
+  });
+  const request = { env, documents, dryRun: true };
+  // A center that knows `preflight` also knows `skipUnchanged`.
+  const outcome = await withPreflight(terminal, { block: true, connect }, (field) =>
+    center.release({ ...request, ...(field.preflight && { ...field, skipUnchanged: true }) }),
+  );
+  const { preflight, skipped = [] } = outcome;
+  session.show(outcome, () => [
+    ...skipped.map((name) => `unchanged  ${refText(name)} in '${env}': nothing to check`),
+    ...withheldLines(outcome),
+    ...(preflight === undefined ? [] : preflightLines(preflight)),
+  ]);
+  warnOfRelease(session, outcome);
+  return isBlocked(outcome) ? exitCodes.blocked : exitCodes.done;
+}

@@ -1,0 +1,190 @@
+import {
+  CenterError,
+  hiddenApp,
+  type MergedPreflightGroup,
+  mergedPreflightGroups,
+  type NotCheckedReason,
+  type Preflight,
+  type PreflightGroup,
+  type PreflightOptions,
+  type PreflightResource,
+  type ReleaseOutcome,
+} from '@conclave/center-api';
+import { type Command } from 'commander';
+import { UsageError } from '../../exit-codes.js';
+import { type Terminal } from '../../terminal.js';
+import { visible } from '../../table.js';
+import { counted } from '../base/changes.js';
+import { startupReadText } from './outcome-text.js';
+
+export interface PreflightFlags {
+  readonly check?: boolean;
+  readonly overrideCheck?: string;
+  readonly acknowledge?: readonly string[];
+}
+
+export const enforcementWarning =
+  'warning: a blocked release now exits with 5; a pipeline that runs `conclave config rollback` after any failure ' +
+  'would undo the previous release; use `release --wait … --rollback-on-failure` instead';
+
+const reasons: Readonly<Record<NotCheckedReason, string>> = {
+  unsupported: "the SDK is older, or may not read its app's whole prefix",
+  'no-response': 'no instance responded in time',
+  'no-validators': 'no config class or validator reads these namespaces',
+  'not-shared': 'the app may not read these namespaces',
+  limit: 'too many apps read these namespaces',
+  failed: 'the check could not be written to the store',
+};
+
+const untried: Readonly<Record<NonNullable<PreflightResource['reason']>, string>> = {
+  'not-requested': 'a release with --check tries it, or `check --connect` where no approval is needed',
+  'not-permitted': 'a release with --check or --rollback-on-failure tries it, after any approval',
+  'other-app': "its values come from another app's namespace",
+  timeout: 'the attempt timed out',
+  'no-response': 'the instance did not respond in time',
+};
+
+export function preflightArguments(command: Command): Command {
+  return overrideArguments(
+    command.option('--check', 'exit with 5 and change nothing if a running instance rejects the values'),
+  );
+}
+
+export function overrideArguments(command: Command): Command {
+  return command
+    .option(
+      '--override-check <reason>',
+      'continue despite rejections or silence; the audit log records the reason',
+    )
+    .option(
+      '--acknowledge <app>',
+      `continue despite rejections by this other app, or by those that you cannot view with ${hiddenApp}; repeatable`,
+      (app, apps?: string[]) => [...(apps ?? []), app],
+    );
+}
+
+/** Undefined without flags, because older centers reject the field. @throws UsageError for an empty reason. */
+export function preflightOptions({
+  check,
+  overrideCheck,
+  acknowledge,
+}: PreflightFlags): PreflightOptions | undefined {
+  if (overrideCheck?.trim() === '')
+    throw new UsageError('--override-check needs a reason; nothing was changed');
+  if (check !== true && overrideCheck === undefined && acknowledge === undefined) return undefined;
+  return { block: check, override: overrideCheck, acknowledge };
+}
+
+/** Sends a request with the options, or without them to an older center. */
+export async function withPreflight(
+  terminal: Pick<Terminal, 'tell'>,
+  preflight: PreflightOptions | undefined,
+  send: (field: { readonly preflight?: PreflightOptions }) => Promise<ReleaseOutcome>,
+): Promise<ReleaseOutcome> {
+  if (preflight === undefined) return send({});
+  try {
+    return await send({ preflight });
+  } catch (error) {
+    if (!(error instanceof CenterError) || error.field !== 'preflight' || preflight.connect) throw error;
+    terminal.tell('preflight: not checked: the config center is older; upgrade it');
+    return send({});
+  }
+}
+
+export function preflightLines({ state, groups }: Preflight): readonly string[] {
+  if (groups.length === 0) return ['preflight: not checked: no running instance reads these namespaces'];
+  return [`preflight: ${state.replace('-', ' ')}`, ...mergedPreflightGroups(groups).flatMap(groupLines)];
+}
+
+/** These apps may read the namespaces directly, without an effective change. The reach counts hidden ones. */
+export function affectedAppLines(preflight: Preflight | undefined): readonly string[] {
+  const apps = new Set(
+    preflight?.groups.filter(({ isOtherApp, app }) => isOtherApp && app !== hiddenApp).map(({ app }) => app),
+  );
+  return [...apps].map((app) => `affects  ${app}: it uses these namespaces, so its values can change too`);
+}
+
+function groupLines({
+  app,
+  apps,
+  hiddenApps,
+  build,
+  instances,
+  state,
+  reason,
+  isRequired,
+  violations,
+  restartKeys,
+  startupKeys,
+  uncheckedKeys,
+  resources = [],
+}: MergedPreflightGroup): readonly string[] {
+  const blocking = state === 'rejected' || isRequired === true ? ` (${(apps ?? [app]).join(', ')})` : '';
+  const several =
+    hiddenApps === undefined
+      ? apps && counted(apps.length, 'app')
+      : `${counted(hiddenApps, 'app')} that you cannot view`;
+  const subject = several === undefined ? app : several + blocking;
+  const name = build === undefined ? subject : `${subject}, build ${build}`;
+  const isHidden = state === 'rejected' && !violations.some(({ isNew }) => isNew);
+  return [
+    `  ${state.replace('-', ' ')}  ${name}, ${instances === 0 ? 'declared types' : counted(instances, 'instance')}${reason ? `: ${reasons[reason]}` : ''}`,
+    ...(isRequired === true ? ['    preflight is enforced, so this needs an override'] : []),
+    ...violations.map(
+      ({ namespace, message, isNew }) =>
+        `    ${namespace === undefined ? '' : `${namespace}: `}${message}${isNew ? '' : ' (also in the current release)'}`,
+    ),
+    ...(isHidden
+      ? [`    only viewers of ${several === undefined ? app : 'these apps'} can see the message`]
+      : []),
+    ...resources.flatMap(resourceLines),
+    ...(restartKeys === undefined ? [] : [`    ${restartText(restartKeys)}`]),
+    ...(startupKeys === undefined ? [] : [`    warning: ${startupReadText(pathsText(startupKeys))}`]),
+    ...(uncheckedKeys === undefined
+      ? []
+      : [`    not validated: no config class or validator covers ${pathsText(uncheckedKeys)}`]),
+  ];
+}
+
+/** A rejection has a violation instead. */
+function resourceLines({ name, state, reason }: PreflightResource): readonly string[] {
+  if (state === 'passed') return [`    connected: ${visible(name)}`];
+  return reason === undefined ? [] : [`    not checked: ${visible(name)}: ${untried[reason]}`];
+}
+
+function pathsText(keys: readonly { readonly path: string }[]): string {
+  return visible([...new Set(keys.map(({ path }) => path))].join(', '));
+}
+
+function restartText(keys: NonNullable<PreflightGroup['restartKeys']>): string {
+  const paths = pathsText(keys);
+  return paths === ''
+    ? 'restart needed'
+    : `restart needed for ${paths}, where an instance started with another value`;
+}
+
+/** Prints the result to standard error. Without flags it prints only rejections, restarts, resources, silence, and what enforcement has not checked. */
+export function reportPreflight(
+  terminal: Pick<Terminal, 'tell'>,
+  { preflight }: Pick<ReleaseOutcome, 'preflight'>,
+  options: PreflightOptions | undefined,
+): void {
+  if (preflight === undefined) return;
+  const { state, isBlocked, isEnforced } = preflight;
+  const needsRestart = preflight.groups.some(
+    (group) => (group.restartKeys ?? group.startupKeys) !== undefined,
+  );
+  const isSilent = preflight.groups.some(({ reason }) => reason === 'no-response' || reason === 'failed');
+  const hasResources = preflight.groups.some(({ resources = [] }) => resources.length > 0);
+  const isNotable =
+    isBlocked ||
+    needsRestart ||
+    isSilent ||
+    hasResources ||
+    state === 'rejected' ||
+    (isEnforced === true && state !== 'passed');
+  if (options === undefined && !isNotable) return;
+  for (const line of preflightLines(preflight)) terminal.tell(line);
+  if (options === undefined && !isBlocked && state === 'rejected')
+    terminal.tell('warning: these instances keep their previous values; add --check to stop such a release');
+}

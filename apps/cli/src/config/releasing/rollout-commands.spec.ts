@@ -1,0 +1,67 @@
+import { type FrozenDraft, type Rollout } from '@conclave/center-api';
+import { expect, it } from 'vitest';
+import { controlRollout, rolloutStatus } from './rollout-commands.js';
+import { type ConfigSession } from '../base/session.js';
+
+const returning: FrozenDraft = { format: 'yaml', content: 'max: 5\nmode: fast\n' };
+const stuck: FrozenDraft = { ...returning, problem: 'the draft is invalid; correct it' };
+
+function aborted(frozen?: FrozenDraft): Rollout {
+  return {
+    ...{ id: 'r1', env: 'prod', state: 'aborted', comment: '', startedAt: 0, endedAt: 1 },
+    ...{ step: 0, bakedMs: 0, selected: 0, healthy: 0, canaries: [] },
+    by: { kind: 'person', name: 'Ann', verified: false },
+    plan: { steps: ['1'], bakeMs: 0, deadlineMs: 0, labels: {}, manual: false },
+    documents: [{ app: 'shop', namespace: 'billing', release: '2', paths: [], ...(frozen && { frozen }) }],
+  };
+}
+
+/** The last response is repeated. Time passes only while the command waits. */
+async function run(command: (session: ConfigSession) => Promise<unknown>, ...responses: Rollout[]) {
+  let now = 0;
+  let text = '';
+  const get = () => Promise.resolve(responses.length > 1 ? responses.shift() : responses[0]);
+  const code = await command({
+    env: 'prod',
+    center: { rollouts: { get, abort: get } },
+    terminal: { now: () => now, wait: (ms: number) => Promise.resolve((now += ms)), tell: () => undefined },
+    show: (_: unknown, lines: () => string[]) => (text = lines().join('\n')),
+  } as unknown as ConfigSession);
+  return { code, text, now };
+}
+
+const follow = (session: ConfigSession) => rolloutStatus(session, 'r1', { wait: true });
+
+it('waits until the changes of an aborted rollout are in the draft', async () => {
+  const { code, text, now } = await run(follow, aborted(returning), aborted(returning), aborted());
+  expect([code, now]).toEqual([5, 1_000]);
+  expect(text).toContain('in the draft again');
+});
+
+it.each([
+  ['have a problem', stuck, 500, 'cannot return'],
+  ['take too long', returning, 10_000, 'have not returned'],
+])('stops waiting when the changes %s', async (_, frozen, time, state) => {
+  const { code, text, now } = await run(follow, aborted(returning), aborted(frozen));
+  expect([code, now]).toEqual([5, time]);
+  expect(text).toContain(state);
+  expect(text).not.toContain('in the draft again');
+});
+
+it.each([
+  ['status', (session: ConfigSession) => rolloutStatus(session, 'r1', {})],
+  ['abort', (session: ConfigSession) => controlRollout('abort')(session, 'r1')],
+])('%s prints the problem and the frozen content', async (_, command) => {
+  const { text } = await run(command, aborted(stuck));
+  expect(text).toMatch(/the draft is invalid; correct it\n.*\n {4}max: 5\n {4}mode: fast\n/);
+  expect(text).not.toContain('in the draft again');
+});
+
+it.each([
+  [['max'], /the draft no longer has these changes: [^\n]*$/],
+  [['max', 'mode'], /in the draft again, except: max \(shop\/billing\)\nreleases leave them out/],
+])('says which of the changes %j the draft has lost', async (paths, expected) => {
+  const documents = [{ ...aborted().documents[0]!, paths, notInDraft: ['max'] }];
+  const { text } = await run(follow, { ...aborted(), documents });
+  expect(text).toMatch(expected);
+});

@@ -1,0 +1,255 @@
+import {
+  CenterError,
+  completePlan,
+  type CreateRelease,
+  parseLabels,
+  type PromoteRollout,
+  type Rollout,
+  type RolloutPlan,
+} from '@conclave/center-api';
+import { type NamespaceRef, refText } from '@conclave/config-model';
+import { exitCodes, UsageError } from '../../exit-codes.js';
+import { warnOfRelease, warnOfSet } from '../reading/declared-command.js';
+import { changeLines, effectiveLines } from '../base/changes.js';
+import { warnOfDependentRequests } from '../base/open-requests.js';
+import { type PreflightFlags, preflightOptions, reportPreflight } from './preflight-flags.js';
+import { awaitRotations, pollIntervalMs, rotationsOf } from './release-progress.js';
+import { nextLines, previewLines, stateLine, statusLines, summaryLine } from './rollout-lines.js';
+import { rotationLines } from './rotation-lines.js';
+import { type ConfigSession } from '../base/session.js';
+import { namespaceOf, timeOf } from '../base/words.js';
+
+interface WaitOptions {
+  readonly wait?: string | true;
+  readonly timeout?: string;
+}
+
+export interface RolloutOptions extends WaitOptions {
+  readonly rollout?: string;
+  readonly gray?: string;
+  readonly label?: readonly string[];
+  readonly bake?: string;
+  readonly stepDeadline?: string;
+}
+
+/** Without any response for this long, `--wait` gives up. The rollout continues. */
+const silenceMaxMs = 5 * 60_000;
+
+/** A center returns the content of an aborted rollout to the draft within moments. */
+const restoreWaitMs = 10_000;
+
+function durationOf(flag: string, text: string | undefined): number | undefined {
+  return text === undefined ? undefined : timeOf(text, flag);
+}
+
+/** The plan that the flags of `release` describe; undefined for an ordinary release. @throws UsageError, CenterError */
+export function planOf({
+  rollout,
+  gray,
+  label,
+  bake,
+  stepDeadline,
+  wait,
+}: RolloutOptions): RolloutPlan | undefined {
+  const steps = rollout ?? gray;
+  if (steps === undefined) {
+    if ((label ?? bake ?? stepDeadline) === undefined) return undefined;
+    throw new UsageError(
+      '--label, --bake and --step-deadline require --rollout or --gray; nothing was released',
+    );
+  }
+  if (typeof wait === 'string')
+    throw new UsageError(
+      '--wait takes no percentage in a rollout, whose steps say whom to wait for; nothing was released',
+    );
+  return completePlan({
+    steps: steps.split(','),
+    bakeMs: durationOf('--bake', bake),
+    deadlineMs: durationOf('--step-deadline', stepDeadline),
+    labels: parseLabels(label ?? []),
+    manual: gray !== undefined,
+  });
+}
+
+/** `conclave config release --rollout` and `--gray`. Returns the exit code. */
+export async function startRollout(
+  session: ConfigSession,
+  { dryRun, ...request }: CreateRelease,
+  plan: RolloutPlan,
+  options: WaitOptions & PreflightFlags,
+): Promise<number> {
+  const { center, env } = session;
+  const timeoutMs = durationOf('--timeout', options.timeout);
+  const release = { ...request, preflight: preflightOptions({ ...options, check: true }) };
+  const acknowledged = options.acknowledge && { preflight: { acknowledge: options.acknowledge } };
+  const preview = await center.rollouts.preview({ env, documents: release.documents, plan, ...acknowledged });
+  if (dryRun === true) {
+    const check = { ...release, dryRun, skipUnchanged: true };
+    const first = await center.release(check);
+    // A rollout takes whole drafts. Older centers withhold nothing, and reject the option.
+    const outcome =
+      first.withheld === undefined ? first : await center.release({ ...check, includeAborted: true });
+    const changes = [
+      ...outcome.documents.flatMap((each) => [
+        `would roll out  ${refText(each)} in '${env}'`,
+        ...changeLines(each.changes),
+      ]),
+      ...effectiveLines(outcome),
+    ];
+    session.show({ ...outcome, preview }, () => [...changes, ...previewLines(preview)]);
+    warnOfRelease(session, outcome);
+    reportPreflight(session.terminal, outcome, release.preflight);
+    return outcome.preflight?.isBlocked === true ? exitCodes.blocked : exitCodes.done;
+  }
+  const changes = await draftLines(session, release.documents);
+  let rollout: Rollout;
+  try {
+    rollout = await center.rollouts.start({ ...release, plan });
+  } catch (error) {
+    // A pipeline that runs twice succeeds twice, as with an ordinary release.
+    if (!(error instanceof CenterError) || error.reason !== 'nothing-to-release') throw error;
+    session.show({ env, documents: [] }, () => [error.message]);
+    return exitCodes.done;
+  }
+  session.showLines([
+    `started rollout ${rollout.id} of ${rollout.documents.map(refText).join(', ')} in '${env}'`,
+    ...changes,
+    ...effectiveLines(rollout),
+    ...previewLines(preview),
+  ]);
+  reportPreflight(session.terminal, rollout, release.preflight);
+  if (options.wait !== undefined) return follow(session, rollout, timeoutMs);
+  session.show(rollout, () => nextLines(rollout));
+  return exitCodes.done;
+}
+
+export async function listRollouts(session: ConfigSession): Promise<void> {
+  const rollouts = await session.center.rollouts.list(session.env);
+  session.show(rollouts, () =>
+    rollouts.length === 0 ? [`no rollouts in '${session.env}'`] : rollouts.map(summaryLine),
+  );
+}
+
+export async function rolloutStatus(
+  session: ConfigSession,
+  name: string,
+  options: WaitOptions,
+): Promise<number> {
+  const timeoutMs = durationOf('--timeout', options.timeout);
+  const rollout = await find(session, name);
+  if (options.wait !== undefined) return follow(session, rollout, timeoutMs);
+  session.show(rollout, () => statusLines(rollout));
+  return exitCodes.done;
+}
+
+export function controlRollout(action: 'pause' | 'resume' | 'abort') {
+  return async (session: ConfigSession, name: string): Promise<void> => {
+    const rollout = await session.center.rollouts[action](await find(session, name));
+    session.show(rollout, () => [summaryLine(rollout), ...nextLines(rollout)]);
+  };
+}
+
+export async function promoteRollout(
+  session: ConfigSession,
+  name: string,
+  { allowMissingKeys, ...flags }: PreflightFlags & Pick<PromoteRollout, 'allowMissingKeys'>,
+): Promise<void> {
+  const overrides = { preflight: preflightOptions(flags), allowMissingKeys };
+  const found = await find(session, name);
+  await warnOfDependentRequests(session, found.documents);
+  const rollout = await session.center.rollouts.promote(found, overrides);
+  session.show(rollout, () => [summaryLine(rollout), ...nextLines(rollout)]);
+}
+
+/** The changes that a rollout is about to take from the drafts. It also warns of unknown keys. */
+async function draftLines(session: ConfigSession, refs: readonly NamespaceRef[]): Promise<readonly string[]> {
+  const lines: string[] = [];
+  for (const { app, namespace } of refs) {
+    const name = { env: session.env, app, namespace };
+    const changes = (await session.center.namespace(name)).draft?.changes ?? [];
+    const values = changes.flatMap(({ path, after }) =>
+      after === undefined ? [] : [[path, after] as const],
+    );
+    await warnOfSet(session, name, Object.fromEntries(values));
+    lines.push(...changeLines(changes));
+  }
+  return lines;
+}
+
+/** Names the rollouts that a release or rollback of these namespaces aborts. An older center has no such route. */
+export async function warnOfRollouts(
+  { center, env, terminal }: ConfigSession,
+  refs: readonly NamespaceRef[],
+): Promise<void> {
+  const rollouts = await center.rollouts.list(env).catch((error: unknown) => {
+    if (!(error instanceof CenterError)) throw error;
+  });
+  const names = new Set(refs.map(refText));
+  for (const { id, state, documents } of rollouts ?? []) {
+    const affected = documents.map(refText).filter((name) => names.has(name));
+    if (affected.length === 0 || state === 'promoted' || state === 'aborted') continue;
+    terminal.tell(
+      `warning: rollout ${id} of ${affected.join(', ')} is in progress; a new release or rollback aborts it and returns its changes to the draft, except at the paths that it changes itself`,
+    );
+  }
+}
+
+/** @param name an id, or `app/namespace` for the newest rollout of that namespace. */
+async function find({ center, env }: ConfigSession, name: string): Promise<Rollout> {
+  if (!name.includes('/')) return center.rollouts.get({ env, id: name });
+  const wanted = refText(namespaceOf(name, env));
+  const found = (await center.rollouts.list(env)).find(({ documents }) =>
+    documents.map(refText).includes(wanted),
+  );
+  if (found !== undefined) return center.rollouts.get(found);
+  throw new UsageError(
+    `${wanted} has no recent rollout in '${env}'; to list rollouts, run: conclave config rollout list`,
+  );
+}
+
+/** Prints the progress until the rollout ends, or a gray release has baked. Returns the exit code. */
+async function follow(session: ConfigSession, first: Rollout, timeoutMs = Infinity): Promise<number> {
+  const { center, terminal } = session;
+  const deadline = terminal.now() + timeoutMs;
+  const checked = first.preflight === undefined ? {} : { preflight: first.preflight };
+  let rollout = first;
+  let respondedAt = terminal.now();
+  let line = stateLine(rollout);
+  for (let printed = ''; rollout.state === 'running' || rollout.state === 'paused';) {
+    if (terminal.now() >= Math.min(deadline, respondedAt + silenceMaxMs)) break;
+    if (line !== printed) terminal.tell((printed = line));
+    await terminal.wait(pollIntervalMs);
+    try {
+      rollout = await center.rollouts.get(rollout);
+      respondedAt = terminal.now();
+      line = stateLine(rollout);
+    } catch (error) {
+      if (!(error instanceof CenterError) || error.code !== 'unavailable') throw error;
+      line = 'waiting for the config center';
+    }
+  }
+  rollout = await afterRestore(session, rollout);
+  const isOpen = rollout.state === 'running' || rollout.state === 'paused';
+  const note = isOpen ? ['stopped waiting; the rollout has not ended'] : [];
+  const progress = rollout.state === 'promoted' ? await awaitRotations(session, rollout) : [];
+  const rotations = rotationsOf(rollout, progress).flatMap(rotationLines);
+  const result = { ...rollout, ...checked, ...(progress.length > 0 && { progress }) };
+  session.show(result, () => [stateLine(rollout), ...note, ...rotations, ...nextLines(rollout)]);
+  // An open rollout can still be promoted, and `blocked` promises that nothing was released.
+  if (isOpen) return exitCodes.failed;
+  return rollout.state === 'aborted' ? exitCodes.blocked : exitCodes.done;
+}
+
+/** Waits briefly until each document of an aborted rollout is back in the draft, or has a problem. */
+async function afterRestore({ center, terminal }: ConfigSession, first: Rollout): Promise<Rollout> {
+  const deadline = terminal.now() + restoreWaitMs;
+  let rollout = first;
+  const isReturning = (): boolean =>
+    rollout.documents.some(({ frozen }) => frozen !== undefined && frozen.problem === undefined);
+  while (isReturning() && terminal.now() < deadline) {
+    await terminal.wait(pollIntervalMs);
+    // The abort is final, so a failed read must not replace its exit code.
+    rollout = await center.rollouts.get(rollout).catch(() => rollout);
+  }
+  return rollout;
+}

@@ -1,0 +1,47 @@
+import { type Progress, type Rotation, type RotationUse, sameRotations } from '@conclave/center-api';
+import { visible } from '../../table.js';
+import { counted } from '../base/changes.js';
+
+const listedMax = 10;
+
+const uses: Readonly<Record<RotationUse, string>> = {
+  open: 'it has not switched yet, or is draining an old resource',
+  missing: 'it stopped reporting; check that its process has ended',
+  'older-sdk': 'its SDK does not report resources; restart it',
+  'restart-needed': 'it keeps the previous value until you restart it',
+  overridden: 'it has a local value, which may be the previous one',
+  'no-resource': 'it reads the value without a resource; restart it, unless it keeps no connection',
+  interrupted: 'it cut off operations after its drain time; check the server for statements that still run',
+  unclosed: 'closing a resource has failed; restart it',
+};
+
+/** The rotations that this release, or a later one, has caused. Release 0 means the current one. */
+export function rotationsSince(
+  { rotations = [], release: current }: Progress,
+  awaited: string,
+): readonly Rotation[] {
+  return rotations.filter(({ release }) => BigInt(release) >= BigInt(awaited === '0' ? current : awaited));
+}
+
+export function rotationLines(rotations: readonly Rotation[]): readonly string[] {
+  return sameRotations(rotations).flatMap(({ paths, rotation }) => {
+    const listed = rotation.instances.slice(0, listedMax).map(({ app, instance, state }) => {
+      const use = Object.hasOwn(uses, state) ? uses[state] : state;
+      return `    ${instance}${app === undefined ? '' : ` (${app})`}: ${use}`;
+    });
+    const unlisted = rotation.open + rotation.unconfirmed - listed.length;
+    const more =
+      unlisted > 0
+        ? [`    ${counted(unlisted, 'instance')} not listed, or of apps that you cannot view`]
+        : [];
+    return [`  ${summaryOf(visible(paths.join(', ')), rotation)}`, ...listed, ...more];
+  });
+}
+
+function summaryOf(paths: string, { closed, open, unconfirmed, isSecret, release }: Rotation): string {
+  const value = `the value of ${paths} that release ${release} replaced`;
+  if (open > 0) return `still in use: ${counted(open, 'instance')} may use ${value}; do not revoke it yet`;
+  if (unconfirmed > 0)
+    return `not confirmed: ${counted(unconfirmed, 'instance')} may use ${value}; check before you revoke it`;
+  return `closed: on ${counted(closed, 'instance')}, no resource uses ${value}${isSecret ? '; you can revoke it' : ''}`;
+}
