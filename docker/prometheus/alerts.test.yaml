@@ -117,6 +117,18 @@ tests:
         exp_samples:
           - { labels: '{alertname="ConclaveMemberOutOfService", job="conclave", instance="a"}', value: 1 }
 
+  - name: a clock that is behind, a correct one, and one that was corrected
+    interval: 1m
+    input_series:
+      - { series: 'conclave_server_clock_offset_seconds{job="conclave", instance="a"}', values: -90x6 }
+      - { series: 'conclave_server_clock_offset_seconds{job="conclave", instance="b"}', values: 0.2x6 }
+      - { series: 'conclave_server_clock_offset_seconds{job="conclave", instance="c"}', values: 90x3 0x3 }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 6m
+        exp_samples:
+          - { labels: '{alertname="ConclaveClockSkew", job="conclave", instance="a"}', value: 1 }
+
   - name: backups that are disabled, never succeeded, stopped, or fail on one member only
     interval: 1m
     input_series:

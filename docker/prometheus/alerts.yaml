@@ -17,6 +17,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} is out of service ({{ $labels.cause }}). Check its disk and peer network before another member fails.'
+      - alert: ConclaveClockSkew
+        expr: abs(conclave_server_clock_offset_seconds{job=~".*conclave.*"}) > 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The clock of {{ $labels.instance }} differs from the other members by {{ $value | humanizeDuration }}. Synchronize it with NTP.'
       - alert: ConclaveQuorumLost
         expr: sum by (job) (up{job=~".*conclave.*", standalone!="center"}) <= count by (job) (up{job=~".*conclave.*", standalone!="center"}) / 2
         for: 1m

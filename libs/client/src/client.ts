@@ -19,6 +19,7 @@ import { CountedHold, heldUntil, heldWhileSubscribed } from './base/process-hold
 import { type Clock, nodeRuntime, type Runtime } from './base/runtime.js';
 import { Stop } from './base/stop.js';
 import { StoreOutage } from './base/store-outage.js';
+import { attachStoreTime, StoreTime } from './base/store-time.js';
 import { type TelemetryOptions } from './base/telemetry-options.js';
 import { telemetryOf } from './base/telemetry.js';
 import { type TransportFactory } from './base/transport.js';
@@ -221,7 +222,10 @@ export class StoreClient implements ConclaveClient {
   private readonly phase = new ApplicationPhase();
   /** Aborts at the end of `close`, whereas `closing` aborts at its beginning. */
   private readonly disconnected = new Stop();
-  private readonly context: ConcurrencyContext & { readonly phase: ApplicationPhase };
+  private readonly context: ConcurrencyContext & {
+    readonly phase: ApplicationPhase;
+    readonly time: StoreTime;
+  };
   /** `config`, with the members that only the client calls. */
   private readonly configs: ClientConfigs;
   /**
@@ -272,6 +276,7 @@ export class StoreClient implements ConclaveClient {
     });
     this.context = this.concurrencyContext(access, backoff, scopes);
     attachLog(this, this.context.log);
+    attachStoreTime(this, this.context.time);
     this.locks = new Locks(this.context);
     this.elections = new Elections({ ...this.context, acquiring: this.campaigning });
     attachSteps(this, {
@@ -320,6 +325,7 @@ export class StoreClient implements ConclaveClient {
       closing: this.closing.signal,
       acquiring: this.acquiring,
       phase: this.phase,
+      time: new StoreTime(clock, this.network.time),
       open: new ChurnSet(),
     };
   }

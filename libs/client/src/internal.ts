@@ -14,3 +14,4 @@ export { InstanceChannel, instanceVariable, type SharedInstance } from './proces
 export { planOf as processPlanOf, type ProcessPlan, variablesToSet } from './process/process-plan.js';
 export { thisProcess } from './process/this-process.js';
 export { fromUrl } from './remote/remote-network.js';
+export { storeTimeOf } from './base/store-time.js';

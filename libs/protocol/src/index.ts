@@ -24,3 +24,4 @@ export * from './watch-response.js';
 export { MalformedMessageError } from './wire-reader.js';
 export { hasRandomPassword, withRandomPassword } from './random-password.js';
 export { addressNumber } from './address-number.js';
+export * from './cluster-time.js';

@@ -1,14 +1,17 @@
 import { type IncomingMessage, type Server } from 'node:http';
 import { setFlagsFromString } from 'node:v8';
 import { type JobStatus } from '@conclave/center-api';
-import { type ConclaveClient, nodeRuntime } from '@conclave/client';
+import { type ConclaveClient } from '@conclave/client';
 import { type NestFastifyApplication } from '@nestjs/platform-fastify';
+import { firstValueFrom, race } from 'rxjs';
 import { Jobs } from '../platform/jobs/jobs.js';
 import { clientAddressHeader } from '../platform/member/client-address.js';
 import { noMember } from '../platform/member/member-calls.js';
 import { type CenterOptions } from '../platform/runtime/center-options.js';
+import { membersClock } from '../platform/runtime/members-clock.js';
 import { systemRandom } from '../platform/runtime/random.js';
-import { type CenterClock, type Member } from '../platform/runtime/runtime.js';
+import { type Member } from '../platform/runtime/runtime.js';
+import { after } from '../platform/runtime/timing.js';
 import { createCenterApplication } from './center-application.js';
 import { serveConsole } from './console-files.js';
 import { CenterMetrics } from './metrics/center-metrics.js';
@@ -34,17 +37,23 @@ export interface RunningCenter {
 
 /** A whole fleet of long polls can connect at once, and a Unix socket with a full backlog rejects the rest. */
 const backlog = 10_000;
-
-const clock: CenterClock = {
-  wall: () => Date.now(),
-  setTimer: (ms, callback) => nodeRuntime.clock.setTimer(ms, callback),
-};
+const clockWaitMs = 1_000;
 
 /** Runs a config center. @throws the system's error when it cannot listen at the address. */
 export async function serveCenter(serving: CenterServing): Promise<RunningCenter> {
   // Parsing documents makes much garbage, and by default the heap grows to four times its live size before a collection.
   setFlagsFromString('--heap-growing-percent=30');
   const { client, listen, onDefect, member, ...options } = serving;
+  const clock = membersClock(client);
+  // The center must also start, and accept logins, while the store has no quorum.
+  const checkClock = (): Promise<unknown> =>
+    firstValueFrom(
+      race(
+        clock.confirm().catch(() => undefined),
+        after(clock, clockWaitMs),
+      ),
+    );
+  await checkClock();
   const runtime = {
     client,
     clock,
@@ -53,6 +62,13 @@ export async function serveCenter(serving: CenterServing): Promise<RunningCenter
     member: member ?? noMember,
   };
   const { app } = await createCenterApplication(runtime, options);
+  app
+    .getHttpAdapter()
+    .getInstance()
+    .addHook('onRequest', (request, _reply, done) => {
+      if (request.method === 'GET') done();
+      else void checkClock().then(() => done());
+    });
   await serveConsole(app.getHttpAdapter().getInstance(), options.version);
   if (member?.remote !== undefined) setClientAddresses(app.getHttpServer());
   const metrics = serveMetrics(app);

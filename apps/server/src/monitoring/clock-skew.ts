@@ -8,6 +8,8 @@ const warningIntervalMs = 600_000;
 /** Compares the other members' wall clocks with this member's. */
 export class ClockSkew {
   private readonly offsets = new Map<string, number>();
+  /** Each member's time at the zero of the monotonic clock, so that a jump of this wall clock moves none. */
+  private readonly origins = new Map<string, number | 'unsupported'>();
   private readonly log: ThrottledLog;
 
   /** @param requestTime Resolves with undefined if the member's release does not report its time. */
@@ -24,15 +26,23 @@ export class ClockSkew {
     return this.offsets.get(member);
   }
 
+  /** The member's time now. It outlasts the member's outage, so that two remaining clocks have a tiebreaker. */
+  timeOf(member: string): number | 'unsupported' | undefined {
+    const origin = this.origins.get(member);
+    return typeof origin === 'number' ? origin + this.clock.now() : origin;
+  }
+
   async measure(member: string): Promise<void> {
     const sentAt = this.clock.now();
-    const time = await this.requestTime(member).catch(() => undefined);
+    const time = await this.requestTime(member).catch(() => null);
+    if (time === undefined) this.origins.set(member, 'unsupported');
     if (typeof time !== 'number') {
       this.offsets.delete(member);
       return;
     }
     // The member read its clock at some point of the round trip. A slow response must not look like skew.
     const uncertainty = (this.clock.now() - sentAt) / 2;
+    if (uncertainty <= clockSkewMaxMs) this.origins.set(member, time - sentAt - uncertainty);
     const offset = Math.round(time - (this.clock.wall() - uncertainty));
     if (Math.abs(Math.abs(offset) - clockSkewMaxMs) < uncertainty) return;
     this.offsets.set(member, offset);

@@ -22,6 +22,7 @@ import { type Logger } from '../engine/platform/logger.js';
 import { type MetricRegistry } from '../metrics/registry.js';
 import { CertificateWarnings } from './certificate-warnings.js';
 import { ClockSkew } from './clock-skew.js';
+import { MedianClock } from './median-clock.js';
 import { databaseBytes, MetricsHistory, sampleIntervalMs } from './metrics-history.js';
 
 /** Leaves time for a backup to finish, which matters with short intervals. */
@@ -59,6 +60,7 @@ export interface MemberMonitorOptions {
  */
 export class MemberMonitor implements ClusterSource {
   readonly history: MetricsHistory;
+  readonly time: MedianClock;
   /** Returns the jobs of this member's config center, or undefined while none runs. */
   centerJobs: () => readonly JobStatus[] | undefined = () => undefined;
   /** Returns the fingerprints in this member's keyring. Unset if it has no config center. */
@@ -77,15 +79,34 @@ export class MemberMonitor implements ClusterSource {
     this.startedAt = options.clock.wall();
     this.certificates = new CertificateWarnings(options.registry, options.clock, options.logger);
     this.skew = new ClockSkew(options.clock, options.logger, async (id) => {
-      const response = await options.requestReport(BigInt(`0x${id}`), onlyTime, memberTimeoutMs);
+      const response = await options
+        .requestReport(BigInt(`0x${id}`), onlyTime, memberTimeoutMs)
+        .catch((error: unknown) => {
+          if (error instanceof GrpcError && error.code === GrpcStatus.Unimplemented) return encode({});
+          throw error;
+        });
       return (JSON.parse(new TextDecoder().decode(response)) as { time?: unknown }).time;
     });
+    this.time = new MedianClock({
+      clock: options.clock,
+      skew: this.skew,
+      ownId: options.state.memberId.toString(16),
+      voters: async () =>
+        (await options.members()).flatMap(({ ID, isLearner }) => (isLearner ? [] : ID.toString(16))),
+    });
+    options.registry.collected(
+      'gauge',
+      'conclave_server_clock_offset_seconds',
+      "How far this member's clock is ahead of the members' median time.",
+      () => [{ labels: {}, value: this.time.offsetMs() / 1_000 }],
+    );
   }
 
   /** Takes a sample now, and at every interval until {@link stop}. */
   start(): void {
     this.history.sample();
     this.trackPeers();
+    void this.time.updateVoters();
     this.certificates.check();
     this.timer = this.options.clock.after(sampleIntervalMs, () => this.start());
   }
@@ -96,6 +117,7 @@ export class MemberMonitor implements ClusterSource {
 
   /** @param server The server on the config center's private socket. These methods check no permissions. */
   serve(server: GrpcServer): void {
+    this.time.serve(server);
     const paths = {
       ...clusterSourcePaths,
       rejectedLogins: loginRejectionsPath,

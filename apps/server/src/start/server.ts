@@ -221,6 +221,7 @@ class RunningServer implements Server {
     this.ownGrpc = new GrpcServer(grpcOptions);
     bindMethods(this.ownGrpc, engine.methods, true);
     monitor.serve(this.ownGrpc);
+    monitor.time.serve(this.grpc);
     monitor.connections = () => this.grpc.stats.connectionsOpen;
     this.stopMeasuring = this.registerMetrics();
     this.backups = startScheduledBackups(options, engine, platform, () => memberNames(engine));

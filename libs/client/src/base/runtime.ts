@@ -102,3 +102,9 @@ export function nextTurn(): Promise<void> {
 export function dateAt(epochMs: number): Date {
   return new Date(epochMs);
 }
+
+/** True while Jest, Vitest, Sinon or node:test has replaced the date. */
+export function isDateMocked(): boolean {
+  const marks = ['clock', 'isFake', 'isMock', 'mock', 'isSinonProxy'];
+  return Date.name === 'MockDate' || marks.some((mark) => mark in Date || mark in Date.now);
+}

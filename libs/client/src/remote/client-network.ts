@@ -1,3 +1,4 @@
+import { type ClusterTime } from '@conclave/protocol';
 import { type Observable } from 'rxjs';
 import { type ConnectionState } from '../base/connection-state.js';
 import { type ClusterApi } from './cluster/cluster.js';
@@ -9,6 +10,8 @@ export interface ClientNetwork {
   readonly cluster?: ClusterApi;
   /** The user that the client logs in as; absent for tokens and certificates. */
   readonly username?: string | undefined;
+  /** Requests the members' time; absent when the client must not use it. */
+  readonly time?: (() => Promise<ClusterTime>) | undefined;
   ready(signal: AbortSignal | undefined): Promise<void>;
   close(): void;
 }

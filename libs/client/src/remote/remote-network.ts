@@ -12,6 +12,7 @@ import { type Credentials, credentialsOf } from './auth/credentials.js';
 import { Tokens } from './auth/tokens.js';
 import { clientName, type ReadsConfiguration } from './client-name.js';
 import { type ClientNetwork } from './client-network.js';
+import { requestClusterTime } from './cluster/cluster-time.js';
 import { RemoteCluster } from './cluster/cluster.js';
 import { Discovery } from './cluster/discovery.js';
 import { Caller } from './connection/caller.js';
@@ -140,6 +141,8 @@ export function remoteNetwork(
   const network: ClientNetwork = {
     connection$: connection.state$,
     cluster,
+    // Only a client with the system clock has holds. A simulated clock differs from the members' on purpose.
+    time: background ? () => requestClusterTime(caller) : undefined,
     username: credentials !== undefined && 'username' in credentials ? credentials.username : undefined,
     ready: async (signal) => {
       await abortable(connection.acquire(), signal);

@@ -2,6 +2,7 @@ import { type ChurnSet } from '../base/churn-map.js';
 import { type Backoff } from '../base/backoff.js';
 import { type Host } from '../base/host.js';
 import { type Clock, type Runtime } from '../base/runtime.js';
+import { type StoreTime } from '../base/store-time.js';
 import { type CoordinationLog } from '../concurrency/claims/coordination-log.js';
 import { type Scopes } from '../concurrency/claims/scopes.js';
 import { type Kv } from '../kv/kv.js';
@@ -20,6 +21,7 @@ export interface ServiceContext {
   readonly scopes: Scopes;
   readonly log: CoordinationLog;
   readonly clock: Clock;
+  readonly time: StoreTime;
   readonly random: Runtime['random'];
   readonly host: Host;
   readonly newBackoff: () => Backoff;

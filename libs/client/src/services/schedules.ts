@@ -9,6 +9,7 @@ import { type Lease } from '../lease/lease.js';
 import { leaseTimes } from '../lease/leases.js';
 import { type ServiceContext } from './context.js';
 import { ClaimLeases } from './jobs/claim-leases.js';
+import { untilMembersReach } from './jobs/fast-clock.js';
 import { type JobAccess, type JobConfiguration } from './jobs/job-context.js';
 import { JobLedger, type LedgerOptions } from './jobs/job-ledger.js';
 import { type JobRun } from './jobs/job-runner.js';
@@ -54,7 +55,10 @@ export class Schedules {
     const open: JobSupport['open'] = (name, scoping, options, clock = context.clock) => {
       const location = context.scopes.locate('schedules', name, scoping);
       if (options.kind === 'once') context.scopes.warnIfShared(location);
-      return new JobLedger({ context: { ...context, clock }, access, lease, claimLeases, location }, options);
+      return new JobLedger(
+        { context: { ...context, clock: context.time.delayed(clock) }, access, lease, claimLeases, location },
+        options,
+      );
     };
     supports.set(this, (this.support = { configuration: access.configuration, open }));
   }
@@ -73,7 +77,8 @@ export class Schedules {
     const times = jobTimes(options);
     context.log.declare('schedules', name, scoping);
     return new TimedJob({
-      ...{ ...times, context, name, work },
+      ...{ ...times, name, work },
+      context: { ...context, clock: context.time.delayed(context.clock) },
       source: sourceOf(name, options, support.configuration),
       markRunning: waitForCompletion ? (ttl) => this.markRunning(name, { ...scoping, ttl }) : undefined,
       open: (own) => support.open(name, scoping, own),
@@ -83,13 +88,13 @@ export class Schedules {
   /**
    * Claims one run. Returns true for exactly one caller per name and due time, as long as the claim is
    * remembered. Unlike {@link job}, it leaves no record. It fails closed: when the store does not answer it rejects, and possibly no instance runs the
-   * job.
+   * job. If this instance's clock is more than a minute ahead, it waits until the store's time reaches `dueAt`.
    *
    * @throws InvalidArgumentError for an empty name or an invalid date; any ConclaveError of the store
    * (rejects).
    */
   async claim(name: string, dueAt: Date, options: OnceOptions = {}): Promise<boolean> {
-    const { scopes, log } = this.context;
+    const { scopes, log, time, host } = this.context;
     const location = scopes.locate('schedules', name, options);
     if (Number.isNaN(dueAt.getTime()))
       throw new InvalidArgumentError(`schedule '${name}': dueAt is not a valid date`);
@@ -97,6 +102,8 @@ export class Schedules {
     leaseTimes({ ttl });
     scopes.warnIfShared(location);
     log.declare('schedules', name, options);
+    if (time.isUnconfirmed || time.aheadMs() > 0)
+      await heldUntil(host, () => untilMembersReach(this.context, name, dueAt.getTime()));
     return explained(this.claimAt(location, dueAt.toISOString(), ttl), scopes, location);
   }
 

@@ -21,7 +21,7 @@ import { storedMessages } from './stored-messages.js';
 import { TopicReader } from './topic-reader.js';
 
 export interface PublishOptions extends ScopeOptions {
-  /** How long the message is kept, by the clock of the publisher; default 1 hour. */
+  /** How long the message is kept, by the store's time; default 1 hour. */
   readonly keep?: Duration;
 }
 
@@ -41,13 +41,14 @@ const tidyEveryMs = 60_000;
 /**
  * Delivers small messages to all subscribers. It is no work queue: every subscriber gets every message. Each
  * message is a key of its own. Publishers remove expired messages, and record in the same transaction up to
- * which revision they did. So a subscriber that missed some is told. When nobody publishes any more, the last
- * messages stay.
+ * which revision they did. So a subscriber that missed some is told. In app scopes, the config center
+ * also removes those of quiet topics.
  */
 export class Topics {
   private published = 0;
   /** The last time that this client removed expired messages, by topic, on the monotonic clock. */
   private readonly tidiedAt = new Map<string, number>();
+  private forgottenAt = -Infinity;
 
   constructor(private readonly context: ServiceContext) {}
 
@@ -61,9 +62,15 @@ export class Topics {
   async publish(topic: string, body: string | Uint8Array, options: PublishOptions = {}): Promise<Cursor> {
     const location = this.context.scopes.locateInOneScope('topics', topic, options);
     const keys = topicKeys(location.prefix);
-    const { clock, host, random, scopes } = this.context;
-    const keepUntilMs = clock.wall() + durationMs(options.keep ?? '1h', 'keep');
-    const value = encodeMessage(keepUntilMs, bytesOf(body));
+    const { time, host, random, scopes } = this.context;
+    const keepMs = durationMs(options.keep ?? '1h', 'keep');
+    let bytes = bytesOf(body);
+    if (time.isUnconfirmed) {
+      // The caller may reuse its buffer during the wait.
+      bytes = new Uint8Array(bytes);
+      await heldUntil(host, () => time.measure());
+    }
+    const value = encodeMessage(time.latest() + keepMs, bytes);
     for (;;) {
       this.published += 1;
       const key = `${keys.messages}${host.identity}-${this.published}-${randomName(random)}`;
@@ -98,9 +105,17 @@ export class Topics {
     const now = this.context.clock.monotonic();
     const last = this.tidiedAt.get(keys.floor);
     if (last !== undefined && now - last < tidyEveryMs) return;
+    this.forgetQuietTopics(now);
     this.tidiedAt.set(keys.floor, now);
     // A failure does no harm: the next publisher removes what is left.
     this.tidy(keys).catch(() => undefined);
+  }
+
+  /** An application may use each topic only once. */
+  private forgetQuietTopics(now: number): void {
+    if (now - this.forgottenAt < tidyEveryMs) return;
+    this.forgottenAt = now;
+    for (const [topic, at] of this.tidiedAt) if (now - at >= tidyEveryMs) this.tidiedAt.delete(topic);
   }
 
   /** Removes the oldest messages, up to the first one that is still kept. */
@@ -124,8 +139,9 @@ export class Topics {
    * removes messages at the same time and will go on.
    */
   private async removeExpired(keys: TopicKeys, batch: readonly Entry[]): Promise<boolean> {
-    const { kv, clock } = this.context;
-    const kept = batch.findIndex((entry) => (decodeMessage(entry.value)?.keepUntilMs ?? 0) > clock.wall());
+    const { kv, time } = this.context;
+    const nowMs = time.earliest();
+    const kept = batch.findIndex((entry) => (decodeMessage(entry.value)?.keepUntilMs ?? 0) > nowMs);
     const past = kept === -1 ? batch : batch.slice(0, kept);
     const last = past.at(-1);
     if (last === undefined) return false;

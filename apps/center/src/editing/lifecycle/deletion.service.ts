@@ -70,8 +70,9 @@ export class DeletionService {
       if (before === undefined) await this.catalogue.require(object, principal);
       else if (before.suspended === undefined) return shown(object, before, names);
       const { unusedAt, noNewLinks } = await this.checkUnused(object, names);
+      await this.clock.confirm?.();
       const deletedAt = this.clock.wall();
-      const purgeAt = deletedAt + restorableDays * dayMs;
+      const purgeAt = (this.clock.latest?.() ?? deletedAt) + restorableDays * dayMs;
       const row = { deletedAt, deletedBy: principal.actor, purgeAt, unusedAt, isPurging: false };
       const isWritten = await this.commit(
         [compare.modRevision(key).equals(stored?.modRevision ?? 0n), noNewLinks],

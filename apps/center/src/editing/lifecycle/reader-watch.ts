@@ -72,7 +72,7 @@ export class ReaderWatch {
     const deletions = await this.tombstones.read();
     if (cause !== 'change') {
       for (const { object } of deletions.all)
-        await this.steps.postpone(object, this.clock.wall() + afterGapMs);
+        await this.steps.postpone(object, (this.clock.latest?.() ?? this.clock.wall()) + afterGapMs);
     }
     const reads = changes.flatMap((change) =>
       change.type === 'put' ? readsOfReport(change.key, new TextDecoder().decode(change.value)) : [],

@@ -65,6 +65,9 @@ export class TaskQueue<Task> {
 
   private async perform(key: string, task: Task): Promise<number | undefined> {
     try {
+      // An elected job does not wait, because no other center could do its work meanwhile.
+      if (this.clock.confirm !== undefined && this.job.electedWhile$ === undefined)
+        await this.clock.confirm();
       const againMs = await this.job.run?.(task, this.term);
       this.record.clear(key);
       this.record.succeeded();

@@ -14,8 +14,12 @@ export abstract class StoreClient {
 }
 
 export abstract class CenterClock {
-  /** Milliseconds since the Unix epoch. */
+  /** Milliseconds since the Unix epoch: the members' median time, where that is known. Of two, it is the earlier. */
   abstract wall(): number;
+  /** The later of two medians. Use it to set the date of a deletion. */
+  abstract latest?(): number;
+  /** Resolves when `wall` no longer depends on an unchecked local clock. @throws when the members are unreachable. */
+  abstract confirm?(): Promise<void>;
   abstract setTimer(ms: number, callback: () => void): Timer;
 }
 

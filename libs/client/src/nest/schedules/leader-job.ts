@@ -1,6 +1,7 @@
 import { type Leadership } from '../../concurrency/elections/leadership.js';
 import { type Clock, dateAt } from '../../base/runtime.js';
-import { type EndRun, type JobLedger } from '../../services/jobs/job-ledger.js';
+import { type StoreTime, storeTimeOf } from '../../base/store-time.js';
+import { type EndRun, type JobLedger, type Occasion } from '../../services/jobs/job-ledger.js';
 import { recorded, type RunOutcome } from '../../services/jobs/job-runner.js';
 import { jobSupportOf } from '../../services/schedules.js';
 import { underLeadership } from '../leadership/leader-only.js';
@@ -33,6 +34,7 @@ export class LeaderJob implements RecordedJob {
   readonly ledger: JobLedger | undefined;
   private readonly application: Application;
   private readonly clock: Clock;
+  private readonly time: StoreTime | undefined;
   private runs = 0;
 
   constructor(
@@ -44,6 +46,7 @@ export class LeaderJob implements RecordedJob {
     const options = connections.options(connection);
     const { scope } = scopingOf(options, 'elections', election);
     this.clock = clockOf(options);
+    this.time = storeTimeOf(connections.client(connection));
     const timers = (): readonly CronJobLike[] => timersOf(settings, jobs);
     if (timers().length === 0) return;
     this.ledger = jobSupportOf(connections.client(connection).schedules)?.open(
@@ -73,16 +76,14 @@ export class LeaderJob implements RecordedJob {
     const count = (outcome: RunOutcome): void => jobs.count(name, outcome);
     if (!work.takesRuns) return count('stopping');
     if (leadership === undefined) return count('following');
-    const nowMs = Math.floor(this.clock.wall());
-    const occasion = (ledger && jobs.occasionOf(name, ledger.times, nowMs, graceMs)) ?? {
-      at: nowMs,
-      trigger: 'request',
-    };
+    const occasion = this.occasion();
+    if (occasion === undefined) return undefined;
     // Only a user's request has an ID. It is claimed, because it would otherwise reach the next leader too.
     const isRequest = occasion.id !== undefined;
     const end = isRequest ? await ledger?.claim(occasion).catch(logUnclaimed(name)) : ledger?.begin(occasion);
     if (isRequest && end === undefined) return undefined;
-    if (isRequest && waitForCompletion && this.runs > 0) return end?.('skipped');
+    if ((isRequest || ledger?.hasOwnTimer === true) && waitForCompletion && this.runs > 0)
+      return end?.('skipped');
     if (this.leadership !== leadership) return end?.('missed');
     const store: EndRun = (result) => {
       this.runs -= 1;
@@ -93,6 +94,18 @@ export class LeaderJob implements RecordedJob {
     const run = (): Promise<unknown> =>
       underLeadership(leadership, call, { scheduledAt: dateAt(occasion.at) });
     return work.track(recorded(run, store, count), title);
+  }
+
+  /** Undefined for the tick of a fast clock. The ledger starts that run when the store's time has reached it. */
+  private occasion(): Occasion | undefined {
+    const { ledger, application, settings } = this;
+    const localMs = Math.floor(this.clock.wall());
+    const nowMs = localMs - (this.time?.aheadMs() ?? 0);
+    const occasion = ledger && application.jobs.occasionOf(settings.name, ledger.times, nowMs, graceMs);
+    if (occasion !== undefined) return ledger?.isRepeated(occasion) === true ? undefined : occasion;
+    return ledger?.times.latest(localMs, graceMs) === undefined
+      ? { at: nowMs, trigger: 'request' }
+      : undefined;
   }
 }
 

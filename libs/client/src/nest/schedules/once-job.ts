@@ -1,5 +1,6 @@
 import { InvalidArgumentError } from '../../base/errors.js';
 import { type Clock, dateAt } from '../../base/runtime.js';
+import { type StoreTime, storeTimeOf } from '../../base/store-time.js';
 import { type MigrationOptions } from '../../concurrency/claims/scopes.js';
 import { type ConfigClassRef } from '../../config/model/config-class.js';
 import { type ConfigRef } from '../../config/serving/config-ref.js';
@@ -37,6 +38,7 @@ export interface OnceSettings {
 export class OnceJob implements RecordedJob {
   private readonly application: Application;
   private readonly clock: Clock;
+  private readonly time: StoreTime | undefined;
   private readonly source: ScheduleSource;
   /** Undefined for a client that the application implements itself, such as a mock. */
   readonly ledger: JobLedger | undefined;
@@ -63,7 +65,9 @@ export class OnceJob implements RecordedJob {
     const support = jobSupportOf(schedules);
     const timer = timerSource(() => jobs.timerOf(name));
     const config = configured && refOf(settings, configured.configClass, connections);
-    this.clock = clockOf(connections.options(connection));
+    const clock = clockOf(connections.options(connection));
+    this.time = storeTimeOf(connections.client(connection));
+    this.clock = this.time?.delayed(clock) ?? clock;
     this.source =
       config && support
         ? configuredSource(name, timer.parser, { ...configured, config }, support.configuration)
@@ -80,7 +84,7 @@ export class OnceJob implements RecordedJob {
         onOccasion: (occasion) => jobs.runFor(name, occasion),
         onSchedule: (times) => this.follow(times),
       },
-      this.clock,
+      clock,
     );
     this.runner = new JobRunner({
       ...{ name, ttlMs, clock: this.clock, stopping: work.stopping, log: toLogger },
@@ -102,6 +106,8 @@ export class OnceJob implements RecordedJob {
       ttlMs / 2,
     );
     if (occasion === undefined) {
+      // The ledger starts the run when the store's time has reached it.
+      if ((this.time?.aheadMs() ?? 0) > 0) return undefined;
       logger.warn(
         `schedule '${name}' was not run: this process was more than ${ttlMs / 2} ms late, or the method was called directly; in a test, use TestConclave.fireCron`,
       );

@@ -9,6 +9,7 @@ import { type ServiceContext } from '../context.js';
 import { randomName } from '../own-put.js';
 import { type ClaimLeases } from './claim-leases.js';
 import { entryAt, lastTimeOf } from './entries.js';
+import { delayedTimes$ } from './fast-clock.js';
 import { type JobAccess, type JobLog } from './job-context.js';
 import { JobStore } from './job-store.js';
 import { type DraftContext } from './record-draft.js';
@@ -134,7 +135,32 @@ export class JobLedger {
       this.subscriptions.add(source.config.changes$.subscribe(() => this.onConfigChange()));
       this.subscriptions.add(() => source.config?.stop());
     }
+    this.subscriptions.add(this.runWhileAhead());
     review();
+  }
+
+  private runWhileAhead(): Subscription {
+    const { context } = this.parts;
+    const { graceMs, onOccasion } = this.options;
+    const onAhead = (problem: string): void => {
+      this.createdAt = Math.min(this.createdAt, context.clock.wall());
+      this.warnOnce('ahead', problem);
+    };
+    const times$ = delayedTimes$(context, { graceMs, times: () => this.times, onAhead });
+    return times$.subscribe((at) => this.isActive() && onOccasion({ at }));
+  }
+
+  /** True once a fast clock has given the job a second timer. */
+  get hasOwnTimer(): boolean {
+    return this.warned.has('ahead');
+  }
+
+  /** True when both timers have reached a time, and it has had its run. */
+  isRepeated({ at, trigger }: Occasion): boolean {
+    if (trigger !== undefined || !this.hasOwnTimer) return false;
+    const stored = this.record && entryAt(this.record, at);
+    const own = [...this.unsaved.values(), ...this.results];
+    return (stored !== undefined && stored.state !== 'missed') || own.some((run) => run.at === at);
   }
 
   /** Runs in progress can still store their results. */

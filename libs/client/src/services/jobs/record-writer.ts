@@ -120,6 +120,10 @@ export class RecordWriter {
     const { store, source, onRecord } = this.parts;
     const { run, subject } = attempt;
     const stored = await store.load(subject);
+    const { time } = this.parts.context;
+    // This follows the read, so that it succeeds also for an instance that started during an outage.
+    if (time.isUnconfirmed) await time.measure().catch(() => undefined);
+    if (run !== undefined && this.isEarly(run)) return 'not-claimed';
     const { record, claim } = stored;
     if (record !== undefined) onRecord(record, []);
     if (run !== undefined && attempt.isUncertain === true && hasClaim(stored, run)) return 'claimed';
@@ -135,6 +139,14 @@ export class RecordWriter {
     this.offered = own;
     for (const each of unsaved) this.forgetResult(each);
     return claimed === undefined ? 'not-claimed' : 'claimed';
+  }
+
+  /** True for a time that a fast clock chose before it was measured. */
+  private isEarly({ at, trigger }: JobEntry): boolean {
+    const { context, settings } = this.parts;
+    return (
+      trigger !== 'request' && context.time.aheadMs() > 0 && at > context.clock.wall() + settings.graceMs
+    );
   }
 
   private draftOf(stored: StoredJob, subject: Subject): RecordDraft {
@@ -198,7 +210,9 @@ export class RecordWriter {
     { attempt, claimed }: { readonly attempt: Attempt; readonly claimed: JobEntry | undefined },
   ): Promise<boolean> {
     const { store, onRecord } = this.parts;
-    const record = draft.result();
+    const result = draft.result();
+    // The center deletes a record by its age, so a slow clock must not date it.
+    const record = { ...result, seenAt: result.seenAt + this.parts.context.time.behindMs() };
     const runs = claimed === undefined ? unsaved : [...unsaved, claimed];
     const activity = stored.isWritable
       ? await this.activity(runs.filter((run) => !isTaken(record, run)))
