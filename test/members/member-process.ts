@@ -89,6 +89,8 @@ export class MemberProcess {
   program = conclaveProgram;
   /** The Node.js executable that runs `program`. */
   node = process.execPath;
+  /** Variables for this member only, from its next start. */
+  environment: NodeJS.ProcessEnv = {};
   /** Receives all output, also after a restart. */
   onOutput: ((chunk: Buffer) => void) | undefined;
 
@@ -255,7 +257,7 @@ export class MemberProcess {
     const child = spawn(command, args, {
       cwd: this.options.configFile === undefined ? undefined : dirname(this.options.configFile),
       stdio: ['ignore', 'pipe', 'pipe'],
-      env: { ...process.env, ...preloading, ...this.options.environment },
+      env: { ...process.env, ...preloading, ...this.options.environment, ...this.environment },
     });
     this.child = child;
     const read = (chunk: Buffer): void => {

@@ -64,7 +64,7 @@ export class Topics {
     const keys = topicKeys(location.prefix);
     const { time, host, random, scopes } = this.context;
     const keepMs = durationMs(options.keep ?? '1h', 'keep');
-    let bytes = bytesOf(body);
+    let bytes: Uint8Array = bytesOf(body);
     if (time.isUnconfirmed) {
       // The caller may reuse its buffer during the wait.
       bytes = new Uint8Array(bytes);

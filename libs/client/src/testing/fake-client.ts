@@ -7,6 +7,7 @@ import { StoreClient } from '../client.js';
 import { type MigrationOptions } from '../index.js';
 import { type ConfigOptions } from '../config/model/config-options.js';
 import { FakeStore } from '../memory/fake-store.js';
+import { type ClientNetwork } from '../remote/client-network.js';
 import { VirtualClock } from './virtual-clock.js';
 
 /** A store in memory, its clock, and clients of it. */
@@ -17,6 +18,8 @@ export class FakeWorld {
   readonly warnings: ClientWarning[] = [];
   /** The exit codes with which clients have ended their process. */
   readonly exits: number[] = [];
+  /** The members' time for the clients that are created from now on. Default: unknown. */
+  time: ClientNetwork['time'];
   private clients = 0;
 
   /**
@@ -46,6 +49,7 @@ export class FakeWorld {
     };
     const network = {
       connection$: of(connected),
+      time: this.time,
       ready: () => Promise.resolve(),
       close: () => undefined,
     };

@@ -16,7 +16,8 @@ export async function requestClusterTime(caller: Caller): Promise<ClusterTime> {
     return (await caller.call(codec, undefined, undefined, 'ignored'))!.time;
   } catch (caught) {
     const error = asConclaveError(caught);
-    if (error.retryable || error instanceof TlsError || error.reason === 'AuthFailed') throw error;
+    const isOutage = error.retryable && error.code !== 'server';
+    if (isOutage || error instanceof TlsError || error.reason === 'AuthFailed') throw error;
     // etcd and earlier releases do not have the method, and a proxy may deny it.
     return { kind: 'unknown' };
   }
