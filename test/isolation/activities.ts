@@ -8,6 +8,7 @@ import {
   publicationRows,
 } from '@conclave/config-model';
 import { jobRecord, jobRun } from '../../apps/center/src/testing/job-records.js';
+import { encodeMessage } from '../../libs/client/src/services/message.js';
 import { type Activity } from './example.js';
 import { common } from './world.js';
 
@@ -88,6 +89,17 @@ export const recordJobs: Activity = {
     const failed = { env, app: other.app, entries: [jobRun('failed', now, { instance: `${name}-pod` })] };
     await store.kv.put(`${scope}schedules/${name}-report/record`, jobRecord(now, failed));
     await store.kv.put(`${scope}schedules/${name}-retired/record`, jobRecord(now));
+  },
+};
+
+export const publishMessages: Activity = {
+  title: 'publish an expired message and a current one',
+  run: async ({ store }, { name, scope }) => {
+    for (const [id, keepUntilMs] of [1, Number.MAX_SAFE_INTEGER].entries())
+      await store.kv.put(
+        `${scope}topics/${name}-news/messages/${id}`,
+        encodeMessage(keepUntilMs, Buffer.from(name)),
+      );
   },
 };
 

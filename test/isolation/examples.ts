@@ -1,6 +1,7 @@
 import { type DraftDocument, type NamespaceState, type Queue, type Trial } from '@conclave/center-api';
 import {
   holdLocks,
+  publishMessages,
   recordJobs,
   reportForeignNamespace,
   startInstance,
@@ -129,6 +130,7 @@ const coordination = [
 ];
 
 const scheduledJobs = [
+  publishMessages,
   recordJobs,
   example('POST /scheduled-jobs/runs', (t) => ({ body: { id: `${t.scope}schedules/${t.name}-report` } })),
   example('GET /scheduled-jobs/runs', (t) => ({ query: { id: `${t.scope}schedules/${t.name}-report` } })),
@@ -206,6 +208,7 @@ const reads = [
   example('GET /envs', none, general),
   example('GET /apps'),
   example('GET /deleted'),
+  example('GET /apps/{app}/remaining-keys'),
   example('GET /namespaces', inEnv),
   example('GET /namespaces', inApp),
   example(`GET ${ns}`),

@@ -16,6 +16,7 @@ import { RolloutEndings } from '../../apps/center/src/release/rollout/rollout-en
 import { RolloutRows } from '../../apps/center/src/release/rollout/rollout-rows.js';
 import {
   declareKeys,
+  publishMessages,
   recordJobs,
   startInstance,
   startWebhookReceiver,
@@ -208,6 +209,9 @@ const writing = {
       trigger: [startNewBuild],
       seconds: 1,
     },
+  ],
+  'message-retention': [
+    { title: 'delete an expired message', before: [createApp], trigger: [publishMessages], seconds: 31 },
   ],
   'fleet-journal': [
     { title: 'record a missing instance', before: [createApp], trigger: [crashInstance], seconds: 2 },

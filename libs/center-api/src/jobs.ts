@@ -7,6 +7,7 @@ export type JobName =
   | 'purge'
   | 'token-grants'
   | 'build-retention'
+  | 'message-retention'
   | 'fleet-journal'
   | 'release-failures'
   | 'scheduled-jobs'

@@ -1,6 +1,12 @@
 import { type CatalogueObject } from '@conclave/config-model';
 import { type App, type ChangeApp, type ChangeEnv, type Env } from './catalogue.js';
-import { type Clone, type CloneProgress, type CloneResult, type DeletedObject } from './lifecycle.js';
+import {
+  type Clone,
+  type CloneProgress,
+  type CloneResult,
+  type DeletedObject,
+  type RemainingKeys,
+} from './lifecycle.js';
 
 interface Requests {
   get<T>(path: string): Promise<T>;
@@ -55,6 +61,11 @@ export class LifecycleClient {
   /** Permanently removes a deleted object, and resolves when its name is free. */
   async purge(object: CatalogueObject): Promise<void> {
     await this.requests.send('POST', `${pathOf(object)}/purge`, {});
+  }
+
+  /** Call it before the purge, which also removes the roles that name the app. */
+  remainingKeys(app: string): Promise<RemainingKeys> {
+    return this.requests.get(`${pathOf({ kind: 'app', app })}/remaining-keys`);
   }
 
   /** The deleted objects that have not been purged yet. */

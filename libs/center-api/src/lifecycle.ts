@@ -71,3 +71,12 @@ export interface CloneProgress extends CloneResult {
   /** Send this as `after` to continue. Absent when the clone is complete. */
   readonly next?: string;
 }
+
+/** The keys in an app's scopes that a purge does not delete, and that are not attached to a lease. */
+export interface RemainingKeys {
+  readonly count: number;
+  /** The first 100 keys. */
+  readonly keys: readonly string[];
+  /** The prefixes of the scopes that have such keys. */
+  readonly prefixes: readonly string[];
+}

@@ -15,3 +15,4 @@ export { planOf as processPlanOf, type ProcessPlan, variablesToSet } from './pro
 export { thisProcess } from './process/this-process.js';
 export { fromUrl } from './remote/remote-network.js';
 export { storeTimeOf } from './base/store-time.js';
+export { decodeMessage, floorOf, topicKeys } from './services/message.js';

@@ -10,6 +10,7 @@ import { type Needs, WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
 import { CloneDialog } from './clone-dialog.js';
 import { ownerOf, reloadNames } from './lifecycle-queries.js';
+import { RemainingKeys } from './remaining-keys.js';
 import './lifecycle.css';
 
 interface Props {
@@ -97,6 +98,7 @@ export function DeleteDialog({
         {say('sentenceGap')}
         {action === 'purge' ? say('purgeObjectText') : say('deleteText', { days: restorableDays })}
       </p>
+      {action === 'purge' && object.kind === 'app' && <RemainingKeys app={object.app} />}
       <form className="lifecycle-form" onSubmit={submit}>
         <label>
           <span className="small dim">{say('typeToDelete', { name })}</span>

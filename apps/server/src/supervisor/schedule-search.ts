@@ -6,7 +6,7 @@ const probesPerStep = 500;
 const pauseSteps = 30;
 
 /**
- * Searches the scopes for a schedule, a bounded part at each call. It follows only the names of environments and
+ * Searches the scopes for a schedule or topic, a bounded part at each call. It follows only the names of environments and
  * apps, so its cost does not depend on their locks.
  */
 export function scheduleSearch(hasKeys: (prefix: string) => boolean): () => boolean {
@@ -27,13 +27,16 @@ export function scheduleSearch(hasKeys: (prefix: string) => boolean): () => bool
   };
 }
 
-/** Yields once for each probe: true when it has found a schedule. */
+/** Yields once for each probe: true when it has found a schedule or topic. */
 function* probes(
   hasKeys: (prefix: string) => boolean,
   prefix: string,
   segmentsLeft: number,
 ): Generator<boolean, void> {
-  if (segmentsLeft === 0) return yield hasKeys(`${prefix}schedules/`);
+  if (segmentsLeft === 0)
+    return yield (
+      hasKeys(`${prefix}schedules/`) || (!prefix.endsWith('/_env/') && hasKeys(`${prefix}topics/`))
+    );
   // No encoded name is this long, and the depth must stay bounded.
   if (prefix.length > 1_024) return;
   for (const character of alphabet) {

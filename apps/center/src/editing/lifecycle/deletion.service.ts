@@ -1,4 +1,4 @@
-import { CenterError, type DeletedObject, restorableDays } from '@conclave/center-api';
+import { CenterError, type DeletedObject, type RemainingKeys, restorableDays } from '@conclave/center-api';
 import { compare, type Comparison, op, type Revision } from '@conclave/client';
 import {
   type CatalogueObject,
@@ -26,6 +26,7 @@ import { StoreWriter, type Write } from '../../platform/store/store-writer.js';
 import { Tombstones } from '../../platform/store/tombstones.js';
 import { configRoot, instanceRoot, keysIn, rangesOf, releaseRoot } from './object-keys.js';
 import { PurgeSteps } from './purge-steps.js';
+import { remainingKeysOf } from './remaining-keys.js';
 import { checkNoRollout } from './rollout-check.js';
 import { linksOf, readsOfReport, UsageNames, usagesOf, usageText, withoutDenied } from './usages.js';
 
@@ -139,6 +140,11 @@ export class DeletionService {
     await this.steps.purge(tombstone);
     // Another center may have written the last step, and lists must include it.
     this.tombstones.wrote((await this.client.kv.get(purgedKey(object)))?.modRevision ?? tombstone.revision);
+  }
+
+  async remainingKeys(principal: Principal, app: string): Promise<RemainingKeys> {
+    checkOwner(principal, { kind: 'app', app });
+    return remainingKeysOf(this.client, app);
   }
 
   /** One user must not destroy protected releases at once. Root may, because root can also turn protection off. */

@@ -1,4 +1,4 @@
-import { type CloneProgress, type DeletedObject } from '@conclave/center-api';
+import { type CloneProgress, type DeletedObject, type RemainingKeys } from '@conclave/center-api';
 import { Body, Controller, Delete, Get, HttpCode, Param, Post } from '@nestjs/common';
 import { ApiTags } from '@nestjs/swagger';
 import { Author, Caller } from '../../platform/access/decorators.js';
@@ -65,6 +65,11 @@ export class LifecycleController {
   @HttpCode(204)
   restoreApp(@Author() principal: Principal, @Param('app') app: string): Promise<void> {
     return this.deletions.restore(principal, { kind: 'app', app });
+  }
+
+  @Get('apps/:app/remaining-keys')
+  remainingKeys(@Caller() principal: Principal, @Param('app') app: string): Promise<RemainingKeys> {
+    return this.deletions.remainingKeys(principal, app);
   }
 
   @Post('apps/:app/purge')

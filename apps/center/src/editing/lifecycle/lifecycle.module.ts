@@ -7,6 +7,7 @@ import { StoreModule } from '../../platform/store/store.module.js';
 import { CloneService } from './clone.service.js';
 import { DeletionService } from './deletion.service.js';
 import { LifecycleController } from './lifecycle.controller.js';
+import { MessageRetention } from './message-retention.js';
 import { PurgeSteps } from './purge-steps.js';
 import { Purger } from './purger.js';
 import { ReaderWatch } from './reader-watch.js';
@@ -15,7 +16,7 @@ import { RowCopier } from './row-copier.js';
 @Module({
   imports: [CatalogueModule, KeysModule, MemberModule, ProtectionModule, StoreModule],
   controllers: [LifecycleController],
-  providers: [CloneService, DeletionService, Purger, PurgeSteps, ReaderWatch, RowCopier],
+  providers: [CloneService, DeletionService, MessageRetention, Purger, PurgeSteps, ReaderWatch, RowCopier],
   exports: [DeletionService, PurgeSteps],
 })
 export class LifecycleModule {}

@@ -42,6 +42,7 @@ import {
   releaseRoot,
 } from './object-keys.js';
 import { releaseRecordsOf } from './release-records.js';
+import { remainingDetail, remainingKeysOf } from './remaining-keys.js';
 
 const decisionRoot = '/conclave/sharing/decisions/';
 const keysPerStep = 200;
@@ -101,7 +102,9 @@ export class PurgeSteps {
       // Another center may have removed it first.
       await step().catch(tolerate('UserNotFound', 'RoleNotFound', 'PermissionNotGranted'));
     }
-    const event = { action: `${object.kind}-purged`, ...objectPlace(object) } as const;
+    const remaining =
+      object.kind === 'app' ? remainingDetail(await remainingKeysOf(this.client, object.app)) : {};
+    const event = { action: `${object.kind}-purged`, ...objectPlace(object), ...remaining } as const;
     // The record's time covers the audit entry.
     const purgeAt = this.clock.wall();
     const entry = audited(row.purgedBy ?? centerActor, event, purgeAt);

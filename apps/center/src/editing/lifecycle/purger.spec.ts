@@ -67,6 +67,20 @@ describe('purging on request', () => {
     },
   );
 
+  it("lists the keys that remain in an app's scopes, and audits their number", async () => {
+    const [dev, prod] = ['/conclave/scopes/dev/shop/', '/conclave/scopes/prod/shop/'];
+    const keys = [`${dev}counter`, `${prod}topics/news/floor`];
+    for (const key of [...keys, `${prod}schedules/sync/record`, '/conclave/scopes/prod/shop2/a'])
+      await client.kv.put(key, '1');
+    await client.kv.put(`${prod}locks/a/1`, '', { lease: await client.leases.grantOnce('1m') });
+    await deletions().delete(owner, shopApp);
+    expect(await deletions().remainingKeys(owner, 'shop')).toEqual({ count: 2, keys, prefixes: [dev, prod] });
+    await after(31);
+    expect((await deletions().remainingKeys(root, 'shop')).keys).toEqual(keys);
+    const { entries } = await client.kv.range('/conclave/audit/', { prefix: true });
+    expect(entries.at(-1)?.text).toContain(`2 keys remain in ${dev}, ${prod}`);
+  });
+
   it('lets only a logged-in root purge releases of a protected environment', async () => {
     await deletions().delete(owner, shopApp);
     await client.kv.put(protectionKey('prod'), encodeProtection(false));

@@ -15,7 +15,7 @@ import { nextStep } from './episodes.js';
 import { JobEvents, type NamedStep, type ScopeEpisodes } from './job-events.js';
 import { problemsOf } from './job-problems.js';
 import { JobReader, type StoredJob } from './job-reader.js';
-import { scheduleRange, scopesWithSchedules } from './schedule-scopes.js';
+import { scheduleRange, scopesWith } from './schedule-scopes.js';
 
 const checkMs = 15_000;
 const staleMs = 4 * checkMs;
@@ -72,7 +72,7 @@ export class JobMonitor implements OnModuleInit {
 
   private async discover(): Promise<readonly Scope[]> {
     const [scoped, keyPrefixes, deletions] = await Promise.all([
-      scopesWithSchedules(this.client, scopesRoot),
+      scopesWith(this.client, 'schedules', scopesRoot),
       this.prefixes.read(),
       this.tombstones.read(),
     ]);

@@ -10,7 +10,7 @@ import { TimelineService } from '../../release/timeline/timeline.service.js';
 import { jobRecord, jobRun } from '../../testing/job-records.js';
 import { openTestCenter, person, type TestCenter, userWith } from '../../testing/test-center.js';
 import { episodesRoot } from './episode-rows.js';
-import { scopesWithSchedules } from './schedule-scopes.js';
+import { scopesWith } from './schedule-scopes.js';
 import { ScheduledJobService } from './scheduled-job.service.js';
 
 const root = person('Ann');
@@ -192,7 +192,7 @@ describe('the monitor', () => {
         await store.kv.put(`/conclave/scopes/prod/${app}/locks/${count}/1`, '');
     await put(id);
     const range = vi.fn(store.kv.range.bind(store.kv));
-    const scopes = await scopesWithSchedules({ kv: { range } } as never, '/conclave/scopes/');
+    const scopes = await scopesWith({ kv: { range } } as never, 'schedules', '/conclave/scopes/');
     expect(scopes).toEqual([{ kind: 'app', env, app: 'shop' }]);
     expect(range).toHaveBeenCalledTimes(3);
   });

@@ -30,7 +30,7 @@ interface Trial {
 }
 
 type LifecycleStep = 'cloned' | 'deleted' | 'restored' | 'purge-suspended' | 'purged';
-/** `detail` is the source of a clone. */
+/** `detail` is the source of a clone, or the keys that remain after an app's purge. */
 type LifecycleFields = Record<
   `${CatalogueObject['kind']}-${LifecycleStep}`,
   Place & { readonly detail?: string }

@@ -1,9 +1,10 @@
-import { type CloneWarning, type DeletedObject } from '@conclave/center-api';
+import { type CloneWarning, type DeletedObject, type RemainingKeys } from '@conclave/center-api';
 import { type CatalogueObject, type DocumentFormat, objectName, refText } from '@conclave/config-model';
 import { UsageError } from '../../exit-codes.js';
 import { tableLines } from '../../table.js';
 import { counted } from '../base/changes.js';
 import { requireEnv } from '../base/known-names.js';
+import { isUnknownRoute } from '../base/older-center.js';
 import { enforcementWarning } from '../releasing/preflight-flags.js';
 import { type ConfigSession } from '../base/session.js';
 import { sharedHistoryNotice } from './sharing-notice.js';
@@ -194,6 +195,29 @@ export const purge =
   (kind: Kind) =>
   async (session: ConfigSession, name: string): Promise<void> => {
     const object = objectOf(kind, name);
+    const remaining = kind === 'app' ? await remainingKeys(session, name) : undefined;
     await session.center.lifecycle.purge(object);
-    session.show({ object }, () => [`purged ${kind} ${name}; you can reuse the name`]);
+    session.show({ object, remaining }, () => [
+      `purged ${kind} ${name}; you can reuse the name`,
+      ...(remaining === undefined ? [] : remainingLines(remaining)),
+    ]);
   };
+
+/** Undefined for an older center. */
+function remainingKeys({ center }: ConfigSession, app: string): Promise<RemainingKeys | undefined> {
+  return center.lifecycle.remainingKeys(app).catch((error: unknown) => {
+    if (isUnknownRoute(error)) return undefined;
+    throw error;
+  });
+}
+
+function remainingLines({ count, keys, prefixes }: RemainingKeys): readonly string[] {
+  if (count === 0) return [];
+  return [
+    `kept ${counted(count, 'key')} that the app wrote, which the name's next owner can read:`,
+    ...keys.map((key) => `  ${JSON.stringify(key)}`),
+    ...(count > keys.length ? [`  and ${count - keys.length} more`] : []),
+    'to delete them, run as root:',
+    ...prefixes.map((prefix) => `  conclave del --prefix ${prefix}`),
+  ];
+}
