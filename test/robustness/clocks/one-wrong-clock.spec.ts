@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CenterClient } from '@conclave/center-api';
 import { type ConclaveClient, createClient } from '@conclave/client';
@@ -22,11 +23,11 @@ describe.skipIf(!canShiftClocks())('one of three members has a wrong clock', { t
   beforeAll(async () => {
     clock = new ShiftedClock();
     clock.shift(-40 * day);
-    cluster = await MemberCluster.create('conclave', 3);
+    cluster = await MemberCluster.create('conclave', 3, { flags: ['--auto-compaction-retention=1h'] });
     wrong = cluster.members[0];
     wrong.environment = clock.environment;
     await cluster.start();
-    center = new CenterClient({ url: wrong.url });
+    center = new CenterClient({ url: wrong.url, author: { kind: 'person', name: 'Ann' } });
     client = createClient({
       endpoints: [wrong.url],
       scope: 'app',
@@ -62,6 +63,12 @@ describe.skipIf(!canShiftClocks())('one of three members has a wrong clock', { t
     await wrong.start();
     await purgeDueApp('older');
     expect(await center.lifecycle.deleted()).toMatchObject([{ object: app('kept'), state: 'waiting' }]);
+  });
+
+  it('finds none of its history expired after that restart', () => {
+    const text = readFileSync(join(wrong.directory, 'member/compaction.json'), 'utf8');
+    const { samples } = JSON.parse(text) as { samples: { at: number }[] };
+    expect(Math.abs(Date.now() - samples[0].at)).toBeLessThan(3_600_000);
   });
 
   it('prunes no audit entry with a release', async () => {

@@ -1,3 +1,4 @@
+import { type Clock } from './platform/clock.js';
 import { type AutoCompactionOptions } from './replica/auto-compaction.js';
 import { type RestoreOptions } from './replica/restore-completion.js';
 import { type RequestLimits } from './requests/member-components.js';
@@ -42,6 +43,8 @@ export interface EngineOptions {
   readonly heartbeatMs: number;
   readonly electionMs: number;
   readonly limits: RequestLimits;
+  /** The clock of automatic compaction, which starts once that is checked. Default: the platform's. */
+  readonly retentionClock?: Clock & { readonly checked: Promise<void> };
   readonly autoCompaction: AutoCompactionOptions;
   /** The number of log rows that a compaction processes between two turns. Default 2,000. */
   readonly compactionRowsPerSlice?: number | undefined;

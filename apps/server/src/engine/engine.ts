@@ -141,7 +141,10 @@ class RunningEngine implements Engine {
     const { replica } = this;
     const timing = { clock, extendMs: options.electionMs };
     this.expiry = new LeaseExpiry({ replica, lessor, machine, meter, renewal, ...timing });
-    this.autoCompaction = new AutoCompaction({ replica, store, clock, disk, logger }, options.autoCompaction);
+    this.autoCompaction = new AutoCompaction(
+      { replica, store, clock: options.retentionClock ?? clock, disk, logger },
+      options.autoCompaction,
+    );
     this.promotion = options.promotesLearners === true ? new AutoPromotion(parts) : undefined;
     this.restore = new RestoreCompletion(parts, options.restore);
     this.quota = new SpaceQuota(parts, () => parts.service.needsSpaceAlarm);
@@ -235,7 +238,9 @@ class RunningEngine implements Engine {
     const { roster, compactor } = this.parts;
     roster.refresh();
     compactor.wake();
-    this.autoCompaction.start();
+    const { retentionClock, autoCompaction } = this.options;
+    if (retentionClock === undefined || autoCompaction.mode === 'revision') this.autoCompaction.start();
+    else void retentionClock.checked.then(() => this.autoCompaction.start());
     this.replica.start();
   }
 

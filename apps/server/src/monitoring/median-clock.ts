@@ -16,6 +16,8 @@ export interface MedianClockParts {
 
 /** The median time of the voters, which one wrong clock among three cannot move. */
 export class MedianClock {
+  /** Called after each update at which a majority has responded. */
+  onCompared: (() => void) | undefined;
   private voters: readonly string[] = [];
   private round: { readonly until: number; readonly done: Promise<void> } | undefined;
 
@@ -36,11 +38,18 @@ export class MedianClock {
     await this.updateVoters();
     const missing = this.voters.filter((id) => id !== ownId && skew.timeOf(id) === undefined);
     if (missing.length > 0) await this.measure(missing);
-    return this.current();
+    return this.report();
   }
 
   async updateVoters(): Promise<void> {
     this.voters = await this.parts.voters().catch(() => this.voters);
+    this.report();
+  }
+
+  private report(): ClusterTime {
+    const time = this.current();
+    if (time.kind !== 'pending') this.onCompared?.();
+    return time;
   }
 
   /** How far this member is ahead of the median, or of the more distant of two. 0 while that is unknown. */
@@ -51,7 +60,7 @@ export class MedianClock {
     return wall - (wall - time.earliest > time.latest - wall ? time.earliest : time.latest);
   }
 
-  private current(wall = this.parts.clock.wall()): ClusterTime {
+  current(wall: number = this.parts.clock.wall()): ClusterTime {
     const { skew, ownId } = this.parts;
     const responses = this.voters.flatMap((id) => (id === ownId ? wall : (skew.timeOf(id) ?? [])));
     const times = responses.filter((time) => typeof time === 'number').sort((a, b) => a - b);

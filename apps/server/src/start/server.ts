@@ -27,6 +27,7 @@ import { registerQuantiles } from '../metrics/quantiles.js';
 import { type MetricRegistry } from '../metrics/registry.js';
 import { registerServerMetrics } from '../metrics/server-metrics.js';
 import { type MemberMonitor } from '../monitoring/member-monitor.js';
+import { RetentionClock } from '../monitoring/retention-clock.js';
 import { exposedUrls, openPeerUrls } from '../options/exposure.js';
 import { isLoopback } from '../options/listen-url.js';
 import { type ServerOptions } from '../options/server-options.js';
@@ -117,13 +118,19 @@ export async function startServer(options: ServerOptions, parts: ServerDependenc
     opened.push(transport);
     const recovery = new RecoveryRecord(options, logger);
     const engineOptions = recovery.filter(engineOptionsOf(options, home.membership, ports.advertisedUrls));
-    const engine = await createEngine({ ...engineOptions, ...home.storage }, platform, transport);
+    const retentionClock = new RetentionClock(platform.clock);
+    const engine = await createEngine(
+      { ...engineOptions, ...home.storage, retentionClock },
+      platform,
+      transport,
+    );
     if (parts.openHome === undefined) recovery.update();
     // The clients of the last run will log in again.
     if (engine.state.isAuthEnabled()) platform.passwords.prepare();
     if (transport instanceof GrpcPeerTransport) servePeers(peerPorts, transport, engine);
     const monitor = startMonitor(options, { engine, transport, registry, logger, clock: platform.clock });
     opened.push({ close: () => Promise.resolve(monitor.stop()) });
+    retentionClock.follow(monitor.time, engine.ready);
     return new RunningServer(
       options,
       parts,
