@@ -66,7 +66,7 @@ describe.skipIf(!canShiftClocks())('one of three members has a wrong clock', { t
   });
 
   it('finds none of its history expired after that restart', () => {
-    const text = readFileSync(join(wrong.directory, 'member/compaction.json'), 'utf8');
+    const text = readFileSync(join(wrong.dataDirectory, 'member/compaction.json'), 'utf8');
     const { samples } = JSON.parse(text) as { samples: { at: number }[] };
     expect(Math.abs(Date.now() - samples[0].at)).toBeLessThan(3_600_000);
   });

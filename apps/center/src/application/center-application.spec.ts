@@ -213,6 +213,7 @@ describe('the HTTP API', () => {
     const { lifecycle } = spied;
     await Promise.allSettled([
       lifecycle.deleted(),
+      lifecycle.remainingKeys(name.app),
       lifecycle.changeEnv('~env', {}),
       lifecycle.changeApp('~app', {}),
       ...(['env', 'app', 'namespace'] as const)

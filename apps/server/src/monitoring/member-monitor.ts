@@ -94,12 +94,6 @@ export class MemberMonitor implements ClusterSource {
       voters: async () =>
         (await options.members()).flatMap(({ ID, isLearner }) => (isLearner ? [] : ID.toString(16))),
     });
-    options.registry.collected(
-      'gauge',
-      'conclave_server_clock_offset_seconds',
-      "How far this member's clock is ahead of the members' median time.",
-      () => [{ labels: {}, value: this.time.offsetMs() / 1_000 }],
-    );
   }
 
   /** Takes a sample now, and at every interval until {@link stop}. */

@@ -40,6 +40,12 @@ export function startMonitor(
       Promise.reject(new Error('this member has no peer port')),
   });
   if (peers !== undefined) peers.report = (request) => monitor.encodedReport(request);
+  registry.collected(
+    'gauge',
+    'conclave_server_clock_offset_seconds',
+    "How far this member's clock is ahead of the members' median time.",
+    () => [{ labels: {}, value: monitor.time.offsetMs() / 1_000 }],
+  );
   monitor.start();
   return monitor;
 }
