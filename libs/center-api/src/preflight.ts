@@ -60,7 +60,7 @@ export interface PreflightGroup {
   readonly instances: number;
   readonly state: 'passed' | 'rejected' | 'not-checked';
   readonly reason?: NotCheckedReason;
-  /** Set when the group did not respond in an environment that enforces preflight. That blocks like a rejection. */
+  /** Set when the group did not respond, or was skipped for the limit, in an environment that enforces preflight. That blocks like a rejection. */
   readonly isRequired?: true;
   /** Absent for older SDKs, and for apps that you cannot view. */
   readonly build?: string;

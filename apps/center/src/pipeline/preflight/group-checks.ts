@@ -4,7 +4,7 @@ import { Injectable } from '@nestjs/common';
 import { Instances } from '../../fleet/instance/instances.js';
 import { type Report } from '../../fleet/instance/taken-releases.js';
 import { append } from '../../platform/namespace/link-graph.js';
-import { StoreClient } from '../../platform/runtime/runtime.js';
+import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { LiveRows } from '../../platform/store/live-rows.js';
 import { Readership } from '../../platform/store/readership.js';
 import { Candidate, type Proposal } from '../publishing/candidate.js';
@@ -16,7 +16,9 @@ import { groupResult, isSilent } from './preflight-result.js';
 import { ResourceChecks } from './resource-checks.js';
 
 /** Each app gets its own copy of the documents, so a widely shared namespace needs limits. */
-const otherAppsMax = 100;
+const appsPerWave = 100;
+/** No wave begins later, so that the response precedes the 45 s after which clients cancel a request. */
+const lastWaveMs = 25_000;
 const otherBytesMax = 32 * 1024 * 1024;
 
 /** `advisory`: nothing blocks. `blocking`: rejections do. `enforced`: silence does too. `undo`: it must not wait. */
@@ -28,7 +30,7 @@ interface AppCheck {
   readonly groups: readonly InstanceGroup[];
   readonly mode: CheckMode;
   /** Shared by all other apps. Undefined for an app of the proposal. */
-  readonly budget: { apps: number; bytes: number } | undefined;
+  readonly budget: { bytes: number } | undefined;
 }
 
 interface Responses {
@@ -46,6 +48,7 @@ export class GroupChecks {
     private readonly instances: Instances,
     private readonly exchange: CheckExchange,
     private readonly resources: ResourceChecks,
+    private readonly clock: CenterClock,
   ) {}
 
   /** The groups of the proposal's own apps come first. */
@@ -54,31 +57,47 @@ export class GroupChecks {
     readers: readonly Report[],
     mode: CheckMode,
   ): Promise<readonly PreflightGroup[]> {
-    const { proposal } = candidate;
+    const { documents, preflight } = candidate.proposal;
     const byApp = new Map<string, Report[]>();
     for (const report of readers) append(byApp, report.id.app, report);
-    const budget = { apps: otherAppsMax, bytes: otherBytesMax };
-    const results = [...byApp].map(async ([app, reports]) => {
-      const groups = instanceGroups(reports);
-      const isOwn = proposal.documents.some(({ id }) => id.app === app);
-      const responses = await this.ask(candidate, {
-        app,
-        reports,
-        groups,
-        mode,
-        budget: isOwn ? undefined : budget,
-      });
-      const checked = groups.map((group) => this.resultOf(proposal, group, responses));
-      if (!checked.some(isSilent)) return checked;
-      const running = await this.running(proposal.env, app);
-      return checked.flatMap((result, at) => {
-        const group = groups[at]!;
-        // A deployment may have stopped the last instance of a build during the check.
-        if (isSilent(result) && !group.members.some((name) => running.has(name))) return [];
-        return isSilent(result) && mode === 'enforced' ? { ...result, isRequired: true as const } : result;
-      });
+    const own = new Set(documents.map(({ id }) => id.app));
+    const budget = { bytes: otherBytesMax };
+    // Acknowledged apps come last, so that a repeated request skips those, and no others.
+    const rankOf = (app: string): number =>
+      own.has(app) ? 0 : preflight?.acknowledge?.includes(app) === true ? 2 : 1;
+    const waiting = [...byApp].sort(([a], [b]) => rankOf(a) - rankOf(b));
+    const lastWaveAt = this.clock.wall() + lastWaveMs;
+    const results: PreflightGroup[] = [];
+    for (let size = own.size + appsPerWave; waiting.length > 0; size = appsPerWave) {
+      const wave = waiting
+        .splice(0, size)
+        .map(([app, reports]) =>
+          this.checkApp(candidate, {
+            app,
+            reports,
+            groups: instanceGroups(reports),
+            mode,
+            budget: own.has(app) ? undefined : budget,
+          }),
+        );
+      results.push(...(await Promise.all(wave)).flat());
+      if (mode === 'undo' || this.clock.wall() > lastWaveAt) budget.bytes = -1;
+    }
+    return results;
+  }
+
+  private async checkApp(candidate: Candidate, check: AppCheck): Promise<readonly PreflightGroup[]> {
+    const { proposal } = candidate;
+    const { app, groups, mode } = check;
+    const responses = await this.ask(candidate, check);
+    const checked = groups.map((group) => this.resultOf(proposal, group, responses));
+    const running = checked.some(isSilent) ? await this.running(proposal.env, app) : new Set();
+    return checked.flatMap((result, at) => {
+      // A deployment may have stopped the last instance of a build during the check.
+      if (isSilent(result) && !groups[at]!.members.some((name) => running.has(name))) return [];
+      const isRequired = mode === 'enforced' && (isSilent(result) || result.reason === 'limit');
+      return isRequired ? { ...result, isRequired } : result;
     });
-    return (await Promise.all(results)).flat().sort((a, b) => Number(a.isOtherApp) - Number(b.isOtherApp));
   }
 
   private resultOf(
@@ -104,7 +123,8 @@ export class GroupChecks {
     const { env } = candidate.proposal;
     const first = firstRound(groups);
     if (first.targets.length === 0) return 'unsupported';
-    if (budget !== undefined && (budget.apps -= 1) < 0) return 'limit';
+    // Under enforcement, `limit` blocks and `not-shared` does not, so the reason must be exact.
+    if (budget !== undefined && budget.bytes < 0 && mode !== 'enforced') return 'limit';
     const graph = await this.readership.graph(env);
     const candidates = (
       await candidatesFor(this.client, candidate, graph, {

@@ -145,11 +145,7 @@ export function blockedError(open: readonly PreflightGroup[]): CenterError {
     : 'running instances';
   const [problem, fix, what] =
     rejections.length === 0
-      ? [
-          `preflight is enforced, and instances of ${appsOf(open)} did not respond`,
-          'retry when they run again',
-          'silence of',
-        ]
+      ? uncheckedTexts(open)
       : [
           `${subject} of ${appsOf(rejections)} reject this release${quoted(rejections)}`,
           'correct the values',
@@ -161,6 +157,23 @@ export function blockedError(open: readonly PreflightGroup[]): CenterError {
     reason: isOwn ? 'preflight-rejected' : 'preflight-unacknowledged',
     message: `${problem}; nothing was released; ${fix}, or ${remedy}`,
   });
+}
+
+function uncheckedTexts(
+  open: readonly PreflightGroup[],
+): readonly [problem: string, fix: string, what: string] {
+  const silent = open.filter(isSilent);
+  return silent.length > 0
+    ? [
+        `preflight is enforced, and instances of ${appsOf(silent)} did not respond`,
+        'retry when they run again',
+        'silence of',
+      ]
+    : [
+        'preflight is enforced, and reached its limit of size or time before it had checked every app',
+        'release fewer or smaller namespaces',
+        'unchecked apps',
+      ];
 }
 
 function quoted(rejections: readonly PreflightGroup[]): string {
