@@ -25,6 +25,7 @@ export {
 } from './draft-changes.js';
 export * from './failure.js';
 export * from './instance.js';
+export * from './judgement.js';
 export * from './rotation.js';
 export type * from './jobs.js';
 export * from './lifecycle.js';
@@ -34,6 +35,7 @@ export * from './live.js';
 export * from './namespace.js';
 export type * from './preflight.js';
 export * from './promotion.js';
+export * from './progress-counts.js';
 export * from './release.js';
 export * from './request-outcome.js';
 export type * from './resolve-options.js';

@@ -5,6 +5,7 @@ import {
   isFailing,
   type ReleaseSource,
 } from '@conclave/config-model';
+import { judgeInstance } from './judgement.js';
 import { type Int64 } from './namespace.js';
 import { type Rotation } from './rotation.js';
 
@@ -123,14 +124,13 @@ export function instanceProblems({
   missingSince,
 }: StateInputs): readonly InstanceState[] {
   if (missingSince !== undefined) return ['missing'];
-  const states = namespaces
-    .flatMap((running) => [running, ...(running.extends ?? [])])
-    .map(({ state, outcome }) => (outcome?.state === 'in-progress' ? 'pending' : state));
+  const releases = namespaces.flatMap((running) => [running, ...(running.extends ?? [])]);
   const found: readonly (InstanceState | false)[] = [
-    states.includes('rejected') && 'rejected',
+    releases.some(({ state }) => state === 'rejected') && 'rejected',
     isFailing(health) && 'unhealthy',
     namespaces.some(({ source }) => source === 'cache') && 'from-cache',
-    states.includes('pending') && 'pending',
+    // A namespace without a release has nothing to wait for.
+    releases.some((each) => each.state !== 'missing' && judgeInstance(each).state === 'pending') && 'pending',
     namespaces.some(({ awaitsRestart }) => awaitsRestart !== undefined) && 'restart-needed',
   ];
   return found.filter((state) => state !== false);

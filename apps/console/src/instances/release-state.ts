@@ -1,4 +1,4 @@
-import { type InstanceNamespace } from '@conclave/center-api';
+import { type InstanceNamespace, hasPassed, judgeInstance } from '@conclave/center-api';
 
 /** The display of each state of a release: the CSS class of the dot, and the text. */
 export const stateDots = {
@@ -22,8 +22,8 @@ export function displayOf(
   state: keyof typeof stateWords,
   outcome: InstanceNamespace['outcome'],
 ): { readonly dot: string; readonly word: (typeof stateWords)[typeof state] | 'outcomeReceived' } {
-  if (state === 'applied' && outcome?.state === 'failed') return { dot: 'bad', word: 'outcomeReceived' };
-  if (state === 'applied' && outcome?.state === 'in-progress')
-    return { dot: 'wait', word: 'outcomeReceived' };
+  const judged = judgeInstance({ state, outcome });
+  if (state === 'applied' && !hasPassed(judged))
+    return { dot: judged.state === 'failed' ? 'bad' : 'wait', word: 'outcomeReceived' };
   return { dot: stateDots[state], word: stateWords[state] };
 }

@@ -1,6 +1,8 @@
 import { type ConfigValue, isTree } from '../value.js';
+import { jobInReason } from './reported-sentences.js';
 
 const states = ['healthy', 'unknown', 'failing', 'unhealthy'] as const;
+const jobNameMax = 300;
 
 /** The result of an application's health checks. A change handler that has failed makes it `unhealthy` too. */
 export interface InstanceHealth {
@@ -10,6 +12,8 @@ export interface InstanceHealth {
    */
   readonly state: (typeof states)[number];
   readonly reason?: string;
+  /** The scheduled job whose failure is the reason. */
+  readonly job?: string;
 }
 
 /** One failed check is enough. */
@@ -22,5 +26,7 @@ export function healthOf(value: ConfigValue | undefined): { readonly health?: In
   if (value === undefined || !isTree(value)) return {};
   const { reason } = value;
   const state = states.find((known) => known === value['state']) ?? 'unknown';
-  return { health: { state, ...(typeof reason === 'string' ? { reason } : {}) } };
+  if (typeof reason !== 'string') return { health: { state } };
+  const job = typeof value['job'] === 'string' ? value['job'].slice(0, jobNameMax) : jobInReason(reason);
+  return { health: { state, reason, ...(job !== undefined && { job }) } };
 }

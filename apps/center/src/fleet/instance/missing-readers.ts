@@ -1,7 +1,7 @@
-import { type MissingReader } from '@conclave/center-api';
+import { judgeInstance, type MissingReader } from '@conclave/center-api';
 import { formatRef, type NamespaceRef } from '@conclave/config-model';
 import { type MissingReport } from './missing-report.js';
-import { countedState, type InstanceScope } from './progress.js';
+import { type InstanceScope } from './progress.js';
 import { stateOfReport } from './report-states.js';
 import { type InForceByName } from './taken-releases.js';
 
@@ -17,12 +17,14 @@ export function missingReaders(
   const readers = ended.flatMap((report): MissingReader | [] => {
     const taken = stateOfReport(report, inForce).taken.get(formatRef(ref));
     const { crashed } = report.row;
-    if (taken === undefined || (!crashed && ['applied', 'unknown'].includes(countedState(taken)))) return [];
+    if (taken === undefined) return [];
+    const { state, cause } = judgeInstance(taken);
+    if (!crashed && state !== 'failed' && state !== 'pending') return [];
     const { app, instance } = report.id;
     return {
       ...(app === ref.app ? { instance } : isNamed(app) && { app, instance }),
       ageMs: Math.max(0, Math.round(now - report.since)),
-      hasReportedRelease: taken.state !== 'pending' || taken.outcome !== undefined,
+      hasReportedRelease: cause !== 'not-received',
       ...(crashed && { crashed }),
     };
   });

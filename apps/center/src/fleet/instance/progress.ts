@@ -1,4 +1,4 @@
-import { type NumberedRelease, type Progress } from '@conclave/center-api';
+import { judgeInstance, type NumberedRelease, type Progress, ProgressCounts } from '@conclave/center-api';
 import { formatRef, type NamespaceRef, restartLimits } from '@conclave/config-model';
 import { overriddenPaths } from './local-overrides.js';
 import { messageSources, type NamespaceFilter, shownMessage } from './report-messages.js';
@@ -80,47 +80,23 @@ function errorOf(
   return error === undefined ? outcome?.reason : shownMessage(error, messageSources(row, source), canView);
 }
 
-/** Earlier CLIs read only `applied`, `pending` and `rejected`, so every outcome counts in one of those too. */
-export function countedState({ state, outcome }: TakenRelease): CountedState {
-  if (state === 'unknown') return state;
-  if (state === 'rejected' || outcome?.state === 'failed') return 'rejected';
-  return state !== 'applied' || outcome?.state === 'in-progress' ? 'pending' : state;
-}
-
 class Tally {
-  private readonly counts = { applied: 0, pending: 0, rejected: 0 };
-  private readonly parts = { unknown: 0, failed: 0, restarting: 0, unconfirmed: 0 };
-  private readonly untested: string[] = [];
+  private readonly counts = new ProgressCounts();
   private readonly awaited: (readonly string[])[] = [];
   private readonly outdated: (readonly string[])[] = [];
 
   add(taken: TakenRelease): CountedState {
-    const { counts, parts } = this;
-    const { outcome, awaitsRestart, changedSinceStartup } = taken;
-    const counted = countedState(taken);
-    if (counted === 'unknown') {
-      parts.unknown += 1;
-      return counted;
-    }
-    counts[counted] += 1;
-    if (outcome?.state === 'failed') parts.failed += 1;
-    // CLIs extend their default timeout for these, so a slow start does not roll a release back.
-    if (counted === 'pending' && (outcome?.cause === 'restart' || outcome?.cause === 'start'))
-      parts.restarting += 1;
-    if (counted === 'applied' && outcome === undefined) parts.unconfirmed += 1;
-    if (outcome?.state === 'not-exercised') this.untested.push(outcome.cause ?? 'unchecked');
+    const { awaitsRestart, changedSinceStartup } = taken;
+    const counted = this.counts.add(judgeInstance(taken));
     if (counted === 'applied' && awaitsRestart !== undefined) this.awaited.push(awaitsRestart);
     if (counted === 'applied' && changedSinceStartup !== undefined) this.outdated.push(changedSinceStartup);
     return counted;
   }
 
   totals(): Omit<Progress, keyof NumberedRelease | 'laggards'> {
-    const { counts, parts, untested, awaited, outdated } = this;
-    const notExercised = { instances: untested.length, causes: [...new Set(untested)].sort() };
+    const { counts, awaited, outdated } = this;
     return {
-      ...counts,
-      ...Object.fromEntries(Object.entries(parts).filter(([, count]) => count > 0)),
-      ...(untested.length === 0 ? {} : { notExercised }),
+      ...counts.totals(),
       ...(awaited.length === 0 ? {} : { restartNeeded: summaryOf(awaited) }),
       ...(outdated.length === 0 ? {} : { changedSinceStartup: summaryOf(outdated) }),
     };

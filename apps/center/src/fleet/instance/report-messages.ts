@@ -1,4 +1,10 @@
-import { ConfigModelError, type InstanceRow, type NamespaceRef, parseRef } from '@conclave/config-model';
+import {
+  ConfigModelError,
+  type InstanceRow,
+  type NamespaceRef,
+  parseRef,
+  siblingsInRejection,
+} from '@conclave/config-model';
 import { canViewReleased, type RoleHolder } from '../../platform/namespace/sharing.js';
 import { type PublicRefs } from '../../platform/store/public-namespaces.js';
 
@@ -8,16 +14,11 @@ export type NamespaceFilter = (name: string) => boolean;
 const hiddenMessage = 'the message can quote a namespace that you cannot view';
 /** Older SDKs do not limit their messages. */
 const messageMax = 2_000;
-/** Every SDK begins the copy of a sibling's message like this. */
-const siblingPattern = /it was released together with (\S+\/\S+), which was rejected: /g;
 
 /** The namespaces whose values the error of a requested namespace can quote. */
 export function messageSources({ namespaces }: InstanceRow, name: string): readonly string[] {
   const { error = '', causes = [], isSharedError } = namespaces.get(name) ?? {};
-  const siblings = Array.from(
-    error.slice(0, messageMax).matchAll(siblingPattern),
-    ([, sibling = '']) => sibling,
-  );
+  const siblings = siblingsInRejection(error.slice(0, messageMax));
   const own = isSharedError === true ? [...namespaces.keys()] : [name, ...siblings];
   return [...new Set([...own, ...causes, ...own.flatMap((each) => namespaces.get(each)?.causes ?? [])])];
 }

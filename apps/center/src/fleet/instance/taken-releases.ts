@@ -4,22 +4,22 @@ import {
   type NumberedRelease,
   outcomeOfRelease,
   stateOfRelease,
+  urgencyOf,
 } from '@conclave/center-api';
 import {
   type AppliedRelease,
   chooseGray,
   type CurrentRow,
-  type ExtendedRelease,
   formatRef,
   type GrayRow,
   type InstanceId,
   type InstanceOutcome,
   type InstanceRow,
   type NamespaceRef,
-  outcomesCapability,
   parseRef,
   reportedTraits,
 } from '@conclave/config-model';
+import { compareRelease } from './reported-releases.js';
 
 /** The current release and the gray releases of one namespace. */
 export interface InForceRows {
@@ -56,13 +56,12 @@ function runningNamespace(
   const expected = expectedFor(inForce.get(name), report);
   const below = extendedNamespaces(report, name, applied, inForce);
   const { app, namespace } = parseRef(name);
-  const shown = state === 'missing' || isOfExpected(applied, expected) ? state : 'pending';
-  const isCause = applied.causes?.includes(name) ?? true;
+  const compared = compareRelease(report.row, { name, running: applied, asked: name, applied }, expected);
   return {
     app,
     namespace,
-    state: shown,
-    ...outcomeIn(shown === 'rejected' && !isCause ? 'applied' : shown, applied, report, state === 'rejected'),
+    state: compared.state === 'pending' ? 'pending' : state,
+    ...(compared.outcome && { outcome: compared.outcome }),
     release: release.toString(),
     ...(applied.running === undefined ? {} : { keptRelease: applied.running.release.toString() }),
     ...(gray === undefined ? {} : { gray }),
@@ -75,23 +74,6 @@ function runningNamespace(
     ...(changedSinceStartup && { changedSinceStartup }),
     ...trialOf(expected),
   };
-}
-
-/** The reported outcome belongs to the reported release, so it counts only while that is the expected one. */
-function outcomeIn(
-  state: TakenRelease['state'],
-  { outcome }: ExtendedRelease,
-  { row: { restart, capabilities } }: Report,
-  isHeldBack: boolean,
-): { readonly outcome?: InstanceOutcome } {
-  if (state === 'applied' && outcome !== undefined) return { outcome };
-  // A rejection has no outcomes, so its other documents would look like those of an older SDK.
-  if (state === 'applied')
-    return isHeldBack && capabilities?.includes(outcomesCapability) === true
-      ? { outcome: { state: 'not-exercised', cause: 'held-back' } }
-      : {};
-  const isRestart = restart === 'failed' ? state === 'rejected' : state === 'pending';
-  return restart !== undefined && isRestart ? { outcome: { state: restart, cause: 'restart' } } : {};
 }
 
 function trialOf(expected: CurrentRow | GrayRow | undefined): { readonly trial?: string } {
@@ -145,27 +127,21 @@ function extendedNamespaces(
   }
   return [...(applied.extends ?? [])].map(([below, running]) => {
     const expected = expectedFor(inForce.get(below), report);
-    const accepted = isRefused(below, applied) ? 'rejected' : 'applied';
-    const state = isOfExpected(running, expected) ? accepted : 'pending';
+    const { state, outcome } = compareRelease(
+      report.row,
+      { name: below, running, asked: name, applied },
+      expected,
+    );
     return {
       ...parseRef(below),
-      state,
-      ...outcomeIn(state, running, report, applied.state === 'rejected'),
+      state: state === 'missing' ? 'pending' : state,
+      ...(outcome && { outcome }),
       release: running.release.toString(),
       ...(running.awaitsRestart === undefined ? {} : { awaitsRestart: running.awaitsRestart }),
       ...(running.changedSinceStartup && { changedSinceStartup: running.changedSinceStartup }),
       ...trialOf(expected),
     };
   });
-}
-
-function isOfExpected({ release, sha256 }: ExtendedRelease, expected: CurrentRow | undefined): boolean {
-  return expected?.release === release && expected.sha256 === sha256;
-}
-
-/** True when the instance refused a configuration because of this extended namespace. */
-function isRefused(below: string, { state, causes = [] }: AppliedRelease): boolean {
-  return state === 'rejected' && causes.includes(below);
 }
 
 function causesOf(
@@ -200,27 +176,13 @@ export interface TakenRelease {
   readonly trial?: string;
 }
 
-/**
- * The states from the most to the least urgent one. If an instance uses a namespace in several ways, the most
- * urgent state counts.
- */
-const worstFirst = [
-  'rejected',
-  'failed',
-  'pending',
-  'in-progress',
-  'missing',
-  'unknown',
-  'working',
-  'not-exercised',
-  'applied',
-];
+const settledRank = urgencyOf({ state: 'applied', outcome: { state: 'working' } });
 
-function urgencyOf({ state, outcome, awaitsRestart }: TakenRelease): number {
-  const rank = worstFirst.indexOf(state === 'applied' ? (outcome?.state ?? state) : state);
-  const settled = worstFirst.indexOf('working');
+/** If an instance uses a namespace in several ways, the most urgent one counts. */
+function rankOf(release: TakenRelease): number {
+  const rank = urgencyOf(release);
   // Keys that await a restart are untested, whatever has succeeded with the namespace elsewhere.
-  return awaitsRestart === undefined ? rank : Math.min(rank, settled) - 0.5;
+  return release.awaitsRestart === undefined ? rank : Math.min(rank, settledRank) - 0.5;
 }
 
 /** All namespaces that an instance uses, directly or because another one extends them, by `app/namespace`. */
@@ -228,7 +190,7 @@ export function takenReleases(namespaces: readonly InstanceNamespace[]): Readonl
   const taken = new Map<string, TakenRelease>();
   const take = (name: string, release: TakenRelease): void => {
     const known = taken.get(name);
-    const worse = known === undefined || urgencyOf(release) < urgencyOf(known) ? release : known;
+    const worse = known === undefined || rankOf(release) < rankOf(known) ? release : known;
     const changedSinceStartup = known?.changedSinceStartup ?? release.changedSinceStartup;
     taken.set(name, changedSinceStartup ? { ...worse, changedSinceStartup } : worse);
   };

@@ -1,6 +1,7 @@
-import { type Instance } from '@conclave/center-api';
+import { hasFailedInUse, hasPassed, type Instance, judgeInstance } from '@conclave/center-api';
 import { type InstanceRow } from '@conclave/config-model';
 import { stateOfReport } from './report-states.js';
+import { judgeAsReported, reportedDocuments } from './reported-releases.js';
 import { type InForceByName, type Report, type TakenRelease } from './taken-releases.js';
 
 /** Where to look for problems. A caller who can view less finds fewer of them, and never others. */
@@ -26,20 +27,15 @@ export function hasProblem({ state, failedElections }: Instance): boolean {
   return state !== 'up-to-date' || failedElections !== undefined;
 }
 
-function isSettled({ state, outcome, awaitsRestart }: TakenRelease): boolean {
-  const isOpen = outcome?.state === 'failed' || outcome?.state === 'in-progress';
-  return state === 'applied' && !isOpen && awaitsRestart === undefined;
+function isSettled(release: TakenRelease): boolean {
+  return hasPassed(judgeInstance(release)) && release.awaitsRestart === undefined;
 }
 
 /** The namespaces with whose release an instance says that it has failed. A canary's failure is left to its rollout. */
-export function failedNames({ namespaces, restart }: InstanceRow): readonly string[] {
-  const names: string[] = [];
-  for (const [asked, applied] of namespaces) {
-    const hasFailedRestart = restart === 'failed' && applied.state === 'rejected';
-    const documents = [[asked, applied] as const, ...(applied.extends ?? [])];
-    if (documents.some(([, { gray }]) => gray !== undefined)) continue;
-    for (const [name, { outcome }] of documents)
-      if (hasFailedRestart || outcome?.state === 'failed') names.push(name);
-  }
-  return names;
+export function failedNames(row: InstanceRow): readonly string[] {
+  const documents = reportedDocuments(row);
+  return documents
+    .filter((document) => hasFailedInUse(judgeAsReported(row, document)))
+    .filter(({ asked }) => !documents.some((each) => each.asked === asked && each.running.gray !== undefined))
+    .map(({ name }) => name);
 }

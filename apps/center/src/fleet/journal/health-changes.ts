@@ -1,4 +1,5 @@
-import { type InstanceRow, isFailing } from '@conclave/config-model';
+import { type InstanceRow, isFailing, jobInReason } from '@conclave/config-model';
+import { judgeAsReported, reportedDocuments } from '../instance/reported-releases.js';
 import { type Report } from '../instance/taken-releases.js';
 import { beginEvent, type Change, continues, extendEvent, isFull, textMax } from './event-series.js';
 import { digestOf, type HealthState, type Series, trackedMax } from './journal-state.js';
@@ -11,18 +12,16 @@ const flappingMsMax = 60 * 60_000;
 const replacementMs = 60 * 60_000;
 
 /** Without health checks, a handler or a start that has succeeded shows the recovery. */
-export function showsHealth({ health, namespaces }: InstanceRow): boolean {
-  if (health !== undefined) return health.state === 'healthy';
-  return [...namespaces.values()].some((applied) =>
-    [applied, ...(applied.extends?.values() ?? [])].some(({ outcome }) => outcome?.state === 'working'),
-  );
+export function showsHealth(row: InstanceRow): boolean {
+  if (row.health !== undefined) return row.health.state === 'healthy';
+  return reportedDocuments(row).some((document) => judgeAsReported(row, document).state === 'working');
 }
 
 const isHealthy = ({ row }: Report): boolean => showsHealth(row);
 
-/** The job that the open incident's event names. The SDK reports it only as part of the reason. */
+/** The job behind the open incident. An earlier center has recorded it only in the event's reason. */
 export function blamedJob({ incident, series }: HealthState): string | undefined {
-  return incident && /^the job '(.+)' threw /.exec(series?.last.reason ?? '')?.[1];
+  return incident && (incident.job ?? jobInReason(series?.last.reason ?? ''));
 }
 
 /**
@@ -58,7 +57,9 @@ export function observeHealth(
     return { unhealthy, incident: isOpen ? { vacatedAt: now, ...before.incident } : undefined, series };
   }
   const since = known.size > 0 ? (before.incident?.since ?? now) : now;
-  return { unhealthy, incident: { since }, series };
+  const job =
+    failed.length > 0 ? failed.find(({ row }) => row.health?.job)?.row.health?.job : before.incident?.job;
+  return { unhealthy, incident: { since, ...(job !== undefined && { job }) }, series };
 }
 
 /** When the current flapping ends, unless the health changes again. */

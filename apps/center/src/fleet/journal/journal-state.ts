@@ -20,7 +20,9 @@ export interface HealthState {
   /** Digests. */
   readonly unhealthy: readonly string[];
   /** Until a recovery: when the first instance became unhealthy, and when the last unhealthy one ended. */
-  readonly incident?: { readonly since: number; readonly vacatedAt?: number } | undefined;
+  readonly incident?:
+    | { readonly since: number; readonly vacatedAt?: number; readonly job?: string }
+    | undefined;
   readonly series?: Series | undefined;
 }
 

@@ -52,7 +52,7 @@ export interface AssessedCanary {
     | 'missing'
     | 'absent'
     | 'restarted';
-  readonly hasFailedHandler?: boolean | undefined;
+  readonly failure?: Reader['failure'];
   readonly detail?: string | undefined;
   readonly sources?: readonly string[] | undefined;
 }
@@ -79,7 +79,7 @@ export function assess(cohort: readonly Canary[], before: FleetMemory, observati
       return {
         canary,
         state: reader?.content === 'blocked' ? 'left' : state,
-        hasFailedHandler: reader?.hasFailedHandler,
+        failure: reader?.failure,
         detail: reader?.health?.reason,
       };
     // An earlier start time comes from a view that lags behind the center that selected the canary.

@@ -169,8 +169,11 @@ function failureOf({
   canaries,
   outside,
 }: Assessment): { readonly reason: RolloutReason; readonly isFleetWide: boolean } | undefined {
-  // Only a canary has handled the change, so no failure outside the cohort can excuse its handler.
-  const broken = canaries.find(({ state, hasFailedHandler }) => state === 'unhealthy' && hasFailedHandler);
+  // Only a canary has handled the change, so no failure outside the cohort can excuse its handler. A job also
+  // fails when something that the whole fleet uses is down.
+  const broken = canaries.find(
+    ({ state, failure }) => state === 'unhealthy' && (failure === 'handler' || failure === 'resource'),
+  );
   if (broken !== undefined) return { reason: reasonOf('handler-failed', broken), isFleetWide: false };
   const kinds = [
     { found: canaries.filter(({ state }) => state === 'unhealthy'), fraction: outside.failing },
@@ -179,7 +182,8 @@ function failureOf({
   const failures = kinds.flatMap(({ found, fraction }) => {
     const [first] = found;
     if (first === undefined) return [];
-    const code = first.state === 'restarted' || first.state === 'absent' ? first.state : 'unhealthy';
+    const unhealthy = first.failure === 'job' ? 'handler-failed' : 'unhealthy';
+    const code = first.state === 'restarted' || first.state === 'absent' ? first.state : unhealthy;
     return [{ reason: reasonOf(code, first), isFleetWide: fraction >= found.length / canaries.length / 2 }];
   });
   return failures.find(({ isFleetWide }) => !isFleetWide) ?? failures[0];

@@ -1,7 +1,5 @@
 import {
-  type AppliedRelease,
   type CanaryJob,
-  type ExtendedRelease,
   formatRef,
   type InstanceHealth,
   matches,
@@ -12,8 +10,16 @@ import {
 } from '@conclave/config-model';
 import { type ReaderReport } from '../../fleet/instance/instances.js';
 import { messageSources } from '../../fleet/instance/report-messages.js';
+import {
+  compareRelease,
+  judgeAsReported,
+  type ReportedDocument,
+  reportedDocuments,
+} from '../../fleet/instance/reported-releases.js';
 import { type Report } from '../../fleet/instance/taken-releases.js';
 import { type RolloutDocument, type RolloutRow } from './rollout-row.js';
+
+const failuresOfContent = ['handler', 'resource', 'job'] as const;
 
 /** An instance that reads one of a rollout's namespaces, as its last report describes it. */
 export interface Reader {
@@ -38,8 +44,8 @@ export interface Reader {
   /** True when it leads an election. */
   readonly isLeader?: boolean;
   readonly jobs?: readonly CanaryJob[] | undefined;
-  /** True when a change handler, resource or job has failed with the content. */
-  readonly hasFailedHandler?: boolean;
+  /** What has failed with the content. */
+  readonly failure?: (typeof failuresOfContent)[number] | undefined;
   /** The number of the rollout's namespaces that it reads. */
   readonly coverage: number;
   /** True when it matches the plan's labels. */
@@ -88,17 +94,13 @@ export class Readers {
     const { plan, documents, overrides } = this.subject;
     const isOwnApp = documents.some((document) => document.app === app);
     if (!isOwnApp && overrides?.preflight?.acknowledge?.includes(app) === true) return undefined;
-    const uses = [...row.namespaces].flatMap(([asked, applied]) =>
-      [[asked, applied] as const, ...(applied.extends ?? [])]
-        .filter(([name]) => shared.includes(name))
-        .map(([name, running]) => ({
-          name,
-          asked,
-          applied,
-          outcome: running.outcome,
-          content: this.contentOf(name, running, asked, applied),
-        })),
-    );
+    const uses = reportedDocuments(row)
+      .filter(({ name }) => shared.includes(name))
+      .map((document) => ({
+        ...document,
+        judged: judgeAsReported(row, document),
+        content: this.contentOf(row, document),
+      }));
     const content = mostUrgentFirst.find((state) => uses.some((use) => use.content === state));
     if (content === undefined) return undefined;
     const { labels } = plan;
@@ -116,10 +118,9 @@ export class Readers {
         (row.sharedId?.instanceId ?? instance) === instance,
       canRestart: row.capabilities?.includes(restartCapability) === true,
       awaitsRestart: uses.some((use) => use.content === 'applied' && use.applied.isGrayWithheld === true),
-      isInProgress: row.starting === true || uses.some(({ outcome }) => outcome?.state === 'in-progress'),
-      hasFailedHandler: uses.some(
-        ({ outcome }) =>
-          outcome?.state === 'failed' && ['handler', 'resource', 'job'].includes(outcome.cause ?? ''),
+      isInProgress: row.starting === true || uses.some(({ judged }) => judged.state === 'pending'),
+      failure: failuresOfContent.find((cause) =>
+        uses.some(({ judged }) => judged.state === 'failed' && judged.cause === cause),
       ),
       isLeader: row.coordination?.isLeader === true,
       jobs: content === 'applied' ? row.jobs : undefined,
@@ -136,23 +137,19 @@ export class Readers {
     };
   }
 
-  /** @param asked the namespace that the instance requested: `name`, or one that extends it. */
-  private contentOf(
-    name: string,
-    { release, sha256, gray }: ExtendedRelease,
-    asked: string,
-    { state, source, causes = [asked] }: AppliedRelease,
-  ): Reader['content'] {
+  private contentOf(row: Report['row'], reported: ReportedDocument): Reader['content'] {
+    const { gray } = reported.running;
+    const { state, source, causes = [reported.asked] } = reported.applied;
     const rule = rolloutRulePrefix + this.subject.id;
     if (
       source === 'pinned' ||
       (gray !== rule && gray?.startsWith('trial:') === true && !gray.startsWith(rolloutRulePrefix))
     )
       return 'blocked';
-    const document = this.documents.get(name)!;
+    const { release, sha256 } = this.documents.get(reported.name)!;
+    const compared = compareRelease(row, reported, { release: BigInt(release), sha256 }).state;
     // Released SDKs omit the rule of a base. An aborted rollout can have the same number and hash.
-    const isOurs =
-      String(release) === document.release && sha256 === document.sha256 && (gray ?? rule) === rule;
+    const isOurs = (compared === 'applied' || compared === 'rejected') && (gray ?? rule) === rule;
     if (state !== 'rejected') return isOurs ? 'applied' : 'pending';
     if (!causes.some((cause) => this.documents.has(cause))) return 'blocked';
     return isOurs ? 'rejected' : 'pending';

@@ -8,6 +8,9 @@ import {
   type Progress,
   type ReleaseIssue,
   type StatusIssue,
+  hasFailedInUse,
+  judgeInstance,
+  stateOfRelease,
 } from '@conclave/center-api';
 import { append } from '../../platform/namespace/link-graph.js';
 
@@ -68,14 +71,21 @@ function releasesFailedOn(instances: readonly Instance[]): NonNullable<Instances
     namespaces.flatMap((each) => [each, ...(each.extends ?? [])]),
   );
   for (const { app, namespace, release, outcome, state } of used)
-    if (outcome?.state === 'failed' && release !== undefined && state !== 'pending')
+    if (release !== undefined && hasFailedInUse(judgeInstance({ state, outcome })))
       failed.set(`${app}/${namespace}`, { app, namespace, release });
   return [...failed.values()].map((each) => ({ ...each, count: countFailed(instances, each) }));
 }
 
 function countFailed(instances: readonly Instance[], release: NumberedRelease): number {
   return instances.filter(({ namespaces }) =>
-    namespaces.some((running) => outcomeOfRelease(running, release)?.state === 'failed'),
+    namespaces.some((running) =>
+      hasFailedInUse(
+        judgeInstance({
+          state: stateOfRelease(running, release),
+          outcome: outcomeOfRelease(running, release),
+        }),
+      ),
+    ),
   ).length;
 }
 

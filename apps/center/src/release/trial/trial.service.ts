@@ -1,4 +1,11 @@
-import { CenterError, type CreateTrial, type Scope, type Trial, type TriedDraft } from '@conclave/center-api';
+import {
+  CenterError,
+  type CreateTrial,
+  type Scope,
+  type Trial,
+  type TriedDraft,
+  judgeInstance,
+} from '@conclave/center-api';
 import { decodeTrial, formatRef, parseRef, refText, trialKey, type TrialRow } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { Instances } from '../../fleet/instance/instances.js';
@@ -165,8 +172,9 @@ function stateOf(
   // The last report may be from before the trial.
   if (taken?.trial !== trial || taken.state === 'missing') return { state: 'pending' };
   const { outcome, error = outcome?.reason, awaitsRestart } = taken;
-  if (outcome?.state === 'in-progress') return { state: 'pending' };
-  const state = outcome?.state === 'failed' ? 'rejected' : taken.state;
+  const judged = judgeInstance(taken).state;
+  if (judged === 'pending') return { state: judged };
+  const state = judged === 'failed' ? 'rejected' : taken.state;
   return { state, ...(error === undefined ? {} : { error }), ...(awaitsRestart && { awaitsRestart }) };
 }
 

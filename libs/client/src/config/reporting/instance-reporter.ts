@@ -137,7 +137,9 @@ export class InstanceReporter {
   /** Earlier centers know no outcomes, so the failure of a handler, resource or job shows here too. */
   private health(): InstanceHealth | undefined {
     const reason = this.parts.outcomes.failure();
-    return reason === undefined ? this.healthChecks.health : { state: 'unhealthy', reason };
+    if (reason === undefined) return this.healthChecks.health;
+    const job = this.parts.outcomes.jobWith(reason);
+    return { state: 'unhealthy', reason, ...(job !== undefined && { job }) };
   }
 
   private sources(

@@ -90,6 +90,13 @@ export class Outcomes {
     return among.flatMap(([, { failures }]) => [...failures.values()]).at(0)?.reason ?? jobs.at(0);
   }
 
+  /** The job that has failed for this reason. */
+  jobWith(reason: string): string | undefined {
+    return this.all()
+      .flatMap(({ failedJobs }) => [...failedJobs])
+      .find(([, each]) => each === reason)?.[0];
+  }
+
   get requested(): readonly NamespaceOutcomes[] {
     return [...this.namespaces.values()];
   }

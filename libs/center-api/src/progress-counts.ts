@@ -1,0 +1,54 @@
+import { type Progress } from './instance.js';
+import { hasFailedInUse, type Judgement } from './judgement.js';
+
+/** Earlier CLIs read only `applied`, `pending` and `rejected`, so every judgement counts in one of those too. */
+const countedStates = {
+  failed: 'rejected',
+  pending: 'pending',
+  unknown: 'unknown',
+  working: 'applied',
+  untested: 'applied',
+} as const;
+
+type Counts = Pick<
+  Progress,
+  'applied' | 'pending' | 'rejected' | 'unknown' | 'failed' | 'restarting' | 'unconfirmed' | 'notExercised'
+>;
+
+/** Adds up judgements to the numbers of a {@link Progress}. */
+export class ProgressCounts {
+  private readonly counts = {
+    applied: 0,
+    pending: 0,
+    rejected: 0,
+    unknown: 0,
+    failed: 0,
+    restarting: 0,
+    unconfirmed: 0,
+    untested: 0,
+  };
+  private readonly causes = new Set<string>();
+
+  /** @returns the number in which these instances count. */
+  add(judgement: Judgement, instances = 1): (typeof countedStates)[Judgement['state']] {
+    const { counts } = this;
+    const { state, cause = 'unchecked' } = judgement;
+    counts[countedStates[state]] += instances;
+    if (hasFailedInUse(judgement)) counts.failed += instances;
+    if (state === 'pending' && (cause === 'restart' || cause === 'start')) counts.restarting += instances;
+    if (state === 'untested') counts[cause === 'older-sdk' ? 'unconfirmed' : 'untested'] += instances;
+    if (state === 'untested' && cause !== 'older-sdk') this.causes.add(cause);
+    return countedStates[state];
+  }
+
+  totals(): Counts {
+    const { applied, pending, rejected, untested, ...optional } = this.counts;
+    return {
+      applied,
+      pending,
+      rejected,
+      ...Object.fromEntries(Object.entries(optional).filter(([, count]) => count > 0)),
+      ...(untested > 0 && { notExercised: { instances: untested, causes: [...this.causes].sort() } }),
+    };
+  }
+}
