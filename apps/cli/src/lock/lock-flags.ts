@@ -2,7 +2,7 @@ import { type ClientOptions } from '@conclave/client';
 import { type ConnectionUrl, type ScopeKind } from '@conclave/config-model';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { UsageError } from '../exit-codes.js';
-import { parseTimeout } from '../operator/arguments.js';
+import { parseTimeout, parseTimeoutOrZero } from '../operator/arguments.js';
 import { type Terminal } from '../terminal.js';
 
 export interface LockFlags {
@@ -55,9 +55,8 @@ function parseLimit(text: string): number {
 
 function parseWait(text: string): number | true {
   if (text === 'forever') return true;
-  if (/^0(ms|s|m|h)?$/.test(text)) return 0;
   try {
-    return parseTimeout(text);
+    return parseTimeoutOrZero(text);
   } catch {
     throw new InvalidArgumentError('Expected 0, a duration up to 24h such as 30s, or forever.');
   }

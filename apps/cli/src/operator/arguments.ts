@@ -1,5 +1,6 @@
 import { type RangeSelection } from '@conclave/client';
 import { type Command, InvalidArgumentError, Option } from 'commander';
+import { parseDuration, unitMs } from '../duration.js';
 import { UsageError } from '../exit-codes.js';
 
 const int64Max = 2n ** 63n - 1n;
@@ -29,16 +30,19 @@ export function parseList(text: string): string[] {
     .filter((item) => item !== '');
 }
 
-const unitMs: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
-const longestTimeoutMs = 24 * 3_600_000;
+const longestTimeoutMs = 24 * unitMs.h;
 
-/** Returns milliseconds. */
+/** Returns whole milliseconds. As in etcdctl, the unit is required. */
 export function parseTimeout(text: string): number {
-  const [, amount, unit = ''] = /^(\d+(?:\.\d+)?)(ms|s|m|h)$/.exec(text) ?? [];
-  const ms = Number(amount) * (unitMs[unit] ?? NaN);
-  if (!(ms >= 1 && ms <= longestTimeoutMs))
+  const ms = parseDuration(text);
+  if (ms === undefined || ms < 1 || ms > longestTimeoutMs)
     throw new InvalidArgumentError('Expected a duration from 1ms to 24h, such as 500ms, 10s or 2m.');
-  return ms;
+  return Math.round(ms);
+}
+
+/** Zero is the same in every unit, so it needs none. */
+export function parseTimeoutOrZero(text: string): number {
+  return parseDuration(text, 's') === 0 ? 0 : parseTimeout(text);
 }
 
 export interface RangeFlags {

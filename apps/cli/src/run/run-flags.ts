@@ -1,6 +1,6 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { constants } from 'node:os';
-import { parseList, parseTimeout } from '../operator/arguments.js';
+import { parseList, parseTimeout, parseTimeoutOrZero } from '../operator/arguments.js';
 
 export const fileFormats = ['json', 'yaml', 'properties', 'dotenv'] as const;
 
@@ -46,7 +46,7 @@ export function addRunOptions(command: Command): Command {
     .option(
       '--stagger <duration>',
       'longest wait for other instances before a restart; 0 disables it (default: 1m after one instance has confirmed the release)',
-      parseOptionalWait,
+      parseTimeoutOrZero,
     )
     .option(
       '--settle <duration>',
@@ -95,8 +95,4 @@ function parseSignal(text: string): NodeJS.Signals {
   if (!Object.hasOwn(constants.signals, name) || /^SIG(KILL|STOP)$/.test(name))
     throw new InvalidArgumentError('Expected a signal that the command can handle, such as HUP or USR2.');
   return name as NodeJS.Signals;
-}
-
-function parseOptionalWait(text: string): number {
-  return /^0(ms|s|m|h)?$/.test(text) ? 0 : parseTimeout(text);
 }

@@ -1,8 +1,7 @@
+import { parseDuration, unitMs } from '../../duration.js';
 import { UsageError } from '../../exit-codes.js';
 import { type Terminal, type WallClock } from '../../terminal.js';
 
-const unitMs = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1_000 } as const;
-const relative = /^(?:\d{1,6} ?[dhms] ?)+(?:ago)?$/;
 const absolute =
   /^(?:(\d{4}-\d\d-\d\d)[T ])?(\d\d?):(\d\d)(?::(\d\d)(?:[.,](\d{1,9}))?)? ?(Z|UTC|[+-]\d\d(?::?\d\d)?)?$/i;
 /** A time that was copied from the timeline is ahead of a local clock that runs late. */
@@ -42,17 +41,12 @@ export function utcTime(at: number): string {
 
 function parseTime(flag: string, text: string, clock: WallClock): number {
   const trimmed = text.trim();
-  const at = relative.test(trimmed) ? clock.now() - durationMs(trimmed) : absoluteTime(trimmed, clock);
+  // `+5m` suggests the future, so it must not select the past.
+  const ageMs = trimmed.startsWith('+') ? undefined : parseDuration(trimmed.replace(/ago$/, ''));
+  const at = ageMs === undefined ? absoluteTime(trimmed, clock) : clock.now() - Math.round(ageMs);
   if (typeof at === 'string') throw new UsageError(`${flag} ${text}: ${at}`);
   if (at <= 0) throw new UsageError(`${flag} ${text}: expected a time after the start of 1970`);
   return at;
-}
-
-function durationMs(text: string): number {
-  return [...text.matchAll(/(\d+) ?([dhms])/g)].reduce(
-    (sum, [, amount, unit]) => sum + Number(amount) * unitMs[unit as keyof typeof unitMs],
-    0,
-  );
 }
 
 /** Returns the time, or what is wrong with the text. */

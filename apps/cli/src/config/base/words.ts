@@ -1,5 +1,6 @@
 import { type NamespaceName } from '@conclave/center-api';
 import { type ConfigValue, isJsonContainer, parseRef, typedValue } from '@conclave/config-model';
+import { parseDuration, unitMs } from '../../duration.js';
 import { UsageError } from '../../exit-codes.js';
 
 /** Parses the output of `refText`. @throws ConfigModelError when the text is not app/namespace. */
@@ -38,14 +39,15 @@ export function shareOf(text: string): number {
   return share;
 }
 
-const units: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000 };
+const longestHours = 999_999;
 
-/** Parses `60s`, `2m` or `1h` into milliseconds. @throws UsageError. */
+/** Parses a duration into whole milliseconds. A bare number means seconds. @throws UsageError. */
 export function timeOf(text: string, flag = '--timeout'): number {
-  const [, amount, unit = 's'] = /^(\d{1,6})([smh])?$/.exec(text) ?? [];
-  if (amount === undefined)
-    throw new UsageError(`${flag} ${text}: expected a duration, such as 60s, 2m or 1h`);
-  return Number(amount) * (units[unit] ?? 1);
+  const ms = parseDuration(text, 's');
+  if (ms === undefined) throw new UsageError(`${flag} ${text}: expected a duration, such as 60s, 2m or 1h`);
+  if (ms > longestHours * unitMs.h)
+    throw new UsageError(`${flag} ${text}: expected a duration of at most ${longestHours}h`);
+  return Math.round(ms);
 }
 
 /** Returns the digits unchanged, because release numbers have 64 bits. @throws UsageError. */
