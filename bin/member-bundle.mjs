@@ -19,6 +19,7 @@ const bundleStamp = `${bundleFolder}/package.json`;
 
 /** The entry of the bundle. Undefined when there is no bundle, or when something was built after it. */
 export function currentBundle(root = repository) {
+  /** @param {string} path */
   const writtenAt = (path) => statSync(new URL(path, root), { throwIfNoEntry: false })?.mtimeMs;
   const bundledAt = writtenAt(bundleStamp);
   if (bundledAt === undefined || inputs.some((path) => (writtenAt(path) ?? 0) > bundledAt)) return undefined;

@@ -7,6 +7,7 @@ import { basename, join } from 'node:path';
 import { latePackages, placedAt, writeMember } from './member-layout.mjs';
 import { bundle } from './pack-bundle.mjs';
 import { packDeclarations } from './pack-declarations.mjs';
+import { bundleLauncher } from './pack-launcher.mjs';
 import { thirdPartyNotices } from './pack-notices.mjs';
 import { processModules, threadModules } from './started-modules.mjs';
 
@@ -21,21 +22,16 @@ const deploymentFiles = [
   'docker/compose.yaml',
   'docker/prometheus/alerts.yaml',
 ];
-/** How the executable names the modules that it loads here. */
-const builtModule = /'(?:\.\.\/)+apps\/(server|center|cli)\/dist\/([\w./-]+)\.js'/g;
+/** How the bundled launcher names the modules that it loads here. */
+const builtModule = /"(?:\.\.\/)+apps\/(server|center|cli)\/dist\/([\w./-]+)\.js"/g;
 /** How it names packages. */
-const importedPackage = /import\('([a-z][\w-]*)'\)/g;
-/** How it finds the member in a checkout. */
-const checkoutImport = /^import \{ currentBundle \}.*\n/m;
-const checkoutMember = "currentBundle() ?? new URL('../apps/server/dist/main.js'";
+const importedPackage = /import\("([a-z][\w-]*)"\)/g;
 
 /** Stages the package in the folder. */
 export async function stageServer(folder) {
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(join(folder, 'bin'), { recursive: true });
-  const program = readFileSync(executable, 'utf8')
-    .replace(checkoutMember, "new URL('../dist/member/main.mjs'")
-    .replace(checkoutImport, '');
+  const program = await bundleLauncher(executable);
   const dir = join(folder, 'dist');
   const bundles = [...(await bundleCommands(program, dir)), ...(await bundleMember(join(dir, 'member')))];
   const declared = packDeclarations({
