@@ -41,7 +41,7 @@ const tidyEveryMs = 60_000;
 /**
  * Delivers small messages to all subscribers. It is no work queue: every subscriber gets every message. Each
  * message is a key of its own. Publishers remove expired messages, and record in the same transaction up to
- * which revision they did. So a subscriber that missed some is told. In app scopes, the config center
+ * which revision they did. So a subscriber that missed some is notified. In app scopes, the config center
  * also removes those of quiet topics.
  */
 export class Topics {
