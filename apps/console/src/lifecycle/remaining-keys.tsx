@@ -14,7 +14,7 @@ export function RemainingKeys({ app }: { readonly app: string }) {
   if (data === undefined || data.count === 0) return <Failure error={error} />;
   const { count, keys, prefixes } = data;
   return (
-    <>
+    <div className="lifecycle-part">
       <p>{say('remainingKeys', { total: count })}</p>
       <pre className="remaining-keys mono small" tabIndex={0}>
         {[...keys, ...(count > keys.length ? ['…'] : [])].join('\n')}
@@ -23,6 +23,6 @@ export function RemainingKeys({ app }: { readonly app: string }) {
       <pre className="remaining-keys mono small" tabIndex={0}>
         {prefixes.map((prefix) => `conclave del --prefix ${prefix}`).join('\n')}
       </pre>
-    </>
+    </div>
   );
 }

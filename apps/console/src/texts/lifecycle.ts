@@ -51,7 +51,7 @@ export const lifecycleEn = {
   purgeObject: 'Purge',
   purgeObjectTitle: 'Purge {{kind}} {{name}}?',
   purgeObjectText:
-    'Its releases, drafts, keys and all access to it are removed, and its name becomes free. You cannot undo this. Only root can purge releases of a protected environment.',
+    'Its releases, drafts, encryption keys and all access to it are removed, and its name becomes free. You cannot undo this. Only root can purge releases of a protected environment.',
   deletedItems: 'Deleted items',
   deletedText:
     'Deleted items are purged after {{days}} days. If an instance reads one, its purge is suspended until you restore it or delete it again.',

@@ -1,5 +1,5 @@
 import { type RemainingKeys } from '@conclave/center-api';
-import { scopesRoot } from '@conclave/config-model';
+import { scopeOfKey, scopesRoot } from '@conclave/config-model';
 import { recordKeysBelow } from '../../fleet/scheduled-jobs/schedule-scopes.js';
 import { type StoreClient } from '../../platform/runtime/runtime.js';
 import { rangesOf } from './object-keys.js';
@@ -12,6 +12,8 @@ export async function remainingKeysOf(client: StoreClient, app: string): Promise
   const prefixes = new Set<string>();
   let count = 0;
   for (const { key: prefix } of await rangesOf(client, scopesRoot, { kind: 'app', app })) {
+    // Users paste the prefixes into a shell, so they must consist of encoded names.
+    if (scopeOfKey(prefix) === undefined) continue;
     const purged = new Set(await recordKeysBelow(client, prefix));
     for await (const page of client.kv.pages(prefix, { prefix: true, keysOnly: true })) {
       const remaining = page.filter(({ key, lease }) => lease === 0n && !purged.has(key));
