@@ -185,7 +185,9 @@ async function readEverything(search: SecretSearch): Promise<void> {
   const [app, ns] = [`/envs/${env}/apps/shop`, `/envs/${env}/apps/shop/namespaces/main`];
   const [{ id }] = await search.center.rollouts.list(env);
   const paths = [
-    ...['', '/effective', '/progress', '/releases', '/releases/2', '/declared'].map((path) => ns + path),
+    ...['', '/effective', '/progress', '/releases', '/releases/2', '/declared', '/verdict'].map(
+      (path) => ns + path,
+    ),
     ...['/instances', '/activity', '/audit', '/rollouts', '/status'].map((path) => `${path}?env=${env}`),
     ...sdkInstances.map((name) => `${app}/explain/instance?instance=${name}`),
     `${app}/explain/key?path=password`,

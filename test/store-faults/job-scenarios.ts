@@ -215,6 +215,7 @@ const writing = {
   'release-failures': [
     { title: 'audit a failed release', before: released, trigger: [failInstance], seconds: 0.5 },
   ],
+  verdicts: [],
   'scheduled-jobs': [
     { title: 'audit a failed job', before: [createApp], trigger: [recordJobs], seconds: 16 },
   ],

@@ -105,6 +105,13 @@ export const read = {
       queryKey: ['config', name.env, name.app, name.namespace, 'releases', changed],
       queryFn: () => center().releases(name, { limit: 100, ...(changed === '' ? {} : { changed }) }),
     }),
+  verdict: (name: NamespaceName, release?: string) =>
+    queryOptions({
+      queryKey: ['config', name.env, name.app, name.namespace, 'verdict', release],
+      queryFn: async () => (await center().verdict(name, release)) ?? null,
+    }),
+  envPolicy: (env: string) =>
+    queryOptions({ queryKey: ['names', 'policy', env], queryFn: () => center().envPolicy(env) }),
   release: (name: NamespaceName, release: string, against?: string) =>
     queryOptions({
       queryKey: ['release', name.env, name.app, name.namespace, release, against],

@@ -79,6 +79,7 @@ export class ApprovalClient {
       preflight,
       allowMissingKeys,
       includeAborted,
+      skipRollback,
       requested,
     } = await this.get(name);
     if (state !== 'approved') {
@@ -94,7 +95,7 @@ export class ApprovalClient {
     if (kind === 'rollback' && documents.length > 1)
       return this.undoGroup(name, { ...common, app, namespace });
     const bodies = {
-      release: { ...common, allowMissingKeys, includeAborted, documents },
+      release: { ...common, allowMissingKeys, includeAborted, skipRollback, documents },
       rollout: { ...common, allowMissingKeys, documents, plan },
       rollback: { ...common, app, namespace, to },
       restore: { ...common, ...restore },

@@ -4,6 +4,7 @@ import { type ChangedValue, type EffectiveChange, type Int64, type Reach } from 
 import { type Preflight, type PreflightOptions } from './preflight.js';
 import { type EmergencyRestore, type RestoreNotes, type RestoreTarget } from './restore.js';
 import { type RolloutInstance, type RolloutPlan } from './rollout.js';
+import { type ReleasePolicy } from './verdict.js';
 
 /** Whether changes in an environment need a second user's approval. */
 export interface Protection {
@@ -56,6 +57,10 @@ export interface ApprovalRequest {
   readonly preflight?: PreflightOptions;
   /** The requester's reason for releasing secrets whose key instances have not reported. */
   readonly allowMissingKeys?: string;
+  /** The requester's reason for bypassing the environment's automatic rollback. */
+  readonly skipRollback?: string;
+  /** It applies unless the approved change is repeated with another one. The ID does not bind it. */
+  readonly policy?: ReleasePolicy;
   /** Set when the release includes changes from an aborted rollout. */
   readonly includeAborted?: true;
   /** The users who edited the drafts, and the CI logins that triggered a pipeline's edits. They cannot approve. */
@@ -141,7 +146,7 @@ export function basesAmong(
 /** What an approval covers in addition to the documents. */
 export type ApprovalTerms = Pick<
   ApprovalRequest,
-  'kind' | 'plan' | 'target' | 'preflight' | 'allowMissingKeys'
+  'kind' | 'plan' | 'target' | 'preflight' | 'allowMissingKeys' | 'skipRollback'
 >;
 
 /** The values that a request's ID binds. An attempt uses the request only if they are equal. */
@@ -160,8 +165,11 @@ export function hasTerms(request: ApprovalRequest, terms: ApprovalTerms): boolea
 export function overridesOf({
   preflight,
   allowMissingKeys,
-}: Pick<ApprovalTerms, 'preflight' | 'allowMissingKeys'>): string | undefined {
+  skipRollback,
+}: Pick<ApprovalTerms, 'preflight' | 'allowMissingKeys' | 'skipRollback'>): string | undefined {
   const { override = '', acknowledge = [] } = preflight ?? {};
   const parts = [override, allowMissingKeys?.trim() ?? '', ...[...new Set(acknowledge)].sort()];
+  // The strings of requests without it must not change, because their IDs are stored.
+  if (skipRollback !== undefined) return JSON.stringify([parts, skipRollback]);
   return parts.every((part) => part === '') ? undefined : JSON.stringify(parts);
 }

@@ -55,6 +55,7 @@ import { SessionsClient, SignInClient } from './sign-in.js';
 import { Transport } from './transport.js';
 import { type CreateTrial, type Trial } from './trial.js';
 import { UsersClient } from './users.js';
+import { type EnvPolicy, type Verdict, type VerdictResponse } from './verdict.js';
 import { WebhookClient } from './webhook.js';
 import { isResolvable, outcomeRequest, WriteResolver } from './write-resolver.js';
 
@@ -214,6 +215,21 @@ export class CenterClient {
   }
   rollback(rollback: CreateRollback): Promise<ReleaseOutcome> {
     return this.send('POST', '/rollbacks', rollback);
+  }
+
+  /**
+   * Undefined for a release without a policy.
+   *
+   * @param release default: the current one, or the one whose automatic rollback that is.
+   */
+  async verdict(name: NamespaceName, release?: Int64): Promise<Verdict | undefined> {
+    return (await this.get<VerdictResponse>(`${pathOf(name)}/verdict`, { release })).verdict;
+  }
+  envPolicy(env: string): Promise<EnvPolicy> {
+    return this.get(`/envs/${segment(env)}/policy`);
+  }
+  changeEnvPolicy(env: string, change: EnvPolicy): Promise<EnvPolicy> {
+    return this.send('PATCH', `/envs/${segment(env)}/policy`, change);
   }
 
   /**

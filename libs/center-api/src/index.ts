@@ -25,6 +25,7 @@ export {
 } from './draft-changes.js';
 export * from './failure.js';
 export * from './instance.js';
+export { releasedDocument } from './interrupted-write.js';
 export * from './judgement.js';
 export * from './rotation.js';
 export type * from './jobs.js';
@@ -57,6 +58,7 @@ export type * from './secrets.js';
 export { type SecretsClient } from './secrets-client.js';
 export * from './users.js';
 export { type DeclaredKeys, maskedComparison, secretPathsOf, warningsAfter } from './declared.js';
+export * from './verdict.js';
 export * from './webhook.js';
 export type * from './explain.js';
 export type * from './fleet.js';

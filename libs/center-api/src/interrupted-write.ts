@@ -73,7 +73,7 @@ async function concludeRelease(
 }
 
 /** The release has happened, so a failure to read its details must not fail the call. */
-async function releasedDocument(
+export async function releasedDocument(
   name: NamespaceName,
   release: Int64,
   tryRead: TryRead,

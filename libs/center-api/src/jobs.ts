@@ -9,6 +9,7 @@ export type JobName =
   | 'build-retention'
   | 'fleet-journal'
   | 'release-failures'
+  | 'verdicts'
   | 'scheduled-jobs'
   | 'search-index'
   | 'revision-samples'

@@ -13,6 +13,7 @@ import {
   type Reach,
 } from './namespace.js';
 import { type Preflight, type PreflightOptions } from './preflight.js';
+import { type EffectivePolicy, type ReleasePolicy, type VerdictState } from './verdict.js';
 
 /** A draft to release, identified by what its author saw. */
 export interface DraftToRelease {
@@ -41,6 +42,9 @@ export interface CreateRelease {
   readonly allowMissingKeys?: string;
   /** Also releases the changes that an aborted rollout has returned to the drafts. */
   readonly includeAborted?: boolean;
+  readonly policy?: ReleasePolicy;
+  /** The reason for bypassing the environment's automatic rollback. It is audited. */
+  readonly skipRollback?: string;
 }
 
 /** The outcome of a release for one namespace. */
@@ -73,6 +77,8 @@ export interface ReleaseOutcome {
   readonly effective?: readonly EffectiveChange[];
   /** For a dry run, when other namespaces extend the changed ones, or other apps read them. */
   readonly reach?: Reach;
+  /** Set when the center will conclude the release. */
+  readonly policy?: EffectivePolicy;
   readonly withheld?: readonly WithheldChanges[];
   /** What running instances responded, also for a dry run. Absent when preflight was skipped, and from older centers. */
   readonly preflight?: Preflight;
@@ -98,6 +104,7 @@ export interface CreateRollback extends NamespaceName {
   readonly skipFirstReleases?: boolean;
   /** An undo runs preflight only where it is enforced, and only while the instances are healthy. */
   readonly preflight?: PreflightOptions;
+  readonly policy?: ReleasePolicy;
   readonly comment?: string;
   readonly dryRun?: boolean;
 }
@@ -118,6 +125,8 @@ export interface ReleaseSummary extends NamespaceName {
    */
   readonly group?: Readonly<Record<string, Int64>>;
   readonly isInForce: boolean;
+  /** In lists, for a release with a policy. */
+  readonly verdict?: VerdictState;
   /** In lists: the user who approved it, in a protected environment. */
   readonly approvedBy?: string;
   /** In lists: true when it bypassed the approval that its environment requires. */

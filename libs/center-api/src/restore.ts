@@ -4,6 +4,7 @@ import { type NumberedRelease } from './instance.js';
 import { type Int64 } from './namespace.js';
 import { type PreflightOptions } from './preflight.js';
 import { type ReleaseOutcome } from './release.js';
+import { type ReleasePolicy } from './verdict.js';
 
 /** A path in one of the app's namespaces. */
 export interface AppPath {
@@ -27,6 +28,7 @@ export interface CreateRestore extends RestoreTarget {
   /** The reason for restoring without approval, where root has allowed that. */
   readonly emergency?: string;
   readonly preflight?: PreflightOptions;
+  readonly policy?: ReleasePolicy;
   readonly comment?: string;
   readonly dryRun?: boolean;
 }

@@ -7,6 +7,7 @@ import { type EffectiveChange, type Int64 } from './namespace.js';
 import { type Rollout } from './rollout.js';
 import { type JobEvent } from './scheduled-jobs.js';
 import { type EffectiveConfig } from './sharing.js';
+import { type VerdictState } from './verdict.js';
 
 /** Times are milliseconds since the Unix epoch. */
 export interface TimelineQuery {
@@ -51,6 +52,8 @@ export interface TimelineRelease extends TimelinePosition {
     /** Absent in releases of older centers. */
     readonly requestedBy?: string;
   };
+  /** For a release with a policy. */
+  readonly verdict?: VerdictState;
   /** The rollout that it completed. */
   readonly rollout?: { readonly id: string; readonly startedAt: number };
   /** For a restore: the time to which it returned. */

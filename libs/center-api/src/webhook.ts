@@ -1,10 +1,12 @@
 import { type Actor } from '@conclave/config-model';
+import { type VerdictState } from './verdict.js';
 
 /** The events that a webhook can subscribe to. */
 export const webhookEvents = [
   'release.published',
   'release.rolled_back',
   'release.failed',
+  'release.concluded',
   'rollout.promoted',
   'rollout.aborted',
   'approval.requested',
@@ -155,8 +157,9 @@ export interface WebhookPayload {
     }[];
     /** For releases and rollbacks: the other namespaces of the webhook's apps whose inherited values change. */
     readonly affected?: readonly { readonly app: string; readonly namespace: string }[];
+    readonly verdict?: VerdictState;
     readonly rolloutId?: string;
-    /** The reason code of an aborted rollout, or the problem of an unhealthy job. */
+    /** The reason code of an aborted rollout or of a rollback that did not happen, or the problem of an unhealthy job. */
     readonly reason?: string;
     readonly approvalId?: string;
     /** The first of `count` scheduled jobs with this event. `app` is absent for a wider scope. */

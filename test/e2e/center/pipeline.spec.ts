@@ -85,7 +85,7 @@ describe('an invalid command line', () => {
     ['release bad/billing --env=prdo', "no environment 'prdo'"],
     ['release bad/billing --wait 95', '--wait 95'],
     ['release bad/billing --timeout soon', '--timeout soon'],
-    ['release bad/billing --rollback-on-failure', 'requires --wait'],
+    ['release bad/billing --skip-rollback=', 'needs a reason'],
     ['rollback bad/billing --wait all', '--wait all'],
     ['rollback bad/billing --to last', '--to last'],
     ['set other/main a\\b=1 --create', 'backslash'],

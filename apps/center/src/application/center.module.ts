@@ -30,6 +30,7 @@ import { StatusModule } from '../release/status/status.module.js';
 import { TimelineModule } from '../release/timeline/timeline.module.js';
 import { RolloutModule } from '../release/rollout/rollout.module.js';
 import { TrialModule } from '../release/trial/trial.module.js';
+import { VerdictModule } from '../release/verdict/verdict.module.js';
 import { SignInModule } from '../sign-in/sign-in.module.js';
 import { FailureFilter } from './failure.filter.js';
 import { InfoModule } from './info.module.js';
@@ -66,6 +67,7 @@ const features: readonly Type[] = [
   TokenModule,
   TrialModule,
   UsersModule,
+  VerdictModule,
   WebhookModule,
 ];
 

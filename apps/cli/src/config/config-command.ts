@@ -6,6 +6,7 @@ import { centerCommands, type MakeCommand, withEnv } from './base/define-command
 import { check } from './releasing/check-command.js';
 import { declared } from './reading/declared-command.js';
 import { diff, discard, edit, extend, set } from './editing/edit-commands.js';
+import { verdict } from './releasing/verdict-command.js';
 import { exportArguments, exportReleases } from './transfer/export-command.js';
 import { get } from './reading/get-command.js';
 import { importArguments, importFiles } from './transfer/import-command.js';
@@ -140,7 +141,22 @@ function addReleasing(make: MakeCommand): void {
     .option('--without <path...>', 'keep the changes at these paths in the draft')
     .option('--allow-missing-keys <reason>', 'release secrets although instances have not reported their key')
     .option('--include-aborted', 'also release the changes that an aborted rollout returned to the draft')
-    .option('--rollback-on-failure', 'roll back this release if --wait fails; implies --check');
+    .option(
+      '--rollback-on-failure',
+      'let the config center roll this release back if it fails or times out; implies --check',
+    )
+    .addOption(
+      new Option(
+        '--skip-rollback <reason>',
+        "bypass the environment's automatic rollback; the audit log records the reason",
+      ).conflicts('rollbackOnFailure'),
+    );
+  make('verdict', 'wait for the verdict of a release, and exit like --wait', verdict)
+    .argument('<namespace>', namespaceHelp)
+    .option(
+      '--release <number>',
+      'default: the current release, or the one that it has automatically rolled back',
+    );
   publishArguments(
     make('rollback', 'roll back the current release and all namespaces released with it', rollback),
   )

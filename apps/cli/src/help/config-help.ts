@@ -20,6 +20,7 @@ const tasks: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     rollout: 'list --env prod',
     approval: 'list --env prod',
     watch: 'shop/main',
+    verdict: 'shop/main',
   },
   'Incident commands:': {
     status: '--env prod',

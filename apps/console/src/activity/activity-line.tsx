@@ -31,7 +31,7 @@ export function ActivityLine({
     <div>
       <Who by={by} />
       <div className="grow">
-        {releases.length === 0 ? (
+        {releases.length === 0 || action === 'release-concluded' ? (
           <Deed env={env} entry={entry} />
         ) : (
           releases.map((release) => (

@@ -1,4 +1,4 @@
-import { type ActivityEntry, auditActions } from '@conclave/center-api';
+import { type ActivityEntry, auditActions, type VerdictState } from '@conclave/center-api';
 import { parseRef } from '@conclave/config-model';
 import { Link } from '@tanstack/react-router';
 import { type ReactNode } from 'react';
@@ -53,6 +53,18 @@ export function Deed({ env, entry }: { readonly env: string; readonly entry: Act
   }
   if (action === 'release-failed')
     return linked(say(`action_${action}`, { name, release: entry.detail ?? '' }));
+  if (action === 'release-concluded') {
+    const released = entry.releases?.map(
+      (each) => `${each.app} / ${each.namespace}${say('comma')}${say('release', { number: each.release })}`,
+    );
+    const verdict = say(`verdict_${entry.detail as VerdictState}`);
+    return linked(say(`action_${action}`, { name: released?.join(' · ') || name, verdict }), {
+      ...entry,
+      ...entry.releases?.[0],
+    });
+  }
+  if (action === 'rollback-skipped')
+    return linked(say(`action_${action}`, { name: entry.drafts?.join(say('comma')) ?? name }));
   if (action === 'restored') return <RestoreNote backupAt={entry.backupAt} />;
   return linked(say(action === 'rolled-back' ? 'rolledBackPruned' : `action_${action}`, { name }));
 }

@@ -112,6 +112,8 @@ function Terms({ review }: { readonly review: ApprovalReview }): ReactElement {
     preflight?.override && say('approvalOverride', { reason: preflight.override }),
     acknowledged && say('approvalAcknowledged', { name: acknowledged }),
     allowMissingKeys && say('approvalMissingKeys', { reason: allowMissingKeys }),
+    review.policy?.rollBack === true && say('approvalRollsBack'),
+    review.skipRollback && say('approvalSkipsRollback', { reason: review.skipRollback }),
     review.includeAborted && say('approvalIncludesAborted'),
     ...review.diffs.map(
       ({ app, namespace, instances: count }) =>

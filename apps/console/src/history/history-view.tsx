@@ -16,6 +16,8 @@ import { Diff } from '../parts/values.js';
 import { When } from '../parts/when.js';
 import { WriteButton } from '../parts/write-button.js';
 import { useRollback } from '../release/rollback-dialog.js';
+import { VerdictChip } from '../release/verdict-chip.js';
+import { VerdictPanel } from '../release/verdict-panel.js';
 import { useTexts } from '../texts/texts.js';
 import { exact } from '../texts/time.js';
 
@@ -129,6 +131,7 @@ function Summary({
     restoredTo,
     isInForce,
     isUnapproved,
+    verdict,
     approvedBy,
   },
   isChosen,
@@ -164,6 +167,7 @@ function Summary({
           {approvedBy !== undefined && ` · ${say('approvalApprovedBy', { name: approvedBy })}`}
         </span>
       </span>
+      {verdict !== undefined && <VerdictChip state={verdict} />}
       {isUnapproved && <span className="chip bad">{say('approvalUnapproved')}</span>}
       {isInForce && <span className="chip good">{say('inForce')}</span>}
     </Link>
@@ -212,6 +216,7 @@ function Detail({
           <Author by={release.releasedBy} />
         </p>
       )}
+      {release.verdict !== undefined && <VerdictPanel name={name} release={release.release} />}
       <Failure error={back.error ?? detail.error} />
       {back.dialog}
       {detail.isPending && <Skeleton rows={3} />}

@@ -26,7 +26,9 @@ export function OutcomeNote({
   return (
     <div className="small" style={{ marginTop: 4, overflowWrap: 'anywhere' }}>
       <span className={`chip ${outcomeTones[shown]}`}>{say(`outcome_${shown}`)}</span>{' '}
-      <span className="dim">{outcome === undefined ? say('outcomeOlderSdk') : detailOf(say, outcome)}</span>
+      <span className="dim">
+        {outcome === undefined ? say('outcomeCause_older-sdk') : detailOf(say, outcome)}
+      </span>
     </div>
   );
 }

@@ -10,6 +10,7 @@ interface Props {
   readonly states: readonly NamespaceState[];
   readonly preflight: PreflightOptions | undefined;
   readonly includeAborted: boolean;
+  readonly skipRollback: string | undefined;
   readonly instanceCount: number;
   readonly isTried: boolean;
   readonly disabled: boolean;
@@ -21,7 +22,11 @@ export function ReleaseButton({ env, states, preflight, includeAborted, ...props
   const isProtected = useIsProtected(env);
   const needs = useNeedsAll(useRequestRole(env), states);
   const isReleaser = useDenial(useNeedsAll('releaser', states)) === undefined;
-  const request = useMatchingRequest(states, { kind: 'release', preflight }, includeAborted);
+  const request = useMatchingRequest(
+    states,
+    { kind: 'release', preflight, skipRollback: props.skipRollback },
+    includeAborted,
+  );
   const releases = !isProtected || (request?.state === 'approved' && isReleaser);
   // An attempt would release if the request has just been approved. The disabled button also stops Enter.
   if (request !== undefined && !releases) {

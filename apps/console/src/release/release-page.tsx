@@ -33,6 +33,7 @@ import { Affected } from './affected.js';
 import { AbortedChanges, DraftChanges } from './draft-changes.js';
 import { plannedDraft } from './planned-drafts.js';
 import { ReleaseButton } from './release-button.js';
+import { useRollbackChoice } from './rollback-choice.js';
 import { useReach } from './use-reach.js';
 
 /** Shows the changes of a release and the affected instances, with one button that releases. */
@@ -193,16 +194,10 @@ function Confirm({ env, states, check, includeAborted, readers, isLoaded, ...but
   const [isTrying, setIsTrying] = useState(false);
   const [options, setOptions] = useState<PreflightOptions>({});
   const preflight = releaseOptions(check, options);
+  const { fields, element: rollbackChoice } = useRollbackChoice(env);
+  const request = { env, comment, documents: documentsOf(states), preflight, includeAborted, ...fields };
   const releasing = useMutation({
-    mutationFn: (allowMissingKeys: string | undefined) =>
-      center().release({
-        env,
-        comment,
-        documents: documentsOf(states),
-        preflight,
-        allowMissingKeys,
-        includeAborted,
-      }),
+    mutationFn: (allowMissingKeys: string | undefined) => center().release({ ...request, allowMissingKeys }),
     onError: (error) => void (isPreflightFailure(error) && check.refetch()),
     onSuccess: useShowReleased(),
   });
@@ -222,6 +217,7 @@ function Confirm({ env, states, check, includeAborted, readers, isLoaded, ...but
         hasInstances={readers.length + button.instanceCount > 0}
         {...{ options, setOptions }}
       />
+      {rollbackChoice}
       <Failure error={releasing.error} />
       <MissingKeys error={releasing.error} override={releasing.mutate} />
       <form
@@ -242,7 +238,8 @@ function Confirm({ env, states, check, includeAborted, readers, isLoaded, ...but
         />
         <ReleaseButton
           {...{ env, states, preflight, includeAborted, ...button }}
-          disabled={releasing.isPending || isWrong || hasNothing || preflight === undefined}
+          skipRollback={fields?.skipRollback}
+          disabled={releasing.isPending || isWrong || hasNothing || !preflight || !fields}
         />
       </form>
       {isTrying && (

@@ -1,42 +1,21 @@
-import {
-  type Instance,
-  type InstanceNamespace,
-  type NamespaceName,
-  outcomeOfRelease,
-  type Progress,
-  stateOfRelease,
-} from '@conclave/center-api';
+import { type NamespaceName, type Progress } from '@conclave/center-api';
 import { useQuery } from '@tanstack/react-query';
-import { Link, useParams } from '@tanstack/react-router';
+import { useParams } from '@tanstack/react-router';
 import { read } from '../center.js';
-import { Causes } from '../instances/instance-panel.js';
-import { InstanceStatus } from '../instances/instance-status.js';
-import { byName, keyOf, stateOf } from '../instances/instances-search.js';
-import { OutcomeNote, outcomeTones } from '../instances/outcome-note.js';
-import { displayOf } from '../instances/release-state.js';
-import { RestartNote, StartupReadNote } from '../instances/restart-note.js';
-import { isSame, overriddenOf, takenBy } from '../instances/taking.js';
+import { outcomeTones } from '../instances/outcome-note.js';
+import { StartupReadNote } from '../instances/restart-note.js';
 import { aboutReleases, StatusErrors } from '../overview/status-errors.js';
 import { Author } from '../parts/author.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { ProgressBar } from '../parts/progress-bar.js';
 import { When } from '../parts/when.js';
 import { WriteButton } from '../parts/write-button.js';
-import { selectionLabel } from '../parts/selection-label.js';
 import { useTexts } from '../texts/texts.js';
+import { Instances, runningOf } from './released-instances.js';
 import { ReleasedWith } from './released-with.js';
 import { useRollback } from './rollback-dialog.js';
 import { RotationPanel } from './rotation-panel.js';
-
-const shownMax = 200;
-
-interface Running {
-  readonly instance: Instance;
-  /** The namespace that the instance has requested: this one, or one that extends it. */
-  readonly runs: InstanceNamespace;
-  readonly state: ReturnType<typeof stateOfRelease>;
-  readonly outcome: ReturnType<typeof outcomeOfRelease>;
-}
+import { VerdictPanel } from './verdict-panel.js';
 
 /** Shows a new release while the instances apply it. */
 export function ReleasedPage() {
@@ -87,6 +66,7 @@ export function ReleasedPage() {
       </div>
       <Failure error={back.error} />
       {back.dialog}
+      <VerdictPanel name={name} failing={running?.rejected} />
       <StatusErrors env={env} concerns={aboutReleases(app, counted === 0 ? undefined : namespace)} />
       <ReleasedWith name={name} />
       {takers.length + counted === 0 && <div className="panel empty">{say('waitingForInstances')}</div>}
@@ -159,123 +139,5 @@ function HowFar({ progress }: { readonly progress: Progress }) {
         <StartupReadNote paths={changedSinceStartup?.paths} />
       </div>
     </div>
-  );
-}
-
-const order = ['rejected', 'failed', 'pending', 'in-progress', 'missing', 'unknown'];
-
-function rankOf({ state, outcome }: Running): number {
-  const rank = order.indexOf(state === 'applied' ? (outcome?.state ?? state) : state);
-  return rank === -1 ? order.length : rank;
-}
-
-/**
- * The instances that use a namespace, directly or because another one extends it. Those that need attention
- * come first.
- */
-function runningOf(instances: readonly Instance[], name: NamespaceName): readonly Running[] {
-  return instances
-    .flatMap((instance) => takenBy(instance, name).map((runs) => ({ instance, runs })))
-    .map((running) => ({
-      ...running,
-      state: stateOfRelease(running.runs, name),
-      outcome: outcomeOfRelease(running.runs, name),
-    }))
-    .sort((a, b) => rankOf(a) - rankOf(b) || byName(a.instance, b.instance));
-}
-
-function Instances({
-  name,
-  running,
-  changed,
-}: {
-  readonly name: NamespaceName;
-  readonly running: readonly Running[];
-  /** The paths whose local overrides are shown. */
-  readonly changed: readonly string[];
-}) {
-  const { say } = useTexts();
-  return (
-    <div className="sheet stacked">
-      <table>
-        <thead>
-          <tr>
-            <th style={{ width: '28%' }}>{say('instance')}</th>
-            <th>{say('state')}</th>
-            <th style={{ width: '20%' }}>{say('runs')}</th>
-          </tr>
-        </thead>
-        <tbody>
-          {running.slice(0, shownMax).map((each) => (
-            <Line
-              key={`${keyOf(each.instance)} ${each.runs.app}/${each.runs.namespace}`}
-              name={name}
-              running={each}
-              changed={changed}
-            />
-          ))}
-        </tbody>
-      </table>
-      {running.length > shownMax && (
-        <div className="empty">{say('andMore', { count: running.length - shownMax })}</div>
-      )}
-    </div>
-  );
-}
-
-function Line({
-  name,
-  running: { instance, runs, state, outcome },
-  changed,
-}: {
-  readonly name: NamespaceName;
-  readonly running: Running;
-  readonly changed: readonly string[];
-}) {
-  const { say } = useTexts();
-  const own = overriddenOf(runs, changed);
-  const below = runs.extends?.find((each) => isSame(each, name));
-  const release = isSame(runs, name) ? runs.release : below?.release;
-  const { dot, word } = displayOf(state, outcome);
-  const hasFailed = outcome?.state === 'failed';
-  return (
-    <tr className={state === 'rejected' || hasFailed ? 'wrong' : ''}>
-      <td className="mono">
-        <Link to="/$env/-/instances" params={{ env: name.env }} search={{ open: keyOf(instance) }}>
-          {instance.instance}
-        </Link>
-        {instance.app !== name.app && <span className="dim"> {instance.app}</span>}
-      </td>
-      <td>
-        <span className="row">
-          <span className={`dot ${dot}`} />
-          <span>
-            {say(word)}
-            {state === 'rejected' && runs.error !== undefined && say('colon') + runs.error}{' '}
-            {state === 'rejected' && <Causes running={runs} />}
-            {state === 'applied' && <RestartNote paths={(below ?? runs).awaitsRestart} />}{' '}
-            {state === 'applied' && (below ?? runs).changedSinceStartup !== undefined && (
-              <span className="chip warn">{say('explainRead_changed')}</span>
-            )}{' '}
-            {own.length > 0 && (
-              <span className="dim">· {say('keepsOwn', { paths: own.join(say('listSeparator')) })}</span>
-            )}
-          </span>
-        </span>
-        <div style={{ marginLeft: 16 }}>
-          <OutcomeNote state={state} outcome={outcome} />
-        </div>
-        {stateOf(instance) === 'unhealthy' && !hasFailed && <InstanceStatus instance={instance} />}
-        {state === 'rejected' && (
-          <div className="small dim" style={{ marginLeft: 16 }}>
-            {say('keepsLast')}
-          </div>
-        )}
-      </td>
-      <td>
-        {release === undefined ? say('notReported') : say('release', { number: release })}{' '}
-        {runs.trial !== undefined && <span className="chip warn">{say(selectionLabel(runs.trial))}</span>}
-      </td>
-    </tr>
   );
 }

@@ -24,6 +24,7 @@ import { sharingEn } from './sharing.js';
 import { signInEn } from './sign-in.js';
 import { trialEn } from './trial.js';
 import { usersEn } from './users.js';
+import { verdictsEn } from './verdicts.js';
 import { webhooksEn } from './webhooks.js';
 
 /** All texts of the console. `zh.ts` must have the same keys: a missing one is a compile error. */
@@ -200,6 +201,7 @@ export const en = {
   ...compareEn,
   ...declaredEn,
   ...outcomesEn,
+  ...verdictsEn,
   ...preflightEn,
   ...clusterEn,
   ...findingEn,

@@ -49,7 +49,7 @@ export const outcomesEn = {
   rotationUse_interrupted:
     'It cut off operations after its drain time. Check the server for statements that still run.',
   rotationUse_unclosed: 'Closing a resource has failed. Restart it.',
-  outcomeOlderSdk: 'Its SDK does not report whether the application works.',
+  'outcomeCause_older-sdk': 'Its SDK does not report whether the application works.',
   outcomeHealthFailed:
     'Three health checks in a row failed after the release, which can be a coincidence: {{reason}}',
   outcomeFailing_one: '{{count, number}} instance is failing with {{name}}',
@@ -102,7 +102,7 @@ export const outcomesZh: Readonly<Record<keyof typeof outcomesEn, string>> = {
   'rotationUse_no-resource': '未通过资源读取该值。若它保持着连接，请重启它。',
   rotationUse_interrupted: '等待超时后中断了仍在进行的操作。请检查服务器上是否还有语句在执行。',
   rotationUse_unclosed: '关闭资源失败。请重启它。',
-  outcomeOlderSdk: '其 SDK 不上报应用是否运行正常。',
+  'outcomeCause_older-sdk': '其 SDK 不上报应用是否运行正常。',
   outcomeHealthFailed: '发布后连续三次健康检查失败，也可能是巧合：{{reason}}',
   outcomeFailing_one: '{{count, number}} 个实例使用 {{name}} 时失败',
   outcomeFailing_other: '{{count, number}} 个实例使用 {{name}} 时失败',

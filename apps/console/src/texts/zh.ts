@@ -25,6 +25,7 @@ import { sharingZh } from './sharing.js';
 import { signInZh } from './sign-in.js';
 import { trialZh } from './trial.js';
 import { usersZh } from './users.js';
+import { verdictsZh } from './verdicts.js';
 import { webhooksZh } from './webhooks.js';
 
 export const zh: Texts = {
@@ -186,6 +187,7 @@ export const zh: Texts = {
   ...compareZh,
   ...declaredZh,
   ...outcomesZh,
+  ...verdictsZh,
   ...preflightZh,
   ...clusterZh,
   ...findingZh,

@@ -1,3 +1,4 @@
+import { VerdictChip } from '../release/verdict-chip.js';
 import './timeline.css';
 import { type TimelineRelease } from '@conclave/center-api';
 import { Link } from '@tanstack/react-router';
@@ -81,6 +82,7 @@ export function ReleaseFacts({ env, row }: Props): ReactElement {
   );
   const facts = [
     ...(restoredTo === undefined ? rollbacks : [say('restoredTo', { time: clock(restoredTo, language) })]),
+    row.verdict && <VerdictChip state={row.verdict} />,
     emergency && say('kind_emergency-restored'),
     by && <Author by={by} />,
     approval?.requestedBy &&

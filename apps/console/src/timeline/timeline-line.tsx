@@ -1,6 +1,7 @@
 import {
   type ActivityEntry,
   type FleetEvent,
+  isFailedVerdict,
   type JobEvent,
   type TimelineFleet,
   type TimelineRelease,
@@ -133,7 +134,9 @@ function Release({ scope: { env, app }, row, releases }: Props<TimelineRelease> 
   return (
     <Line
       at={row.at}
-      tone={row.emergency === undefined ? 'wait' : 'warn'}
+      tone={
+        row.verdict && isFailedVerdict(row.verdict) ? 'bad' : row.emergency === undefined ? 'wait' : 'warn'
+      }
       details={details}
       actions={actions}
     >

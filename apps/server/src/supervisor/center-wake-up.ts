@@ -5,6 +5,7 @@ import { scheduleSearch } from './schedule-search.js';
 export const workPrefixes: readonly string[] = [
   '/conclave/rollouts/',
   '/conclave/rollout-drafts/',
+  '/conclave/open-verdicts/',
   '/conclave/webhooks/',
 ];
 

@@ -232,3 +232,16 @@ export type {
   TimelineRow,
   ValueSource,
 } from '@conclave/center-api';
+export type {
+  AutomaticRollback,
+  EffectivePolicy,
+  EnvPolicy,
+  Evidence,
+  EvidenceCause,
+  JudgementCause,
+  NoRollbackReason,
+  ReleasePolicy,
+  Verdict,
+  VerdictDocument,
+  VerdictState,
+} from '@conclave/center-api';

@@ -2,6 +2,7 @@ import { CenterError, type ReleaseDetail, type ReleaseSummary } from '@conclave/
 import { type Revision } from '@conclave/client';
 import { type ChangeNotes, type NamespaceId, releaseKey, type ReleaseRow } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
+import { VerdictRows } from '../../fleet/verdict/verdict-rows.js';
 import { Changes } from '../../pipeline/changes/changes.js';
 import { isUnapproved, Protections } from '../../pipeline/protection/protections.js';
 import { type Principal } from '../../platform/access/principal.js';
@@ -29,6 +30,7 @@ export class HistoryService {
     private readonly digests: ReleaseDigests,
     private readonly changes: Changes,
     private readonly protections: Protections,
+    private readonly verdicts: VerdictRows,
   ) {}
 
   /** The releases, newest first. */
@@ -56,13 +58,16 @@ export class HistoryService {
     const since = await this.protections.since(id.env);
     // The previous page has shown the restores after its last release.
     let until = before === undefined ? undefined : (await this.client.kv.get(rangeEnd))?.createRevision;
-    return found.slice(0, limit).map(({ release, from }) => {
+    const listed = found.slice(0, limit);
+    const verdicts = await this.verdicts.of(listed.map(({ release: head }) => ({ id, head })));
+    return listed.map(({ release, from }, at) => {
       const storeRestores = restores
         .filter(({ revision }) => revision > from && (until === undefined || revision < until))
         .map(({ restore }) => restore);
       until = from;
       const summary: ReleaseSummary = {
         ...summaryOf(id, release, current?.row.release),
+        ...(verdicts[at] && { verdict: verdicts[at].row.state }),
         ...(isUnapproved({ createRevision: from }, release, since) ? { isUnapproved: true } : {}),
       };
       return storeRestores.length === 0 ? summary : { ...summary, storeRestores };

@@ -5,6 +5,7 @@ const titles: Readonly<Record<WebhookPayload['type'], string>> = {
   'release.published': 'release published',
   'release.rolled_back': 'release rolled back',
   'release.failed': 'release failed on instances',
+  'release.concluded': 'release concluded',
   'rollout.promoted': 'rollout promoted',
   'rollout.aborted': 'rollout aborted',
   'approval.requested': 'approval requested',
@@ -27,7 +28,12 @@ const oneDotLeader = '\u2024';
 export function chatLines({ type, timestamp, data }: WebhookPayload): readonly string[] {
   const { env, by, namespaces, affected = [] } = data;
   const title = `Conclave: ${titles[type]}${env === undefined ? '' : ` in ${plainText(env)}`}`;
-  const details = Object.entries({ Rollout: data.rolloutId, Reason: data.reason, Request: data.approvalId });
+  const details = Object.entries({
+    Verdict: data.verdict,
+    Rollout: data.rolloutId,
+    [data.verdict === undefined ? 'Reason' : 'Not rolled back']: data.reason,
+    Request: data.approvalId,
+  });
   const footer = [
     ...details.flatMap(([label, value]) => (value === undefined ? [] : `${label}: ${plainText(value)}`)),
     `By: ${plainText(by.name)}${by.verified ? '' : ' (unverified)'}`,

@@ -1,5 +1,10 @@
 import { createHash } from 'node:crypto';
-import { type WebhookEvent, type WebhookFilter, type WebhookPayload } from '@conclave/center-api';
+import {
+  type VerdictState,
+  type WebhookEvent,
+  type WebhookFilter,
+  type WebhookPayload,
+} from '@conclave/center-api';
 import {
   type AuditRow,
   decodeAudit,
@@ -14,6 +19,7 @@ const eventOfAction = new Map<string, WebhookEvent>([
   ['released', 'release.published'],
   ['rolled-back', 'release.rolled_back'],
   ['release-failed', 'release.failed'],
+  ['release-concluded', 'release.concluded'],
   ['rollout-promoted', 'rollout.promoted'],
   ['rollout-aborted', 'rollout.aborted'],
   ['approval-requested', 'approval.requested'],
@@ -48,6 +54,7 @@ export function payloadOf(entry: string): WebhookPayload | undefined {
 }
 
 function identifiers(type: WebhookEvent, row: AuditRow): Partial<WebhookPayload['data']> {
+  if (type === 'release.concluded') return { verdict: row.detail as VerdictState, reason: row.reason };
   if (type.startsWith('rollout.')) return { rolloutId: row.detail, reason: row.reason };
   if (type.startsWith('job.'))
     return { job: { name: row.subject ?? '', app: row.app, count: Number(row.detail) }, reason: row.reason };

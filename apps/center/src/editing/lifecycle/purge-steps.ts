@@ -22,6 +22,7 @@ import { fleetRoot } from '../../fleet/instance/fleet-rows.js';
 import { fleetEventsRoot } from '../../fleet/journal/fleet-events.js';
 import { episodesRoot } from '../../fleet/scheduled-jobs/episode-rows.js';
 import { recordKeysBelow } from '../../fleet/scheduled-jobs/schedule-scopes.js';
+import { openVerdictRoot, policyRoot, verdictRoot } from '../../fleet/verdict/verdict-row.js';
 import { placeOf } from '../../identity/token/token-names.js';
 import { audited, centerActor } from '../../platform/audit-log/audit-entry.js';
 import { StoreUsers } from '../../platform/member/store-users.js';
@@ -122,9 +123,17 @@ export class PurgeSteps {
     for (const root of [configRoot, centerPrefixes.drafts, releaseRoot, decisionRoot, keysRoot]) {
       ranges.push(...(await rangesOf(this.client, root, object)));
     }
-    for (const root of [instanceRoot, secretFlagsRoot, fleetRoot, fleetEventsRoot])
+    for (const root of [
+      instanceRoot,
+      secretFlagsRoot,
+      fleetRoot,
+      fleetEventsRoot,
+      openVerdictRoot,
+      verdictRoot,
+    ])
       ranges.push(...(await rangesOf(this.client, root, object)));
     if (object.kind !== 'namespace') ranges.push(...(await this.jobRowsOf(object)));
+    if (object.kind === 'env') ranges.push(...(await rangesOf(this.client, policyRoot, object)));
     if (object.kind !== 'app') return ranges;
     const deletedNamespaces = below(`${centerPrefixes.deleted}namespace/${encodeSegment(object.app)}`);
     return [...ranges, namespaceRows(object.app), deletedNamespaces];

@@ -298,7 +298,8 @@ export class Instances {
     return { readers: readers.filter((each) => !denied.has(each.id.app)), allowed };
   }
 
-  private async inForce(env: string): Promise<InForceByName> {
+  /** The current and gray releases of an environment. */
+  async inForce(env: string): Promise<InForceByName> {
     const rows = await this.rows.read('config');
     const byEnv = this.inForceByView.get(rows) ?? inForceByEnv(rows);
     this.inForceByView.set(rows, byEnv);

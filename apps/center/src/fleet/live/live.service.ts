@@ -12,6 +12,7 @@ import { type Principal } from '../../platform/access/principal.js';
 import { type LiveRow, LiveRows, rowFamilies } from '../../platform/store/live-rows.js';
 import { PublicNamespaces, type PublicRefs } from '../../platform/store/public-namespaces.js';
 import { FleetRows } from '../instance/fleet-rows.js';
+import { VerdictRows } from '../verdict/verdict-rows.js';
 
 /** More changes than this at once are reported as one, about everything of their kind. */
 const singleMax = 20;
@@ -23,6 +24,7 @@ export class LiveService {
     private readonly rows: LiveRows,
     private readonly publics: PublicNamespaces,
     private readonly fleet: FleetRows,
+    private readonly verdicts: VerdictRows,
   ) {}
 
   /** Emits the changes in an environment that the principal can view, from now on. */
@@ -45,7 +47,21 @@ export class LiveService {
         }),
       ),
     );
-    return merge(...changes, this.journalEvents(principal, env));
+    return merge(...changes, this.journalEvents(principal, env), this.verdictEvents(principal, env));
+  }
+
+  /** A new row comes with its release, which has an event already. */
+  private verdictEvents(principal: Principal, env: string): Observable<LiveEvent> {
+    return this.verdicts.open$.pipe(
+      pairwise(),
+      mergeMap(([before, { changed }]) =>
+        [...changed]
+          .flatMap((key) => before.entries.get(key)?.value ?? [])
+          .flatMap((row) => (row.env === env ? row.documents : []))
+          .filter(({ app, namespace }) => principal.may('viewer', { env, app, namespace }))
+          .map(({ app, namespace }): LiveEvent => ({ kind: 'config', app, namespace })),
+      ),
+    );
   }
 
   /** Every write of missing instances or fleet events also changes the app's state row. */

@@ -14,7 +14,7 @@ import {
 } from 'class-validator';
 
 /** `IsOptional` would let null pass, which must not count as a reason. */
-const IsAbsentOr = (): PropertyDecorator => ValidateIf((_, value) => value !== undefined);
+export const IsAbsentOr = (): PropertyDecorator => ValidateIf((_, value) => value !== undefined);
 
 export class PreflightOptionsDto implements PreflightOptions {
   @ApiPropertyOptional({ description: 'Reject the request when a running instance rejects the values.' })

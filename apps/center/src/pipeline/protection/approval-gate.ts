@@ -112,6 +112,7 @@ export class ApprovalGate {
       restore: restore?.target,
       preflight: { block, override, acknowledge },
       allowMissingKeys,
+      skipRollback: proposal.skipRollback,
     });
     const { id, row, revision } = await this.find(candidate, terms);
     if (row?.state === 'approved') {
@@ -120,6 +121,7 @@ export class ApprovalGate {
         operations: [op.put(requestKey(row), encodeRequest({ ...row, state: 'used' }))],
         approval: { request: id, by: row.decided?.by.name, requestedBy: row.requested.by.name },
         comment: row.requested.comment,
+        policy: row.policy,
         acknowledged: terms.preflight?.acknowledge,
       };
     }
@@ -194,6 +196,7 @@ export class ApprovalGate {
         without,
       })),
       ...(includesAborted ? { includeAborted: true } : {}),
+      policy: proposal.policy,
       preflightResult: preflight && shortened(preflight),
       editors: [...new Set(documents.flatMap(({ editors = [] }) => editors))],
       requested: { by: caller.actor, at, comment },

@@ -1,6 +1,7 @@
 import {
   type ConfigRole,
   type Preflight,
+  type ReleasePolicy,
   type RestoreTarget,
   type RolloutPlan,
   type Scope,
@@ -71,6 +72,9 @@ export interface Proposal {
   readonly preflight?: PreflightRequest;
   /** The reason for releasing secrets whose key running instances have not reported. */
   readonly allowMissingKeys?: string | undefined;
+  readonly policy?: ReleasePolicy | undefined;
+  /** The reason for bypassing the environment's automatic rollback. */
+  readonly skipRollback?: string | undefined;
 }
 
 /**

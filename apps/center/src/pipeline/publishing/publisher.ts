@@ -123,11 +123,15 @@ export class Publisher {
     const numbers = new Map(published.map(({ id, number }) => [formatRef(id), number]));
     const audit = auditOf(request, at, numbers, packedPaths);
     const { conditions, operations } = this.planOf(request, published, inForce, audit);
-    const also = request.also?.(numbers) ?? { conditions: [], operations: [] };
+    const also = (await request.also?.(numbers, admission)) ?? { conditions: [], operations: [] };
     const own = [...operations, ...also.operations, ...admission.operations];
     // Each document adds two puts. What exceeds the limit is left to the rollout's driver and to the next release.
     const room = Math.max(0, operationsMax - own.length - 2 * published.length);
-    const optional = [...rolloutEndings(request, inForce), this.auditPruning()].slice(0, room);
+    const optional = [
+      ...rolloutEndings(request, inForce),
+      ...this.releasePruning(published, inForce),
+      this.auditPruning(),
+    ].slice(0, room);
     const plan = {
       conditions: [...conditions, ...admission.conditions, ...also.conditions],
       operations: [...own, ...optional],
@@ -153,6 +157,16 @@ export class Publisher {
     return op.delete(auditKeysUntil(0), { rangeEnd: auditKeysUntil(since) });
   }
 
+  private releasePruning(
+    published: readonly PublishedDocument[],
+    inForce: readonly InForce[],
+  ): readonly Operation[] {
+    return published.flatMap(({ id, number }, at) => {
+      const first = firstKeptRelease(number, inForce[at]!.needed, this.history);
+      return first > 0n ? op.delete(releasesPrefix(id), { rangeEnd: releaseKey(id, first) }) : [];
+    });
+  }
+
   private planOf(
     { documents }: ReleaseRequest,
     published: readonly PublishedDocument[],
@@ -163,8 +177,6 @@ export class Publisher {
     const operations: Write[] = [audit];
     for (const [at, { id, seenCurrent, draft }] of documents.entries()) {
       conditions.push(compare.modRevision(currentKey(id)).equals(seenCurrent));
-      const first = firstKeptRelease(published[at]!.number, inForce[at]!.needed, this.history);
-      if (first > 0n) operations.push(op.delete(releasesPrefix(id), { rangeEnd: releaseKey(id, first) }));
       // Ends trials of this namespace, so that their instances get the release at once.
       if (inForce[at]!.isTried) operations.push(op.delete(trialsPrefix(id), { prefix: true }));
       if (draft === undefined) continue;

@@ -1,3 +1,4 @@
+import { type ReleasePolicy } from '@conclave/center-api';
 import { type Comparison } from '@conclave/client';
 import {
   type Actor,
@@ -49,6 +50,8 @@ export interface Clearance {
   readonly approval?: ReleaseApproval;
   /** The comment of the approved request, for a release that has none of its own. */
   readonly comment?: string;
+  /** The policy of the approved request, which completes that of the release. */
+  readonly policy?: ReleasePolicy | undefined;
   /** The apps that the approved request acknowledges, including those that the caller cannot name. */
   readonly acknowledged?: readonly string[] | undefined;
 }
@@ -68,10 +71,12 @@ export interface ReleaseRequest {
   /** The number of instances that use the documents; default: a few. */
   readonly instances?: number;
   /** Further parts of the release's transaction, given the new release numbers. */
-  readonly also?: (numbers: Released['numbers']) => {
-    readonly conditions: readonly Comparison[];
-    readonly operations: readonly Write[];
-  };
+  readonly also?: (numbers: Released['numbers'], clearance: Clearance) => CommitPart | Promise<CommitPart>;
+}
+
+export interface CommitPart {
+  readonly conditions: readonly Comparison[];
+  readonly operations: readonly Write[];
 }
 
 /** The result of a release. */

@@ -76,6 +76,12 @@ interface AuditFields extends LifecycleFields {
   readonly 'rolled-back': Release;
   /** `detail` is the number of the release. */
   readonly 'release-failed': Namespace & { readonly env: string; readonly detail: string };
+  /** `detail` is the verdict, and `reason` says why the policy's rollback did not happen. */
+  readonly 'release-concluded': Pick<Release, 'env' | 'releases'> & {
+    readonly detail: string;
+    readonly reason?: string;
+  };
+  readonly 'rollback-skipped': Pick<Trial, 'env' | 'drafts'> & { readonly comment: string };
   readonly 'draft-discarded': Namespace & { readonly env: string };
   readonly 'trial-started': Trial;
   readonly 'trial-ended': Trial & { readonly reason: string };
@@ -102,6 +108,8 @@ interface AuditFields extends LifecycleFields {
   readonly 'namespace-created': Namespace;
   readonly 'namespace-changed': Namespace;
   readonly 'env-changed': { readonly env: string };
+  readonly 'env-rollback-enabled': { readonly env: string };
+  readonly 'env-rollback-disabled': { readonly env: string };
   readonly 'app-changed': { readonly app: string };
 
   // Rollouts

@@ -81,6 +81,20 @@ describe('a protected environment', () => {
     expect(await stateOf({ env, id })).toBe('approved');
   });
 
+  it("keeps a request's policy without changing its id, and needs no approval for the automatic rollback", async () => {
+    const attempt = (fields: object) =>
+      world.whileTimePasses(center.releases.release(ann, { env, documents: [billing], ...fields }));
+    world.isHealthy = ({ versions }) => versions[0] === 1;
+    await edit(2);
+    const request = await requestOf(attempt({ policy: { rollBack: true } }));
+    expect(await requestOf(release())).toEqual(request);
+    await approvals.decide(bob, request, 'approved');
+    expect(await requestOf(attempt({ skipRollback: 'in a hurry' }))).not.toEqual(request);
+    expect(await attempt({ policy: {} })).toMatchObject({ policy: { rollBack: 'requested' } });
+    await world.conclave.advance('30s');
+    expect([await content(), await unapproved()]).toEqual(['version: 1\n', []]);
+  });
+
   it('holds a release until a second user approves it, and audits each step once', async () => {
     await edit(2);
     await world.whileTimePasses(center.releases.release(ann, { env, documents: [billing], dryRun: true }));

@@ -7,9 +7,22 @@ import {
 import { applyDecorators } from '@nestjs/common';
 import { ApiProperty, ApiPropertyOptional } from '@nestjs/swagger';
 import { Type } from 'class-transformer';
-import { IsArray, IsBoolean, IsOptional, IsString, MaxLength, ValidateNested } from 'class-validator';
+import {
+  IsArray,
+  IsBoolean,
+  IsOptional,
+  IsString,
+  Matches,
+  MaxLength,
+  ValidateNested,
+} from 'class-validator';
 import { IsOptionalInt64 } from '../../platform/dto/int64.js';
-import { IsPreflightOptions, PreflightOptionsDto } from '../../pipeline/preflight/preflight.dto.js';
+import {
+  IsAbsentOr,
+  IsPreflightOptions,
+  PreflightOptionsDto,
+} from '../../pipeline/preflight/preflight.dto.js';
+import { IsReleasePolicy, ReleasePolicyDto } from './policy.dto.js';
 
 export const commentMax = 2_000;
 
@@ -97,6 +110,16 @@ export class CreateReleaseDto extends ProposalDto implements CreateRelease {
   @IsOptional()
   @IsBoolean()
   readonly includeAborted?: boolean;
+
+  @IsReleasePolicy()
+  readonly policy?: ReleasePolicyDto;
+
+  @ApiPropertyOptional({ description: "The reason for bypassing the environment's automatic rollback." })
+  @IsAbsentOr()
+  @IsString()
+  @Matches(/\S/, { message: 'skipRollback needs a reason' })
+  @MaxLength(commentMax)
+  readonly skipRollback?: string;
 }
 
 export class CreateRollbackDto implements CreateRollback {
@@ -122,6 +145,9 @@ export class CreateRollbackDto implements CreateRollback {
   @IsOptional()
   @IsBoolean()
   readonly skipFirstReleases?: boolean;
+
+  @IsReleasePolicy()
+  readonly policy?: ReleasePolicyDto;
 
   @IsPreflightOptions()
   readonly preflight?: PreflightOptionsDto;

@@ -6,6 +6,7 @@ import { ChangesModule } from '../../pipeline/changes/changes.module.js';
 import { KeysModule } from '../../pipeline/keys/keys.module.js';
 import { StoreModule } from '../../platform/store/store.module.js';
 import { PipelineModule } from './pipeline.module.js';
+import { ReleasePolicies } from './release-policies.js';
 import { ReleaseController } from './release.controller.js';
 import { ReleaseService } from './release.service.js';
 import { ReleasedDocuments } from './released-documents.js';
@@ -22,7 +23,7 @@ import { RollbackService } from './rollback.service.js';
     PipelineModule,
   ],
   controllers: [ReleaseController],
-  providers: [ReleasedDocuments, ReleaseService, RollbackService],
-  exports: [ReleasedDocuments],
+  providers: [ReleasedDocuments, ReleasePolicies, ReleaseService, RollbackService],
+  exports: [ReleasedDocuments, ReleasePolicies, RollbackService],
 })
 export class ReleaseModule {}

@@ -17,6 +17,7 @@ import { StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { outcomeOf } from './outcome.js';
 import { planRelease } from './planned-release.js';
+import { ReleasePolicies } from './release-policies.js';
 import { ReleasedDocuments } from './released-documents.js';
 
 interface Plan {
@@ -32,6 +33,7 @@ export class ReleaseService {
     private readonly writer: StoreWriter,
     private readonly pipeline: ReleasePipeline,
     private readonly described: ReleasedDocuments,
+    private readonly policies: ReleasePolicies,
     private readonly catalogue: Catalogue,
     private readonly declared: DeclaredService,
   ) {}
@@ -49,7 +51,7 @@ export class ReleaseService {
   }
 
   private async attempt(caller: Principal, create: CreateRelease): Promise<ReleaseOutcome> {
-    const { env, comment = '', allowMissingKeys } = create;
+    const { env, comment = '', allowMissingKeys, policy, skipRollback } = create;
     const { changed, leftOut } = await this.plan(caller, create);
     // Before the commit, so that a failure to read them cannot make a successful release look failed.
     const [{ documents: shown, instances, effective }, ...warnings] = await Promise.all([
@@ -58,7 +60,9 @@ export class ReleaseService {
     ]);
     const documents = changed.map(({ document }) => document);
     const { request: preflight, response: checked } = requestPreflight(create);
-    const proposal = { kind: 'release', caller, env, documents, preflight, allowMissingKeys } as const;
+    const terms = { preflight, allowMissingKeys, policy, skipRollback };
+    const proposal = { kind: 'release', caller, env, documents, ...terms } as const;
+    const { also, response } = await this.policies.plan(proposal, changed);
     if (create.dryRun === true || documents.length === 0) {
       if (documents.length > 0) await this.pipeline.validate(proposal);
       return {
@@ -67,14 +71,16 @@ export class ReleaseService {
         ...(await effective(caller)),
         ...leftOut,
         ...checked,
+        ...response(),
       };
     }
-    const released = await this.pipeline.release(proposal, { comment, instances });
+    const released = await this.pipeline.release(proposal, { comment, instances, also });
     return {
       ...outcomeOf(env, withWarnings(shown, warnings, checked.preflight), released),
       ...(await effective(caller, released)),
       ...leftOut,
       ...checked,
+      ...response(),
     };
   }
 

@@ -19,9 +19,14 @@ import {
 } from '../../platform/namespace/stored-namespace.js';
 import { requestPreflight } from '../../pipeline/publishing/preflight-request.js';
 import { ReleasePipeline } from '../../pipeline/publishing/release-pipeline.js';
-import { type DocumentToRelease } from '../../pipeline/publishing/release-request.js';
+import {
+  type CommitPart,
+  type DocumentToRelease,
+  type Released,
+} from '../../pipeline/publishing/release-request.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { outcomeOf } from './outcome.js';
+import { ReleasePolicies } from './release-policies.js';
 import { ReleasedDocuments } from './released-documents.js';
 
 interface Restored {
@@ -44,14 +49,20 @@ export class RollbackService {
     private readonly client: StoreClient,
     private readonly pipeline: ReleasePipeline,
     private readonly described: ReleasedDocuments,
+    private readonly policies: ReleasePolicies,
     private readonly secrets: DocumentSecrets,
   ) {}
 
   /**
+   * @param conclusion for an automatic rollback: the verdict's part of the transaction.
    * @throws CenterError (rejects): `not-found` for a release that is no longer kept, `conflict` when another
    * one is in force.
    */
-  async rollback(principal: Principal, create: CreateRollback): Promise<ReleaseOutcome> {
+  async rollback(
+    principal: Principal,
+    create: CreateRollback,
+    conclusion?: (numbers: Released['numbers'], left: Omit<RollbackPlan, 'restored'>) => CommitPart,
+  ): Promise<ReleaseOutcome> {
     const { env, app, namespace, to, comment = '' } = create;
     const id = { env, app, namespace };
     this.pipeline.authorize(principal, env, [id]);
@@ -78,7 +89,9 @@ export class RollbackService {
       preflight,
       isUndo,
       isFirstUndo,
+      policy: create.policy,
     } as const;
+    const { also, response } = await this.policies.plan(proposal, restored);
     if (create.dryRun === true || documents.length === 0) {
       if (documents.length > 0) await this.pipeline.validate(proposal);
       return {
@@ -89,12 +102,17 @@ export class RollbackService {
         ...checked,
       };
     }
-    const released = await this.pipeline.release(proposal, { comment, instances });
+    const released = await this.pipeline.release(proposal, {
+      comment,
+      instances,
+      also: conclusion ? (numbers) => conclusion(numbers, { movedOn, skipped }) : also,
+    });
     return {
       ...outcomeOf(env, shown, released),
       ...(await effective(principal, released)),
       ...untouched,
       ...checked,
+      ...response(),
     };
   }
 

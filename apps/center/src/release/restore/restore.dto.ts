@@ -16,6 +16,7 @@ import {
 import { IsPreflightOptions, PreflightOptionsDto } from '../../pipeline/preflight/preflight.dto.js';
 import { AppInEnvParams } from '../../platform/dto/app-in-env-params.js';
 import { OptionalText, timeMax } from '../../platform/dto/query-fields.js';
+import { IsReleasePolicy, ReleasePolicyDto } from '../direct/policy.dto.js';
 import { commentMax } from '../direct/release.dto.js';
 
 const secretsMax = 1_000;
@@ -51,6 +52,9 @@ export class CreateRestoreDto extends AppInEnvParams implements CreateRestore {
   @OptionalText('The reason for restoring without approval.', commentMax)
   @Matches(/\S/, { message: 'an emergency restore needs a reason' })
   readonly emergency?: string;
+
+  @IsReleasePolicy()
+  readonly policy?: ReleasePolicyDto;
 
   @IsPreflightOptions()
   readonly preflight?: PreflightOptionsDto;

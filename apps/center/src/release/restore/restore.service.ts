@@ -19,6 +19,7 @@ import { CenterRandom } from '../../platform/runtime/random.js';
 import { CenterClock } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { outcomeOf } from '../direct/outcome.js';
+import { type PlannedPolicy, ReleasePolicies } from '../direct/release-policies.js';
 import { ReleasedDocuments } from '../direct/released-documents.js';
 import { emergencyObstacle } from './emergency-rules.js';
 import { emergencyWrites } from './emergency.service.js';
@@ -46,6 +47,7 @@ export class RestoreService {
     private readonly secrets: DocumentSecrets,
     private readonly pipeline: ReleasePipeline,
     private readonly described: ReleasedDocuments,
+    private readonly policies: ReleasePolicies,
   ) {}
 
   /** @throws CenterError (rejects) with the reason `history-too-short` or `emergency-denied`; errors of the pipeline. */
@@ -87,7 +89,16 @@ export class RestoreService {
     const { request: preflight, response: checked } = requestPreflight(create);
     const documents = changed.map(({ document }) => document);
     const restore = { target: targetOf(create), basis: basisOf(plan), emergency: emergency?.id };
-    const proposal = { kind: 'restore', caller, env, documents, preflight, restore } as const;
+    const proposal = {
+      kind: 'restore',
+      caller,
+      env,
+      documents,
+      preflight,
+      restore,
+      policy: create.policy,
+    } as const;
+    const { also, response } = await this.policies.plan(proposal, changed);
     if (create.dryRun === true || documents.length === 0) {
       if (documents.length > 0) await this.pipeline.validate(proposal);
       const outcome = { env, documents: shown, ...(await effective(caller)), ...about, ...path, ...checked };
@@ -97,7 +108,7 @@ export class RestoreService {
     const released = await this.pipeline.release(proposal, {
       comment,
       instances,
-      also: emergency && recordOf({ ...emergency, notRestored: about.notRestored }),
+      also: emergency ? withRecord(also, { ...emergency, notRestored: about.notRestored }) : also,
     });
     const outcome = {
       ...outcomeOf(env, shown, released),
@@ -105,6 +116,7 @@ export class RestoreService {
       ...about,
       ...(emergency && { emergency: emergency.id }),
       ...checked,
+      ...response(),
     };
     return { outcome, later };
   }
@@ -147,12 +159,13 @@ function basisOf({ history }: RestorePlan): ReadonlyMap<string, Revision> {
   return new Map([...history.chains.values()].map(({ id, current }) => [currentKey(id), current.revision]));
 }
 
-function recordOf(emergency: Emergency): ReleaseRequest['also'] {
-  return (numbers) => {
+function withRecord(also: PlannedPolicy['also'], emergency: Emergency): ReleaseRequest['also'] {
+  return async (numbers, clearance) => {
+    const { conditions, operations } = await also(numbers, clearance);
     const releases = [...numbers].map(([name, number]) => ({
       ...parseRef(name),
       release: number.toString(),
     }));
-    return { conditions: [], operations: emergencyWrites({ ...emergency, releases }) };
+    return { conditions, operations: [...operations, ...emergencyWrites({ ...emergency, releases })] };
   };
 }

@@ -9,7 +9,7 @@ import { type Readership } from '../../platform/store/readership.js';
 import { type Observation } from './assessment.js';
 import { ableToTest, candidatesToProbe, nameOf, processOf } from './cohort.js';
 import { decide, type Decision, type DriverMemory, initialMemory } from './decision.js';
-import { type FleetWatch } from './fleet-watch.js';
+import { type FleetWatch, gapMaxMs } from './fleet-watch.js';
 import { type Reader, Readers } from './readers.js';
 import {
   grayKeysOf,
@@ -21,9 +21,6 @@ import {
 import { type RolloutSteps } from './rollout-steps.js';
 import { type SignsOfLife } from './signs-of-life.js';
 import { surroundingsOf } from './surroundings.js';
-
-/** A longer gap between decisions means that the process was suspended or the clock has jumped. */
-const gapMaxMs = 5_000;
 
 export interface DrivingContext {
   readonly fleet: FleetWatch;

@@ -1,10 +1,15 @@
 import { type StateView } from '@conclave/client';
+import { combineLatest, type Observable, startWith, tap } from 'rxjs';
 import { type Report } from '../../fleet/instance/taken-releases.js';
 import { type CenterClock, type StoreClient } from '../../platform/runtime/runtime.js';
-import { type LiveRow, ofKind } from '../../platform/store/live-rows.js';
+import { every } from '../../platform/runtime/timing.js';
+import { type LiveRow, type LiveRows, ofKind } from '../../platform/store/live-rows.js';
 import { processOf } from './cohort.js';
 import { activeRoot } from './rollout-row.js';
 
+/** A longer gap between decisions means that the process was suspended or the clock has jumped. */
+export const gapMaxMs = 5_000;
+const tickMs = 1_000;
 /** A slower probe counts as an outage. The SDK waits longer than this and one tick to report `stopping`. */
 const probeLimitMs = 1_500;
 /** Longer than an absence and a hold together. */
@@ -36,7 +41,18 @@ export class FleetWatch {
     return rows.filter(({ key }) => key.id.env === env).map(({ key, row }) => ({ id: key.id, row }));
   }
 
-  take(view: StateView<LiveRow>): void {
+  /** Keeps this up to date while it is subscribed. Emits once a second, and after each change of the reports. */
+  follow$(rows: LiveRows, signal: AbortSignal): Observable<unknown> {
+    return combineLatest([
+      rows.views$('instances').pipe(tap((view) => this.take(view))),
+      every(this.clock, tickMs).pipe(
+        startWith(undefined),
+        tap(() => this.probe(signal)),
+      ),
+    ]);
+  }
+
+  private take(view: StateView<LiveRow>): void {
     this.view = view;
     const changed = [...view.changed].flatMap((key) => view.entries.get(key)?.value ?? []);
     for (const { key, row } of ofKind(changed, 'instance')) {
@@ -45,7 +61,7 @@ export class FleetWatch {
   }
 
   /** Sends a linearizable read, because a watch stays silent for a while after the store has lost its quorum. */
-  probe(signal: AbortSignal): void {
+  private probe(signal: AbortSignal): void {
     const now = this.clock.wall();
     for (const [process, at] of this.stopped) if (now - at > stopMemoryMs) this.stopped.delete(process);
     if (this.probedAt !== undefined) return;

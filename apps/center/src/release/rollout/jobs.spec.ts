@@ -73,6 +73,20 @@ describe('the runs of a job', () => {
     expect(await progress()).toMatchObject({ applied: 2, rejected: 0 });
   });
 
+  it('hold a rollout while the whole fleet fails', async () => {
+    let isDown = false;
+    fails = () => isDown;
+    for (const name of ['b', 'a']) (await start(name)).client.config.addHealthCheck(() => !isDown);
+    const { read } = await rolloutAfter('3s', { mode: 'better', cron: '*/10 * * * * *' }, { bakeMs: 60_000 });
+    await world.conclave.advance('10s');
+    isDown = true;
+    await world.conclave.advance('70s');
+    expect(await read()).toMatchObject({ hold: 'fleet-failing' });
+    isDown = false;
+    await world.conclave.advance('3m');
+    expect(await read()).toMatchObject({ state: 'promoted' });
+  });
+
   it('do not abort a rollout if they were failing before, and the result names the job', async () => {
     fails = () => true;
     await start('a');

@@ -1,10 +1,10 @@
 import { Injectable, type OnModuleInit } from '@nestjs/common';
-import { audit, combineLatest, map, merge, type Observable, startWith, tap } from 'rxjs';
+import { audit, combineLatest, map, merge, type Observable } from 'rxjs';
 import { Instances } from '../../fleet/instance/instances.js';
 import { type Term } from '../../platform/jobs/job.js';
 import { Jobs } from '../../platform/jobs/jobs.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
-import { after, every } from '../../platform/runtime/timing.js';
+import { after } from '../../platform/runtime/timing.js';
 import { LiveRows } from '../../platform/store/live-rows.js';
 import { Readership } from '../../platform/store/readership.js';
 import { CohortWrites, endedShards } from './cohort-writes.js';
@@ -14,7 +14,6 @@ import { RolloutRows } from './rollout-rows.js';
 import { RolloutSteps } from './rollout-steps.js';
 import { SignsOfLife } from './signs-of-life.js';
 
-const tickMs = 1_000;
 /** Reports within this time lead to one decision. */
 const gatherMs = 25;
 
@@ -71,11 +70,7 @@ export class RolloutDriver implements OnModuleInit {
     return combineLatest([
       this.rollouts.active$,
       this.rows.views$('config'),
-      this.rows.views$('instances').pipe(tap((view) => fleet.take(view))),
-      every(clock, tickMs).pipe(
-        startWith(undefined),
-        tap(() => fleet.probe(term.signal)),
-      ),
+      fleet.follow$(this.rows, term.signal),
     ]).pipe(
       audit(() => after(clock, gatherMs)),
       map(([{ entries }, config]) => {

@@ -29,9 +29,9 @@ import { TimelineRollouts } from './timeline-rollouts.js';
 const inheritingMax = 50;
 const inheritedMax = 10;
 const releaseActions = ['released', 'rolled-back'];
-/** Requests, rollouts and emergency restores are part of other rows. */
+/** Requests, rollouts, emergency restores and verdicts are part of other rows. */
 const listedActions = auditActions.filter(
-  (action) => !/^(approval-|rollout-|emergency-restored)/.test(action),
+  (action) => !/^(approval-|rollout-|emergency-restored|release-concluded)/.test(action),
 );
 
 /**

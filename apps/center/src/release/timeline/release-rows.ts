@@ -3,6 +3,7 @@ import { type EffectiveChange, type TimelineRelease } from '@conclave/center-api
 import { type Actor, formatRef, type NamespaceId } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type ConfigHistory, type ReleaseGroup } from '../../activity/history/config-history.js';
+import { VerdictRows } from '../../fleet/verdict/verdict-rows.js';
 import { type PastRelease } from '../../pipeline/changes/release-chain.js';
 import { authorOf, type ReleaseHead } from '../../pipeline/changes/release-digests.js';
 import { DeclaredSecrets } from '../../fleet/declared/declared-secrets.js';
@@ -40,6 +41,7 @@ export class ReleaseRows {
     private readonly differences: PastDifferences,
     private readonly declared: DeclaredSecrets,
     private readonly secrets: DocumentSecrets,
+    private readonly verdicts: VerdictRows,
   ) {}
 
   /** Newest first. Another app's release has a row only if it has changed a value. */
@@ -56,12 +58,20 @@ export class ReleaseRows {
       )
       .map((group) => ({ group, id: idOf(caller, group) }));
     const rows: TimelineRelease[] = [];
+    const viewed = new Map<string, PastRelease>();
     for (const { group, id } of rowsIn(groups, selection.range)) {
       if (rows.length === selection.limit) break;
       const row = await this.rowOf(reading, group);
-      if (row !== undefined) rows.push({ id, ...row });
+      if (row === undefined) continue;
+      rows.push({ id, ...row });
+      const release = group.releases.find((each) => caller.may('viewer', each.id));
+      if (release !== undefined) viewed.set(id, release);
     }
-    return rows;
+    const verdicts = await this.verdicts.of([...viewed.values()]);
+    const states = new Map([...viewed.keys()].map((id, at) => [id, verdicts[at]?.row.state]));
+    return rows.map((row) =>
+      states.get(row.id) === undefined ? row : { ...row, verdict: states.get(row.id) },
+    );
   }
 
   private async rowOf(

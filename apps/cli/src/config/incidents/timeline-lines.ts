@@ -12,6 +12,7 @@ import { type WallClock } from '../../terminal.js';
 import { changeLines, counted, namesText, pathName } from '../base/changes.js';
 import { stateLine } from '../releasing/rollout-lines.js';
 import { exactTime } from '../base/times.js';
+import { verdictWord } from '../releasing/verdict-lines.js';
 
 interface RowText {
   readonly label: string;
@@ -55,6 +56,7 @@ function releaseText(row: TimelineRelease, clock: WallClock): RowText {
     return `${refText(name)} release ${release}${isCurrent ? ' (current)' : ''}${origin}`;
   });
   const notes = [
+    row.verdict && `verdict: ${verdictWord(row.verdict)}`,
     restoredTo !== undefined && `restored to ${exactTime(restoredTo, clock)}`,
     emergency && `emergency ${emergency}, without approval`,
     approval?.requestedBy && `requested by ${approval.requestedBy}`,

@@ -87,6 +87,8 @@ function addChanges(kind: Kind, group: Command, make: Make): void {
       .option('--no-production', 'remove the production mark')
       .option('--enforce-preflight', 'block every release that a running instance rejects')
       .option('--no-enforce-preflight', 'block only releases from the console or with --check')
+      .option('--rollback-on-failure', 'roll back every release that fails or times out')
+      .option('--no-rollback-on-failure', 'roll back only the releases that request it')
       .option('--position <number>', 'place in the list of environments, from 1');
   }
   if (kind !== 'namespace') return;

@@ -1,9 +1,10 @@
-import { type CloneWarning, type DeletedObject } from '@conclave/center-api';
+import { type CloneWarning, type DeletedObject, type Env, type EnvPolicy } from '@conclave/center-api';
 import { type CatalogueObject, type DocumentFormat, objectName, refText } from '@conclave/config-model';
 import { UsageError } from '../../exit-codes.js';
 import { tableLines } from '../../table.js';
 import { counted } from '../base/changes.js';
 import { requireEnv } from '../base/known-names.js';
+import { tooOldFor } from '../base/older-center.js';
 import { enforcementWarning } from '../releasing/preflight-flags.js';
 import { type ConfigSession } from '../base/session.js';
 import { sharedHistoryNotice } from './sharing-notice.js';
@@ -16,6 +17,7 @@ interface Settings {
   readonly description?: string;
   readonly production?: boolean;
   readonly enforcePreflight?: boolean;
+  readonly rollbackOnFailure?: boolean;
   readonly position?: string;
   readonly public?: boolean;
   readonly format?: DocumentFormat;
@@ -29,11 +31,18 @@ function objectOf(kind: Kind, name: string): CatalogueObject {
 }
 
 export async function listEnvs(session: ConfigSession): Promise<void> {
-  const envs = await session.center.envs();
-  const rows = envs.map(({ name, isProduction, description = '' }) => [
+  const { center } = session;
+  const envs = await Promise.all(
+    (await center.envs()).map(async (env): Promise<Env & Partial<EnvPolicy>> => {
+      // The list also works with an older center, and without a quorum.
+      const policy = await center.envPolicy(env.name).catch(() => undefined);
+      return policy?.rollbackOnFailure === true ? { ...env, ...policy } : env;
+    }),
+  );
+  const rows = envs.map(({ name, isProduction, description, rollbackOnFailure }) => [
     name,
     isProduction ? 'yes' : 'no',
-    description,
+    [description, rollbackOnFailure && '(rolls back on failure)'].filter(Boolean).join(' '),
   ]);
   session.show(envs, () => tableLines(['ENVIRONMENT', 'PRODUCTION', 'DESCRIPTION'], rows));
 }
@@ -102,11 +111,12 @@ export const edit =
   async (
     session: ConfigSession,
     name: string,
-    { description, production, position, enforcePreflight, public: isPublic }: Settings,
+    { description, production, position, enforcePreflight, rollbackOnFailure, public: isPublic }: Settings,
   ): Promise<void> => {
-    if (
-      [description, production, position, enforcePreflight, isPublic].every((value) => value === undefined)
-    ) {
+    const changesRow = [description, production, position, enforcePreflight, isPublic].some(
+      (value) => value !== undefined,
+    );
+    if (!changesRow && rollbackOnFailure === undefined) {
       throw new UsageError(
         `no setting was given; nothing was changed; see: conclave config ${kind} edit --help`,
       );
@@ -114,6 +124,11 @@ export const edit =
     const { center } = session;
     const object = objectOf(kind, name);
     const place = position === undefined ? undefined : Number(positiveInteger('--position', position));
+    const policy =
+      rollbackOnFailure === undefined
+        ? {}
+        : await center.changeEnvPolicy(name, { rollbackOnFailure }).catch(tooOldFor('automatic rollbacks'));
+    if (!changesRow) return session.show({ name, ...policy }, () => [`updated ${kind} ${name}`]);
     const changed =
       object.kind === 'namespace'
         ? await center.changeNamespace(object.app, object.namespace, { description, isPublic })
@@ -126,7 +141,7 @@ export const edit =
             })
           : await center.lifecycle.changeApp(name, { description });
     if (enforcePreflight === true) session.terminal.tell(enforcementWarning);
-    session.show(changed, () => [`updated ${kind} ${name}`]);
+    session.show({ ...changed, ...policy }, () => [`updated ${kind} ${name}`]);
     if (isPublic === true) session.terminal.tell(sharedHistoryNotice);
   };
 

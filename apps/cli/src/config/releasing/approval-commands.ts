@@ -23,6 +23,7 @@ import { summaryLine } from './rollout-lines.js';
 import { type ConfigSession } from '../base/session.js';
 import { restoredText } from './status-commands.js';
 import { utcTime } from '../base/times.js';
+import { announcePolicy } from './verdict-command.js';
 
 const decisions = {
   approve: 'allow the change of a request once; you must not have edited or requested it',
@@ -224,6 +225,7 @@ async function apply(session: ConfigSession, id: string): Promise<void> {
     reportPreflight(session.terminal, result, isRejected ? {} : undefined);
     if (isRejected) session.terminal.tell('warning: the rejecting instances keep their previous values');
   }
+  if ('policy' in result) announcePolicy(session, result);
   session.show(result, () => [
     `applied request ${id} to ${result.documents.map(refText).join(', ')} in '${result.env}'`,
     ...(isRestore(result) ? exceptionLines(result.documents[0]?.app ?? '', result) : []),
@@ -272,6 +274,8 @@ function termLines({
   preflight,
   allowMissingKeys,
   includeAborted,
+  skipRollback,
+  policy,
 }: ApprovalRequest): readonly string[] {
   const labels = Object.entries(plan?.labels ?? {}).map(([name, values]) => `; ${name}=${values.join('|')}`);
   return [
@@ -284,6 +288,8 @@ function termLines({
       `steps ${plan.steps.join(',')}; bake ${plan.bakeMs / 1_000}s; step deadline ${plan.deadlineMs / 1_000}s${labels.join('')}${plan.manual ? '; manual promotion' : ''}`,
     preflight?.override && `overrides preflight: ${preflight.override}`,
     preflight?.acknowledge?.join(', ').replace(/^(?=.)/, 'accepts rejections by '),
+    policy?.rollBack === true && 'rolls back on failure',
+    skipRollback && `skips the automatic rollback: ${skipRollback}`,
     includeAborted && 'includes changes from an aborted rollout',
     allowMissingKeys && `allows missing secret keys: ${allowMissingKeys}`,
   ].filter((line): line is string => Boolean(line));

@@ -12,6 +12,7 @@ const causes: Readonly<Record<string, string>> = {
   unused: 'the application does not read the changed keys',
   unchecked: 'no change handler, resource, job, restart or health check has tested it',
   'held-back': 'the instance rejects another release of the same configuration',
+  gray: 'the instance runs a trial or rollout',
   unhealthy: 'the application was already unhealthy',
 };
 

@@ -39,6 +39,7 @@ export interface WaitTarget {
   readonly timeoutMs: number;
   /** True for the default timeout, which begins again with each restart, because instances restart in turns. */
   readonly followsTurns?: boolean;
+  readonly rollsBack?: boolean | undefined;
 }
 
 /**
@@ -122,7 +123,7 @@ class Deadline {
 }
 
 /** Undefined while the center is unreachable, or still reports the progress of an earlier release. */
-async function readProgress(
+export async function readProgress(
   center: WaitContext['center'],
   { env, documents }: Awaited,
 ): Promise<readonly Progress[] | undefined> {

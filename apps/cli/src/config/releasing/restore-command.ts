@@ -11,12 +11,15 @@ import { exitCodes, UsageError } from '../../exit-codes.js';
 import { counted, pathName } from '../base/changes.js';
 import { tooOldFor } from '../base/older-center.js';
 import { warnOfDependentRequests } from '../base/open-requests.js';
+import { targetOf, withPolicy } from './policy-flags.js';
 import { affectedAppLines, preflightOptions, reportPreflight } from './preflight-flags.js';
-import { conclude, documentLine, documentLines, type PublishOptions, targetOf } from './release-commands.js';
+import { type PublishOptions } from './release-commands.js';
+import { documentLine, documentLines } from './release-lines.js';
 import { type WaitTarget } from './release-progress.js';
 import { type ConfigSession } from '../base/session.js';
 import { exactTime, resolveTime } from '../base/times.js';
 import { commandLine, shellWord } from '../base/words.js';
+import { conclude } from './verdict-command.js';
 
 interface RestoreOptions extends PublishOptions {
   readonly to?: string;
@@ -53,17 +56,17 @@ export async function restore(session: ConfigSession, app: string, options: Rest
       reportEmergencyPath(session, preview);
     return finish(session, app, preview, options.dryRun === true ? undefined : target);
   }
-  const outcome = await center.incidents
-    .restore({ ...request, seen: preview.state })
-    .catch((error: unknown) => {
-      if (error instanceof CenterError && error.approval !== undefined) {
-        reportEmergencyPath(session, preview);
-        // A relative time would mean another restore by then.
-        const time = exactTime(request.at, terminal.wallClock);
-        terminal.tell(`after the approval, run \`approval apply\`, or repeat this command with --to ${time}`);
-      }
-      throw error;
-    });
+  const outcome = await withPolicy(options, (policy) =>
+    center.incidents.restore({ ...request, ...policy, seen: preview.state }),
+  ).catch((error: unknown) => {
+    if (error instanceof CenterError && error.approval !== undefined) {
+      reportEmergencyPath(session, preview);
+      // A relative time would mean another restore by then.
+      const time = exactTime(request.at, terminal.wallClock);
+      terminal.tell(`after the approval, run \`approval apply\`, or repeat this command with --to ${time}`);
+    }
+    throw error;
+  });
   reportPreflight(terminal, outcome, request.preflight);
   session.showLines(resultLines(app, outcome));
   return finish(session, app, outcome, target);
@@ -81,7 +84,7 @@ async function finish(
   target: WaitTarget | undefined,
 ): Promise<number> {
   const reverted = target === undefined ? [] : await revertedNamespaces(session, app, outcome);
-  const code = await conclude(session, outcome, target, false, reverted);
+  const code = await conclude(session, outcome, target, reverted);
   const continuing = outcome.notRestored.filter(({ reason }) => reason === 'rollout' || reason === 'trial');
   if (code !== exitCodes.done || target?.fraction !== 1 || continuing.length === 0) return code;
   session.terminal.tell(

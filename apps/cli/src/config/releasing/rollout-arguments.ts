@@ -11,7 +11,7 @@ type Make = <Arguments extends readonly unknown[]>(
 ) => Command;
 
 const nameHelp = 'rollout id or a unique prefix, or app/namespace for its newest rollout';
-const ordinaryOnly = ['without', 'rollbackOnFailure'];
+const ordinaryOnly = ['without', 'rollbackOnFailure', 'skipRollback'];
 
 /** The flags that turn `conclave config release` into a rollout. */
 export function rolloutArguments(release: Command): Command {

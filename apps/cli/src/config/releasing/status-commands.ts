@@ -8,6 +8,7 @@ import { pollIntervalMs, progressLine } from './release-progress.js';
 import { type ConfigSession } from '../base/session.js';
 import { utcTime } from '../base/times.js';
 import { namespaceOf, positiveInteger } from '../base/words.js';
+import { verdictWord } from './verdict-lines.js';
 
 /** `conclave config history`: the releases of a namespace, newest first. */
 export async function history(
@@ -43,7 +44,7 @@ function releaseRow(summary: ReleaseSummary): string[] {
   const { release, releasedAt, releasedBy, comment, restores, restoredTo, isInForce, isUnapproved } = summary;
   const origin = restoredTo === undefined ? restores && `rollback to ${restores}` : restoredText(restoredTo);
   return [
-    `${release}${isInForce ? ' (current)' : ''}${isUnapproved ? ' (unapproved)' : ''}`,
+    `${release}${isInForce ? ' (current)' : ''}${isUnapproved ? ' (unapproved)' : ''}${summary.verdict ? ` (${verdictWord(summary.verdict)})` : ''}`,
     utcTime(releasedAt),
     releasedBy.name,
     [origin, comment].filter(Boolean).join(': '),

@@ -1,0 +1,89 @@
+import {
+  type AutomaticRollback,
+  type Evidence,
+  type Int64,
+  type Verdict,
+  type VerdictDocument,
+} from '@conclave/center-api';
+import { type Revision } from '@conclave/client';
+import { type Actor, encodeSegment, formatRef, parseRef } from '@conclave/config-model';
+
+/** A row moves from the first root to the second when it is concluded. Centers watch only the first. */
+export const openVerdictRoot = '/conclave/open-verdicts/';
+export const verdictRoot = '/conclave/verdicts/';
+export const policyRoot = '/conclave/policies/';
+
+export interface StoredEvidence extends Evidence {
+  /** The namespaces whose values `reason` can quote. */
+  readonly sources?: readonly string[] | undefined;
+}
+
+export interface StoredDocument extends VerdictDocument {
+  readonly evidence: readonly StoredEvidence[];
+  /** The release that it has replaced; "0" for none. */
+  readonly previous: Int64;
+  readonly hadInstances: boolean;
+}
+
+/** In observed time. */
+export interface Deadline {
+  readonly endsAtMs: number;
+  /** The greatest number of instances that have passed, and when it last rose. */
+  readonly passed: number;
+  readonly advancedAtMs: number;
+}
+
+/** One row for all namespaces of a release. An open row's create revision is that of the release. */
+export interface VerdictRow extends Omit<Verdict, 'rollback'> {
+  readonly documents: readonly StoredDocument[];
+  readonly by: Actor;
+  readonly releasedAt: number;
+  /** That of the release, from the first checkpoint on. */
+  readonly revision?: Int64 | undefined;
+  /** Set when only this app's instances read the namespaces. */
+  readonly onlyApp?: string | undefined;
+  /** Set when the request had no policy, as that of an older CLI. */
+  readonly isImplicit?: true | undefined;
+  /** Set once the store may have been restored since the release. */
+  readonly isHistoryLost?: true | undefined;
+  readonly deadline: Deadline;
+  /** The instances of the release's own apps that had failed with the previous release. */
+  readonly failedBefore?: number | undefined;
+  readonly rollback?: Omit<AutomaticRollback, 'revision'> | undefined;
+}
+
+export interface StoredVerdict {
+  readonly row: VerdictRow;
+  readonly createRevision: Revision;
+  readonly modRevision: Revision;
+}
+
+/** It is not a field of the environment's row, because an older center would drop it when it edits that row. */
+export function policyKey(env: string): string {
+  return `${policyRoot}${encodeSegment(env, 'env')}/release`;
+}
+
+/** The key below either root. It names the release's first namespace, so the row is pruned and purged with that. */
+export function verdictPath(env: string, numbers: ReadonlyMap<string, bigint>): string {
+  const [first = ''] = [...numbers.keys()].sort();
+  return `${encodeSegment(env, 'env')}/${first}/${String(numbers.get(first)).padStart(20, '0')}`;
+}
+
+export function numbersOf({ documents }: Pick<VerdictRow, 'documents'>): ReadonlyMap<string, bigint> {
+  return new Map(documents.map((document) => [formatRef(document), BigInt(document.release)]));
+}
+
+export function encodeVerdictRow(row: VerdictRow): string {
+  return JSON.stringify({ version: 1, verdict: row });
+}
+
+/** Undefined for a row that this version cannot read. */
+export function decodeVerdictRow(text: string): VerdictRow | undefined {
+  try {
+    const { version, verdict } = JSON.parse(text) as { version: unknown; verdict: VerdictRow };
+    const names = [...numbersOf(verdict).keys()].map(parseRef);
+    return version === 1 && names.length > 0 ? verdict : undefined;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,58 @@
+import { op, type StateView } from '@conclave/client';
+import { formatRef, type NamespaceId, type ReleaseRow } from '@conclave/config-model';
+import { Injectable } from '@nestjs/common';
+import { type Observable } from 'rxjs';
+import { StoreClient } from '../../platform/runtime/runtime.js';
+import {
+  decodeVerdictRow,
+  numbersOf,
+  openVerdictRoot,
+  type StoredVerdict,
+  verdictPath,
+  verdictRoot,
+  type VerdictRow,
+} from './verdict-row.js';
+
+export interface NamedRelease {
+  readonly id: NamespaceId;
+  readonly head: Pick<ReleaseRow, 'number' | 'group'>;
+}
+
+/** Each takes two of a transaction's operations. */
+const releasesPerRead = 60;
+
+/** Reads stored verdicts, for any caller. */
+@Injectable()
+export class VerdictRows {
+  /** The pending verdicts of all environments. An entry that this version cannot read is undefined. */
+  readonly open$: Observable<StateView<VerdictRow | undefined>>;
+
+  constructor(private readonly client: StoreClient) {
+    const codec = { decode: (value: Uint8Array) => decodeVerdictRow(new TextDecoder().decode(value)) };
+    this.open$ = client.watch.state(openVerdictRoot, { codec });
+  }
+
+  /** In the order of the releases. One without a policy has none. */
+  async of(releases: readonly NamedRelease[]): Promise<readonly (StoredVerdict | undefined)[]> {
+    if (releases.length === 0) return [];
+    const page = releases.slice(0, releasesPerRead);
+    const paths = page.map(({ id, head }) =>
+      verdictPath(id.env, head.group ?? new Map([[formatRef(id), head.number]])),
+    );
+    const { results } = await this.client.kv
+      .txn()
+      .do(...paths.flatMap((path) => [op.get(verdictRoot + path), op.get(openVerdictRoot + path)]))
+      .commit();
+    const found = page.map(({ id, head }, at) => {
+      const [entry] = results
+        .slice(2 * at, 2 * at + 2)
+        .flatMap((each) => (each.kind === 'range' ? each.entries : []));
+      const row = entry && decodeVerdictRow(entry.text);
+      // After a purge, the key can belong to a new owner of the first namespace.
+      if (entry === undefined || row === undefined || numbersOf(row).get(formatRef(id)) !== head.number)
+        return undefined;
+      return { row, createRevision: entry.createRevision, modRevision: entry.modRevision };
+    });
+    return [...found, ...(await this.of(releases.slice(releasesPerRead)))];
+  }
+}

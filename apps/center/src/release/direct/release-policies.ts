@@ -1,0 +1,158 @@
+import {
+  CenterError,
+  defaultVerdictTimeoutMs,
+  type EffectivePolicy,
+  type EnvPolicy,
+  type ReleaseOutcome,
+  type ReleasePolicy,
+} from '@conclave/center-api';
+import { op } from '@conclave/client';
+import { formatRef } from '@conclave/config-model';
+import { Injectable } from '@nestjs/common';
+import { Instances } from '../../fleet/instance/instances.js';
+import {
+  encodeVerdictRow,
+  openVerdictRoot,
+  policyKey,
+  verdictPath,
+  type VerdictRow,
+} from '../../fleet/verdict/verdict-row.js';
+import { type Proposal } from '../../pipeline/publishing/candidate.js';
+import { type Clearance, type CommitPart, type Released } from '../../pipeline/publishing/release-request.js';
+import { audited } from '../../platform/audit-log/audit-entry.js';
+import { type StoredNamespace } from '../../platform/namespace/stored-namespace.js';
+import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
+import { type Write } from '../../platform/store/store-writer.js';
+
+export interface PlannedPolicy {
+  /** The policy's part of the release's transaction. */
+  readonly also: (numbers: Released['numbers'], clearance: Clearance) => Promise<CommitPart>;
+  /** After the commit, it has the policy that was stored. */
+  readonly response: () => Pick<ReleaseOutcome, 'policy'>;
+}
+
+type Replaced = readonly { readonly stored: StoredNamespace }[];
+
+/** Keeps the fields that a later version has added. An unreadable row has no defaults, and blocks no release. */
+export function decodeEnvPolicy(text = '{}'): EnvPolicy {
+  try {
+    const row = JSON.parse(text) as Partial<EnvPolicy>;
+    return { ...row, rollbackOnFailure: row.rollbackOnFailure === true };
+  } catch {
+    return { rollbackOnFailure: false };
+  }
+}
+
+/** Stores a release's policy in the release's transaction. `release/verdict` takes it from there. */
+@Injectable()
+export class ReleasePolicies {
+  constructor(
+    private readonly client: StoreClient,
+    private readonly instances: Instances,
+    private readonly clock: CenterClock,
+  ) {}
+
+  /** @throws CenterError `invalid` (rejects) for a policy that the proposal cannot have. */
+  async plan(proposal: Proposal, replaced: Replaced): Promise<PlannedPolicy> {
+    const { kind, env, caller, documents, skipRollback: comment } = proposal;
+    const hasDefault =
+      kind === 'release' &&
+      decodeEnvPolicy((await this.client.kv.get(policyKey(env)))?.text).rollbackOnFailure;
+    let policy = effectivePolicy(proposal, proposal.policy, hasDefault);
+    const also: PlannedPolicy['also'] = async (numbers, clearance) => {
+      policy = effectivePolicy(proposal, completed(proposal.policy, clearance.policy), hasDefault);
+      const operations: Write[] = [];
+      if (policy !== undefined) {
+        const row = await this.rowOf(proposal, policy, replaced, numbers);
+        operations.push(op.put(openVerdictRoot + verdictPath(env, numbers), encodeVerdictRow(row)));
+      }
+      const drafts = documents.map(({ id }) => formatRef(id));
+      if (hasDefault && comment !== undefined)
+        operations.push(audited(caller.actor, { action: 'rollback-skipped', env, drafts, comment }));
+      return { conditions: [], operations };
+    };
+    return { also, response: () => (policy === undefined || documents.length === 0 ? {} : { policy }) };
+  }
+
+  private async rowOf(
+    proposal: Proposal,
+    policy: EffectivePolicy,
+    replaced: Replaced,
+    numbers: Released['numbers'],
+  ): Promise<VerdictRow> {
+    const { env, caller } = proposal;
+    const readers = await Promise.all(replaced.map(({ stored }) => this.instances.readers(env, [stored.id])));
+    const documents = replaced.map(({ stored: { id, current } }, at) => ({
+      app: id.app,
+      namespace: id.namespace,
+      release: String(numbers.get(formatRef(id))),
+      previous: String(current?.row.release ?? 0n),
+      hadInstances: readers[at]!.some(({ row }) => row.stopping !== true),
+      evidence: [],
+    }));
+    const apps = new Set([...documents, ...readers.flat().map(({ id }) => id)].map(({ app }) => app));
+    return {
+      env,
+      state: 'pending',
+      policy,
+      documents,
+      by: caller.actor,
+      releasedAt: this.clock.wall(),
+      onlyApp: apps.size === 1 ? documents[0]?.app : undefined,
+      isImplicit: proposal.policy === undefined || undefined,
+      observedMs: 0,
+      deadline: { endsAtMs: policy.timeoutMs ?? defaultVerdictTimeoutMs, passed: 0, advancedAtMs: 0 },
+    };
+  }
+}
+
+/** The user who applies an approved request may not know its policy. */
+function completed(
+  own: ReleasePolicy | undefined,
+  requested: ReleasePolicy | undefined,
+): ReleasePolicy | undefined {
+  if (own === undefined || requested === undefined) return own ?? requested;
+  const {
+    percentage = requested.percentage,
+    timeoutMs = requested.timeoutMs,
+    rollBack = requested.rollBack,
+  } = own;
+  return { percentage, timeoutMs, rollBack };
+}
+
+function effectivePolicy(
+  { kind, env, skipRollback }: Proposal,
+  requested: ReleasePolicy | undefined,
+  hasDefault: boolean,
+): EffectivePolicy | undefined {
+  if (requested === undefined && !hasDefault) return undefined;
+  const { percentage, timeoutMs, rollBack } = requested ?? {};
+  if (rollBack === true && kind !== 'release')
+    throw invalid(
+      'policy.rollBack',
+      `a ${kind} is never rolled back automatically`,
+      'remove policy.rollBack',
+    );
+  if (rollBack === true && skipRollback !== undefined)
+    throw invalid(
+      'skipRollback',
+      'the release both requests and skips its rollback',
+      'remove one of the two',
+    );
+  const usesDefault = hasDefault && skipRollback === undefined;
+  if (usesDefault && (rollBack === false || percentage === 0))
+    throw invalid(
+      'skipRollback',
+      `'${env}' rolls back failed releases, and this policy would bypass that`,
+      'give a reason in skipRollback, or with --skip-rollback',
+    );
+  return {
+    percentage,
+    timeoutMs,
+    rollBack: rollBack === true ? 'requested' : usesDefault ? 'default' : 'never',
+  };
+}
+
+function invalid(field: string, problem: string, remedy: string): CenterError {
+  return new CenterError({ code: 'invalid', field, message: `${problem}; nothing was changed; ${remedy}` });
+}

@@ -1,0 +1,107 @@
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { ann, billing } from '../../testing/rollout-world.js';
+import { VerdictWorld } from '../../testing/verdict-world.js';
+
+let world: VerdictWorld;
+beforeEach(async () => {
+  world = await VerdictWorld.open();
+  await world.enableDefault();
+});
+afterEach(async () => {
+  await world.base.close();
+  expect(world.base.defects).toEqual([]);
+});
+
+const stateAfter = async (seconds: number) => (await world.verdictAfter(seconds))?.state;
+
+describe("an environment's default", () => {
+  it('rolls back a release without a policy, after an older CLI has had time to see the failure', async () => {
+    await world.start('a');
+    await world.release('bad', {});
+    expect(await stateAfter(1.5)).toBe('pending');
+    await stateAfter(2);
+    expect(await world.history()).toEqual(['3 restores 1', '2 failed', '1']);
+  });
+
+  it('leaves the rollback to an older CLI that comes first', async () => {
+    await world.start('a');
+    await world.release('bad', {});
+    await stateAfter(0.5);
+    await world.base.any.center.rollbacks.rollback(ann, billing);
+    expect(await world.verdictAfter(5, 2n)).toMatchObject({ state: 'failed', notRolledBack: 'superseded' });
+    expect(await world.history()).toHaveLength(3);
+  });
+
+  it('can be bypassed only with a reason, which is audited', async () => {
+    await world.start('a');
+    for (const policy of [{ rollBack: false }, { percentage: 0 }])
+      await expect(world.release('bad', { policy })).rejects.toMatchObject({
+        code: 'invalid',
+        field: 'skipRollback',
+      });
+    await world.release('bad', { skipRollback: 'migration' });
+    await stateAfter(5);
+    expect(await world.history()).toEqual(['2 failed', '1']);
+    expect(await world.base.any.center.activity.list(ann, 'prod')).toContainEqual(
+      expect.objectContaining({ action: 'rollback-skipped', comment: 'migration' }),
+    );
+  });
+
+  it('ignores an instance that was already failing, and still protects the others', async () => {
+    await world.start('a');
+    const sick = await world.start('b', { handle: () => Promise.reject(new Error('disk')) });
+    sick.client.config.addHealthCheck(() => false);
+    await stateAfter(20);
+    await world.release('good', {});
+    expect(await world.verdictAfter(5)).toMatchObject({
+      state: 'working',
+      documents: [{ evidence: [{ state: 'ignored', instances: ['b'] }, { count: 1 }] }],
+    });
+    await world.release('better', { policy: { percentage: 100 } });
+    expect(await world.verdictAfter(5)).toMatchObject({ state: 'failed', notRolledBack: 'not-caused' });
+    await world.release('bad', {});
+    expect((await world.verdictAfter(5))?.rollback).toBeDefined();
+  });
+
+  it('never returns to a release that has failed', async () => {
+    const a = await world.start('a');
+    await world.release('bad', { skipRollback: 'test' });
+    await stateAfter(1);
+    await a.client.close();
+    await world.start('b');
+    await world.release('bad hotfix', {});
+    expect(await world.verdictAfter(5)).toMatchObject({ state: 'failed', notRolledBack: 'previous-failed' });
+  });
+
+  it('keeps a hotfix for a fleet that was not up', async () => {
+    await world.start('a', { isStarting: true });
+    await world.release('hotfix', { policy: { timeoutMs: 5_000 } });
+    expect(await world.verdictAfter(7)).toMatchObject({
+      state: 'timed-out',
+      notRolledBack: 'previous-unproven',
+    });
+  });
+
+  it("shows another app's failure, and waits for the own instances", async () => {
+    await world.start('a');
+    await world.start('b', { app: 'blog', handle: () => Promise.reject(new Error('unusable')) });
+    await world.release('slow', {});
+    expect(await stateAfter(4)).toBe('pending');
+    expect(await world.verdictAfter(3)).toMatchObject({ state: 'failed', notRolledBack: 'not-caused' });
+    await world.release('bad slow', {});
+    expect((await world.verdictAfter(10))?.rollback).toBeDefined();
+  });
+
+  it('does not apply to an undo', async () => {
+    await world.start('a');
+    await world.release('bad', {});
+    await stateAfter(5);
+    const { rollbacks } = world.base.any.center;
+    await expect(rollbacks.rollback(ann, { ...billing, policy: { rollBack: true } })).rejects.toMatchObject({
+      code: 'invalid',
+    });
+    await rollbacks.rollback(ann, { ...billing, policy: {} });
+    await stateAfter(5);
+    expect((await world.history())[0]).toBe('4 restores 2 failed');
+  });
+});

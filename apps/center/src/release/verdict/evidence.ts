@@ -1,0 +1,63 @@
+import { type Evidence } from '@conclave/center-api';
+import { shownMessage } from '../../fleet/instance/report-messages.js';
+import { type InstanceScope } from '../../fleet/instance/progress.js';
+import { type StoredEvidence } from '../../fleet/verdict/verdict-row.js';
+import { append } from '../../platform/namespace/link-graph.js';
+
+/** For all namespaces of a release together. Further groups keep only their state, cause and count. */
+const groupsMax = 50;
+const namesMax = 100;
+const reasonMax = 2_000;
+const mostUrgentFirst: readonly Evidence['state'][] = ['failed', 'pending', 'ignored', 'working', 'untested'];
+
+/** Groups equal instances. The size of the result does not depend on the fleet. */
+export function boundedEvidence(
+  instances: readonly StoredEvidence[],
+  ownApp: string,
+  namespaces: number,
+): readonly StoredEvidence[] {
+  const rankOf = ({ state, app }: Evidence): number =>
+    2 * mostUrgentFirst.indexOf(state) + Number(app !== ownApp);
+  let names = Math.floor(namesMax / namespaces);
+  const groups = merged(instances)
+    .sort((a, b) => rankOf(a) - rankOf(b))
+    .map((group, at) => {
+      if (at >= groupsMax / namespaces) return anonymous(group);
+      const listed = group.instances.slice(
+        0,
+        group.state === 'failed' || group.state === 'pending' ? Math.max(5, names) : 5,
+      );
+      names -= listed.length;
+      return { ...group, instances: listed, reason: group.reason?.slice(0, reasonMax) };
+    });
+  return merged(groups);
+}
+
+/** The apps that the caller cannot view count without their names and reasons. */
+export function shownEvidence(
+  evidence: readonly StoredEvidence[],
+  { isNamed, canView }: InstanceScope,
+): readonly Evidence[] {
+  return merged(
+    evidence.map(({ sources = [], ...group }) =>
+      group.app === undefined || !isNamed(group.app)
+        ? anonymous(group)
+        : { ...group, reason: group.reason && shownMessage(group.reason, sources, canView) },
+    ),
+  );
+}
+
+function anonymous({ state, cause, count, ageMs }: Evidence): Evidence {
+  return { state, cause, count, instances: [], ageMs };
+}
+
+function merged(all: readonly StoredEvidence[]): StoredEvidence[] {
+  const equal = new Map<string, StoredEvidence[]>();
+  for (const each of all)
+    append(equal, JSON.stringify([each.state, each.cause, each.app, each.reason, each.sources]), each);
+  return [...equal.values()].map((parts) => ({
+    ...parts.reduce((newest, each) => ((each.ageMs ?? 0) < (newest.ageMs ?? 0) ? each : newest)),
+    count: parts.reduce((sum, { count }) => sum + count, 0),
+    instances: parts.flatMap(({ instances }) => instances).sort(),
+  }));
+}

@@ -1,0 +1,101 @@
+import { stopCapability } from '@conclave/config-model';
+import { type Report } from '../../fleet/instance/taken-releases.js';
+
+export interface ProcessEnd {
+  /** `crashed` was reported. `expired` and `replaced` were unannounced, and the process may still return. */
+  readonly kind: 'stopped' | 'crashed' | 'expired' | 'replaced';
+  /** In observed time. */
+  readonly atMs: number;
+  /** True when the process must have ended before the release. */
+  readonly isEarlier: boolean;
+}
+
+/** One run of an instance, since a release. */
+export interface LoggedProcess {
+  /** Its report at the release; absent if it came later. */
+  readonly first?: Report | undefined;
+  /** Its last report before a stop, and its last report of all. */
+  active: Report;
+  last: Report;
+  end?: ProcessEnd | undefined;
+}
+
+export interface Moment {
+  readonly observedMs: number;
+  /** Includes the time in which no center observed. */
+  readonly sinceReleaseMs: number;
+}
+
+/**
+ * A report's lease lasts 15 s and is renewed every 5 s. So a report that expires sooner after a release belongs to a
+ * process that had already ended.
+ */
+const earliestExpiryMs = 9_000;
+
+/** Follows processes through their reports, which show neither a process that has ended nor why it did. */
+export class ProcessLog {
+  private readonly processes = new Map<string, LoggedProcess>();
+  private readonly byKey = new Map<string, LoggedProcess>();
+
+  /** @param reports those at the release, by key. */
+  constructor(
+    reports: ReadonlyMap<string, Report>,
+    private readonly releasedAt: number,
+  ) {
+    for (const [key, report] of reports) {
+      if (report.row.stopping === true) continue;
+      const process = { first: report, active: report, last: report };
+      this.processes.set(identityOf(report), process);
+      this.byKey.set(key, process);
+    }
+  }
+
+  get all(): readonly LoggedProcess[] {
+    return [...this.processes.values()];
+  }
+
+  get keys(): readonly string[] {
+    return [...this.byKey.keys()];
+  }
+
+  put(key: string, report: Report, { observedMs: atMs }: Moment): void {
+    const { stopping, crashed, startedAt = Infinity } = report.row;
+    const known = this.processes.get(identityOf(report));
+    if (this.byKey.get(key) !== known)
+      this.vacate(key, { kind: 'replaced', atMs, isEarlier: startedAt < this.releasedAt });
+    if (known === undefined && stopping === true) return;
+    const process = known ?? { active: report, last: report };
+    process.last = report;
+    if (stopping !== true) process.active = report;
+    const kind = crashed === true ? 'crashed' : stopping && 'stopped';
+    process.end = kind && { kind, atMs, isEarlier: false };
+    this.processes.set(identityOf(report), process);
+    this.byKey.set(key, process);
+  }
+
+  /** @param isSeen false when the history is compacted, so that an announcement may have been missed. */
+  delete(key: string, { observedMs: atMs, sinceReleaseMs }: Moment, isSeen = true): void {
+    this.vacate(key, {
+      kind: isSeen ? 'expired' : 'stopped',
+      atMs,
+      isEarlier: sinceReleaseMs < earliestExpiryMs,
+    });
+  }
+
+  private vacate(key: string, end: ProcessEnd): void {
+    const process = this.byKey.get(key);
+    this.byKey.delete(key);
+    if (process === undefined) return;
+    const { sharedId, capabilities = [], crashed } = process.last.row;
+    // A client that shares its ID moves between two keys.
+    if (sharedId !== undefined && [...this.byKey.values()].includes(process)) return;
+    // The wait for a replacement begins again when a stopping process has gone.
+    if (process.end !== undefined) process.end = { ...process.end, atMs: end.atMs };
+    else if (crashed === true) process.end = { ...end, isEarlier: true };
+    else process.end = capabilities.includes(stopCapability) ? end : { ...end, kind: 'stopped' };
+  }
+}
+
+function identityOf({ id, row }: Report): string {
+  return JSON.stringify([id.app, row.sharedId?.instanceId ?? id.instance, row.startedAt]);
+}

@@ -1,0 +1,182 @@
+import { CenterError, isFailedVerdict, type NoRollbackReason } from '@conclave/center-api';
+import { compare, type Comparison, op } from '@conclave/client';
+import { ConfigModelError, parseRef } from '@conclave/config-model';
+import { Inject, Injectable } from '@nestjs/common';
+import { readRestores } from '../../activity/history/restores.js';
+import {
+  encodeVerdictRow,
+  numbersOf,
+  openVerdictRoot,
+  type StoredDocument,
+  type StoredVerdict,
+  verdictPath,
+  verdictRoot,
+  type VerdictRow,
+} from '../../fleet/verdict/verdict-row.js';
+import { VerdictRows } from '../../fleet/verdict/verdict-rows.js';
+import { defaultHistory, firstKeptRelease } from '../../pipeline/publishing/kept-history.js';
+import {
+  type CommitPart,
+  ReleaseConflictError,
+  ReleaseRefusedError,
+} from '../../pipeline/publishing/release-request.js';
+import { Principal } from '../../platform/access/principal.js';
+import { audited, centerActor } from '../../platform/audit-log/audit-entry.js';
+import { readRelease } from '../../platform/namespace/stored-namespace.js';
+import { type CenterOptions, centerOptionsToken } from '../../platform/runtime/center-options.js';
+import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
+import { ContentionError, isStoreError } from '../../platform/store/store-errors.js';
+import { StoreWriter } from '../../platform/store/store-writer.js';
+import { RollbackService } from '../direct/rollback.service.js';
+import { type Decision } from './decision.js';
+
+type Fence = readonly Comparison[];
+
+/**
+ * Writes verdicts.
+ *
+ * Invariant: a verdict, its audit entry and its rollback are one transaction, which deletes the open row. So each
+ * happens once.
+ */
+@Injectable()
+export class VerdictWrites {
+  constructor(
+    private readonly client: StoreClient,
+    private readonly writer: StoreWriter,
+    private readonly verdicts: VerdictRows,
+    private readonly rollbacks: RollbackService,
+    private readonly clock: CenterClock,
+    @Inject(centerOptionsToken) private readonly options: CenterOptions,
+  ) {}
+
+  async checkpoint(stored: StoredVerdict, row: VerdictRow, fence: Fence): Promise<void> {
+    const text = encodeVerdictRow({ ...row, revision: String(stored.createRevision) });
+    await this.writer.commit([...fence, isUnchanged(stored)], [op.put(openKey(row), text)]);
+  }
+
+  /** The reports in a backup say nothing about today's instances. @returns true (resolves) after a restore. */
+  async endIfRestored(stored: StoredVerdict, fence: Fence): Promise<boolean> {
+    if (!(await readRestores(this.client)).some(({ revision }) => revision > stored.createRevision))
+      return false;
+    await this.end(stored, { ...stored.row, state: 'superseded', notRolledBack: 'history-lost' }, fence);
+    return true;
+  }
+
+  /** @returns false (resolves) when another write came first. */
+  async conclude(stored: StoredVerdict, { row, toRollBack }: Decision, fence: Fence): Promise<boolean> {
+    if (toRollBack.length === 0) return this.end(stored, row, fence);
+    if (await this.endIfRestored(stored, fence)) return false;
+    if (row.policy.rollBack === 'default' && (await this.hasPreviousFailed(row)))
+      return this.end(stored, { ...row, notRolledBack: 'previous-failed' }, fence);
+    // Any failed namespace that is still current rolls back the whole group.
+    for (const document of toRollBack) {
+      const result = await this.rollBack(stored, row, document, fence).catch(obstacleOf);
+      if (typeof result === 'boolean') return result;
+      if (result !== 'superseded') return this.end(stored, { ...row, notRolledBack: result }, fence);
+    }
+    return this.end(stored, { ...row, notRolledBack: 'superseded' }, fence);
+  }
+
+  private async rollBack(
+    stored: StoredVerdict,
+    row: VerdictRow,
+    failed: StoredDocument,
+    fence: Fence,
+  ): Promise<true | NoRollbackReason> {
+    const { env, by } = row;
+    const { app, namespace, release: seenRelease } = failed;
+    // The releaser was authorized for these namespaces, and the approval gate treats this as their first undo.
+    const caller = new Principal(by.name, Principal.anybody.grants, true, by);
+    const comment = `automatic rollback: ${causeOf(failed)} the release`;
+    const request = { env, app, namespace, seenRelease, comment, skipFirstReleases: true };
+    const { revision } = await this.rollbacks.rollback(caller, request, (numbers, left) => {
+      const documents = [...numbers].map(([name, number]) => ({
+        ...parseRef(name),
+        release: String(number),
+      }));
+      return this.closing(stored, { ...row, rollback: { documents, ...left } }, fence);
+    });
+    return revision === undefined ? 'first-release' : true;
+  }
+
+  /** An instance that had failed before the previous release too does not count against that. */
+  private async hasPreviousFailed({ env, documents, failedBefore = 0 }: VerdictRow): Promise<boolean> {
+    const releases = documents.map(async ({ app, namespace, previous }) => {
+      const head = await readRelease(this.client, { env, app, namespace }, BigInt(previous));
+      return head === undefined ? [] : { id: { env, app, namespace }, head };
+    });
+    const rows = (await this.verdicts.of((await Promise.all(releases)).flat())).flatMap(
+      (each) => each?.row ?? [],
+    );
+    return (
+      rows.some(({ state, notRolledBack }) => isFailedVerdict(state) && notRolledBack !== 'not-caused') ||
+      failedBefore > Math.max(0, ...rows.map((each) => each.failedBefore ?? 0))
+    );
+  }
+
+  private async end(stored: StoredVerdict, row: VerdictRow, fence: Fence): Promise<boolean> {
+    const { conditions, operations } = this.closing(stored, row, fence);
+    return (await this.writer.commit(conditions, operations)) !== undefined;
+  }
+
+  private closing(stored: StoredVerdict, row: VerdictRow, fence: Fence): CommitPart {
+    const { env, state: detail, notRolledBack: reason } = row;
+    const releases = numbersOf(row);
+    const keyAt = (change: (number: bigint) => bigint): string =>
+      verdictRoot + verdictPath(env, new Map([...releases].map(([name, number]) => [name, change(number)])));
+    return {
+      conditions: [...fence, isUnchanged(stored)],
+      operations: [
+        op.delete(openKey(row)),
+        op.delete(
+          keyAt(() => 0n),
+          {
+            rangeEnd: keyAt(
+              (number) => firstKeptRelease(number, [], this.options.history ?? defaultHistory) || 1n,
+            ),
+          },
+        ),
+        op.put(
+          verdictRoot + verdictPath(env, releases),
+          encodeVerdictRow({ ...row, concludedAt: Math.floor(this.clock.wall()) }),
+        ),
+        audited(centerActor, {
+          action: 'release-concluded',
+          env,
+          releases,
+          detail,
+          ...(reason && { reason }),
+        }),
+      ],
+    };
+  }
+}
+
+/** False asks for another attempt. A check's message is not kept, because it can name what viewers cannot view. */
+function obstacleOf(error: unknown): false | NoRollbackReason {
+  if (error instanceof ReleaseConflictError || error instanceof ContentionError) return false;
+  const isRejected = [CenterError, ReleaseRefusedError, ConfigModelError].some(
+    (kind) => error instanceof kind,
+  );
+  if (!isRejected || isStoreError(error)) throw error;
+  return error instanceof CenterError && error.code === 'conflict' ? 'superseded' : 'rejected';
+}
+
+function causeOf({ evidence }: StoredDocument): string {
+  const failed = evidence.filter(({ state, cause }) => state === 'failed' && cause !== 'rejected');
+  const count = failed.reduce((sum, each) => sum + each.count, 0);
+  if (count === 0)
+    return evidence.some(({ cause }) => cause === 'gone')
+      ? 'all instances stopped after'
+      : 'too few instances applied';
+  const verb = failed.every(({ ageMs }) => ageMs !== undefined) ? 'went missing after' : 'failed with';
+  return `${count} ${count === 1 ? 'instance' : 'instances'} ${verb}`;
+}
+
+function openKey(row: VerdictRow): string {
+  return openVerdictRoot + verdictPath(row.env, numbersOf(row));
+}
+
+function isUnchanged({ row, modRevision }: StoredVerdict): Comparison {
+  return compare.modRevision(openKey(row)).equals(modRevision);
+}

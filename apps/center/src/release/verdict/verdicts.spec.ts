@@ -1,0 +1,199 @@
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { ann, billing, limits } from '../../testing/rollout-world.js';
+import { userWith } from '../../testing/test-center.js';
+import { VerdictWorld } from '../../testing/verdict-world.js';
+
+let world: VerdictWorld;
+beforeEach(async () => {
+  world = await VerdictWorld.open();
+});
+afterEach(async () => {
+  await world.base.close();
+  expect(world.base.defects).toEqual([]);
+});
+
+const stateAfter = async (seconds: number) => (await world.verdictAfter(seconds))?.state;
+const evidence = async () => (await world.verdictAfter(0))?.documents[0]?.evidence;
+
+describe('a verdict', () => {
+  it('is working once every handler has succeeded, and groups equal instances', async () => {
+    for (const name of ['a', 'b']) await world.start(name);
+    await world.release('slow');
+    expect(await stateAfter(4)).toBe('pending');
+    expect(await stateAfter(2)).toBe('working');
+    expect(await evidence()).toEqual([{ state: 'working', app: 'shop', count: 2, instances: ['a', 'b'] }]);
+    expect(await world.history()).toEqual(['2 working', '1']);
+  });
+
+  it('is untested without instances, and absent without a policy', async () => {
+    await world.release('bad');
+    expect(await stateAfter(1)).toBe('untested');
+    await world.release('other', {});
+    expect(await stateAfter(1)).toBeUndefined();
+  });
+
+  it.each([
+    ['bad', 'handler', 'RangeError'],
+    ['invalid', 'rejected', 'mode is invalid'],
+  ])(
+    "rolls back once for the value %s, in the releaser's name, and keeps the reason",
+    async (mode, cause, reason) => {
+      await world.base.startCenter();
+      await world.start('a');
+      await world.release(mode);
+      expect(await world.verdictAfter(20)).toMatchObject({ rollback: { documents: [{ release: '3' }] } });
+      expect(await world.history()).toEqual(['3 restores 1', '2 failed', '1']);
+      expect(await evidence()).toMatchObject([{ cause, reason: expect.stringContaining(reason) as string }]);
+      expect((await world.base.any.center.history.releases(ann, billing))[0]?.releasedBy).toEqual(ann.actor);
+    },
+  );
+
+  it('rolls nothing back unless its policy says so, and tolerates failures within the percentage', async () => {
+    await world.start('a');
+    await world.start('b', { handle: () => undefined });
+    await world.release('bad', { policy: {} });
+    expect(await stateAfter(1)).toBe('failed');
+    await world.release('bad too', { policy: { percentage: 50, rollBack: true } });
+    await stateAfter(1);
+    expect(await world.history()).toEqual(['3 working', '2 failed', '1']);
+  });
+
+  it('is superseded by a rollback, whose success is not its own', async () => {
+    await world.start('a');
+    await world.release('bad slow');
+    await world.base.any.center.rollbacks.rollback(ann, billing);
+    await stateAfter(10);
+    expect(await world.history()).toEqual(['3 restores 1', '2 superseded', '1']);
+  });
+
+  it('leaves the namespace of its group that has a newer release', async () => {
+    await world.start('a');
+    await world.base.edit({ version: 2 }, [limits]);
+    await world.release('bad slow', { documents: [limits, billing], policy: { rollBack: true } });
+    await world.base.release({ version: 3 }, [limits]);
+    expect((await world.verdictAfter(7))?.rollback).toMatchObject({
+      documents: [{ namespace: 'billing' }],
+      movedOn: [{ namespace: 'limits' }],
+    });
+  });
+
+  it("counts another team's instances without their names and reasons", async () => {
+    await world.start('private-name', { app: 'blog' });
+    await world.release('bad');
+    const verdict = await world.verdictAfter(1, undefined, userWith('vic', 'config:viewer:prod/shop/*'));
+    expect(verdict?.documents[0]?.evidence).toEqual([
+      { state: 'failed', cause: 'handler', count: 1, instances: [] },
+    ]);
+    expect(verdict?.rollback).toBeDefined();
+  });
+});
+
+describe('a changing fleet', () => {
+  async function releaseToTwo(policy = {}) {
+    const pods = [await world.start('a'), await world.start('b')] as const;
+    await world.release('slow', { policy: { rollBack: true, ...policy } });
+    await stateAfter(1);
+    return pods;
+  }
+
+  it('fails the release when an instance crashes with it, although its successor starts', async () => {
+    const [a] = await releaseToTwo();
+    a.clock.suspend();
+    await world.start('a');
+    expect(await stateAfter(5)).toBe('failed');
+    expect((await evidence())?.[0]).toMatchObject({ cause: 'crashed', instances: ['a'] });
+  });
+
+  it('waits for an expired report to return', async () => {
+    const [a] = await releaseToTwo();
+    a.clock.suspend();
+    expect(await stateAfter(25)).toBe('pending');
+    a.clock.resume();
+    expect(await stateAfter(8)).toBe('working');
+  });
+
+  it('does not blame the release for an instance that had died before', async () => {
+    await world.start('b');
+    (await world.start('a')).clock.suspend();
+    await stateAfter(8);
+    await world.release('good');
+    expect(await stateAfter(10)).toBe('working');
+  });
+
+  it('times out when all instances have stopped', async () => {
+    for (const { client } of await releaseToTwo()) await client.close();
+    expect(await stateAfter(55)).toBe('pending');
+    await stateAfter(6);
+    expect(await world.history()).toEqual(['3 restores 1', '2 timed-out', '1']);
+    expect(await evidence()).toMatchObject([{ cause: 'gone', count: 2 }]);
+  });
+
+  it.each([{}, { timeoutMs: 8_000 }])('survives a scale-down with the policy %o', async (policy) => {
+    await (await releaseToTwo(policy))[0].client.close();
+    expect(await stateAfter(17)).toBe('working');
+  });
+
+  it('awaits a replacement beyond the default deadline, but not an additional instance', async () => {
+    await (await releaseToTwo())[0].client.close();
+    const replacement = await world.start('c', { isStarting: true });
+    await world.start('d', { isStarting: true });
+    expect(await stateAfter(90)).toBe('pending');
+    replacement.client.markUp();
+    expect(await stateAfter(1)).toBe('working');
+  });
+
+  it('ends the wait for an instance that never comes up', async () => {
+    await world.start('a', { isStarting: true });
+    await world.release('good');
+    expect(await stateAfter(650)).toBe('pending');
+    expect(await stateAfter(15)).toBe('timed-out');
+  });
+});
+
+describe('a center that takes over', () => {
+  async function killCenterAfter(seconds: number) {
+    await stateAfter(seconds);
+    world.base.any.clock.suspend();
+  }
+
+  it('counts only the observed time', async () => {
+    await world.start('a', { isStarting: true });
+    await world.release('good', { policy: { timeoutMs: 20_000 } });
+    await killCenterAfter(12);
+    await world.base.conclave.advance('2m');
+    await world.base.startCenter();
+    expect(await stateAfter(7)).toBe('pending');
+    expect(await stateAfter(5)).toBe('timed-out');
+  });
+
+  it('finds a crash that no center has seen', async () => {
+    const a = await world.start('a');
+    await world.release('slow');
+    await killCenterAfter(1);
+    a.clock.suspend();
+    await world.start('a');
+    await world.base.startCenter();
+    await stateAfter(20);
+    expect(await world.history()).toEqual(['3 restores 1', '2 failed', '1']);
+  });
+
+  it.each([
+    [
+      'superseded',
+      () =>
+        world.base.store.kv.put(
+          '/conclave/restores/1',
+          JSON.stringify({ version: 1, at: 1, by: ann.actor, action: 'restored' }),
+        ),
+    ],
+    ['failed', async () => world.base.store.kv.compact((await world.base.store.kv.range('a')).revision)],
+  ])('rolls nothing back after a restore, with the verdict %s', async (state, restore) => {
+    await world.start('a');
+    await world.release('bad slow');
+    await killCenterAfter(1);
+    await restore();
+    await world.base.startCenter();
+    expect(await world.verdictAfter(20)).toMatchObject({ state, notRolledBack: 'history-lost' });
+    expect(await world.history()).toHaveLength(2);
+  });
+});

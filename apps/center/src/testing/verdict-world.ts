@@ -1,0 +1,94 @@
+import { type CreateRelease, type Verdict } from '@conclave/center-api';
+import { type ConclaveClient, configClass } from '@conclave/client';
+import { EnvPolicyService } from '../release/verdict/env-policy.service.js';
+import { VerdictService } from '../release/verdict/verdict.service.js';
+import { ann, billing, ProcessClock, RolloutWorld } from './rollout-world.js';
+
+const Settings = configClass<{ readonly mode: unknown }>({
+  name: 'Settings',
+  namespace: 'shop/billing',
+  properties: { mode: { default: 'first' } },
+  validate: ({ mode }) => (mode === 'invalid' ? { violations: ['mode is invalid'] } : { value: { mode } }),
+});
+
+export interface Pod {
+  readonly client: ConclaveClient;
+  /** Suspend it to kill the process. */
+  readonly clock: ProcessClock;
+}
+
+export interface PodOptions {
+  readonly app?: string;
+  readonly isStarting?: boolean;
+  /** Default: it throws for a mode that begins with `bad`, and takes 5 s for `slow`. */
+  readonly handle?: (mode: string, pod: Pod) => unknown;
+}
+
+/** Instances with a change handler for the key `mode` of shop/billing, and releases of that key. */
+export class VerdictWorld {
+  private constructor(readonly base: RolloutWorld) {}
+
+  static async open(centers = 1): Promise<VerdictWorld> {
+    return new VerdictWorld(await RolloutWorld.open(0, centers));
+  }
+
+  async start(
+    instanceId: string,
+    { app = 'shop', isStarting = false, handle = handleMode }: PodOptions = {},
+  ): Promise<Pod> {
+    const { conclave } = this.base;
+    const clock = new ProcessClock(conclave.clock);
+    const config = {
+      app,
+      env: 'prod',
+      instanceId,
+      report: true,
+      environment: {},
+      start: isStarting ? ({ up: 'manual' } as const) : {},
+    };
+    const pod = {
+      clock,
+      client: conclave.client({
+        clock,
+        config,
+      }),
+    };
+    const ref = await pod.client.config.ref(Settings);
+    pod.client.config.onChange(ref, async ({ current }) => void (await handle(String(current.mode), pod)));
+    await conclave.advance('500ms');
+    return pod;
+  }
+
+  async release(
+    mode: string,
+    fields: Partial<CreateRelease> = { policy: { rollBack: true } },
+  ): Promise<void> {
+    const { base } = this;
+    await base.edit({ mode }, [billing]);
+    await base.whileTimePasses(
+      base.any.center.releases.release(ann, { env: 'prod', documents: [billing], ...fields }),
+    );
+  }
+
+  async enableDefault(): Promise<void> {
+    await this.base.any.center.app.get(EnvPolicyService).change(ann, 'prod', { rollbackOnFailure: true });
+  }
+
+  async verdictAfter(seconds: number, release?: bigint, caller = ann): Promise<Verdict | undefined> {
+    await this.base.conclave.advance(seconds * 1_000);
+    return (await this.base.any.center.app.get(VerdictService).read(caller, billing, release)).verdict;
+  }
+
+  /** Such as `3 restores 1`, newest first. */
+  async history(): Promise<readonly string[]> {
+    const releases = await this.base.any.center.history.releases(ann, billing);
+    return releases.map(({ release, restores, verdict }) =>
+      [release, restores && `restores ${restores}`, verdict].filter(Boolean).join(' '),
+    );
+  }
+}
+
+async function handleMode(mode: string, { clock }: Pod): Promise<void> {
+  if (mode.includes('slow')) await new Promise<void>((resolve) => clock.setTimer(5_000, resolve));
+  if (mode.startsWith('bad')) throw new RangeError('unusable mode');
+}

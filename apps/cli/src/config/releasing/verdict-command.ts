@@ -1,0 +1,106 @@
+import { CenterError, type ReleaseOutcome } from '@conclave/center-api';
+import { type NamespaceRef, refText } from '@conclave/config-model';
+import { exitCodes } from '../../exit-codes.js';
+import { isUnknownRoute, tooOldFor } from '../base/older-center.js';
+import { type ConfigSession } from '../base/session.js';
+import { namespaceOf, positiveInteger } from '../base/words.js';
+import { targetFor } from './policy-flags.js';
+import { awaitProgress, type WaitResult } from './progress-wait.js';
+import { type Awaited, type WaitTarget } from './release-progress.js';
+import { attachCommand } from './verdict-lines.js';
+import { awaitVerdict, showVerdict } from './verdict-wait.js';
+import { isBlocked } from './withheld-changes.js';
+
+/** `conclave config verdict`: waits for the verdict of a release, and returns the exit code of `--wait`. */
+export async function verdict(
+  session: ConfigSession,
+  ref: string,
+  { release }: { readonly release?: string },
+): Promise<number> {
+  const number = release === undefined ? undefined : positiveInteger('--release', release);
+  const found = await session.center
+    .verdict(namespaceOf(ref, session.env), number)
+    .catch(tooOldFor('verdicts'));
+  if (found === undefined) {
+    const message = `${number === undefined ? 'the current release' : `release ${number}`} of ${ref} has no verdict, because it had no policy; release with --wait to get one, or run \`conclave config instances\``;
+    throw new CenterError({ code: 'not-found', message });
+  }
+  session.showLines(
+    found.documents.map((each) => `release ${each.release} of ${refText(each)} in '${found.env}'`),
+  );
+  const result: WaitResult = { verdict: found };
+  try {
+    return await follow(session, found, targetFor({ ...found.policy, rollBack: false }), result);
+  } finally {
+    session.show(result, () => []);
+  }
+}
+
+/**
+ * Waits for the result of a release, prints the JSON output, and returns the exit code.
+ *
+ * @param reverted further namespaces, whose instances must return to the current release.
+ */
+export async function conclude(
+  session: ConfigSession,
+  outcome: ReleaseOutcome,
+  target: WaitTarget | undefined,
+  reverted: readonly NamespaceRef[] = [],
+): Promise<number> {
+  const { env } = outcome;
+  const result: WaitResult = {};
+  try {
+    if (isBlocked(outcome)) return exitCodes.blocked;
+    announcePolicy(session, outcome);
+    if (target === undefined) return exitCodes.done;
+    const awaited = outcome.revision === undefined ? await stillPending(session, outcome) : outcome;
+    const code = awaited === undefined ? exitCodes.done : await follow(session, awaited, target, result);
+    if (code !== exitCodes.done || reverted.length === 0) return code;
+    return await awaitProgress(
+      session,
+      { env, documents: reverted.map((ref) => ({ ...ref, release: '0' })) },
+      target,
+      result,
+    );
+  } finally {
+    // A script needs the release numbers even when waiting or rolling back fails.
+    session.show({ ...outcome, ...result }, () => []);
+  }
+}
+
+export function announcePolicy(
+  { terminal }: ConfigSession,
+  { env, revision, policy, documents: [first] }: ReleaseOutcome,
+): void {
+  if (revision === undefined || first === undefined || policy === undefined || policy.rollBack === 'never')
+    return;
+  terminal.tell(
+    `the config center rolls this release back if it fails; to follow it from anywhere, run: ${attachCommand(env, first)}`,
+  );
+}
+
+async function follow(
+  session: ConfigSession,
+  awaited: Awaited,
+  target: WaitTarget,
+  result: WaitResult,
+): Promise<number> {
+  const concluded = await awaitVerdict(session, awaited, target);
+  return concluded === undefined
+    ? awaitProgress(session, awaited, target, result)
+    : showVerdict(session, concluded, target, result);
+}
+
+/** The rerun of a cancelled pipeline has nothing to release, and must not pass while its first run can still fail. */
+async function stillPending(
+  { center }: ConfigSession,
+  { env, skipped = [] }: ReleaseOutcome,
+): Promise<Awaited | undefined> {
+  const verdicts = skipped.map((ref) =>
+    center.verdict({ ...ref, env }).catch((error: unknown) => {
+      if (!isUnknownRoute(error)) throw error;
+      return undefined;
+    }),
+  );
+  return (await Promise.all(verdicts)).find((each) => each?.state === 'pending');
+}

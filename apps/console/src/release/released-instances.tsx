@@ -1,0 +1,191 @@
+import {
+  hasFailedInUse,
+  type Instance,
+  type InstanceNamespace,
+  judgeInstance,
+  type NamespaceName,
+  outcomeOfRelease,
+  stateOfRelease,
+  urgencyOf,
+} from '@conclave/center-api';
+import { Link } from '@tanstack/react-router';
+import { Fragment, type ReactElement } from 'react';
+import { Causes } from '../instances/instance-panel.js';
+import { InstanceStatus } from '../instances/instance-status.js';
+import { byName, keyOf, stateOf } from '../instances/instances-search.js';
+import { OutcomeNote } from '../instances/outcome-note.js';
+import { displayOf } from '../instances/release-state.js';
+import { RestartNote } from '../instances/restart-note.js';
+import { isSame, overriddenOf, takenBy } from '../instances/taking.js';
+import { selectionLabel } from '../parts/selection-label.js';
+import { useTexts } from '../texts/texts.js';
+
+const shownMax = 200;
+const namesMax = 8;
+
+interface Running {
+  readonly instance: Instance;
+  /** The namespace that the instance has requested: this one, or one that extends it. */
+  readonly runs: InstanceNamespace;
+  readonly state: ReturnType<typeof stateOfRelease>;
+  readonly outcome: ReturnType<typeof outcomeOfRelease>;
+}
+
+/**
+ * The instances that use a namespace, directly or because another one extends it. Those that need attention
+ * come first.
+ */
+export function runningOf(instances: readonly Instance[], name: NamespaceName): readonly Running[] {
+  return instances
+    .flatMap((instance) => takenBy(instance, name).map((runs) => ({ instance, runs })))
+    .map((running) => ({
+      ...running,
+      state: stateOfRelease(running.runs, name),
+      outcome: outcomeOfRelease(running.runs, name),
+    }))
+    .sort((a, b) => urgencyOf(a) - urgencyOf(b) || byName(a.instance, b.instance));
+}
+
+/** Instances whose rows would be equal share one. */
+export function Instances({
+  name,
+  running,
+  changed,
+}: {
+  readonly name: NamespaceName;
+  readonly running: readonly Running[];
+  /** The paths whose local overrides are shown. */
+  readonly changed: readonly string[];
+}) {
+  const { say } = useTexts();
+  const groups = groupsOf(running, name, changed);
+  return (
+    <div className="sheet stacked">
+      <table>
+        <thead>
+          <tr>
+            <th style={{ width: '28%' }}>{say('instance')}</th>
+            <th>{say('state')}</th>
+            <th style={{ width: '20%' }}>{say('runs')}</th>
+          </tr>
+        </thead>
+        <tbody>
+          {groups.slice(0, shownMax).map(([key, group]) => (
+            <Line key={key} name={name} group={group} changed={changed} />
+          ))}
+        </tbody>
+      </table>
+      {groups.length > shownMax && (
+        <div className="empty">
+          {say('andMore', { count: groups.slice(shownMax).flatMap(([, group]) => group).length })}
+        </div>
+      )}
+    </div>
+  );
+}
+
+function groupsOf(
+  all: readonly Running[],
+  name: NamespaceName,
+  changed: readonly string[],
+): readonly [string, Running[]][] {
+  const groups = new Map<string, Running[]>();
+  for (const running of all) {
+    const { instance, runs, state } = running;
+    const shown = {
+      ...runs,
+      source: undefined,
+      overridden: overriddenOf(runs, changed),
+      extends: runs.extends?.find((each) => isSame(each, name)),
+    };
+    const key = JSON.stringify([
+      instance.app,
+      state,
+      shown,
+      stateOf(instance) === 'unhealthy' && instance.health,
+    ]);
+    if (!groups.has(key)) groups.set(key, []);
+    groups.get(key)!.push(running);
+  }
+  return [...groups];
+}
+
+function Names({
+  name: { env, app },
+  group,
+}: {
+  readonly name: NamespaceName;
+  readonly group: readonly Running[];
+}): ReactElement {
+  const { say } = useTexts();
+  const owner = group[0]!.instance.app;
+  return (
+    <>
+      {group.slice(0, namesMax).map(({ instance }, at) => (
+        <Fragment key={instance.instance}>
+          {at > 0 && ', '}
+          <Link to="/$env/-/instances" params={{ env }} search={{ open: keyOf(instance) }}>
+            {instance.instance}
+          </Link>
+        </Fragment>
+      ))}
+      {group.length > namesMax && ` ${say('andMore', { count: group.length - namesMax })}`}
+      {owner !== app && <span className="dim"> {owner}</span>}
+    </>
+  );
+}
+
+function Line({
+  name,
+  group,
+  changed,
+}: {
+  readonly name: NamespaceName;
+  readonly group: readonly Running[];
+  readonly changed: readonly string[];
+}) {
+  const { say } = useTexts();
+  const { instance, runs, state, outcome } = group[0]!;
+  const own = overriddenOf(runs, changed);
+  const below = runs.extends?.find((each) => isSame(each, name));
+  const release = isSame(runs, name) ? runs.release : below?.release;
+  const { dot, word } = displayOf(state, outcome);
+  const hasFailed = hasFailedInUse(judgeInstance({ state, outcome }));
+  return (
+    <tr className={state === 'rejected' || hasFailed ? 'wrong' : ''}>
+      <td className="mono" style={{ whiteSpace: 'normal' }}>
+        <Names name={name} group={group} />
+      </td>
+      <td>
+        <span className="row">
+          <span className={`dot ${dot}`} />
+          <span>
+            {say(word)}
+            {state === 'rejected' && runs.error !== undefined && say('colon') + runs.error}{' '}
+            {state === 'rejected' && <Causes running={runs} />}
+            {state === 'applied' && <RestartNote paths={(below ?? runs).awaitsRestart} />}{' '}
+            {state === 'applied' && (below ?? runs).changedSinceStartup !== undefined && (
+              <span className="chip warn">{say('explainRead_changed')}</span>
+            )}{' '}
+            {own.length > 0 && (
+              <span className="dim">· {say('keepsOwn', { paths: own.join(say('listSeparator')) })}</span>
+            )}
+          </span>
+        </span>
+        <div style={{ marginLeft: 16 }}>
+          <OutcomeNote state={state} outcome={outcome} />
+        </div>
+        {stateOf(instance) === 'unhealthy' && !hasFailed && <InstanceStatus instance={instance} />}
+        {state === 'rejected' && (
+          <div className="small dim" style={{ marginLeft: 16 }}>
+            {say('keepsLast')}
+          </div>
+        )}
+      </td>
+      <td>
+        {release === undefined ? say('notReported') : say('release', { number: release })}{' '}
+        {runs.trial !== undefined && <span className="chip warn">{say(selectionLabel(runs.trial))}</span>}
+      </td>
+    </tr>
+  );
+}
