@@ -10,6 +10,7 @@ export type JobName =
   | 'message-retention'
   | 'fleet-journal'
   | 'release-failures'
+  | 'verdicts'
   | 'scheduled-jobs'
   | 'search-index'
   | 'revision-samples'
