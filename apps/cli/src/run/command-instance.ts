@@ -47,6 +47,7 @@ export class CommandInstance {
   private readonly turns: RestartGate;
   private readonly internals: ConfigInternals;
   private first: Rendering | undefined;
+  private accepted: Documents = new Map();
 
   constructor(
     private readonly client: ConclaveClient,
@@ -66,7 +67,7 @@ export class CommandInstance {
     this.follower = new ReleaseFollower({
       ...{ plan, installation, checks, log, turns: this.turns, wait: host.wait },
       awaitUp: (rendering, signal) => this.awaitUp(rendering, signal),
-      onRestart: (state) => void (this.internals.outcomes.restart = state),
+      onRestart: (state) => this.onRestart(state),
     });
   }
 
@@ -116,7 +117,28 @@ export class CommandInstance {
     }
   }
 
+  /** A module in the command reads the failed release from the store, and must not take it for its startup values. */
+  private onRestart(state: 'in-progress' | 'failed' | undefined): void {
+    const { plan, channel } = this.parts;
+    this.internals.outcomes.restart = state;
+    if (state === 'in-progress') channel?.announce({ fallback: undefined });
+    if (state !== 'failed') return;
+    const values = plan.namespaces.map(
+      (name) => [name, [...(this.viewOf(this.accepted, name)?.values ?? [])]] as const,
+    );
+    channel?.announce({
+      fallback: Object.fromEntries(values.filter(([name]) => this.viewOf(this.accepted, name))),
+    });
+  }
+
+  /** The SDK omits the instance's own app from names. */
+  private viewOf(documents: Documents, name: string): DocumentView | undefined {
+    const ref = parseRef(name);
+    return documents.get(ref.app === this.parts.plan.app ? ref.namespace : formatRef(ref));
+  }
+
   private accept(documents: Documents): void {
+    this.accepted = documents;
     this.parts.channel?.announce({ current: [...documents.values()].map(identityOf) });
     try {
       const rendering = this.render(documents);
@@ -153,9 +175,7 @@ export class CommandInstance {
   private render(documents: Documents): Rendering {
     const { plan, channel } = this.parts;
     const views = plan.namespaces.map((name) => {
-      const ref = parseRef(name);
-      // The SDK omits the instance's own app from names.
-      const view = documents.get(ref.app === plan.app ? ref.namespace : formatRef(ref));
+      const view = this.viewOf(documents, name);
       if (view === undefined) throw new Error(`the command also needs ${name}, which is unavailable`);
       return view;
     });

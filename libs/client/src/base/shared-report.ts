@@ -26,6 +26,8 @@ export interface Decisions {
   readonly passed?: readonly string[];
   /** The last candidate, if it has failed them. */
   readonly rejected?: readonly string[];
+  /** After a failed restart: the paths and values with which the command starts again, by namespace. */
+  readonly fallback?: Readonly<Record<string, readonly (readonly [string, unknown])[]>> | undefined;
 }
 
 /** A member's connection to the client that reports the instance. */

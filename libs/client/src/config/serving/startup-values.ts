@@ -13,6 +13,8 @@ interface Rule {
   readonly isFlat?: true;
   /** Undefined until the application has received a document. */
   startup: DocumentView | undefined;
+  /** The startup values, where they may differ from those of the first document. */
+  readonly startupWith?: (first: DocumentView) => DocumentView | undefined;
 }
 
 /** A restart-only path whose released value differs from the one in use. */
@@ -90,7 +92,7 @@ export class StartupValues {
   received(name: string, view: DocumentView | undefined): void {
     const rules = this.rulesOf(name);
     if (view === undefined || rules.length === 0) return;
-    for (const rule of rules) rule.startup ??= view;
+    for (const rule of rules) rule.startup ??= rule.startupWith?.(view) ?? view;
     if (!isGray(view)) this.plain.set(name, view);
   }
 
@@ -184,6 +186,10 @@ export class StartupValues {
         covers: (path, view) => supervised.covers(path) && !isLive(path, view),
         isFlat: true,
         startup: this.seeds.get(name),
+        startupWith: (first) => {
+          const values = wiring?.link?.decisions().fallback?.[name];
+          return values && { ...first, values: new Map(values) as DocumentView['values'] };
+        },
       });
     if (restartOnly.length > 0)
       rules.push({ covers: coverageOfPaths(restartOnly), startup: this.seeds.get(name) });
