@@ -81,6 +81,8 @@ export interface AutomaticRollback {
   /** As in `ReleaseOutcome`. */
   readonly movedOn: readonly NumberedRelease[];
   readonly skipped: readonly NamespaceRef[];
+  /** Set when a restored release has failed too, or was replaced before it had a result. */
+  readonly isUnproven?: true | undefined;
 }
 
 /** Whether a release has worked. Once it is no longer pending, it never changes. */

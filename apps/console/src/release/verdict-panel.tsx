@@ -108,7 +108,8 @@ function detailOf(say: Say, { state, cause, reason }: Evidence): string {
 }
 
 function consequenceOf(say: Say, { state, policy, rollback, notRolledBack }: Verdict): string {
-  if (rollback !== undefined) return say('verdictRolledBack');
+  if (rollback !== undefined)
+    return say(rollback.isUnproven ? 'verdictRolledBackUnproven' : 'verdictRolledBack');
   if (notRolledBack !== undefined) return say(`verdictKept_${notRolledBack}`);
   if (state === 'pending' && policy.rollBack !== 'never') return say('verdictWillRollBack');
   return isFailedVerdict(state) ? say('verdictNoPolicy') : '';

@@ -18,6 +18,8 @@ export const verdictsEn = {
   verdictNeeds: 'Target: {{percentage}}% of the instances.',
   verdictWillRollBack: 'If it fails, it is rolled back, also after you close this page.',
   verdictRolledBack: 'It was rolled back automatically.',
+  verdictRolledBackUnproven:
+    'It was rolled back automatically, to a release that is not known to work either. Check the instances.',
   verdictNoPolicy: 'It was not rolled back automatically, because the release did not request that.',
   verdictKept_superseded: 'Not rolled back: a newer release has replaced it.',
   'verdictKept_first-release': 'Not rolled back: there is no earlier release. Release corrected values.',
@@ -84,6 +86,7 @@ export const verdictsZh: Readonly<Record<keyof typeof verdictsEn, string>> = {
   verdictNeeds: '目标：{{percentage}}% 的实例。',
   verdictWillRollBack: '若失败将自动回滚，关闭本页面后同样有效。',
   verdictRolledBack: '已自动回滚。',
+  verdictRolledBackUnproven: '已自动回滚，但恢复的版本也未确认可用。请检查实例。',
   verdictNoPolicy: '此次发布未要求自动回滚，因此未回滚。',
   verdictKept_superseded: '未回滚：已有更新的版本取代了它。',
   'verdictKept_first-release': '未回滚：没有更早的版本。请发布修正后的值。',

@@ -42,7 +42,7 @@ it('checks an app in the second wave', async () => {
 
 it('blocks for an app beyond the limit, and checks it first once the others are acknowledged', async () => {
   const acknowledge = await silentApps(66);
-  await world.base.edit({ padding: 'x'.repeat(512 * 1024) }, [billing]);
+  await world.base.edit({ padding: 'x'.repeat(510 * 1024) }, [billing]);
   expect(await lastGroup()).toMatchObject({ app: 'warehouse', reason: 'limit', isRequired: true });
   await expect(world.release('invalid', { preflight: { acknowledge } })).rejects.toThrow('mode is invalid');
 });

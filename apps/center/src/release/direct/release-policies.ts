@@ -31,6 +31,9 @@ export interface PlannedPolicy {
   readonly response: () => Pick<ReleaseOutcome, 'policy'>;
 }
 
+/** A longer deadline would in effect turn the environment's default off for releases that hang. */
+const defaultTimeoutMaxMs = 24 * 60 * 60_000;
+
 type Replaced = readonly { readonly stored: StoredNamespace }[];
 
 /** Keeps the fields that a later version has added. An unreadable row has no defaults, and blocks no release. */
@@ -140,7 +143,7 @@ function effectivePolicy(
       'remove one of the two',
     );
   const usesDefault = hasDefault && skipRollback === undefined;
-  if (usesDefault && (rollBack === false || percentage === 0))
+  if (usesDefault && (rollBack === false || percentage === 0 || (timeoutMs ?? 0) > defaultTimeoutMaxMs))
     throw invalid(
       'skipRollback',
       `'${env}' rolls back failed releases, and this policy would bypass that`,

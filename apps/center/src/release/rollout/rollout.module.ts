@@ -43,6 +43,6 @@ import { SignsOfLife } from './signs-of-life.js';
     RolloutViews,
     SignsOfLife,
   ],
-  exports: [RolloutRows, RolloutService, RolloutViews],
+  exports: [RolloutRows, RolloutService, RolloutViews, SignsOfLife],
 })
 export class RolloutModule {}

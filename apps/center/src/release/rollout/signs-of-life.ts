@@ -7,6 +7,8 @@ import { after } from '../../platform/runtime/timing.js';
 import { type Reader } from './readers.js';
 import { activeRoot } from './rollout-row.js';
 
+export type Probed = Pick<Reader, 'app' | 'instance' | 'sharedId' | 'startedAt' | 'takesProbes'>;
+
 /** A health check in progress and a new one can take 5 s each. */
 const probeMs = 11_000;
 /** The TTL of a report's lease, and time for the store to expire it. */
@@ -25,7 +27,7 @@ export class SignsOfLife {
    * Resolves to true when every canary has responded to a probe, or when the report of a dead one would have expired
    * by now. So the caller must check the reports afterwards. A new leader extends all leases, which makes it false.
    */
-  async confirm(env: string, canaries: readonly Reader[], signal: AbortSignal): Promise<boolean> {
+  async confirm(env: string, canaries: readonly Probed[], signal: AbortSignal): Promise<boolean> {
     const term = await this.raftTerm();
     const until = this.clock.wall() + outlivedMs;
     if (canaries.every(({ takesProbes }) => takesProbes) && (await this.probe(env, canaries)) === 'alive')
@@ -36,7 +38,7 @@ export class SignsOfLife {
   }
 
   /** Waits until the reports of those that have crashed have expired. A failure of the store does not delay the caller. */
-  async outwaitCrashed(env: string, candidates: readonly Reader[]): Promise<void> {
+  async outwaitCrashed(env: string, candidates: readonly Probed[]): Promise<void> {
     const until = this.clock.wall() + outlivedMs;
     if ((await this.probe(env, candidates)) === 'silent') await firstValueFrom(this.at(until));
   }
@@ -45,8 +47,8 @@ export class SignsOfLife {
     return after(this.clock, Math.max(0, time - this.clock.wall()));
   }
 
-  private async probe(env: string, canaries: readonly Reader[]): Promise<'alive' | 'silent' | 'failed'> {
-    const byApp = new Map<string, Reader[]>();
+  private async probe(env: string, canaries: readonly Probed[]): Promise<'alive' | 'silent' | 'failed'> {
+    const byApp = new Map<string, Probed[]>();
     for (const canary of canaries) append(byApp, canary.app, canary);
     const results = [...byApp].map(async ([app, readers]) => {
       const targets = readers.map(({ instance, sharedId }) => ({

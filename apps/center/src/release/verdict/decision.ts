@@ -73,7 +73,7 @@ function byDefault(row: VerdictRow, { findings, hasBaseline }: Observation): Dec
   const states = own.map((each) =>
     stateOf(
       row,
-      each?.filter(({ before = 'sound' }) => before === 'sound'),
+      each?.filter(({ before }) => before === 'sound'),
     ),
   );
   const toRollBack = failedAmong(row, states);

@@ -53,7 +53,7 @@ describe("an environment's default", () => {
     sick.client.config.addHealthCheck(() => false);
     await stateAfter(20);
     await world.release('good', {});
-    expect(await world.verdictAfter(5)).toMatchObject({
+    expect(await world.verdictAfter(7)).toMatchObject({
       state: 'working',
       documents: [{ evidence: [{ state: 'ignored', instances: ['b'] }, { count: 1 }] }],
     });
@@ -61,6 +61,13 @@ describe("an environment's default", () => {
     expect(await world.verdictAfter(5)).toMatchObject({ state: 'failed', notRolledBack: 'not-caused' });
     await world.release('bad', {});
     expect((await world.verdictAfter(5))?.rollback).toBeDefined();
+  });
+
+  it('does not act on a crash loop under new names, while the sound instances run', async () => {
+    await world.start('a');
+    await world.release('slow', {});
+    await (await world.start('b-4711', { isStarting: true })).client.config.close({ crashed: true });
+    expect(await world.verdictAfter(9)).toMatchObject({ state: 'failed', notRolledBack: 'not-caused' });
   });
 
   it('never returns to a release that has failed', async () => {

@@ -10,7 +10,10 @@ export function findingsOf(results: readonly ProcessResult[], ownApp: string): r
   const byApp = new Map<string, ProcessResult[]>();
   for (const result of results) append(byApp, result.app, result);
   const isDeserted = !results.some(isRunning);
-  return [...byApp].flatMap(([app, own]) => {
+  return [...byApp].flatMap(([app, all]) => {
+    // The successors of processes that were already stopping matter only if the app has no others.
+    const own = all.filter(({ presence }) => presence !== 'leaving');
+    if (app === ownApp && !own.some(isOriginal)) return appFindings(all, false);
     // Another app's single process may be a script that has finished.
     const unexplained = own.filter(
       (each) => isOriginal(each) && each.presence === 'left' && !hasPassed(each),
@@ -46,10 +49,12 @@ function appFindings(all: readonly ProcessResult[], mustSurvive: boolean): reado
       (isOriginal(each) || each.state === 'failed' || each.presence === 'lost'),
   );
   const findings = [...running.filter(isOriginal), ...newcomers, ...unfilled, ...ended];
-  // A process that restarts under its name keeps the problems that it had before the release.
+  // A process that restarts under its name keeps the problems that it had before the release. Under a new name, it
+  // may belong to an older crash loop, unless it follows a sound one.
+  const inherited = all.some((each) => !isRunning(each) && each.before === 'sound') ? 'sound' : 'unproven';
   return worstByName(findings).map((each) => ({
     ...each,
-    before: each.before ?? earlier.get(each.instance),
+    before: each.before ?? earlier.get(each.instance) ?? inherited,
   }));
 }
 
@@ -71,7 +76,11 @@ function vacanciesOf(
         each.presence === 'left' && (each.state === 'pending' || (hasPassed(each) && passed.length === 0)),
     )
     .sort((a, b) => (b.ageMs ?? 0) - (a.ageMs ?? 0));
-  return [...replaced, ...left, ...originals.filter(({ presence }) => presence === 'dead')];
+  return [
+    ...replaced,
+    ...left,
+    ...originals.filter(({ presence }) => presence === 'dead' || presence === 'leaving'),
+  ];
 }
 
 /** An instance in a crash loop counts once. */

@@ -1,15 +1,20 @@
+import { hasPassed, isFailedVerdict } from '@conclave/center-api';
 import { formatRef } from '@conclave/config-model';
 import { type Instances } from '../../fleet/instance/instances.js';
+import { type Report } from '../../fleet/instance/taken-releases.js';
 import { type StoredVerdict, type VerdictRow } from '../../fleet/verdict/verdict-row.js';
 import { type Term } from '../../platform/jobs/job.js';
 import { type CenterClock, type StoreClient } from '../../platform/runtime/runtime.js';
 import { type LiveRows } from '../../platform/store/live-rows.js';
+import { nameOf } from '../rollout/cohort.js';
 import { type FleetWatch, gapMaxMs } from '../rollout/fleet-watch.js';
+import { type SignsOfLife } from '../rollout/signs-of-life.js';
 import { decide, type Decision, type Observation } from './decision.js';
 import { findingsOf } from './findings.js';
 import { type Moment } from './process-log.js';
 import { type Finding, processResult } from './process-result.js';
 import { ReportReplay } from './report-replay.js';
+import { Settling } from './settling.js';
 import { type VerdictWrites } from './verdict-writes.js';
 
 /** A successor repeats at most this much of the deadline. */
@@ -24,6 +29,7 @@ export interface ObservingContext {
   readonly rows: LiveRows;
   readonly instances: Instances;
   readonly writes: VerdictWrites;
+  readonly signs: SignsOfLife;
   readonly clock: CenterClock;
   readonly term: Term;
 }
@@ -34,14 +40,17 @@ export class ObservedRelease {
   private replay: ReportReplay | undefined;
   /** The time of the previous decision, unless observation has been interrupted since. */
   private observedAt: number | undefined;
-  /** A conclusion stands, also while it cannot be written. */
-  private conclusion: Decision | undefined;
+  /** An observed failure stands, also while it cannot be written. A success must still hold when it is. */
+  private failure: Decision | undefined;
+  private readonly settling: Settling;
 
   /** @param row is ahead of the stored one by up to a checkpoint. */
   constructor(
     private readonly context: ObservingContext,
     private row: VerdictRow,
-  ) {}
+  ) {
+    this.settling = new Settling(context.signs, AbortSignal.any([context.term.signal, this.closing.signal]));
+  }
 
   close(): void {
     this.closing.abort();
@@ -55,12 +64,8 @@ export class ObservedRelease {
     const replay = await this.replayOf(stored);
     if (!replay.hasCaughtUp) return catchUpMs;
     if (!this.countTime()) return;
-    if (this.conclusion === undefined) {
-      const decision = decide(this.row, await this.observe(stored, replay));
-      this.row = decision.row;
-      if (this.row.state !== 'pending') this.conclusion = decision;
-    }
-    const { conclusion, row } = this;
+    const conclusion = this.failure ?? (await this.decide(stored, replay));
+    const { row } = this;
     if (conclusion === undefined) {
       if (row.observedMs >= stored.row.observedMs + checkpointMs)
         await writes.checkpoint(stored, row, term.fence);
@@ -69,6 +74,22 @@ export class ObservedRelease {
     const delayMs = row.isImplicit === true && conclusion.toRollBack.length > 0 ? olderCliMs : 0;
     if (row.observedMs < conclusion.row.observedMs + delayMs) return;
     if (await writes.conclude(stored, conclusion, term.fence)) this.close();
+  }
+
+  /** Undefined while the verdict is pending. */
+  private async decide(stored: StoredVerdict, replay: ReportReplay): Promise<Decision | undefined> {
+    const isConfirmed = await this.settling.isConfirmed();
+    const observation = await this.observe(stored, replay);
+    const decision = decide(this.row, observation);
+    const { env, state, policy, observedMs, deadline } = decision.row;
+    this.row = { ...decision.row, state: 'pending' };
+    if (isFailedVerdict(state)) this.failure = decision;
+    if (state !== 'working' && state !== 'untested') return state === 'pending' ? undefined : decision;
+    const passed = passedReports(observation, replay);
+    if (policy.rollBack === 'never' || passed.length === 0 || isConfirmed || observedMs >= deadline.endsAtMs)
+      return decision;
+    this.settling.hold(env, observedMs, passed);
+    return undefined;
   }
 
   /** @returns false while the reports may be out of date. That time does not count. */
@@ -128,4 +149,14 @@ export class ObservedRelease {
     });
     return { findings: await Promise.all(findings), hasBaseline: start === 'release' };
   }
+}
+
+/** Those that have exercised the release come first. */
+function passedReports({ findings }: Observation, { log }: ReportReplay): readonly Report[] {
+  const running = new Map(
+    log.all.flatMap(({ last, end }) => (end ? [] : [[nameOf(last.id), last] as const])),
+  );
+  const passed = findings.flatMap((each) => each ?? []).filter(hasPassed);
+  const ordered = [...passed.filter(({ state }) => state === 'working'), ...passed];
+  return [...new Set(ordered.flatMap((finding) => running.get(nameOf(finding)) ?? []))];
 }

@@ -43,8 +43,8 @@ export class ProcessLog {
     private readonly releasedAt: number,
   ) {
     for (const [key, report] of reports) {
-      if (report.row.stopping === true) continue;
-      const process = { first: report, active: report, last: report };
+      const end = report.row.stopping && ({ kind: 'stopped', atMs: 0, isEarlier: true } as const);
+      const process = { first: report, active: report, last: report, end };
       this.processes.set(identityOf(report), process);
       this.byKey.set(key, process);
     }

@@ -28,8 +28,11 @@ export interface Finding {
 }
 
 export interface ProcessResult extends Finding {
-  /** `left`: its end says nothing against the release. `dead`: it had ended before. `lost`: it may have crashed with it. */
-  readonly presence: 'running' | 'left' | 'dead' | 'lost';
+  /**
+   * `left`: its end says nothing against the release. `leaving` and `dead`: it was stopping, or had ended, before.
+   * `lost`: it may have crashed with the release.
+   */
+  readonly presence: 'running' | 'left' | 'leaving' | 'dead' | 'lost';
 }
 
 type Judged = Pick<Finding, 'state' | 'cause' | 'reason' | 'sources'>;
@@ -60,6 +63,7 @@ export function processResult(
   };
   if (end === undefined) return { ...known, presence: 'running' };
   const ended = { ...known, ageMs: observedMs - end.atMs };
+  if (active.row.stopping === true) return { ...ended, before: 'unproven', presence: 'leaving' };
   // The last report can be the first one with a failure that began before the stop.
   const final = stateOfReport(last, inForce).taken.get(name);
   if (final !== undefined && hasFailedInUse(judgeInstance(final)))

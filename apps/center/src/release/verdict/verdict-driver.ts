@@ -8,6 +8,7 @@ import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { after } from '../../platform/runtime/timing.js';
 import { LiveRows } from '../../platform/store/live-rows.js';
 import { FleetWatch } from '../rollout/fleet-watch.js';
+import { SignsOfLife } from '../rollout/signs-of-life.js';
 import { ObservedRelease } from './observed-release.js';
 import { VerdictWrites } from './verdict-writes.js';
 
@@ -29,6 +30,7 @@ export class VerdictDriver implements OnModuleInit {
     private readonly rows: LiveRows,
     private readonly instances: Instances,
     private readonly writes: VerdictWrites,
+    private readonly signs: SignsOfLife,
     private readonly clock: CenterClock,
   ) {}
 
@@ -45,9 +47,9 @@ export class VerdictDriver implements OnModuleInit {
   }
 
   private decisions$(term: Term): Observable<readonly Task[]> {
-    const { client, rows, instances, writes, clock } = this;
+    const { client, rows, instances, writes, signs, clock } = this;
     const fleet = new FleetWatch(client, clock);
-    const context = { client, fleet, rows, instances, writes, clock, term };
+    const context = { client, fleet, rows, instances, writes, signs, clock, term };
     const observed = new Map<string, ObservedRelease>();
     return combineLatest([this.verdicts.open$, rows.views$('config'), fleet.follow$(rows, term.signal)]).pipe(
       audit(() => after(clock, gatherMs)),

@@ -66,11 +66,15 @@ export class VerdictWrites {
   async conclude(stored: StoredVerdict, { row, toRollBack }: Decision, fence: Fence): Promise<boolean> {
     if (toRollBack.length === 0) return this.end(stored, row, fence);
     if (await this.endIfRestored(stored, fence)) return false;
-    if (row.policy.rollBack === 'default' && (await this.hasPreviousFailed(row)))
+    const previous = await this.previousVerdicts(row);
+    const hasFailed = hasPreviousFailed(row, previous);
+    if (row.policy.rollBack === 'default' && hasFailed)
       return this.end(stored, { ...row, notRolledBack: 'previous-failed' }, fence);
+    const isUnproven =
+      hasFailed || previous.some(({ state }) => state === 'pending' || state === 'superseded') || undefined;
     // Any failed namespace that is still current rolls back the whole group.
     for (const document of toRollBack) {
-      const result = await this.rollBack(stored, row, document, fence).catch(obstacleOf);
+      const result = await this.rollBack(stored, row, document, fence, isUnproven).catch(obstacleOf);
       if (typeof result === 'boolean') return result;
       if (result !== 'superseded') return this.end(stored, { ...row, notRolledBack: result }, fence);
     }
@@ -82,6 +86,7 @@ export class VerdictWrites {
     row: VerdictRow,
     failed: StoredDocument,
     fence: Fence,
+    isUnproven: true | undefined,
   ): Promise<true | NoRollbackReason> {
     const { env, by } = row;
     const { app, namespace, release: seenRelease } = failed;
@@ -94,24 +99,17 @@ export class VerdictWrites {
         ...parseRef(name),
         release: String(number),
       }));
-      return this.closing(stored, { ...row, rollback: { documents, ...left } }, fence);
+      return this.closing(stored, { ...row, rollback: { documents, ...left, isUnproven } }, fence);
     });
     return revision === undefined ? 'first-release' : true;
   }
 
-  /** An instance that had failed before the previous release too does not count against that. */
-  private async hasPreviousFailed({ env, documents, failedBefore = 0 }: VerdictRow): Promise<boolean> {
+  private async previousVerdicts({ env, documents }: VerdictRow): Promise<readonly VerdictRow[]> {
     const releases = documents.map(async ({ app, namespace, previous }) => {
       const head = await readRelease(this.client, { env, app, namespace }, BigInt(previous));
       return head === undefined ? [] : { id: { env, app, namespace }, head };
     });
-    const rows = (await this.verdicts.of((await Promise.all(releases)).flat())).flatMap(
-      (each) => each?.row ?? [],
-    );
-    return (
-      rows.some(({ state, notRolledBack }) => isFailedVerdict(state) && notRolledBack !== 'not-caused') ||
-      failedBefore > Math.max(0, ...rows.map((each) => each.failedBefore ?? 0))
-    );
+    return (await this.verdicts.of((await Promise.all(releases)).flat())).flatMap((each) => each?.row ?? []);
   }
 
   private async end(stored: StoredVerdict, row: VerdictRow, fence: Fence): Promise<boolean> {
@@ -152,7 +150,15 @@ export class VerdictWrites {
   }
 }
 
-/** False asks for another attempt. A check's message is not kept, because it can name what viewers cannot view. */
+/** An instance that had failed before the previous release too does not count against that. */
+function hasPreviousFailed({ failedBefore = 0 }: VerdictRow, previous: readonly VerdictRow[]): boolean {
+  return (
+    previous.some(({ state, notRolledBack }) => isFailedVerdict(state) && notRolledBack !== 'not-caused') ||
+    failedBefore > Math.max(0, ...previous.map((each) => each.failedBefore ?? 0))
+  );
+}
+
+/** False calls for another attempt. A check's message is not kept, because it can name what viewers cannot view. */
 function obstacleOf(error: unknown): false | NoRollbackReason {
   if (error instanceof ReleaseConflictError || error instanceof ContentionError) return false;
   const isRejected = [CenterError, ReleaseRefusedError, ConfigModelError].some(

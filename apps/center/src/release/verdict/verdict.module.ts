@@ -3,6 +3,7 @@ import { CatalogueModule } from '../../catalogue/catalogue.module.js';
 import { InstanceModule } from '../../fleet/instance/instance.module.js';
 import { StoreModule } from '../../platform/store/store.module.js';
 import { ReleaseModule } from '../direct/release.module.js';
+import { RolloutModule } from '../rollout/rollout.module.js';
 import { EnvPolicyService } from './env-policy.service.js';
 import { VerdictDriver } from './verdict-driver.js';
 import { VerdictWrites } from './verdict-writes.js';
@@ -10,7 +11,7 @@ import { VerdictController } from './verdict.controller.js';
 import { VerdictService } from './verdict.service.js';
 
 @Module({
-  imports: [CatalogueModule, InstanceModule, ReleaseModule, StoreModule],
+  imports: [CatalogueModule, InstanceModule, ReleaseModule, RolloutModule, StoreModule],
   controllers: [VerdictController],
   providers: [EnvPolicyService, VerdictDriver, VerdictService, VerdictWrites],
 })

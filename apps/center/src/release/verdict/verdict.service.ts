@@ -61,6 +61,7 @@ export class VerdictService {
       evidence: shownEvidence(evidence, scope),
     }));
     const rollback = row.rollback && {
+      isUnproven: row.rollback.isUnproven,
       revision: String(createRevision),
       documents: row.rollback.documents.filter(isViewed),
       movedOn: row.rollback.movedOn.filter(isViewed),

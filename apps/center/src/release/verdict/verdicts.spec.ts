@@ -18,7 +18,7 @@ const evidence = async () => (await world.verdictAfter(0))?.documents[0]?.eviden
 describe('a verdict', () => {
   it('is working once every handler has succeeded, and groups equal instances', async () => {
     for (const name of ['a', 'b']) await world.start(name);
-    await world.release('slow');
+    await world.release('slow', { policy: {} });
     expect(await stateAfter(4)).toBe('pending');
     expect(await stateAfter(2)).toBe('working');
     expect(await evidence()).toEqual([{ state: 'working', app: 'shop', count: 2, instances: ['a', 'b'] }]);
@@ -54,7 +54,7 @@ describe('a verdict', () => {
     await world.release('bad', { policy: {} });
     expect(await stateAfter(1)).toBe('failed');
     await world.release('bad too', { policy: { percentage: 50, rollBack: true } });
-    await stateAfter(1);
+    await stateAfter(6);
     expect(await world.history()).toEqual(['3 working', '2 failed', '1']);
   });
 
@@ -64,6 +64,13 @@ describe('a verdict', () => {
     await world.base.any.center.rollbacks.rollback(ann, billing);
     await stateAfter(10);
     expect(await world.history()).toEqual(['3 restores 1', '2 superseded', '1']);
+  });
+
+  it('says when its rollback restores a release without a result', async () => {
+    await world.start('a');
+    await world.release('bad slow');
+    await world.release('bad');
+    expect((await world.verdictAfter(7))?.rollback?.isUnproven).toBe(true);
   });
 
   it('leaves the namespace of its group that has a newer release', async () => {
@@ -104,12 +111,31 @@ describe('a changing fleet', () => {
     expect((await evidence())?.[0]).toMatchObject({ cause: 'crashed', instances: ['a'] });
   });
 
+  it('fails the release when its instances die just after their handlers', async () => {
+    const { client, clock } = await world.start('a');
+    // A dead process responds to no probe.
+    client.config.addHealthCheck(() => !clock.isSuspended || new Promise<boolean>(() => undefined));
+    await world.release('good');
+    await stateAfter(2);
+    clock.suspend();
+    expect(await stateAfter(40)).toBe('failed');
+  });
+
+  it('awaits the successor of an only instance that was stopping', async () => {
+    (await world.start('a')).client.config.announceStop();
+    await stateAfter(1);
+    await world.release('good');
+    await stateAfter(2);
+    (await world.start('b', { isStarting: true })).clock.suspend();
+    expect(await stateAfter(40)).toBe('failed');
+  });
+
   it('waits for an expired report to return', async () => {
     const [a] = await releaseToTwo();
     a.clock.suspend();
     expect(await stateAfter(25)).toBe('pending');
     a.clock.resume();
-    expect(await stateAfter(8)).toBe('working');
+    expect(await stateAfter(14)).toBe('working');
   });
 
   it('does not blame the release for an instance that had died before', async () => {
@@ -117,7 +143,7 @@ describe('a changing fleet', () => {
     (await world.start('a')).clock.suspend();
     await stateAfter(8);
     await world.release('good');
-    expect(await stateAfter(10)).toBe('working');
+    expect(await stateAfter(14)).toBe('working');
   });
 
   it('times out when all instances have stopped', async () => {
@@ -130,7 +156,7 @@ describe('a changing fleet', () => {
 
   it.each([{}, { timeoutMs: 8_000 }])('survives a scale-down with the policy %o', async (policy) => {
     await (await releaseToTwo(policy))[0].client.close();
-    expect(await stateAfter(17)).toBe('working');
+    expect(await stateAfter(23)).toBe('working');
   });
 
   it('awaits a replacement beyond the default deadline, but not an additional instance', async () => {
@@ -139,7 +165,7 @@ describe('a changing fleet', () => {
     await world.start('d', { isStarting: true });
     expect(await stateAfter(90)).toBe('pending');
     replacement.client.markUp();
-    expect(await stateAfter(1)).toBe('working');
+    expect(await stateAfter(6)).toBe('working');
   });
 
   it('ends the wait for an instance that never comes up', async () => {

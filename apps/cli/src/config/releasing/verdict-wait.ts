@@ -96,6 +96,10 @@ export async function showVerdict(
   if (rollback === undefined) return exitCodes.notApplied;
   result.rollback = await rollbackOutcome(session, env, rollback);
   session.showLines(rollbackLines(result.rollback, 'rolled back'));
+  if (rollback.isUnproven === true)
+    session.terminal.tell(
+      'warning: the restored release is not known to work either; check `conclave config status`, and pick an earlier one with `rollback --to`',
+    );
   return exitCodes.notApplied;
 }
 

@@ -1,0 +1,51 @@
+import { isFailing, probeCapability } from '@conclave/config-model';
+import { type Report } from '../../fleet/instance/taken-releases.js';
+import { type Probed, type SignsOfLife } from '../rollout/signs-of-life.js';
+
+/** A wrong value often crashes a process just after its handler has returned, at the first message or request. */
+const settleMs = 3_000;
+const probedMax = 3;
+
+/**
+ * Holds a success back until some instances have outlived it. The report of a dead process stays for up to 15 s, so
+ * they must respond to a probe.
+ */
+export class Settling {
+  private since: number | undefined;
+  private probe: { readonly result: Promise<boolean>; isSettled: boolean } | undefined;
+
+  constructor(
+    private readonly signs: SignsOfLife,
+    private readonly signal: AbortSignal,
+  ) {}
+
+  /** Call it before you read the reports, which are part of the proof. @throws the error of a failed probe (rejects). */
+  async isConfirmed(): Promise<boolean> {
+    const { probe } = this;
+    if (probe?.isSettled !== true) return false;
+    this.probe = undefined;
+    const isConfirmed = await probe.result;
+    if (isConfirmed) this.probe = probe;
+    return isConfirmed;
+  }
+
+  /** @param passed the running instances that have passed, the most telling first. */
+  hold(env: string, observedMs: number, passed: readonly Report[]): void {
+    this.since ??= observedMs;
+    if (this.probe !== undefined || observedMs < this.since + settleMs) return;
+    const probed = passed
+      .filter(({ row }) => row.capabilities?.includes(probeCapability) === true && !isFailing(row.health))
+      .slice(0, probedMax)
+      .map(({ id, row }): Probed => ({
+        ...id,
+        sharedId: row.sharedId?.instanceId,
+        startedAt: row.startedAt,
+        takesProbes: true,
+      }));
+    const probe = (this.probe = {
+      result: this.signs.confirm(env, probed, this.signal),
+      isSettled: false as boolean,
+    });
+    void Promise.allSettled([probe.result]).then(() => (probe.isSettled = true));
+  }
+}
