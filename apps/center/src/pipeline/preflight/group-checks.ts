@@ -69,17 +69,15 @@ export class GroupChecks {
     const lastWaveAt = this.clock.wall() + lastWaveMs;
     const results: PreflightGroup[] = [];
     for (let size = own.size + appsPerWave; waiting.length > 0; size = appsPerWave) {
-      const wave = waiting
-        .splice(0, size)
-        .map(([app, reports]) =>
-          this.checkApp(candidate, {
-            app,
-            reports,
-            groups: instanceGroups(reports),
-            mode,
-            budget: own.has(app) ? undefined : budget,
-          }),
-        );
+      const wave = waiting.splice(0, size).map(([app, reports]) =>
+        this.checkApp(candidate, {
+          app,
+          reports,
+          groups: instanceGroups(reports),
+          mode,
+          budget: own.has(app) ? undefined : budget,
+        }),
+      );
       results.push(...(await Promise.all(wave)).flat());
       if (mode === 'undo' || this.clock.wall() > lastWaveAt) budget.bytes = -1;
     }

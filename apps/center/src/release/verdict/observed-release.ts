@@ -84,10 +84,11 @@ export class ObservedRelease {
     const { env, state, policy, observedMs, deadline } = decision.row;
     this.row = { ...decision.row, state: 'pending' };
     if (isFailedVerdict(state)) this.failure = decision;
+    if (state === 'pending') this.settling.reset();
     if (state !== 'working' && state !== 'untested') return state === 'pending' ? undefined : decision;
+    const isOverdue = observedMs >= deadline.endsAtMs && !this.settling.isProbing;
     const passed = passedReports(observation, replay);
-    if (policy.rollBack === 'never' || passed.length === 0 || isConfirmed || observedMs >= deadline.endsAtMs)
-      return decision;
+    if (policy.rollBack === 'never' || passed.length === 0 || isConfirmed || isOverdue) return decision;
     this.settling.hold(env, observedMs, passed);
     return undefined;
   }

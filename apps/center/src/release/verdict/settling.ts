@@ -19,6 +19,14 @@ export class Settling {
     private readonly signal: AbortSignal,
   ) {}
 
+  get isProbing(): boolean {
+    return this.probe !== undefined;
+  }
+
+  reset(): void {
+    this.since = this.probe = undefined;
+  }
+
   /** Call it before you read the reports, which are part of the proof. @throws the error of a failed probe (rejects). */
   async isConfirmed(): Promise<boolean> {
     const { probe } = this;

@@ -192,6 +192,16 @@ describe('a center that takes over', () => {
     expect(await stateAfter(5)).toBe('timed-out');
   });
 
+  it('does not blame the release for a report that has expired at an unknown time', async () => {
+    await world.start('b');
+    (await world.start('a')).clock.suspend();
+    await stateAfter(8);
+    await world.release('good');
+    await killCenterAfter(1);
+    await world.base.startCenter();
+    expect(await stateAfter(40)).toBe('working');
+  });
+
   it('finds a crash that no center has seen', async () => {
     const a = await world.start('a');
     await world.release('slow');
