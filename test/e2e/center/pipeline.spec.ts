@@ -1,3 +1,5 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CenterClient } from '@conclave/center-api';
@@ -115,6 +117,38 @@ describe('--rollback-on-failure', () => {
       expect(await current('undo', 'limits')).toBe(`release ${release}, max: 1`);
       expect(await current('undo', 'fresh')).toBe('release 1, max: 50');
     }
+  });
+
+  it('needs no waiting command, and both a rerun and `verdict` attach to the result', async () => {
+    await createApp('late');
+    const client = fixture.client({ onWarning: () => undefined, config: { app: 'late', env, cache: false } });
+    let fail = (): void => undefined;
+    client.config.onChange(await client.config.ref(Retries), async ({ current: { max } }) => {
+      if (max === 2) await new Promise((_, reject) => (fail = () => reject(new RangeError('unusable'))));
+    });
+    await expect.poll(() => center.instances(env, 'late'), patiently).toHaveLength(1);
+    expect((await config('verdict late/billing')).stderr).toContain('has no verdict');
+    await set('late', 'billing', 2);
+    expect(await config('release late/billing --rollback-on-failure')).toMatchObject({ code: 0 });
+    const rerun = spawn(process.execPath, [
+      join(repositoryRoot, 'bin/conclave'),
+      ...`config release late/billing --wait --env ${env} --center ${fixture.url}`.split(' '),
+    ]);
+    rerun.stderr.on('data', (text) => String(text).includes('applied 0 of 1') && fail());
+    expect((await once(rerun, 'exit'))[0]).toBe(4);
+    const { code, stdout } = await config('verdict late/billing --json');
+    expect([code, JSON.parse(stdout.toString())]).toMatchObject([
+      4,
+      {
+        verdict: { state: 'failed' },
+        progress: [
+          { release: '2', applied: 0, rejected: 1, failed: 1, laggards: [{ outcome: { cause: 'handler' } }] },
+        ],
+        rollback: { documents: [{ release: '3', changes: [{ path: 'retry.max', after: 1 }] }] },
+      },
+    ]);
+    expect((await config('history late/billing')).stdout.toString()).toContain('2 (failed)');
+    expect((await config('timeline late')).stdout.toString()).toContain('verdict: failed');
   });
 
   it("leaves another user's newer release alone", async () => {

@@ -18,6 +18,7 @@ const source = `
   Module({ imports: [ConfigModule.forRoot({ ignoreEnvFile: true }), conclave] })(AppModule);
 
   console.log('launched', process.env.APP_MODE);
+  if (process.env.APP_MODE === 'crash') process.exit(1);
   let application;
   for await (const line of createInterface({ input: process.stdin })) {
     application ??= await NestFactory.createApplicationContext(AppModule, { logger: ['error', 'warn'] });

@@ -233,6 +233,19 @@ describe.concurrent('ConclaveModule under conclave run', () => {
     await namespace.reports({ applied: 1 });
   });
 
+  it('needs no further restart when a release that has failed its start is rolled back', async (test) => {
+    const namespace = await fixture.namespace('fallback', 'APP_MODE: one\nAPP_BANNER: first');
+    const run = await runApplication(fixture, test, namespace);
+    await namespace.reports({ applied: 1 });
+    await namespace.release('APP_MODE: crash\nAPP_BANNER: first');
+    await run.prints(/launched crash.*launched one/s);
+    run.child.stdin.write('returned\n');
+    await run.prints('returned first');
+    await fixture.center.rollback(namespace.name);
+    await namespace.reports({ applied: 1 });
+    test.expect((await fixture.center.progress(namespace.name)).restartNeeded).toBeUndefined();
+  });
+
   it('does not apply a live variable of a release that --check rejects', async (test) => {
     const namespace = await fixture.namespace('live', 'APP_MODE: one\nAPP_BANNER: first');
     const run = await runApplication(fixture, test, namespace, '--check=test "$APP_BANNER" != bad');

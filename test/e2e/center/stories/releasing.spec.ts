@@ -8,6 +8,7 @@ import { addBilling, type Billing } from './billing.js';
 import { outageStories } from './outage-stories.js';
 import { ProductionConsole } from './production-console.js';
 import { rollbackStories } from './rollback-stories.js';
+import { verdictStories } from './verdict-stories.js';
 
 describe.skipIf(browserPath === undefined)('releasing in the console', () => {
   const ui = ProductionConsole.use();
@@ -147,6 +148,8 @@ describe.skipIf(browserPath === undefined)('releasing in the console', () => {
     await ui.button('Roll back anyway').click();
     await ui.text('Release 4 of billing').waitFor();
   });
+
+  describe('a verdict', () => verdictStories(ui));
 
   describe('a trial', () => {
     const trialPath = /^\/envs\/dev\/trials\/[^/]+$/;

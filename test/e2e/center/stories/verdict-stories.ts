@@ -1,0 +1,56 @@
+import { expect, it, onTestFinished } from 'vitest';
+import { obstacles } from '../browser.js';
+import { Retries } from '../retries.js';
+import { addBilling } from './billing.js';
+import { type ProductionConsole } from './production-console.js';
+
+export function verdictStories(ui: ProductionConsole): void {
+  it('rolls a failed release back by default, shows the evidence, and needs a reason for a bypass', async () => {
+    const { page, fixture } = ui;
+    const { team, edit, release } = await addBilling(fixture, 'ledger');
+    await release({ 'retry.max': 3 });
+    const deployment = await fixture.deploy('dev', 'ledger');
+    for (const instanceId of ['pod-1', 'pod-2', 'pod-3']) {
+      const { config } = fixture.instance(deployment, { config: { instanceId }, onWarning: () => undefined });
+      const ref = await config.ref(Retries);
+      if (instanceId !== 'pod-1') continue;
+      config.onChange(ref, ({ current }) => {
+        if (current.max === 7) throw new RangeError('too many');
+      });
+    }
+    await expect.poll(() => team.viewer.instances('dev', 'ledger')).toHaveLength(3);
+    const compose = async (max: number): Promise<void> => {
+      await edit({ 'retry.max': max });
+      await ui.openAs('ledger-releaser', '/dev/ledger/billing');
+      await page.getByRole('link', { name: 'Release 1 change' }).click();
+      await ui.text('This is the default in dev.').waitFor();
+    };
+
+    const root = fixture.center('root');
+    onTestFinished(async () => void (await root.changeEnvPolicy('dev', { rollbackOnFailure: false })));
+    await ui.openAs('root', '/-/environments');
+    await page.getByRole('region', { name: 'dev' }).getByLabel('Roll back failed releases').click();
+    await expect.poll(() => root.envPolicy('dev')).toEqual({ rollbackOnFailure: true });
+
+    await compose(7);
+    await ui.button(/Release to/).click();
+    const verdict = page.getByRole('region', { name: 'Verdict' });
+    await expect
+      .poll(() => verdict.innerText())
+      .toMatch(/Release 2 has failed.*rolled back automatically.*pod-1.*RangeError/s);
+    await page.getByRole('status').getByText('1 working').waitFor();
+    await page.getByRole('row', { name: /pod-2 ?, pod-3.*not exercised/ }).waitFor();
+    expect(await obstacles(page)).toEqual([]);
+
+    await compose(5);
+    await page.getByLabel('Roll back on failure').uncheck();
+    expect(await ui.button(/Release to/).isDisabled()).toBe(true);
+    await page.getByLabel('Why must it stay').fill('the schema has changed');
+    await ui.button(/Release to/).click();
+    await verdict.getByText('The application has worked with this release').waitFor();
+    await ui.open('/dev/ledger/billing?view=history&release=%222%22');
+    await verdict.getByText('Release 2 has failed').waitFor();
+    await ui.open('/dev');
+    await ui.text('Skipped the automatic rollback for ledger/billing').waitFor();
+  });
+}
