@@ -166,8 +166,12 @@ function Summary({
           <Author by={releasedBy} isInLink /> · <When at={releasedAt} />
           {approvedBy !== undefined && ` · ${say('approvalApprovedBy', { name: approvedBy })}`}
         </span>
+        {verdict !== undefined && (
+          <span style={{ display: 'block' }}>
+            <VerdictChip state={verdict} />
+          </span>
+        )}
       </span>
-      {verdict !== undefined && <VerdictChip state={verdict} />}
       {isUnapproved && <span className="chip bad">{say('approvalUnapproved')}</span>}
       {isInForce && <span className="chip good">{say('inForce')}</span>}
     </Link>
@@ -197,7 +201,7 @@ function Detail({
   );
   return (
     <div className="panel">
-      <div className="head row">
+      <div className="head row" style={{ flexWrap: 'wrap' }}>
         <h2>{say('release', { number: release.release })}</h2>
         <Against name={name} release={release.release} against={against} />
         {!release.isInForce && (

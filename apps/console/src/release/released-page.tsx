@@ -31,6 +31,8 @@ export function ReleasedPage() {
     ...read.release(name, current?.release ?? ''),
     enabled: current !== undefined && current !== null && state.data?.isReadOnly !== true,
   });
+  // Next to a failed verdict, the button would suggest a remedy and restore the failed release.
+  const isAutomatic = useQuery(read.verdict(name)).data?.rollback !== undefined;
   const changed = (detail?.changes ?? []).map(({ path }) => path);
   const back = useRollback(
     { ...name, seenRelease: current?.release ?? '0' },
@@ -58,7 +60,7 @@ export function ReleasedPage() {
         <WriteButton
           className="button"
           needs={{ role: 'releaser', scope: name }}
-          disabled={back.isPending || current.release === '1'}
+          disabled={back.isPending || isAutomatic || current.release === '1'}
           onClick={back.start}
         >
           {say('rollBack')}

@@ -93,7 +93,9 @@ function EvidenceLine({
         {names.length > 0 &&
           count > names.length &&
           ` ${say('andMore', { count: count - names.length })}`}{' '}
-        <span className="dim">{detailOf(say, evidence)}</span>
+        <span className="dim" style={{ display: 'block' }}>
+          {detailOf(say, evidence)}
+        </span>
       </span>
     </div>
   );

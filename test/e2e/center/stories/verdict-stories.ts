@@ -40,6 +40,7 @@ export function verdictStories(ui: ProductionConsole): void {
       .toMatch(/Release 2 has failed.*rolled back automatically.*pod-1.*RangeError/s);
     await page.getByRole('status').getByText('1 working').waitFor();
     await page.getByRole('row', { name: /pod-2 ?, pod-3.*not exercised/ }).waitFor();
+    expect(await ui.button('Roll back').isDisabled()).toBe(true);
     expect(await obstacles(page)).toEqual([]);
 
     await compose(5);

@@ -8,6 +8,7 @@ import {
   type ReleaseRow,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
+import { VerdictRows } from '../../fleet/verdict/verdict-rows.js';
 import { type Principal } from '../../platform/access/principal.js';
 import { DocumentSecrets } from '../../pipeline/keys/document-secrets.js';
 import { isDeletedError } from '../../platform/namespace/deleted.js';
@@ -50,6 +51,7 @@ export class RollbackService {
     private readonly pipeline: ReleasePipeline,
     private readonly described: ReleasedDocuments,
     private readonly policies: ReleasePolicies,
+    private readonly verdicts: VerdictRows,
     private readonly secrets: DocumentSecrets,
   ) {}
 
@@ -134,6 +136,19 @@ export class RollbackService {
     return true;
   }
 
+  /** A user or pipeline that reacts to a failure may not know that the environment's default has been faster. */
+  private async checkNotAutomatic(id: NamespaceId, { number, restores, basedOn }: ReleaseRow): Promise<void> {
+    const head = restores === undefined ? undefined : await readRelease(this.client, id, basedOn);
+    const [undone] = await this.verdicts.of(head === undefined ? [] : [{ id, head }]);
+    const { policy, rollback } = undone?.row ?? {};
+    const isIt = rollback?.documents.some(
+      (each) => formatRef(each) === formatRef(id) && each.release === String(number),
+    );
+    if (policy?.rollBack !== 'default' || isIt !== true) return;
+    const message = `release ${basedOn} of ${refText(id)} has already been rolled back automatically; nothing was changed; to return to that failed release, restore it from the history, or add --to ${basedOn}`;
+    throw new CenterError({ code: 'conflict', message });
+  }
+
   /** Undefined for a deleted namespace, which must not block the rollback of the others. */
   private member(id: NamespaceId): Promise<StoredNamespace | undefined> {
     return readNamespace(this.client, id).catch((error: unknown) => {
@@ -153,6 +168,7 @@ export class RollbackService {
     skipsFirstReleases: boolean,
   ): Promise<RollbackPlan> {
     if (release === undefined) throw new CenterError(notKept(id, 'the current release'));
+    await this.checkNotAutomatic(id, release);
     const group = release.group ?? new Map([[formatRef(id), release.number]]);
     const restored: Restored[] = [];
     const movedOn: MovedOn[] = [];

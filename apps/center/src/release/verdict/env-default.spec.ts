@@ -99,15 +99,18 @@ describe("an environment's default", () => {
     expect((await world.verdictAfter(10))?.rollback).toBeDefined();
   });
 
-  it('does not apply to an undo', async () => {
+  it('is reversed only by naming the failed release, and does not apply to that undo', async () => {
     await world.start('a');
     await world.release('bad', {});
     await stateAfter(5);
     const { rollbacks } = world.base.any.center;
-    await expect(rollbacks.rollback(ann, { ...billing, policy: { rollBack: true } })).rejects.toMatchObject({
+    await expect(rollbacks.rollback(ann, billing)).rejects.toThrow('already been rolled back');
+    await expect(
+      rollbacks.rollback(ann, { ...billing, to: '2', policy: { rollBack: true } }),
+    ).rejects.toMatchObject({
       code: 'invalid',
     });
-    await rollbacks.rollback(ann, { ...billing, policy: {} });
+    await rollbacks.rollback(ann, { ...billing, to: '2', policy: {} });
     await stateAfter(5);
     expect((await world.history())[0]).toBe('4 restores 2 failed');
   });
