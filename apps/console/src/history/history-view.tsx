@@ -257,7 +257,7 @@ function Against({
       search: { view: 'history', release, filter, ...(other === '' ? {} : { with: other }) },
     });
   return (
-    <label className="row grow dim">
+    <label className="row grow dim" style={{ flexBasis: 'auto' }}>
       {say('compareWith')}
       <select className="field" value={against} onChange={({ target }) => choose(target.value)}>
         <option value="">{say('releaseBefore')}</option>

@@ -122,6 +122,8 @@ function earlierState(row: InstanceRow, document: StoredDocument): EarlierState 
   );
   if (previous.some(({ judged }) => judged.state === 'failed')) return 'failed';
   if (isFailing(row.health) || all.some(({ judged }) => judged.state === 'failed')) return 'failing';
+  // A handler or resource that is busy with another release holds this one up.
+  if (all.some(({ judged }) => judged.cause === 'handler' || judged.cause === 'resource')) return 'unproven';
   const settled = previous.filter(({ judged, applied }) => hasPassed(judged) && applied.source !== 'pinned');
   return row.starting !== true && (document.previous === '0' || settled.length === own.length)
     ? 'sound'
