@@ -166,6 +166,13 @@ export const directions: readonly Direction[] = [
     packages: [protocol, buffer],
   },
   {
+    folder: `${engine}/damage`,
+    mayImport: ['platform', 'raft', 'snapshot', 'backend', 'mvcc', 'lease', 'auth', 'apply', 'replica'].map(
+      (name) => `${engine}/${name}`,
+    ),
+    packages: [protocol, 'node:zlib', 'node:worker_threads', 'node:fs', buffer],
+  },
+  {
     folder: 'apps/server/src/peer',
     mayImport: [
       `${engine}/platform`,
@@ -179,9 +186,18 @@ export const directions: readonly Direction[] = [
   },
   {
     folder: `${engine}/requests`,
-    mayImport: ['platform', 'raft', 'backend', 'mvcc', 'watch', 'lease', 'auth', 'apply', 'replica'].map(
-      (name) => `${engine}/${name}`,
-    ),
+    mayImport: [
+      'platform',
+      'raft',
+      'backend',
+      'mvcc',
+      'watch',
+      'lease',
+      'auth',
+      'apply',
+      'replica',
+      'damage',
+    ].map((name) => `${engine}/${name}`),
     packages: [protocol, 'node:crypto', buffer],
   },
   {

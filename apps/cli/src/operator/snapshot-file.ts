@@ -9,27 +9,50 @@ const batchBytes = 1024 * 1024;
 
 type OnProgress = (doneBytes: number, totalBytes: number) => void;
 
+interface SavedFile {
+  readonly bytes: number;
+  /** The member's report, if it has sent a complete snapshot with damaged rows. */
+  readonly damage?: string;
+}
+
 /**
  * Writes a snapshot that only its owner can read. An existing file is replaced only after the new one is
- * complete, matches its checksum and is on disk.
+ * complete, matches its checksum and is on disk. A snapshot with damaged rows is written to `<path>.damaged`.
  */
 export async function writeSnapshotFile(
   path: string,
   chunks: AsyncIterable<SnapshotChunk>,
   onProgress: OnProgress,
-): Promise<{ readonly bytes: number }> {
+): Promise<SavedFile> {
   // The rename would replace a device such as /dev/null.
   const existing = await stat(path).catch(() => undefined);
   if (path === '' || existing?.isFile() === false) throw new Error('the target must be a regular file');
   const temporary = `${path}.${randomBytes(4).toString('hex')}.part`;
   const file = await open(temporary, 'wx', 0o600);
   try {
-    const bytes = await writeVerified(file, chunks, onProgress).finally(() => file.close());
-    await rename(temporary, path);
+    const report: { damage?: string } = {};
+    const bytes = await writeVerified(file, untilDamage(chunks, report), onProgress).finally(() =>
+      file.close(),
+    );
+    await rename(temporary, report.damage === undefined ? path : `${path}.damaged`);
     await syncDirectory(dirname(path));
-    return { bytes };
+    return { bytes, ...report };
   } finally {
     await rm(temporary, { force: true });
+  }
+}
+
+/** A member reports damaged rows after the last chunk. */
+async function* untilDamage(
+  chunks: AsyncIterable<SnapshotChunk>,
+  report: { damage?: string },
+): AsyncIterable<SnapshotChunk> {
+  try {
+    yield* chunks;
+  } catch (error) {
+    const damage = /member .* has damaged data .*/.exec(error instanceof Error ? error.message : '');
+    if (damage === null) throw error;
+    report.damage = damage[0];
   }
 }
 

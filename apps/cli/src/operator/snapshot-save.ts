@@ -36,6 +36,10 @@ async function save(session: OperatorSession, file: string): Promise<void> {
     .catch((cause: unknown) => {
       throw new Error(`the snapshot was not saved to ${file}: ${describeFailure(cause)}`, { cause });
     });
+  if (saved.damage !== undefined)
+    throw new Error(
+      `the snapshot is damaged and was saved to ${file}.damaged; retry, or try another member: ${saved.damage}`,
+    );
   session.show({ file, ...saved }, [
     `snapshot saved to ${file} (${formatBytes(saved.bytes)}, checksum verified)`,
   ]);

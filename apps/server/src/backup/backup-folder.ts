@@ -12,6 +12,8 @@ import {
 } from './backup-name.js';
 import { type BackupThreadData } from './backup-worker.js';
 
+const damagedPrefix = 'damaged-';
+
 /**
  * One member's backups in a directory that other members may share.
  *
@@ -58,6 +60,18 @@ export class BackupFolder {
       throw error;
     }
     await disk.syncDirectory(directory);
+  }
+
+  /** Stores a damaged snapshot outside the rotation, in place of this member's previous one. Returns its path. */
+  async addDamaged(source: string, file: BackupFile, signal: AbortSignal): Promise<string> {
+    const marked = { ...file, name: damagedPrefix + file.name };
+    await this.add(source, marked, signal);
+    for (const name of await this.disk.list(this.directory)) {
+      if (name === marked.name || !name.startsWith(damagedPrefix)) continue;
+      const previous = parseBackupName(this.owner, name.slice(damagedPrefix.length));
+      if (previous !== undefined && previous.index <= file.index) await this.remove({ ...previous, name });
+    }
+    return this.pathOf(marked);
   }
 
   /** Takes a file out of the rotation, by giving it a name that `list` ignores. Returns its new path. */

@@ -20,6 +20,8 @@ export interface BackupScheduleOptions {
 
 const retryMs = 60_000;
 
+class DamagedBackupError extends Error {}
+
 /** Writes one backup at a time and prunes old ones. The file names are its only persistent state. */
 export class BackupSchedule {
   /** When the last successful backup began, in milliseconds since the Unix epoch; 0 if there is none. */
@@ -27,6 +29,7 @@ export class BackupSchedule {
   failures = 0;
   private readonly stopping = new AbortController();
   private readonly loggedOrphans = new Set<string>();
+  private wasDamaged = false;
   private timer: Timer | undefined;
   private running: Promise<void> = Promise.resolve();
 
@@ -70,6 +73,7 @@ export class BackupSchedule {
     const began = clock.now();
     try {
       await this.backUp();
+      this.wasDamaged = false;
       this.runAfter(began + intervalMs - clock.now());
     } catch (error) {
       if (this.stopping.signal.aborted) return;
@@ -78,7 +82,10 @@ export class BackupSchedule {
         'backup-dir': folder.directory,
         error: explain(error),
       });
-      this.runAfter(retryMs);
+      // A repair takes moments. Damage that outlasts one retry is not worth a copy every minute.
+      const isDamaged = error instanceof DamagedBackupError;
+      this.runAfter(isDamaged && this.wasDamaged ? intervalMs : retryMs);
+      this.wasDamaged = isDamaged;
     }
   }
 
@@ -87,8 +94,12 @@ export class BackupSchedule {
     const { signal } = this.stopping;
     const began = clock.wall();
     const earlier = await folder.list();
-    const added = await this.options.withCopy(signal, async ({ path, mark }) => {
+    const added = await this.options.withCopy(signal, async ({ path, mark, damage }) => {
       const file = backupFile(folder.owner, began, mark.index);
+      if (damage !== undefined)
+        throw new DamagedBackupError(
+          `${damage}. The copy was kept as ${await folder.addDamaged(path, file, signal)}`,
+        );
       await folder.add(path, file, signal);
       return file;
     });

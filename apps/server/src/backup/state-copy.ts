@@ -1,10 +1,10 @@
 import { open, rm, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type SnapshotCopy } from '../engine/backend/backend.js';
+import { type CheckedCopy } from '../engine/damage/damage-control.js';
 import { type SnapshotSource } from '../engine/engine.js';
 
 /** A sealed snapshot in the data directory. */
-export interface StateCopy extends SnapshotCopy {
+export interface StateCopy extends CheckedCopy {
   readonly path: string;
 }
 
@@ -18,7 +18,7 @@ const mebibytes = (bytes: number): string => `${Math.ceil(bytes / 2 ** 20)} MiB`
  * The copy is in the data directory, because LMDB maps and locks it, which not every backup volume supports.
  */
 export async function withStateCopy<T>(
-  { replica, backend, disk, spoolDirectory }: SnapshotSource,
+  { replica, backend, damage, disk, spoolDirectory }: SnapshotSource,
   signal: AbortSignal,
   use: (copy: StateCopy) => Promise<T>,
 ): Promise<T> {
@@ -36,7 +36,7 @@ export async function withStateCopy<T>(
   await backend.flush();
   signal.throwIfAborted();
   const path = join(spoolDirectory, 'backup');
-  const copy = await backend.copyTo(path);
+  const copy = await damage.copyTo(path);
   try {
     return await use({ ...copy, path });
   } finally {

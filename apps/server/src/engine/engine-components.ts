@@ -2,6 +2,8 @@ import { type ClusterState } from './apply/cluster-state.js';
 import { newestCommandFormat, Proposer } from './apply/command.js';
 import { StateMachine } from './apply/state-machine.js';
 import { Sessions } from './auth/sessions.js';
+import { DamageControl } from './damage/damage-control.js';
+import { checkMemorySnapshot } from './damage/memory-snapshot-check.js';
 import { type EngineOptions } from './engine-options.js';
 import { type EnginePlatform, type Storage } from './engine-storage.js';
 import { Lessor } from './lease/lessor.js';
@@ -41,6 +43,8 @@ export interface ComponentsListener extends ReplicaListener {
   readonly catchUpWanted: () => void;
   /** This member has left service, so it must send its clients away. */
   readonly left: () => void;
+  /** Proposes this member's name and URLs. */
+  readonly publish: (done: () => void) => void;
 }
 
 /**
@@ -80,9 +84,13 @@ export function assemble(
   const { electionMs: lingerMs, compactionRowsPerSlice } = options;
   const roster = new Roster({ memberId, machine, replica, transport, clock, logger, lingerMs });
   const compactor = new Compactor(store, machine, backend, clock, platform.meter, compactionRowsPerSlice);
+  const { checkSnapshot = (path) => checkMemorySnapshot(platform.disk, path) } = platform;
+  const checked = { backend, store, machine, replica, transport, checkSnapshot, publish: listener.publish };
+  const damage = new DamageControl({ ...platform, ...checked }, options);
   return {
     replica,
-    service: new ServiceState({ ...listener, replica, transport, logger }, options),
+    damage,
+    service: new ServiceState({ ...listener, replica, transport, logger, damage }, options),
     machine,
     store,
     lessor,

@@ -52,6 +52,8 @@ export interface EngineOptions {
   readonly promotesLearners?: boolean | undefined;
   /** True to serve nobody while the store has no authentication. */
   readonly requiresAuth?: boolean | undefined;
+  /** The pause between two scans for damage. Default: the member checks neither its rows nor its snapshots. */
+  readonly scanIntervalMs?: number | undefined;
   readonly watchProgressIntervalMs: number;
   /**
    * The interval at which the leader stores the remaining time of long leases. Leases with shorter TTLs start

@@ -2,6 +2,7 @@ import { type ApplyResult } from './apply/apply-result.js';
 import { ClusterState } from './apply/cluster-state.js';
 import { RestoreState } from './apply/restore-state.js';
 import { type AppliedMark, type Backend } from './backend/backend.js';
+import { checkBeforeStart } from './damage/meta-checks.js';
 import { flushDurably, found, refound } from './engine-founding.js';
 import { StorageMismatchError } from './engine-errors.js';
 import { forceNewCluster } from './engine-forced-cluster.js';
@@ -31,6 +32,8 @@ export interface EnginePlatform {
   readonly jsonWebTokens?: JsonWebTokens | undefined;
   /** Opens or creates the store of applied state in its own directory. Snapshots record `clusterId`. */
   openBackend(directory: string, clusterId: bigint): Promise<Backend>;
+  /** Returns the problems in the rows of a snapshot of that store. Default: it is a memory backend's. */
+  readonly checkSnapshot?: (path: string) => Promise<readonly string[]>;
   /** Locks the directory for this process. Rejects when another process has it. */
   lockDirectory(directory: string): Promise<DirectoryLock>;
   /**
@@ -73,6 +76,7 @@ export async function openStorage(options: EngineOptions, platform: EnginePlatfo
   try {
     const backend = await platform.openBackend(`${options.directory}/db`, options.clusterId);
     opened.push(backend);
+    checkBeforeStart(backend);
     const wal = await openWal(options, platform, backend);
     opened.push(wal);
     const identity = { clusterId: options.clusterId, memberId: options.memberId };

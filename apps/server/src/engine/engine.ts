@@ -4,11 +4,14 @@ import { type Integrity } from './apply/chains.js';
 import { CommandKind } from './apply/command.js';
 import { ownMember } from './auth/caller.js';
 import { type StateMachine } from './apply/state-machine.js';
+import { BackendError } from './backend/backend-error.js';
+import { startError } from './damage/meta-checks.js';
 import { assemble, type ComponentsListener, type EngineComponents } from './engine-components.js';
 import { type EngineOptions } from './engine-options.js';
 import { observeEngine } from './engine-metrics.js';
 import { openStorage, type EnginePlatform, type Storage } from './engine-storage.js';
 import { rangeBounds } from './mvcc/range-bounds.js';
+import { isDamage } from './mvcc/storage-errors.js';
 import { AutoCompaction } from './replica/auto-compaction.js';
 import { type Answerer } from './replica/leader-link.js';
 import { LeaseExpiry } from './replica/lease-expiry.js';
@@ -48,6 +51,8 @@ export interface EngineState {
   outOfServiceCause(): ServiceCause | undefined;
   /** The same as a sentence, with the member's name and the next step. */
   outOfServiceText(): string | undefined;
+  /** Names the damaged file and the remedy, also while this member serves. Undefined if no damage is known. */
+  damageText(): string | undefined;
   /** True while a restored member holds requests, until the cluster has raised its revision. */
   isRestoring(): boolean;
   /** Undefined until the cluster has agreed on a version. */
@@ -64,7 +69,10 @@ export interface EngineState {
 }
 
 /** The components that a scheduled backup needs. */
-export type SnapshotSource = Pick<EngineComponents, 'replica' | 'backend' | 'disk' | 'spoolDirectory'>;
+export type SnapshotSource = Pick<
+  EngineComponents,
+  'replica' | 'backend' | 'damage' | 'disk' | 'spoolDirectory'
+>;
 
 /** A running member. */
 export interface Engine {
@@ -100,7 +108,13 @@ export async function createEngine(
   transport: PeerTransport,
 ): Promise<Engine> {
   const storage = await openStorage(options, platform);
-  return new RunningEngine(options, platform, transport, storage);
+  try {
+    return new RunningEngine(options, platform, transport, storage);
+  } catch (error) {
+    if (!(error instanceof BackendError) || error.code !== 'damaged-file') throw error;
+    await storage.close();
+    throw startError(storage.backend, error);
+  }
 }
 
 class RunningEngine implements Engine {
@@ -197,8 +211,11 @@ class RunningEngine implements Engine {
       ticked: () => {
         this.observeMembers();
         this.restore.tick();
+        this.parts.damage.tick();
         this.parts.service.tick();
       },
+      checks: () => this.parts.damage,
+      publish: (done) => this.proposeAttributes(done),
       noSpace: () => this.quota.raiseAlarmIfFull(),
       doubted: () => this.dismissClients(),
       left: () => this.dismissClients(),
@@ -237,6 +254,7 @@ class RunningEngine implements Engine {
     compactor.wake();
     this.autoCompaction.start();
     this.replica.start();
+    this.parts.damage.start();
   }
 
   private leadershipChanged(term: number | undefined): void {
@@ -271,6 +289,13 @@ class RunningEngine implements Engine {
   private publish(): void {
     if (this.isPublished) return;
     this.isPublished = true;
+    this.proposeAttributes((error) => {
+      if (error === undefined) this.agreeOnVersion();
+      else this.publishLater(error);
+    });
+  }
+
+  private proposeAttributes(done: (error: ProtocolError | undefined) => void): void {
     const { name, peerUrls, clientUrls } = this.options;
     const member = etcdserverpb.Member.fromPartial({
       ID: this.storage.identity.memberId,
@@ -279,10 +304,7 @@ class RunningEngine implements Engine {
       clientURLs: [...clientUrls],
     });
     const attributes = etcdserverpb.Member.encode(member).finish();
-    this.replica.propose(ownMember, CommandKind.MemberAttributes, attributes, (error) => {
-      if (error === undefined) this.agreeOnVersion();
-      else this.publishLater(error);
-    });
+    this.replica.propose(ownMember, CommandKind.MemberAttributes, attributes, done);
   }
 
   private agreeOnVersion(): void {
@@ -318,6 +340,7 @@ class RunningEngine implements Engine {
       integrity: () => this.machine.chains.integrity,
       outOfServiceCause: () => this.parts.service.cause,
       outOfServiceText: () => this.parts.service.explanation,
+      damageText: () => this.parts.damage.explanation,
       isRestoring: () => this.machine.restore.pending !== undefined,
       clusterVersion: () => this.machine.cluster.version,
       storageVersion: () => storageVersion,
@@ -326,7 +349,13 @@ class RunningEngine implements Engine {
       rejectedLogins: () => this.parts.rejectedLogins.list(),
       hasKeys: (prefix) => {
         const bounds = rangeBounds(prefix, `${prefix}\xff`);
-        return this.parts.store.range({ bounds, limit: 1, keysOnly: true, uncounted: true }).length > 0;
+        try {
+          return this.parts.store.range({ bounds, limit: 1, keysOnly: true, uncounted: true }).length > 0;
+        } catch (error) {
+          // A damaged key is a key.
+          if (isDamage(error)) return true;
+          throw error;
+        }
       },
     };
   }
@@ -338,6 +367,7 @@ class RunningEngine implements Engine {
     const compactionStopped = this.autoCompaction.stop();
     this.parts.compactor.stop();
     this.parts.hub.close();
+    this.parts.damage.stop();
     this.replica.stop();
     await this.transport.close();
     await compactionStopped;

@@ -99,6 +99,9 @@ export class HealthChecker {
     const outOfService = this.services.state.outOfServiceText();
     if (doubt !== undefined) return `IN DOUBT:${[doubt, outOfService ?? []].flat().join('; ')}`;
     if (outOfService !== undefined) return `OUT OF SERVICE:${outOfService}`;
+    const damage = this.services.state.damageText?.();
+    // The serializable form serves as a liveness probe, and a restart would not help.
+    if (damage !== undefined && !serializable) return `DAMAGED:${damage}`;
     if (isRestoring(this.services.state)) return serializable ? undefined : restoring;
     if (!serializable && this.services.state.leader() === 0n) return 'RAFT NO LEADER';
     const problem = await this.read(serializable || this.services.state.isLearner());

@@ -14,6 +14,8 @@ export interface MemberState {
   integrity(): 'sound' | 'results-differ' | 'log-differs';
   /** Names the member, the cause and the next step. Undefined while the member serves clients. */
   outOfServiceText(): string | undefined;
+  /** Names the damaged file and the remedy. Undefined if no damage is known. */
+  damageText?(): string | undefined;
   /** The version of the cluster (`3.6.0`); undefined until the cluster has decided it. */
   clusterVersion(): string | undefined;
   /** The version of the storage schema (`3.6.0`); undefined until it is known. */

@@ -72,7 +72,7 @@ async function fill(
   const state = statePath(folder);
   makeFolder(dirname(state), 0o700);
   await (await snapshot.load(scratch)).extract(state, progress);
-  const contents = await readContents(state);
+  const contents = await readContents(state, plan.allowsDamage);
   const backupAt = contents.origin?.takenAt ?? snapshot.modifiedAt;
   const bump = typeof plan.revision === 'number' ? plan.revision : undefined;
   const pending = plan.revision === 'exact' ? undefined : { bump, backupAt };

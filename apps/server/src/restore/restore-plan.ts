@@ -23,6 +23,7 @@ export interface RestoreFlags {
   readonly newClusterId?: boolean;
   readonly once?: boolean;
   readonly skipHashCheck?: boolean;
+  readonly allowDamaged?: boolean;
 }
 
 /** A validated restore of one member. */
@@ -38,6 +39,7 @@ export interface RestorePlan {
   readonly isOnce: boolean;
   /** Accept an etcd database without a checksum. */
   readonly skipHashCheck: boolean;
+  readonly allowsDamage: boolean;
 }
 
 /** @throws RestoreUsageError */
@@ -52,6 +54,7 @@ export function planRestore(flags: RestoreFlags): RestorePlan {
     revision: revisionOf(flags),
     clusterId: clusterIdOf(flags),
     isOnce: flags.once === true,
+    allowsDamage: flags.allowDamaged === true,
     skipHashCheck: flags.skipHashCheck === true,
   };
 }

@@ -91,6 +91,7 @@ function withRestoreOptions(command: Command): Command {
     .option('--cluster-id <id>', 'cluster ID to use, for a snapshot that does not record it')
     .option('--new-cluster-id', 'create a clone with a different cluster ID')
     .option('--once', 'succeed without restoring if the member has data or has already restored this file')
+    .option('--allow-damaged', 'restore without verifying the rows; reads of damaged rows will fail')
     .option('--mark-compacted', 'accepted for etcdutl compatibility; a raised revision is always compacted')
     .option('--skip-hash-check', 'accept an etcd database that has no checksum')
     .option('--initial-memory-map-size <bytes>', 'accepted for etcdutl compatibility; has no effect');

@@ -8,8 +8,11 @@ import { AuthState } from '../engine/auth/auth-state.js';
 import { type AppliedMark, type Backend } from '../engine/backend/backend.js';
 import { inspectLmdb } from '../engine/backend/lmdb-inspection.js';
 import { type SnapshotOrigin } from '../engine/backend/snapshot-origin.js';
+import { summarize } from '../engine/damage/findings.js';
+import { findDamage } from '../engine/damage/row-scan.js';
 import { MvccStore } from '../engine/mvcc/mvcc-store.js';
 import { hasCenterData } from './center-changes.js';
+import { RestoreError } from './restore-error.js';
 import { type SnapshotSource } from './snapshot-source.js';
 
 export interface SnapshotContents {
@@ -41,9 +44,14 @@ export async function readSnapshotContents(source: SnapshotSource): Promise<Snap
   }
 }
 
-/** Reads an LMDB file in a writable directory. */
-export function readContents(path: string): Promise<SnapshotContents> {
+/** Reads an LMDB file in a writable directory, and verifies its rows. @throws RestoreError */
+export function readContents(path: string, allowsDamage = false): Promise<SnapshotContents> {
   return inspectLmdb(path, ({ rows, mark, origin }) => {
+    const problems = allowsDamage ? [] : findDamage(rows);
+    if (problems.length > 0)
+      throw new RestoreError(
+        `The snapshot has damaged rows: ${summarize(problems)}. Use another backup. If there is none, restore this one with --allow-damaged.`,
+      );
     // The constructors only read.
     const store = MvccStore.open(rows as Backend);
     const { currentRevision, liveKeys } = store;

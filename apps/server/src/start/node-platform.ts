@@ -1,4 +1,5 @@
 import { type MemberCredentials } from '../credentials/member-credentials.js';
+import { checkLmdbSnapshot } from '../engine/damage/snapshot-check.js';
 import { type EnginePlatform } from '../engine/engine-storage.js';
 import { LmdbBackend } from '../engine/backend/lmdb-backend.js';
 import { DirectoryLock } from '../engine/platform/directory-lock.js';
@@ -47,6 +48,7 @@ export function createNodePlatform(
     ...credentials,
     openBackend: (directory, clusterId) =>
       LmdbBackend.start({ directory, clusterId, mapBytes, clock, disk, logger, flushThread }),
+    checkSnapshot: checkLmdbSnapshot,
     lockDirectory: (directory) => DirectoryLock.acquire(directory, logger),
     close: async () => {
       await credentials.passwords.close();

@@ -68,6 +68,11 @@ export class StateMachine {
   readonly auth: AuthState;
   readonly access: AccessCheck;
   readonly restore: RestoreState;
+  /**
+   * Set when an entry has met damage. It may be half applied, so no backend boundary may follow, and nothing may be
+   * read or applied, until a snapshot has replaced the state.
+   */
+  haltedBy: Error | undefined;
   private readonly writers = new LeaseWriters();
   /** The caller of the command that is being applied. */
   private caller = ownMember;
@@ -108,6 +113,7 @@ export class StateMachine {
    */
   apply(entry: Entry): ApplyResult | undefined {
     const { backend } = this.parts;
+    if (this.haltedBy !== undefined) throw this.haltedBy;
     const { index } = backend.applied;
     if (entry.index !== index + 1) assert(false, `entry ${entry.index} follows ${index}`);
     const effect = this.advance(entry);
@@ -128,6 +134,7 @@ export class StateMachine {
    */
   compactSlice(rows: number): void {
     const { backend, store } = this.parts;
+    if (this.haltedBy !== undefined) throw this.haltedBy;
     store.compactSlice(rows);
     if (this.running === undefined) backend.setApplied(backend.applied);
   }
@@ -137,6 +144,11 @@ export class StateMachine {
     const { backend } = this.parts;
     this.chains.judge(integrity);
     if (this.running === undefined) backend.setApplied(backend.applied);
+  }
+
+  /** Halts if the error shows damage, and rethrows it otherwise. */
+  halt(error: unknown): void {
+    this.haltedBy = this.parts.store.view.damage.report(error);
   }
 
   /** The index of the last entry that was applied completely. */
@@ -152,9 +164,11 @@ export class StateMachine {
   }
 
   /** Reads everything in memory again, because a snapshot replaced the rows of the backend. */
-  reload(): void {
+  reload(wasDamaged = false): void {
     assert(this.running === undefined, 'no entry is half applied');
     const { store, lessor } = this.parts;
+    if (wasDamaged) store.discard();
+    this.haltedBy = undefined;
     store.reload();
     lessor.reload();
     this.cluster.reload();

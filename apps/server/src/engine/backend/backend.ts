@@ -73,6 +73,9 @@ export interface BackendReader {
 }
 
 export interface Backend extends BackendReader {
+  /** The file in use, for messages. */
+  readonly path: string;
+
   /** Sets a row; `value` is copied. Keys may have any length from 0 on, even longer than LMDB allows. */
   put(table: Table, key: ByteString, value: Uint8Array): void;
   /** Deletes a row. Does nothing when there is none. */

@@ -149,6 +149,10 @@ export class LmdbBackend implements Backend, LmdbOwner {
     return backend;
   }
 
+  get path(): string {
+    return this.file.options.path;
+  }
+
   get applied(): AppliedMark {
     return this.layers.open.mark;
   }

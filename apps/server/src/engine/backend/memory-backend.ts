@@ -37,6 +37,7 @@ const nothing: AppliedMark = { index: 0, term: 0 };
  * `flushed`.
  */
 export class MemoryBackend implements Backend, MemoryOwner {
+  readonly path = 'memory';
   onFlushed: ((mark: AppliedMark) => void) | undefined = undefined;
   onNoSpace: (() => void) | undefined = undefined;
   onFailure: ((error: Error) => void) | undefined = undefined;

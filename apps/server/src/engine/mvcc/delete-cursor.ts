@@ -34,6 +34,7 @@ export class DeleteCursor implements DeleteResult {
     private readonly bounds: RangeBounds,
     private readonly wantsPrevious: boolean,
   ) {
+    txn.view.damage.checkRange(bounds);
     this.from = bounds.from;
     this.isDone = isEmptyRange(bounds);
   }

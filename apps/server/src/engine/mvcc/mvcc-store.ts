@@ -14,7 +14,7 @@ import { type RangeResult } from './range-result.js';
 import { RangeScan } from './range-scan.js';
 import { checkedRevision, type RangeSource } from './range-source.js';
 import { ReadView } from './read-view.js';
-import { loadState, saveState, type StoreState } from './state-row.js';
+import { loadState, saveState, StoreState } from './state-row.js';
 import { WriteTxn, type WriteTxnStore } from './write-txn.js';
 
 export { Change, type ChangeSet, type LeaseChangeListener } from './change.js';
@@ -72,6 +72,12 @@ export class MvccStore implements RangeSource, WriteTxnStore {
     assert(loaded.currentRevision >= this.state.currentRevision, 'a later state has no older revision');
     assert(loaded.compactRevision >= this.state.compactRevision, 'a later state is compacted as far');
     Object.assign(this.state, loaded);
+  }
+
+  /** Call this before `reload` if the old state was damaged: its revisions may be wrong, and its last write unfinished. */
+  discard(): void {
+    this.txn.abandon();
+    Object.assign(this.state, new StoreState());
   }
 
   /** The revision of the newest change; 1 in a fresh store. */

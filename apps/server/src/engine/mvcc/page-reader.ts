@@ -41,11 +41,15 @@ export class PageReader {
     this.visited = 0;
     this.used = 0;
     this.since = 0;
-    this.backend.scan('head', from, to, {}, (key, row) => {
-      lastKey = key;
-      this.visit(key, row, revision);
-      return ++this.visited < rowsMax;
-    });
+    try {
+      this.backend.scan('head', from, to, {}, (key, row) => {
+        lastKey = key;
+        this.visit(key, row, revision);
+        return ++this.visited < rowsMax;
+      });
+    } catch (error) {
+      throw this.view.damage.report(error);
+    }
     return this.pageOf(from, this.visited < rowsMax ? to : `${lastKey}\0`, revision);
   }
 

@@ -60,6 +60,7 @@ export class RangeScan {
     this.revision = checkedRevision(source, query.revision ?? 0);
     this.revisionAtStart = source.currentRevision;
     const { bounds, sortOrder = SortOrder.None, sortTarget = SortTarget.Key, limit = 0 } = query;
+    source.view.damage.checkRange(bounds);
     this.from = bounds.from;
     this.to = bounds.to;
     this.isScanned = isEmptyRange(bounds);

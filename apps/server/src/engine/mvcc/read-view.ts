@@ -3,6 +3,7 @@ import { type Backend, type ByteString } from '../backend/backend.js';
 import { assert } from '../platform/assert.js';
 import { decodeHead, Head } from './head-row.js';
 import { StoredKeyValue } from './key-value.js';
+import { KnownDamage } from './known-damage.js';
 import { decodeLogRow, LogRow } from './log-row.js';
 import { type KeyMetadata } from './range-query.js';
 import { CorruptionError } from './storage-errors.js';
@@ -35,6 +36,7 @@ export class ReadView {
   work = 0;
   /** True when the last successful `find` found the newest version of its key. */
   isNewest = false;
+  readonly damage = new KnownDamage();
   private readonly head = new Head();
   private readonly roots = new VersionRoots();
 
@@ -45,10 +47,9 @@ export class ReadView {
    * exist then.
    */
   find(key: ByteString, revision: number): boolean {
-    const stored = this.backend.get('head', key);
+    const stored = this.readHead(key);
     if (stored === undefined) return false;
     const { head, roots } = this;
-    decodeHead(stored, head);
     this.isNewest = head.mod <= revision;
     if (this.isNewest) {
       if (head.tombstone) return false;
@@ -66,9 +67,7 @@ export class ReadView {
    */
   metadata(key: ByteString, revision: number): KeyMetadata | undefined {
     const { head, row } = this;
-    const stored = this.backend.get('head', key);
-    if (stored === undefined) return undefined;
-    decodeHead(stored, head);
+    if (this.readHead(key) === undefined) return undefined;
     if (head.mod <= revision) {
       const { create, mod, version, lease } = head;
       return head.tombstone ? undefined : { key, create, mod, version, lease };
@@ -125,10 +124,26 @@ export class ReadView {
 
   /** Reads a row into `row`. @throws CorruptionError when the row is missing or damaged */
   read(main: number, sub: number): void {
-    const stored = this.backend.getLog(main, sub);
-    if (stored === undefined) throw new CorruptionError(`log row ${main}/${sub} is missing`);
-    decodeLogRow(stored, main, sub, this.row);
-    this.work += 1 + Math.floor(stored.length / bytesPerRow);
+    try {
+      const stored = this.backend.getLog(main, sub);
+      if (stored === undefined) throw new CorruptionError(`log row ${main}/${sub} is missing`);
+      decodeLogRow(stored, main, sub, this.row);
+      this.work += 1 + Math.floor(stored.length / bytesPerRow);
+    } catch (error) {
+      throw this.damage.report(error);
+    }
+  }
+
+  /** Decodes the key's row into `head`, and returns it. */
+  private readHead(key: ByteString): Uint8Array | undefined {
+    this.damage.checkKey(key);
+    try {
+      const stored = this.backend.get('head', key);
+      if (stored !== undefined) decodeHead(stored, this.head);
+      return stored;
+    } catch (error) {
+      throw this.damage.report(error);
+    }
   }
 
   /** A copy of the KeyValue in `row`. */

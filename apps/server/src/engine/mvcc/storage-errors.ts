@@ -1,7 +1,8 @@
+import { BackendError } from '../backend/backend-error.js';
+
 /**
  * Thrown when stored bytes are not those that were written: a checksum is wrong, a row is cut short, or a row
- * is missing that must exist. The member's state cannot be trusted any more. It must neither serve nor vote
- * until its state is rebuilt.
+ * is missing that must exist. See ../damage/README.md for what the member does then.
  */
 export class CorruptionError extends Error {
   override readonly name = 'CorruptionError';
@@ -21,4 +22,10 @@ export class UnknownFormatError extends Error {
         'Start the release that wrote this data directory, or restore a snapshot taken with this one.',
     );
   }
+}
+
+/** True for the errors of a read that has met damage. A flipped bit can also look like a newer format. */
+export function isDamage(error: unknown): error is Error {
+  if (error instanceof BackendError) return error.code === 'damaged-file';
+  return error instanceof CorruptionError || error instanceof UnknownFormatError;
 }

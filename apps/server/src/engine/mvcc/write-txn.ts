@@ -195,6 +195,11 @@ export class WriteTxn implements RangeSource {
     return this.store.rangeAt(this, query);
   }
 
+  /** Only for a store whose rows are about to be replaced. */
+  abandon(): void {
+    this.isOpen = false;
+  }
+
   /** Ends the transaction. If it changed anything, the revision increases by one. */
   end(): ChangeSet {
     assert(this.isOpen, 'a transaction ends once');
@@ -210,6 +215,7 @@ export class WriteTxn implements RangeSource {
    */
   private loadHead(key: ByteString): boolean {
     const { newest: head, roots, links } = this;
+    this.view.damage.checkKey(key);
     const row = this.backend.get('head', key);
     if (row === undefined) {
       roots.clear();

@@ -1,4 +1,5 @@
 import { type ApplyResult } from '../apply/apply-result.js';
+import { CommandKind, commandKind } from '../apply/command.js';
 import { type StateMachine } from '../apply/state-machine.js';
 import { type Clock } from '../platform/clock.js';
 import { assert } from '../platform/assert.js';
@@ -17,6 +18,8 @@ export interface ApplyListener {
   /** Called when the next entry is the first one of a later term. */
   termBegins(term: number): void;
   applied(entry: Entry, result: ApplyResult): void;
+  /** Called after a `MemberAttributes` entry. The next entry waits for the returned steps. */
+  marked(index: number): Iterator<void> | undefined;
 }
 
 /** Committed entries that wait to be applied. They are applied in order, each once. */
@@ -26,6 +29,7 @@ export class ApplyQueue {
   /** The number of slices that took 100 ms or more, because of one command or because the store is slow. */
   slowSlices = 0;
   private readonly entries: Entry[] = [];
+  private interlude: Iterator<void> | undefined;
   private from = 0;
   private bytes = 0;
   /** When the clock was last read. The time of the next entry is measured from there. */
@@ -44,6 +48,10 @@ export class ApplyQueue {
 
   get size(): number {
     return this.entries.length - this.from;
+  }
+
+  get hasWork(): boolean {
+    return !this.isPaused && (this.size > 0 || this.interlude !== undefined);
   }
 
   add(entries: readonly Entry[]): void {
@@ -69,12 +77,16 @@ export class ApplyQueue {
     const from = (this.readAt = this.clock.now());
     const until = from + applySliceMs;
     let last = 0;
-    while (this.from < this.entries.length) {
-      const entry = this.entries[this.from];
-      if (!this.applyNext(entry)) break;
-      last = entry.index;
-      // The callback for an entry may pause the queue.
-      if (this.isPaused || this.readAt >= until) break;
+    try {
+      while (this.advanceInterlude() && this.from < this.entries.length) {
+        const entry = this.entries[this.from];
+        if (!this.applyNext(entry)) break;
+        last = entry.index;
+        // The callback for an entry may pause the queue.
+        if (this.isPaused || this.readAt >= until) break;
+      }
+    } catch (error) {
+      this.machine.halt(error);
     }
     if (this.from === this.entries.length) this.clear();
     if (last > 0 && this.readAt - from >= slowMs) this.slowSlices++;
@@ -115,6 +127,13 @@ export class ApplyQueue {
   /** A snapshot whose last entry has this term replaced everything before. */
   restartedIn(term: number): void {
     this.term = term;
+    this.interlude = undefined;
+  }
+
+  /** Runs one step of the work between two entries. Returns true if none is left. */
+  private advanceInterlude(): boolean {
+    if (this.interlude?.next().done === true) this.interlude = undefined;
+    return this.interlude === undefined;
   }
 
   /** Applies one entry, or a slice of it. Returns false when the entry has more slices. */
@@ -127,6 +146,7 @@ export class ApplyQueue {
     if (result !== undefined) {
       this.from++;
       this.bytes += entry.data.length;
+      this.interlude = isMarker(entry) ? this.listener.marked(entry.index) : undefined;
       this.listener.applied(entry, result);
     }
     const now = this.clock.now();
@@ -143,4 +163,8 @@ export class ApplyQueue {
     this.from = 0;
     this.spentMs = 0;
   }
+}
+
+function isMarker({ kind, data }: Entry): boolean {
+  return kind === 'normal' && data.length > 0 && commandKind(data) === CommandKind.MemberAttributes;
 }

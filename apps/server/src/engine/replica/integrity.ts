@@ -57,6 +57,8 @@ export interface IntegrityDependencies {
 export class IntegrityCheck {
   /** The highest index that another member has reported as applied. Reports arrive even when entries do not. */
   highestReported = 0;
+  /** True while a damaged member acts as if its results differed. A restart forgets this, and finds the damage again. */
+  isRepairing = false;
   private readonly rounds: ChainRounds;
   /** The next index for which this member must report. */
   private awaited = Number.POSITIVE_INFINITY;
@@ -69,7 +71,8 @@ export class IntegrityCheck {
   }
 
   get integrity(): Integrity {
-    return this.host.machine.chains.integrity;
+    const { integrity } = this.host.machine.chains;
+    return integrity === 'sound' && this.isRepairing ? 'results-differ' : integrity;
   }
 
   /** Starts the check. An earlier result is still valid after a restart. */
@@ -144,8 +147,18 @@ export class IntegrityCheck {
     return kind !== 'timeout-now' || this.integrity === 'sound';
   }
 
+  beginRepair(): void {
+    if (this.integrity !== 'sound') return;
+    this.host.logger.warn('this member rejects requests until a snapshot has replaced its damaged data');
+    this.isRepairing = true;
+    this.dueAt = 0;
+    this.host.raft.stepDown();
+    this.host.doubted();
+  }
+
   /** A snapshot from the leader replaced this member's state. */
   restored(): void {
+    this.isRepairing = false;
     this.rounds.clear();
     this.awaited = Number.POSITIVE_INFINITY;
   }

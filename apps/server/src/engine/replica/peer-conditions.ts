@@ -4,7 +4,7 @@ import { type MemberCondition, type PeerTransport } from './peer-transport.js';
 /** `unsupported`: the member runs an earlier release. Undefined: it has not responded. */
 export type KnownCondition = MemberCondition | 'unsupported' | undefined;
 
-/** The conditions of the other voters. Only a member with a fault requests them, so a sound cluster sends nothing. */
+/** The conditions of the other voters. Only a member with a fault or with damage polls them. */
 export class PeerConditions {
   private known = new Map<MemberId, KnownCondition>();
   private readonly pending = new Set<MemberId>();

@@ -24,7 +24,22 @@ export interface ReceivedSnapshot extends SnapshotFile {
 /** A snapshot was not sent, because its receiver has no space for it. */
 export class ReceiverFullError extends Error {}
 
-/** What a member reports to another one that considers leaving service. */
+/** CRC-32 digests of the rows without a checksum, after the entry at `index`. */
+export interface RowDigest {
+  readonly index: number;
+  readonly rows: number;
+  /** The password hashes of app tokens are not in `rows`. They are comparable only if their costs are equal. */
+  readonly tokenCosts: number;
+  readonly tokenHashes: number;
+}
+
+export interface DataCondition {
+  /** `scanning` lasts from a start or an installed snapshot to the end of the first scan. */
+  readonly state: 'scanning' | 'passed' | 'damaged';
+  readonly digests: readonly RowDigest[];
+}
+
+/** What a member reports to another one that considers leaving service, or checks its data. */
 export interface MemberCondition {
   /** True if it has no fault, knows a leader, and sees its entries committed. */
   readonly isWorking: boolean;
@@ -32,6 +47,8 @@ export interface MemberCondition {
   readonly appliedIndex: number;
   /** Its longest recent wait for the log, in election timeouts, or in seconds if those are longer. */
   readonly slowestWrite: number;
+  /** Undefined if the member does not check its data. */
+  readonly data?: DataCondition | undefined;
 }
 
 /**

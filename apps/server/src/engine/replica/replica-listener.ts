@@ -1,4 +1,19 @@
+import { type SnapshotCopy } from '../backend/backend.js';
+import { type MemberId } from '../raft/message.js';
 import { type Answerer } from './leader-link.js';
+import { type ReceivedSnapshot } from './peer-transport.js';
+
+/** What a replica needs from ../damage. */
+export interface DataChecks {
+  /** Returns the steps that must run between a `MemberAttributes` entry and the next one. */
+  marked(index: number): Iterator<void> | undefined;
+  /** Writes a snapshot for another member. @throws SnapshotError if it could spread damage */
+  copyFor(receiver: MemberId, path: string): Promise<SnapshotCopy>;
+  /** @throws SnapshotError if the snapshot has damage that this member does not have */
+  admit(snapshot: ReceivedSnapshot): Promise<void>;
+  /** A snapshot has replaced all rows. */
+  replaced(): void;
+}
 
 /** The callbacks of a replica. */
 export interface ReplicaListener {
@@ -12,6 +27,7 @@ export interface ReplicaListener {
   readonly doubted: () => void;
   /** The disk has no room for the next log segment, for a flush, or for a snapshot from the leader. */
   readonly noSpace: () => void;
+  readonly checks: () => DataChecks;
   /** Called at each tick. */
   readonly ticked: () => void;
   /** Called once when the member cannot continue. The process must end then. */

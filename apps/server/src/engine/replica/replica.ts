@@ -93,6 +93,7 @@ export class Replica {
     const applyListener: ApplyListener = {
       termBegins: (term) => this.submissions.termBegins(term),
       applied: (entry, result) => this.submissions.settle(entry, result),
+      marked: (index) => listener.checks().marked(index),
     };
     this.queue = new ApplyQueue(
       machine,
@@ -114,7 +115,7 @@ export class Replica {
         this.link.ask({ caller: ownMember, method: 'member-state', payload: encodeMemberId(memberId) }, done),
       doubted: () => this.doubted(),
     });
-    const common = { raft, backend, disk, logger, logCut: this.logCut };
+    const common = { raft, backend, disk, logger, logCut: this.logCut, checks: listener.checks };
     this.transfer = new SnapshotTransfer({ ...common, transport, clock, spoolDirectory, wake, fail });
     this.installation = new SnapshotInstallation({
       ...common,
@@ -182,7 +183,7 @@ export class Replica {
     return this.parts.raft.status();
   }
 
-  /** True while this member's data differs from the majority's. */
+  /** True while this member's data differs from the majority's, or is being repaired. */
   get isDiverged(): boolean {
     return this.queue.isPaused;
   }
@@ -269,6 +270,19 @@ export class Replica {
     this.submissions.forgetProposed();
     this.submissions.failAll(error);
     this.reads.failAll(error);
+  }
+
+  /** Leaves service, and requests snapshots until one has replaced the damaged data. */
+  beginRepair(): void {
+    this.check.beginRepair();
+  }
+
+  /** Continues with the damaged data, if that is still possible. */
+  cancelRepair(): void {
+    if (!this.check.isRepairing || this.installation.isBusy || this.parts.machine.haltedBy !== undefined)
+      return;
+    this.parts.logger.warn('the repair is postponed; this member serves again');
+    this.resumed();
   }
 
   /** Stops the member in order. Proposals under way are answered or fail, and new ones are refused. */
@@ -399,14 +413,18 @@ export class Replica {
   /** Applies committed entries for a while. The rest follows in the next turn. */
   private applyCommitted(): void {
     const last = this.queue.applySlice();
-    const { raft } = this.parts;
+    const { raft, machine } = this.parts;
+    if (machine.haltedBy !== undefined) {
+      if (isSoleVoter(this.status)) throw machine.haltedBy;
+      this.check.beginRepair();
+    }
     if (last > 0) {
       raft.applied(last);
       this.logCut.applied(last, this.queue.takeBytes());
       this.reads.applied(last);
       this.check.applied(last);
     }
-    if ((this.queue.size > 0 && !this.queue.isPaused) || raft.hasWork()) this.scheduleTurn();
+    if (this.queue.hasWork || raft.hasWork()) this.scheduleTurn();
   }
 
   private roleChanged(change: RoleChange): void {
@@ -456,7 +474,8 @@ export class Replica {
 
   /** The snapshot at `index` replaced everything before. */
   private snapshotReplaced({ index, term, confState }: SnapshotInstall): void {
-    this.parts.machine.reload();
+    this.listener.checks().replaced();
+    this.parts.machine.reload(this.isDiverged);
     this.queue.restartedIn(term);
     this.transfer.configured(index, confState);
     this.submissions.forgetProposed();

@@ -3,7 +3,7 @@ import { type ConfState } from '../raft/message.js';
 import { type Fault, FaultDetector } from './fault-detector.js';
 import { heirOf } from './leadership-transfer.js';
 import { type KnownCondition, PeerConditions } from './peer-conditions.js';
-import { type MemberCondition, type PeerTransport } from './peer-transport.js';
+import { type DataCondition, type MemberCondition, type PeerTransport } from './peer-transport.js';
 import { type Replica } from './replica.js';
 import { causeDetails, outOfServiceText, type ServiceCause } from './service-cause.js';
 
@@ -17,6 +17,7 @@ export interface ServiceDependencies {
   readonly replica: Replica;
   readonly transport: PeerTransport;
   readonly logger: Logger;
+  readonly damage: { readonly condition: DataCondition | undefined };
   /** This member has left service. Its clients must be sent away. */
   readonly left: () => void;
   /** Called repeatedly while {@link ServiceState.needsSpaceAlarm} holds because of the other members. */
@@ -190,7 +191,8 @@ export class ServiceState {
     const { seesCommits, slowestWrite } = this.detector;
     const { isDiskFull, applied: appliedIndex } = progress;
     const isSound = this.suspected === undefined && refusal === undefined && !isDiskFull;
-    return { isWorking: isSound && leader !== 0n && seesCommits, isDiskFull, appliedIndex, slowestWrite };
+    const isWorking = isSound && leader !== 0n && seesCommits;
+    return { isWorking, isDiskFull, appliedIndex, slowestWrite, data: this.parts.damage.condition };
   }
 
   private since(tick: number): number {

@@ -12,6 +12,7 @@ import { type ApplyQueue } from './apply-queue.js';
 import { type LogCut } from './log-cut.js';
 import { type PeerMessage } from './peer-message.js';
 import { type ReceivedSnapshot } from './peer-transport.js';
+import { type DataChecks } from './replica-listener.js';
 import { isLackOfSpace, isStorageFailure } from './storage-failure.js';
 
 /**
@@ -28,6 +29,7 @@ export interface SnapshotInstallDependencies {
   readonly disk: Disk;
   readonly logger: Logger;
   readonly logCut: LogCut;
+  readonly checks: () => DataChecks;
   /** Takes all work from the consensus core and does it now. */
   readonly turn: () => void;
   /** The entries that wait to be applied. */
@@ -76,6 +78,10 @@ export class SnapshotInstallation {
   private noSpaceAt: number | undefined;
 
   constructor(private readonly parts: SnapshotInstallDependencies) {}
+
+  get isBusy(): boolean {
+    return this.received !== undefined;
+  }
 
   /** True from a snapshot that did not fit on the disk until the member makes progress again. */
   get lacksSpace(): boolean {
@@ -140,6 +146,7 @@ export class SnapshotInstallation {
     };
     logger.info('installing a snapshot from the leader', { index, term });
     this.isStaging = true;
+    await this.parts.checks().admit(state);
     await backend.install(path, { index, term }, () => replaced({ index, term, confState }), isTaken);
     await new Promise<void>((resolve) => wal.restartAfter({ index, term, confState }, resolve));
     logCut.restarted(index);
@@ -155,6 +162,7 @@ export class SnapshotInstallation {
     const was = integrity();
     logger.info('replacing diverged state with a snapshot from the leader', { index, term });
     const isTaken = (): boolean => this.skipTo(state);
+    await this.parts.checks().admit(state);
     await backend.install(path, { index, term }, () => replaced({ index, term, confState }), isTaken);
     raft.applied(index);
     if (was === 'log-differs') await new Promise<void>((resolve) => logCut.forget({ index, term }, resolve));

@@ -6,9 +6,11 @@ import { type Disk } from '../platform/disk.js';
 import { type Logger } from '../platform/logger.js';
 import { type ConfState, type MemberId } from '../raft/message.js';
 import { type RawNode } from '../raft/raw-node.js';
+import { SnapshotError } from '../snapshot/snapshot-error.js';
 import { ConfigurationHistory } from './configuration-history.js';
 import { type LogCut } from './log-cut.js';
 import { type PeerTransport, ReceiverFullError } from './peer-transport.js';
+import { type DataChecks } from './replica-listener.js';
 import { isLackOfSpace, isStorageFailure } from './storage-failure.js';
 
 /**
@@ -29,6 +31,7 @@ export interface SnapshotTransferDependencies {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly logCut: LogCut;
+  readonly checks: () => Pick<DataChecks, 'copyFor'>;
   /** A directory of this member for temporary copies. */
   readonly spoolDirectory: string;
   /** Called after the core was told something, so that a turn follows. */
@@ -113,7 +116,7 @@ export class SnapshotTransfer {
       // When the snapshot has arrived, the log must still have the entries behind it.
       this.hold(backend.applied.index);
       await flushUnlessFull(backend, clock, () => this.isStopped);
-      const { mark, bytes } = await backend.copyTo(path);
+      const { mark, bytes } = await this.parts.checks().copyFor(to, path);
       isWritten = true;
       const { term } = raft.status();
       await transport.sendSnapshot(to, term, {
@@ -132,7 +135,8 @@ export class SnapshotTransfer {
         reason,
       });
       if (isLackOfSpace(error)) await new Promise<void>((resolve) => clock.after(noSpacePauseMs, resolve));
-      if (error instanceof ReceiverFullError) this.retryLater(to, clock.now() - began);
+      if (error instanceof ReceiverFullError || error instanceof SnapshotError)
+        this.retryLater(to, clock.now() - began);
       else if (!this.isStopped) raft.snapshotSent(to, undefined);
     }
     this.holding = clock.after(holdMs, () => logCut.release());

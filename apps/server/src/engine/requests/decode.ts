@@ -1,4 +1,5 @@
 import { GrpcStatus, ProtocolError } from '@conclave/protocol';
+import { isDamage } from '../mvcc/storage-errors.js';
 
 /** The method of a generated message class that decodes it. */
 export interface Decoder<T> {
@@ -25,6 +26,7 @@ export function decodeRequest<T>(decoder: Decoder<T>, bytes: Uint8Array): T {
  */
 export function asProtocolError(error: unknown): ProtocolError {
   if (error instanceof ProtocolError) return error;
+  if (isDamage(error)) return ProtocolError.unnamed(GrpcStatus.DataLoss, `conclave: ${error.message}`);
   const reason = error instanceof Error ? error.message : String(error);
   return ProtocolError.unnamed(GrpcStatus.Internal, `internal error: ${reason}`);
 }

@@ -1,6 +1,7 @@
 import { type StateMachine } from '../apply/state-machine.js';
 import { type Sessions } from '../auth/sessions.js';
 import { type Backend } from '../backend/backend.js';
+import { type DamageControl } from '../damage/damage-control.js';
 import { type Lessor } from '../lease/lessor.js';
 import { type MvccStore } from '../mvcc/mvcc-store.js';
 import { type Clock } from '../platform/clock.js';
@@ -47,6 +48,7 @@ export interface RequestLimits {
 export interface MemberComponents {
   readonly replica: Replica;
   readonly service: ServiceState;
+  readonly damage: DamageControl;
   readonly machine: StateMachine;
   readonly store: MvccStore;
   readonly lessor: Lessor;

@@ -33,6 +33,8 @@ export class CatchUp {
   private index = new WatcherIndex();
   /** The first revision behind the cohort's window. */
   private windowEnd = 0;
+  /** Watchers whose cohort has met damage. Each reads alone, so that only those fail that need the damaged row. */
+  private readonly suspects = new WeakSet<Watcher>();
 
   constructor(
     private readonly hub: WatchHub,
@@ -62,7 +64,13 @@ export class CatchUp {
       return;
     }
     const end = Math.min(this.windowEnd, store.currentRevision + 1);
-    const done = reader.read(store, this.index, end, rows, passBytes);
+    const from = reader.main;
+    let done: number;
+    try {
+      done = reader.read(store, this.index, end, rows, passBytes);
+    } catch (error) {
+      return this.metDamage(from, store.view.damage.report(error));
+    }
     delivery.send(done, hub.headerAt(store.currentRevision));
     this.letGo();
     const isDeserted = this.cohort.every(({ group }) => group === undefined);
@@ -84,6 +92,7 @@ export class CatchUp {
     while (this.roundAt < this.round.length && this.cohort.length < cohortWatchers) {
       const watcher = this.round[this.roundAt];
       if (this.cohort.length > 0 && watcher.next >= this.windowEnd) break;
+      if (this.cohort.length > 0 && (this.suspects.has(watcher) || this.suspects.has(this.cohort[0]))) break;
       this.roundAt++;
       if (!this.isReady(watcher)) continue;
       if (this.cohort.length === 0) this.windowEnd = watcher.next + this.windowRevisions;
@@ -93,6 +102,16 @@ export class CatchUp {
     if (this.cohort.length === 0) return false;
     this.reader.seek(this.cohort[0].next);
     return true;
+  }
+
+  private metDamage(from: number, error: Error): void {
+    const { cohort } = this;
+    for (const watcher of cohort) this.suspects.add(watcher);
+    if (cohort.length === 1) {
+      WatcherIndex.remove(cohort[0]);
+      this.hub.cancelDamaged(cohort[0], error);
+    }
+    this.disband(from);
   }
 
   private isReady(watcher: Watcher): boolean {

@@ -36,6 +36,7 @@ export class LogReader {
    */
   read(store: MvccStore, index: WatcherIndex, end: number, rows: number, bytes: number): number {
     const { delivery, row, change } = this;
+    store.view.damage.checkHistory(this.main);
     let visited = 0;
     let lastMain = this.main;
     let isCut = false;

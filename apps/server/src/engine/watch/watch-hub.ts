@@ -1,3 +1,4 @@
+import { GrpcStatus, ProtocolError } from '@conclave/protocol';
 import { type ChangeSet, type MvccStore } from '../mvcc/mvcc-store.js';
 import { assert } from '../platform/assert.js';
 import { type Clock, type Timer } from '../platform/clock.js';
@@ -64,6 +65,8 @@ const inlineChanges = 1024;
 const stepRows = 512;
 /** A call of `runCatchUp` ends after this many steps even if the clock stands still. */
 const stepsMax = 64;
+/** A member that can be repaired ends its streams within this time, and its watches continue elsewhere. */
+const damageGraceMs = 3_000;
 
 /**
  * All watches of a member.
@@ -151,7 +154,11 @@ export class WatchHub {
     }
     const { delivery, change, index } = this;
     for (const listed of set.changes) delivery.match(index, change.ofChange(listed, set.revision));
-    delivery.resolvePrevious(this.store);
+    try {
+      delivery.resolvePrevious(this.store);
+    } catch (error) {
+      return this.metDamage(error);
+    }
     this.notified = set.revision;
     // Most writes match no watcher, and then no header is needed.
     if (!delivery.hasMatched) return;
@@ -168,7 +175,11 @@ export class WatchHub {
     const deadline = clock.now() + budgetMs;
     for (let step = 0; step < stepsMax && this.hasWork; step++) {
       if (step > 0 && clock.now() >= deadline) break;
-      if (!this.isCurrent) this.lagStep();
+      try {
+        if (!this.isCurrent) this.lagStep();
+      } catch (error) {
+        this.metDamage(error);
+      }
       if (this.catchUp.hasWork) this.catchUp.step(this.stepRows);
     }
     this.isWorkWanted = this.hasWork;
@@ -181,6 +192,8 @@ export class WatchHub {
    * that starts in the future keeps waiting (etcd #15271).
    */
   restored(): void {
+    // The revision of a damaged state can be too high. Such a member has ended its streams.
+    if (this.watcherCount === 0) this.notified = Math.min(this.notified, this.store.currentRevision);
     assert(this.store.currentRevision >= this.notified, 'a later state has no older revision');
     this.delivery.abandon();
     this.reader.seek(this.notified + 1);
@@ -240,6 +253,12 @@ export class WatchHub {
     this.watcherCount--;
   }
 
+  /** Cancels a watcher that has no group, and cannot get its next event. */
+  cancelDamaged(watcher: Watcher, { message }: Error): void {
+    const error = ProtocolError.unnamed(GrpcStatus.DataLoss, `conclave: ${message}`);
+    this.options.clock.after(damageGraceMs, () => watcher.stream.cancelWith(watcher, error));
+  }
+
   forget(stream: WatchStream): void {
     this.streams.delete(stream);
   }
@@ -278,6 +297,12 @@ export class WatchHub {
       watcher.stream.park(watcher);
     }
     held.length = 0;
+  }
+
+  /** Catching up finds the watchers that need the damaged row. */
+  private metDamage(error: unknown): void {
+    this.store.view.damage.report(error);
+    this.giveUpLag();
   }
 
   private lagBehind(): void {

@@ -133,11 +133,15 @@ export class WatchStream {
   reauthorize(): void {
     for (const watcher of [...this.watchers.values()]) {
       const refusal = this.authorize?.(watcher.bounds);
-      if (refusal === undefined) continue;
-      this.remove(watcher);
-      const { currentRevision } = this.hub.store;
-      this.sendControl({ id: watcher.id, canceled: true, cancelReason: reasonOf(refusal) }, currentRevision);
+      if (refusal !== undefined) this.cancelWith(watcher, refusal);
     }
+  }
+
+  cancelWith(watcher: Watcher, error: ProtocolError): void {
+    if (watcher.isClosed) return;
+    this.remove(watcher);
+    const { currentRevision } = this.hub.store;
+    this.sendControl({ id: watcher.id, canceled: true, cancelReason: reasonOf(error) }, currentRevision);
   }
 
   /** The sink accepts events again. */

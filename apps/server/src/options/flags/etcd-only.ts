@@ -33,12 +33,16 @@ function flags(otherwise: 'ignored' | 'refused', reason: string, rows: readonly 
 const graduated = (name: string): string => `${name} experimental-${name}`;
 
 const ignored: readonly EtcdOnlyFlag[] = [
-  ...flags('ignored', 'members always check each other for corruption, about once per second', [
-    [graduated('corrupt-check-time'), '0s'],
-    [graduated('compact-hash-check-time'), '1m'],
-    [graduated('compact-hash-check-enabled'), false],
-    [graduated('initial-corrupt-check'), false],
-  ]),
+  ...flags(
+    'ignored',
+    'members always check each other for corruption, about once per second; see also --data-scan-interval',
+    [
+      [graduated('corrupt-check-time'), '0s'],
+      [graduated('compact-hash-check-time'), '1m'],
+      [graduated('compact-hash-check-enabled'), false],
+      [graduated('initial-corrupt-check'), false],
+    ],
+  ),
   ...flags('ignored', 'distributed tracing is not supported', [
     [graduated('enable-distributed-tracing'), false],
     [graduated('distributed-tracing-address'), 'localhost:4317'],

@@ -67,6 +67,12 @@ export const tuningFlags = {
     'Pause between compaction batches.',
     { aliases: ['experimental-compaction-sleep-interval'], withoutEffect: compactionPace },
   ),
+  dataScanInterval: duration(
+    'data-scan-interval',
+    '6h',
+    { min: 1, max: 7 * dayMs },
+    'Pause between scans of the stored data for damage. A scan also runs after each start.',
+  ),
   watchProgressNotifyInterval: duration(
     'watch-progress-notify-interval',
     '10m',

@@ -3,6 +3,7 @@ import { joined, type ProtocolError } from '@conclave/protocol';
 import { type PendingRestore, RestoreState } from '../../apply/restore-state.js';
 import { quickPasswords } from '../../auth/testing/quick-passwords.js';
 import { MemoryBackend } from '../../backend/memory-backend.js';
+import { type Flip, flipBit } from '../../damage/testing/flip-bit.js';
 import { createEngine, type Engine } from '../../engine.js';
 import { type EngineOptions, type FoundingMember } from '../../engine-options.js';
 import { type EnginePlatform } from '../../engine-storage.js';
@@ -86,6 +87,11 @@ export class TestMember {
   /** Simulates a hardware fault that no checksum notices: the newest version of the key disappears. */
   loseKey(key: string): void {
     this.store!.delete('head', key);
+  }
+
+  async flipBit(flip: Flip): Promise<void> {
+    await this.flush();
+    flipBit(this.store!, flip);
   }
 
   /** Holds back copies of the store from now on, until `release` is called. */

@@ -139,6 +139,7 @@ function statusErrors(parts: MemberComponents): string[] {
   const errors = parts.machine.cluster.alarms.map(
     ({ memberId, alarm }) => `memberID:${memberId} alarm:${etcdserverpb.AlarmType[alarm]} `,
   );
+  if (parts.damage.explanation !== undefined) errors.unshift(parts.damage.explanation);
   const { explanation } = parts.service;
   if (explanation !== undefined) errors.unshift(explanation);
   if (parts.replica.leader === 0n) errors.unshift(ProtocolError.of('NoLeader').message);

@@ -114,7 +114,7 @@ class SnapshotStream implements RequestStream {
     await disk.makeDirectory(spoolDirectory);
     await flushUnlessFull(backend, clock, () => this.isCancelled);
     if (this.isCancelled) return;
-    const { bytes } = await backend.copyTo(path);
+    const { bytes, damage } = await this.parts.damage.copyTo(path);
     try {
       const file = await disk.open(path, 'read');
       try {
@@ -127,6 +127,8 @@ class SnapshotStream implements RequestStream {
       await disk.remove(path);
     }
     this.durations.observe((clock.now() - began) / 1_000);
+    // It may be the last copy of the data, so the client gets all of it before the error.
+    if (damage !== undefined) throw ProtocolError.unnamed(GrpcStatus.DataLoss, `conclave: ${damage}`);
   }
 
   private async send(file: DiskFile, fileBytes: number): Promise<void> {
