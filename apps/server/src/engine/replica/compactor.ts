@@ -61,7 +61,12 @@ export class Compactor {
       const from = this.clock.now();
       if (this.began === undefined) this.lastAtSeconds = Math.floor(this.clock.wall() / 1_000);
       this.began ??= from;
-      this.machine.compactSlice(this.rowsPerSlice);
+      try {
+        this.machine.compactSlice(this.rowsPerSlice);
+      } catch (error) {
+        // The work waits for a repair. Skipping a damaged row would leave the version before it for ever.
+        return void this.store.view.damage.report(error);
+      }
       this.pauses.observe(this.clock.now() - from);
       if (this.store.compactionPending) this.wake();
       else this.finished();

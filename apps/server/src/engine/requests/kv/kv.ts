@@ -145,6 +145,13 @@ function txnOf(bytes: Uint8Array, maxTxnOps: number): TxnOperation {
   return txns.of(bytes);
 }
 
+function touchedBy(kind: CommandKind, bytes: Uint8Array): TouchedKeys {
+  if (kind === CommandKind.Txn) return new TouchedKeys().txn(txns.of(bytes));
+  if (kind === CommandKind.DeleteRange) return new TouchedKeys().deleteRange(deletes.of(bytes));
+  const { key, lease, prevKv, ignoreValue, ignoreLease } = puts.of(bytes);
+  return new TouchedKeys().put({ key, lease, prevKv: prevKv || ignoreValue || ignoreLease });
+}
+
 /** @throws ProtocolError RequestTooLarge */
 function propose(
   parts: MemberComponents,
@@ -154,6 +161,8 @@ function propose(
   reply: Reply,
 ): void {
   if (bytes.length > parts.limits.maxRequestBytes) throw ProtocolError.of('RequestTooLarge');
+  const { damage } = parts.store.view;
+  if (damage.extent !== undefined) damage.checkWrite(touchedBy(kind, bytes));
   proposeAndReply(parts, context, kind, bytes, reply);
 }
 
