@@ -74,7 +74,8 @@ const usage = `npm run bench -- [options]
                                ${latencyShapes.join(', ')}; not by default: failover
   --only=headline              six rows of the mix, on one member and on three
   --etcd=PATH                  the etcd executable of all parts, default etcd on the PATH
-  --against=FOLDER             instead of all parts: requests, watch, SDK and keys against another built checkout
+  --against=FOLDER             instead of all parts: requests, watch, SDK and keys against another built checkout;
+                               with --shape=scan, puts and ranges while this build scans its data
   --backup-volume=FOLDER       where --only=backup writes its backups; by default on the data disk
   --shape=TEXT                 only rows whose name contains this
   --members=3                  three members get the mix, by default one

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type * as currentSdk from '@conclave/client';
+import { compareDuringScan } from './during-scan.js';
 import { measureMillionKeys } from './million-keys.js';
 import { comparedRow, ratioRowTable } from './ratio-row.js';
 import { millionKeyTable } from './report.js';
@@ -31,6 +32,8 @@ export async function compareBuilds(
   });
   const otherSdk = (await import(pathToFileURL(sdk).href)) as typeof currentSdk;
   const short = { ...effort, warmUpSeconds: Math.min(effort.warmUpSeconds, effort.seconds / 2) };
+  if (shape === 'scan')
+    return void process.stdout.write(`${ratioRowTable(await compareDuringScan(program, short, keys))}\n\n`);
   const rates = await withTargets(
     async (targets) => [
       ...(await compareRequests(targets, short, shape)),

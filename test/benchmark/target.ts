@@ -11,8 +11,8 @@ export class Target {
   ) {}
 
   /** @param program Another build of our own server, which then runs under this name. */
-  static async create(name: TargetName, program?: string): Promise<Target> {
-    const flags = ['--quota-backend-bytes=8589934592'];
+  static async create(name: TargetName, program?: string, further: readonly string[] = []): Promise<Target> {
+    const flags = ['--quota-backend-bytes=8589934592', ...further];
     const member = await MemberProcess.create(program === undefined ? name : 'conclave', { flags });
     if (program !== undefined) member.program = program;
     return new Target(name, member);
@@ -66,8 +66,12 @@ export class Target {
 export async function withTargets<T>(
   run: (targets: Record<TargetName, Target>) => Promise<T>,
   peer?: string,
+  ownFlags: readonly string[] = [],
 ): Promise<T> {
-  const targets = { conclave: await Target.create('conclave'), etcd: await Target.create('etcd', peer) };
+  const targets = {
+    conclave: await Target.create('conclave', undefined, ownFlags),
+    etcd: await Target.create('etcd', peer),
+  };
   try {
     await targets.conclave.start();
     await targets.etcd.start();
