@@ -40,6 +40,7 @@ describe('clusters in the simulator', () => {
     ['several members change at once, again and again', 'joint-changes'],
     ['users lose and get rights', 'rights'],
     ['one member stays sick', 'sick-member'],
+    ['bits flip', 'damaged-member'],
   ])(
     'finds nothing where %s',
     async (_what, name) => {

@@ -66,6 +66,12 @@ export class FinalChecks {
     await this.compareHistories();
   }
 
+  async compareMembers(): Promise<void> {
+    await this.serving();
+    await this.compareHashes();
+    await this.compareHistories();
+  }
+
   /**
    * Checks M5 and L4: nobody waits for ever, whoever died before. The observer must also learn that nobody
    * leads any more.

@@ -16,6 +16,7 @@ import { judgeStore, type StoreCall } from '../linearizability/store-checker.js'
 import { FinalChecks } from './final-checks.js';
 import { JobFleet } from './jobs/job-fleet.js';
 import { drawJobs } from './jobs/job-profile.js';
+import { DamagedMember } from './liveness/damaged-member.js';
 import { SickMember } from './liveness/sick-member.js';
 import { Network } from './network/network.js';
 import { noNetworkFaults } from './network/network-counts.js';
@@ -63,6 +64,7 @@ export class World {
   private readonly profile: Profile;
   private readonly network: Network | undefined;
   private readonly sickMember: SickMember | undefined;
+  private readonly damage: DamagedMember | undefined;
   private readonly kvClients: KvClient[];
   private readonly leaseClients: LeaseClient[];
   private readonly witnesses: WitnessClient[];
@@ -117,6 +119,7 @@ export class World {
     );
     this.witnesses = this.makeWitnesses(parts);
     this.operator = new Connection(parts, 30);
+    this.damage = profile.hasDamage === true ? new DamagedMember(parts, this.operator) : undefined;
     this.auditor = new Auditor(parts, profile.auditEveryMs, 33);
     this.rights = new RightsClient(parts, profile.rightsEveryMs, 34);
     this.administrators = this.makeAdministrators(parts);
@@ -140,6 +143,7 @@ export class World {
     for (const client of this.clients) client.start();
     this.workforce?.start();
     this.jobs?.start();
+    this.damage?.watchForFalseAlarms();
     const machines = new MachineTrouble({ ...this, fate: this.fate, profile, operator: this.operator });
     // These faults are scheduled in advance, and could strike a second member while one is sick.
     if (this.sickMember === undefined) machines.start();
@@ -169,8 +173,13 @@ export class World {
         ...[...this.administrators, this.rights],
       ].some((client) => client.isWaiting);
     const { flushMs } = profile.faults;
-    await new FinalChecks({ ...this, operator: this.operator, ttlMs, flushMs, isWaiting }).run();
+    const checks = new FinalChecks({ ...this, operator: this.operator, ttlMs, flushMs, isWaiting });
+    await checks.run();
     this.hearWitnesses();
+    if (this.damage === undefined) return;
+    await this.damage.damageOne();
+    await checks.compareMembers();
+    await this.damage.damageAll();
   }
 
   /** Checks K1 a second time, only from the calls and answers of clients. */

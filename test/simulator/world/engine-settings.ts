@@ -26,6 +26,7 @@ export function engineOptions(profile: Profile, own: Identity, founders: readonl
     compactionRowsPerSlice: profile.compactionRowsPerSlice,
     leaseCheckpointIntervalSeconds: profile.leaseCheckpointSeconds,
     watchProgressIntervalMs: profile.watchProgressIntervalMs,
+    scanIntervalMs: profile.hasDamage === true ? 1_500 : undefined,
     walSegmentBytes: profile.segmentBytes,
     walBatchBytes: profile.batchBytes,
     retainedEntries: profile.retainedEntries,

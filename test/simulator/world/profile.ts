@@ -51,6 +51,8 @@ export interface Profile {
   readonly hasJobs?: boolean;
   /** True when one member stays sick after all other faults have ended. No drawn world has one. */
   readonly hasSickMember?: boolean;
+  /** True when members scan their data, and bits flip after the final checks. No drawn world has that. */
+  readonly hasDamage?: boolean;
   /** The mean time between two changes of users and roles; 0 for a world without them. */
   readonly rightsEveryMs: number;
 }

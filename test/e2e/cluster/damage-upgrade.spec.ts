@@ -1,0 +1,60 @@
+import { type ConclaveClient } from '@conclave/client';
+import { expect, it, onTestFinished } from 'vitest';
+import { conclaveProgram } from '../../members/member-process.js';
+import { hasRelease, latestRelease, releasedProgram } from '../../members/released-program.js';
+import { damageValue } from '../../robustness/storage-faults/state-file.js';
+import { ClusterFixture } from './cluster-fixture.js';
+
+const patiently = { timeout: 60_000, interval: 100 };
+const buildTimeoutMs = 1_200_000;
+
+/** A member flushes its store, and truncates its log, before it sends the first chunk of a snapshot. */
+async function flush(client: ConclaveClient): Promise<void> {
+  const chunks = client.cluster.snapshot()[Symbol.asyncIterator]();
+  await chunks.next();
+  await chunks.return?.();
+}
+
+it.runIf(hasRelease(latestRelease))(
+  'keeps serving through a rolling upgrade with the same old row damaged on all members',
+  async () => {
+    const fixture = await ClusterFixture.start(3, {}, 'conclave', releasedProgram(latestRelease));
+    onTestFinished(() => fixture.end());
+    const { members } = fixture;
+    const clients = members.map((member) => fixture.client([member], { onWarning: () => undefined }));
+    await clients[0].kv.put('ledger', 'balance=100');
+    await clients[0].kv.put('later', 'v');
+    for (const client of clients) {
+      await client.kv.get('later');
+      await flush(client);
+    }
+    await Promise.all(members.map((member) => member.stop('SIGKILL')));
+    for (const member of members) await damageValue(member, 'balance=100');
+    await Promise.all(members.map((member) => member.start()));
+
+    for (const [at, member] of members.entries()) {
+      await member.stop();
+      // The member falls so far behind that it needs a snapshot, which has the damaged row.
+      const { kv } = clients[(at + 1) % members.length];
+      await expect.poll(() => kv.put('filler', 'v'), patiently).toBeDefined();
+      for (let batch = 0; batch < 16; batch++)
+        await Promise.all(Array.from({ length: 500 }, () => kv.put('filler', 'v')));
+      await Promise.all(clients.filter((client) => client !== clients[at]).map(flush));
+      member.program = conclaveProgram;
+      await member.start();
+      await expect
+        .poll(() => member.output, patiently)
+        .toContain(`has damaged data in ${member.dataDirectory}`);
+      await expect.poll(() => clients[at].kv.put('upgraded', member.name), patiently).toBeDefined();
+      for (const client of clients) expect((await client.kv.get('upgraded'))?.text).toBe(member.name);
+    }
+
+    for (const [at, member] of members.entries()) {
+      await expect(clients[at].kv.get('ledger')).rejects.toThrow('restore a backup');
+      expect(member.output).toContain('installed a snapshot from the leader');
+      expect(member.output).not.toContain('rejects requests');
+      expect((await fetch(`${member.ownUrl}/readyz`)).status).toBe(200);
+    }
+  },
+  buildTimeoutMs,
+);
