@@ -22,6 +22,8 @@ export interface MemberReport {
   readonly leaderId?: string;
   /** Absent while the member serves clients. */
   readonly outOfService?: OutOfServiceCause;
+  /** Present while the member has damaged data. Without a source for a repair, it keeps serving. */
+  readonly isDamaged?: boolean;
   readonly commitIndex: number;
   readonly appliedIndex: number;
   /** The bytes that count against the quota. */
@@ -72,6 +74,7 @@ export type ClusterBackup =
 export type ClusterProblem =
   | { readonly kind: 'no-leader' }
   | { readonly kind: 'corrupt' | 'no-space' | 'unreachable' | 'backup-overdue'; readonly member: string }
+  | { readonly kind: 'damaged-data'; readonly member: string }
   | { readonly kind: 'out-of-service'; readonly member: string; readonly cause: OutOfServiceCause }
   | { readonly kind: 'clock-skew'; readonly member: string; readonly seconds: number }
   | { readonly kind: 'certificate-expired'; readonly member: string }

@@ -74,9 +74,12 @@ export const clusterEn = {
   remedy_lagging: 'Check its peer network and its disk. It returns by itself when it has caught up.',
   problem_full: 'Member {{member}} is out of service: its disk is full',
   remedy_full: 'Free space on its disk. It then returns by itself.',
-  problem_damaged: 'Member {{member}} is out of service: its data differs from the majority',
+  problem_damaged: 'Member {{member}} is out of service: its data is damaged or differs from the majority',
   remedy_damaged:
     'It returns by itself with a snapshot from the leader. If this recurs, replace its machine.',
+  'problem_damaged-data': 'Member {{member}} has damaged data: some requests fail',
+  'remedy_damaged-data':
+    'It repairs itself once a sound member leads. If there is none, restore a backup. Its log names the file.',
   problem_unreachable: 'Member {{member}} is unreachable',
   remedy_unreachable:
     'Check its process and network. If it lost its disk, replace it with `conclave member remove` and `conclave member add`.',
@@ -173,7 +176,10 @@ export const clusterZh: Readonly<Record<keyof typeof clusterEn, string>> = {
   remedy_lagging: '请检查节点间的网络及其磁盘。追上进度后，节点会自动恢复服务。',
   problem_full: '节点 {{member}} 已暂停服务：磁盘已满',
   remedy_full: '请清理其磁盘空间，之后节点会自动恢复服务。',
-  problem_damaged: '节点 {{member}} 已暂停服务：数据与多数节点不一致',
+  'problem_damaged-data': '节点 {{member}} 的数据已损坏，部分请求会失败',
+  'remedy_damaged-data':
+    '数据完好的节点成为主节点后，它会自动修复。若没有这样的节点，请从备份恢复。损坏的文件见节点日志。',
+  problem_damaged: '节点 {{member}} 已暂停服务：数据已损坏或与多数节点不一致',
   remedy_damaged: '从主节点获取快照后，节点会自动恢复服务。若反复出现，请更换机器。',
   problem_unreachable: '节点 {{member}} 无法连接',
   remedy_unreachable:

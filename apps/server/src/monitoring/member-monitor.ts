@@ -45,6 +45,7 @@ export interface MemberMonitorOptions {
     leader(): bigint;
     isLearner(): boolean;
     outOfServiceCause(): MemberReport['outOfService'];
+    damageText?(): string | undefined;
     rejectedLogins(): readonly LoginRejections[];
     raisedAlarms(): readonly { readonly memberId: bigint; readonly kind: string }[];
   };
@@ -237,6 +238,7 @@ export class MemberMonitor implements ClusterSource {
       version,
       ...(leader === 0n ? {} : { leaderId: leader.toString(16) }),
       ...(outOfService === undefined ? {} : { outOfService }),
+      ...(state.damageText?.() === undefined ? {} : { isDamaged: true }),
       commitIndex: registry.total('etcd_server_proposals_committed_total'),
       appliedIndex: registry.total('etcd_server_proposals_applied_total'),
       databaseBytes: databaseBytes(registry),

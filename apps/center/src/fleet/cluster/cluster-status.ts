@@ -74,7 +74,7 @@ function problemsOf(
       .filter((alarm) => alarm.kind === kind)
       .map(({ memberId }) => members.find(({ id }) => id === memberId)?.name ?? memberId);
   const named = (
-    kind: 'unreachable' | 'backup-overdue' | 'certificate-expired',
+    kind: 'unreachable' | 'damaged-data' | 'backup-overdue' | 'certificate-expired',
     test: (member: ClusterMember) => boolean,
   ): ClusterProblem[] => members.filter(test).map(({ name }) => ({ kind, member: name }));
   // All members store the same data and one remedy covers them, so space is reported once.
@@ -86,6 +86,7 @@ function problemsOf(
     ...named('certificate-expired', ({ report }) => (report?.certificateDaysLeft ?? 1) <= 0),
     ...named('unreachable', ({ isReachable }) => !isReachable),
     ...members.flatMap(outOfServiceProblem),
+    ...named('damaged-data', ({ report }) => report?.isDamaged === true && report.outOfService !== 'damaged'),
     ...(full === undefined ? quotaProblems(members) : []),
     ...named('backup-overdue', ({ report }) => report?.backup?.isOverdue === true),
     ...members.flatMap(expiringCertificate),

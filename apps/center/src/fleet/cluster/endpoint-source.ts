@@ -83,6 +83,7 @@ function observedMember(
   const outOfService = causeIn(status.errors);
   const report = {
     ...(outOfService === undefined ? {} : { outOfService }),
+    ...(status.errors.some((error) => error.includes('has damaged data')) ? { isDamaged: true } : {}),
     version: status.version,
     commitIndex: Number(status.raftIndex),
     appliedIndex: Number(status.raftAppliedIndex),

@@ -12,6 +12,8 @@ export function clusterProblemText(problem: ClusterProblem): string {
       return `member ${problem.member} has a NOSPACE alarm, so writes are rejected; free disk space, and run: conclave alarm recover`;
     case 'unreachable':
       return `member ${problem.member} is unreachable; check its process and network`;
+    case 'damaged-data':
+      return `member ${problem.member} has damaged data; run: conclave status --cluster`;
     case 'out-of-service':
       return `member ${problem.member} is out of service (${problem.cause}); run: conclave status --cluster`;
     case 'clock-skew':
