@@ -179,6 +179,8 @@ export class World {
     if (this.damage === undefined) return;
     await this.damage.damageOne();
     await checks.compareMembers();
+    // No member can serve a watch across a row that all of them have lost.
+    for (const client of this.watchClients) client.end();
     await this.damage.damageAll();
   }
 

@@ -108,6 +108,11 @@ const elsewhere: Readonly<Record<string, readonly string[]>> = {
   'apps/server/src/metrics/metrics.spec.ts': [
     ...['conclave_peer_port_open', 'etcd_cluster_version', 'etcd_debugging_server_alarms', 'etcd_server_id'],
   ],
+  'test/robustness/storage-faults/damaged-backups.spec.ts': [
+    'conclave_server_data_damaged',
+    'conclave_server_data_damage_total',
+    'conclave_server_data_scans_total',
+  ],
   'test/robustness/storage-faults/stalled-disk.spec.ts': ['conclave_server_out_of_service'],
   'apps/server/src/peer/snapshot-transfer.spec.ts': [
     ...['etcd_network_snapshot_receive_success', 'etcd_network_snapshot_send_failures'],

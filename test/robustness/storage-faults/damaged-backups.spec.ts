@@ -51,8 +51,14 @@ it('reports the damage, and stays ready', async () => {
   const get = async (path: string): Promise<string> => (await fetch(member.ownUrl + path)).text();
   const text = `member test has damaged data in ${member.dataDirectory}`;
   expect(await get('/health')).toContain(`DAMAGED:${text}`);
-  expect(await get('/metrics')).toContain('\nconclave_server_data_damaged 1');
+  const metrics = await get('/metrics');
+  expect(metrics).toContain('\nconclave_server_data_damaged 1');
+  expect(metrics).toContain('\nconclave_server_data_damage_total 1');
+  expect(metrics).toMatch(/^conclave_server_data_scans_total [1-9]/m);
   expect([await get('/livez'), await get('/readyz')]).toEqual(['ok\n', 'ok\n']);
+  await expect
+    .poll(() => get('/api/v1/cluster'), patiently)
+    .toContain('{"kind":"damaged-data","member":"test"}');
   expect(await conclave('endpoint', 'status', `--endpoints=${member.url}`)).toContain(text);
 });
 

@@ -74,6 +74,12 @@ export class WatchClient {
     this.isDone = true;
   }
 
+  /** Ends all watches for good. */
+  end(): void {
+    this.watches.clear();
+    if (this.stream !== undefined) this.move(this.stream);
+  }
+
   get delivered(): number {
     let events = 0;
     for (const watch of this.watches.values()) events += watch.events;

@@ -32,6 +32,7 @@ export async function withStateCopy<T>(
   signal.throwIfAborted();
   await disk.makeDirectory(spoolDirectory);
   await checkFreeSpace(spoolDirectory, backend.spaceInUse);
+  await damage.compare();
   signal.throwIfAborted();
   await backend.flush();
   signal.throwIfAborted();

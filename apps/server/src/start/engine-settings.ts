@@ -42,7 +42,7 @@ export function engineOptionsOf(
       ...compactionOf(options.autoCompaction),
       sampleFile: `${memberDirectory(options.dataDir)}/compaction.json`,
     },
-    scanIntervalMs: options.dataScanInterval,
+    scanIntervalMs: options.dataScanInterval === 0 ? undefined : options.dataScanInterval,
     watchProgressIntervalMs: options.watchProgressNotifyInterval,
     authTokenTtlSeconds: options.authTokenTtl,
     walSegmentBytes,

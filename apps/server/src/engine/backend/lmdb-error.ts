@@ -6,6 +6,8 @@ import { BackendError } from './backend-error.js';
  */
 const pageNotfound = -30_797;
 const corrupted = -30_796;
+/** After a damaged page, every read of the same transaction fails with this. */
+const badTransaction = -30_782;
 const versionMismatch = -30_794;
 const invalid = -30_793;
 const mapFull = -30_792;
@@ -63,4 +65,10 @@ export function damagedFile(path: string, what: string, cause?: Error): BackendE
       'or remove this member and add it again with an empty data directory.',
     { cause },
   );
+}
+
+/** Also recognizes the errors that LMDB throws for a read. */
+export function isDamagedFile(error: unknown): boolean {
+  const { code, cause } = asBackendError(error, '');
+  return code === 'damaged-file' || (cause as { code?: unknown } | undefined)?.code === badTransaction;
 }

@@ -7,7 +7,7 @@ import {
   type Transaction,
 } from 'lmdb';
 import { type ByteString } from './backend.js';
-import { asBackendError } from './lmdb-error.js';
+import { asBackendError, damagedFile } from './lmdb-error.js';
 import { tableNames } from './schema.js';
 import { reserveForOpen, reserveSmallWrite } from './space-probe.js';
 
@@ -178,6 +178,7 @@ function openDatabases(root: RootDatabase, { path, isReadOnly }: LmdbOptions): L
     });
     const existing = root.openDB<Uint8Array, K>(options(false)) as Database<Uint8Array, K> | undefined;
     if (existing !== undefined) return existing;
+    if (isReadOnly === true) throw damagedFile(path, `the table ${name} is missing`);
     if (needsRoom) reserveSmallWrite(path);
     needsRoom = false;
     return root.openDB(options(true));

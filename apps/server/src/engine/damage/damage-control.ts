@@ -1,7 +1,6 @@
 import { ProtocolError } from '@conclave/protocol';
 import { type StateMachine } from '../apply/state-machine.js';
 import { type Backend, type SnapshotCopy } from '../backend/backend.js';
-import { flushUnlessFull } from '../backend/flush-unless-full.js';
 import { type MvccStore } from '../mvcc/mvcc-store.js';
 import { type Disk } from '../platform/disk.js';
 import { type Logger } from '../platform/logger.js';
@@ -115,15 +114,18 @@ export class DamageControl implements DataChecks {
     if (this.isActive) this.scan.schedule();
   }
 
+  /** Call this before the flush for a copy. An older copy could have a damaged row that a write has replaced since. */
+  async compare(receiver?: MemberId): Promise<void> {
+    if (!this.isActive) return;
+    await this.comparison.refresh(receiver);
+    if (!this.isActive) throw ProtocolError.of('Stopped');
+  }
+
   /** Writes a snapshot and checks it. A damaged one is kept too. */
   async copyTo(path: string): Promise<CheckedCopy> {
     const { backend, checkSnapshot } = this.parts;
     if (!this.isActive) return backend.copyTo(path);
-    await this.comparison.refresh();
     const { difference } = this;
-    // The copy must not be older than the compared state, in which a write may have replaced a damaged row.
-    if (this.isActive) await flushUnlessFull(backend, this.parts.clock, () => !this.isActive);
-    if (!this.isActive) throw ProtocolError.of('Stopped');
     const { installed } = backend;
     const copy = await backend.copyTo(path);
     const problems = await checkSnapshot(path).catch(async (error: unknown) => {

@@ -36,5 +36,8 @@ export function summarize(problems: Iterable<string>): string {
 }
 
 export function messageOf(error: unknown): string {
+  // The errors of LMDB are wrapped with a path and a remedy, which the caller adds itself.
+  if (error instanceof Error && error.cause instanceof Error && 'code' in error.cause)
+    return error.cause.message;
   return (error instanceof Error ? error.message : String(error)).replace(/\.$/, '');
 }

@@ -54,8 +54,8 @@ export class RowComparison {
     if (this.parts.clock.now() >= this.dueAt) void this.poll();
   }
 
-  /** Compares the current state. Without a quorum the last verdict stays. */
-  async refresh(): Promise<void> {
+  /** Compares the current state. Without a quorum the last verdict stays. @param lagging is not waited for. */
+  async refresh(lagging?: MemberId): Promise<void> {
     const { replica, clock, publish } = this.parts;
     if (this.otherVoters.length === 0) return this.reset();
     if (replica.leader === 0n) return;
@@ -67,7 +67,7 @@ export class RowComparison {
       };
       publish(() => this.computing?.push(done) ?? done());
     });
-    await this.poll();
+    await this.poll(lagging);
   }
 
   /** Discards everything that is known about the state, including the results of pending requests. */
@@ -90,11 +90,11 @@ export class RowComparison {
     this.computing = undefined;
   }
 
-  private async poll(): Promise<void> {
+  private async poll(lagging?: MemberId): Promise<void> {
     this.dueAt = Number.POSITIVE_INFINITY;
     const own = this.digests.at(-1);
     if (own === undefined) return;
-    const verdict = await this.collect(own);
+    const verdict = await this.collect(own, lagging);
     if (!this.digests.includes(own) || own.index < this.decidedAt || this.verdict === 'outvoted') return;
     this.verdict = verdict;
     this.decidedAt = own.index;
@@ -102,14 +102,14 @@ export class RowComparison {
   }
 
   /** Resolves as soon as a majority has decided. */
-  private collect(own: RowDigest): Promise<Verdict> {
+  private collect(own: RowDigest, lagging: MemberId | undefined): Promise<Verdict> {
     const { id, confState } = this.parts.replica.status;
     const votes = confState.voters.includes(id) ? [own] : [];
     const support = (digest: RowDigest): number => votes.filter((vote) => isSameDigest(vote, digest)).length;
     const hasMajority = (digest: RowDigest): boolean => 2 * support(digest) > confState.voters.length;
     return new Promise((resolve) => {
       const requests = this.otherVoters.map(async (voter) => {
-        const digest = await this.request(voter, own);
+        const digest = await this.request(voter, own, voter === lagging ? 0 : waitMs);
         if (digest !== undefined) votes.push(digest);
         if (hasMajority(own)) resolve('agreed');
         else if (votes.some(hasMajority)) resolve('outvoted');
@@ -123,9 +123,9 @@ export class RowComparison {
     });
   }
 
-  private async request(voter: MemberId, own: RowDigest): Promise<RowDigest | undefined> {
+  private async request(voter: MemberId, own: RowDigest, patienceMs: number): Promise<RowDigest | undefined> {
     const { transport, clock } = this.parts;
-    const deadline = clock.now() + waitMs;
+    const deadline = clock.now() + patienceMs;
     for (let pauseMs = pollMs; this.digests.includes(own); pauseMs *= 2) {
       const peer = await transport.requestCondition(voter, waitMs).catch(() => undefined);
       if (typeof peer !== 'object' || peer.data === undefined) break;

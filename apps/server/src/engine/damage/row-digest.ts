@@ -6,8 +6,8 @@ import { loadState } from '../mvcc/state-row.js';
 import { type RowDigest } from '../replica/peer-transport.js';
 
 const stepRows = 2_000;
-/** The rows of `meta` that are equal on all members. Members of different releases must agree on this list. */
-const replicated = /^(?:auth\/|member\/|removed\/|alarm\/|(?:confState|clusterVersion|restore\/completed)$)/;
+/** All other rows of `meta` must be equal on all members, also between releases. */
+const localRows = new Set(['mvcc', 'chains', 'restore/pending']);
 const appToken = /^auth\/user\/[^/]+@[^/]+\//;
 const passwordHash = /"password":"(\$2.\$\d)([^"]*)"/;
 
@@ -30,7 +30,7 @@ export function* digestRows(rows: BackendReader, index: number): Generator<void,
   yield* visitRows(rows, 'meta', (key, value) => {
     if (key.startsWith('member/')) add(key, canonicalMember(value));
     else if (appToken.test(key)) add(key, value.replace(passwordHash, extractHash));
-    else if (replicated.test(key)) add(key, value);
+    else if (!localRows.has(key)) add(key, value);
   });
   return digest;
 }

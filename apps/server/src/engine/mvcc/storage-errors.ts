@@ -1,4 +1,4 @@
-import { BackendError } from '../backend/backend-error.js';
+import { isDamagedFile } from '../backend/lmdb-error.js';
 
 /**
  * Thrown when stored bytes are not those that were written: a checksum is wrong, a row is cut short, or a row
@@ -26,6 +26,5 @@ export class UnknownFormatError extends Error {
 
 /** True for the errors of a read that has met damage. A flipped bit can also look like a newer format. */
 export function isDamage(error: unknown): error is Error {
-  if (error instanceof BackendError) return error.code === 'damaged-file';
-  return error instanceof CorruptionError || error instanceof UnknownFormatError;
+  return error instanceof CorruptionError || error instanceof UnknownFormatError || isDamagedFile(error);
 }

@@ -7,6 +7,8 @@ import { type ReceivedSnapshot } from './peer-transport.js';
 export interface DataChecks {
   /** Returns the steps that must run between a `MemberAttributes` entry and the next one. */
   marked(index: number): Iterator<void> | undefined;
+  /** Compares this member's rows with the others'. It precedes the flush for a snapshot. */
+  compare(receiver: MemberId): Promise<void>;
   /** Writes a snapshot for another member. @throws SnapshotError if it could spread damage */
   copyFor(receiver: MemberId, path: string): Promise<SnapshotCopy>;
   /** @throws SnapshotError if the snapshot has damage that this member does not have */

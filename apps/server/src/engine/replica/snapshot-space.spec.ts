@@ -132,7 +132,7 @@ function stuckTransfer() {
   };
   const silent = (): void => undefined;
   const transfer = new SnapshotTransfer({
-    checks: () => ({ copyFor: () => expect.fail('nothing was flushed') }),
+    checks: () => ({ compare: () => Promise.resolve(), copyFor: () => expect.fail('nothing was flushed') }),
     raft: raft as unknown as RawNode,
     backend: backend as unknown as Backend,
     transport: new NoPeers(),

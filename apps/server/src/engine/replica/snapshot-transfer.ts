@@ -31,7 +31,7 @@ export interface SnapshotTransferDependencies {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly logCut: LogCut;
-  readonly checks: () => Pick<DataChecks, 'copyFor'>;
+  readonly checks: () => Pick<DataChecks, 'compare' | 'copyFor'>;
   /** A directory of this member for temporary copies. */
   readonly spoolDirectory: string;
   /** Called after the core was told something, so that a turn follows. */
@@ -113,6 +113,7 @@ export class SnapshotTransfer {
     let isWritten = false;
     try {
       await disk.makeDirectory(spoolDirectory);
+      await this.parts.checks().compare(to);
       // When the snapshot has arrived, the log must still have the entries behind it.
       this.hold(backend.applied.index);
       await flushUnlessFull(backend, clock, () => this.isStopped);

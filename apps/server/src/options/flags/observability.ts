@@ -70,8 +70,8 @@ export const tuningFlags = {
   dataScanInterval: duration(
     'data-scan-interval',
     '6h',
-    { min: 1, max: 7 * dayMs },
-    'Pause between scans of the stored data for damage. A scan also runs after each start.',
+    { min: 0, max: 7 * dayMs },
+    'Pause between scans of the stored data for damage. A scan also runs after each start. 0 disables scans and the row checks of snapshots.',
   ),
   watchProgressNotifyInterval: duration(
     'watch-progress-notify-interval',

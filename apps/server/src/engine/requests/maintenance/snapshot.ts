@@ -112,6 +112,7 @@ class SnapshotStream implements RequestStream {
     const began = clock.now();
     const path = joinPath(spoolDirectory, name);
     await disk.makeDirectory(spoolDirectory);
+    await this.parts.damage.compare();
     await flushUnlessFull(backend, clock, () => this.isCancelled);
     if (this.isCancelled) return;
     const { bytes, damage } = await this.parts.damage.copyTo(path);
