@@ -103,6 +103,19 @@ tests:
           - { labels: '{alertname="ConclaveDataCorrupt", job="test/conclave"}', value: 1 }
           - { labels: '{alertname="ConclaveMemberDiverged", job="conclave", instance="b"}', value: 1 }
 
+  - name: a damaged member, a repaired one and a sound one
+    interval: 1m
+    input_series:
+      - { series: 'conclave_server_data_damaged{job="conclave", instance="a"}', values: 1x3 }
+      - { series: 'conclave_server_data_damage_total{job="conclave", instance="b"}', values: 0 0 1 1 }
+      - { series: 'conclave_server_data_damage_total{job="conclave", instance="c"}', values: 0x3 }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 3m
+        exp_samples:
+          - { labels: '{alertname="ConclaveMemberDamaged", job="conclave", instance="a"}', value: 1 }
+          - { labels: '{alertname="ConclaveMemberDamaged", job="conclave", instance="b"}', value: 1 }
+
   - name: a member that stays out of service, and one that has returned
     interval: 1m
     input_series:

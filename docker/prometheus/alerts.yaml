@@ -10,7 +10,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} is unreachable. Restart or replace it before another member fails.'
-      # ConclaveMemberDiverged covers the cause "damaged".
+      # ConclaveMemberDamaged and ConclaveMemberDiverged cover the cause "damaged".
       - alert: ConclaveMemberOutOfService
         expr: conclave_server_out_of_service{job=~".*conclave.*", cause!="damaged"} > 0
         for: 1m
@@ -66,6 +66,12 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'The members of {{ $labels.job }} disagree and reject writes. Replace the corrupt members.'
+      # A repair can be over before the next scrape.
+      - alert: ConclaveMemberDamaged
+        expr: conclave_server_data_damaged{job=~".*conclave.*"} > 0 or increase(conclave_server_data_damage_total{job=~".*conclave.*"}[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} has found damaged data. Check its log and disk. If no member is sound, restore a backup.'
       - alert: ConclaveMemberDiverged
         expr: conclave_server_integrity{job=~".*conclave.*"} > 0
         labels: { severity: warning }
