@@ -2,7 +2,7 @@ import { type ClusterState } from './apply/cluster-state.js';
 import { newestCommandFormat, Proposer } from './apply/command.js';
 import { StateMachine } from './apply/state-machine.js';
 import { Sessions } from './auth/sessions.js';
-import { DamageControl } from './damage/damage-control.js';
+import { DamageControl, type DamageDependencies } from './damage/damage-control.js';
 import { checkMemorySnapshot } from './damage/memory-snapshot-check.js';
 import { type EngineOptions } from './engine-options.js';
 import { type EnginePlatform, type Storage } from './engine-storage.js';
@@ -84,13 +84,9 @@ export function assemble(
   const { electionMs: lingerMs, compactionRowsPerSlice } = options;
   const roster = new Roster({ memberId, machine, replica, transport, clock, logger, lingerMs });
   const compactor = new Compactor(store, machine, backend, clock, platform.meter, compactionRowsPerSlice);
-  const { checkSnapshot = (path) => checkMemorySnapshot(platform.disk, path) } = platform;
-  const checked = { backend, store, machine, replica, transport, checkSnapshot, publish: listener.publish };
-  const damage = new DamageControl({ ...platform, ...checked }, options);
   return {
     replica,
-    damage,
-    service: new ServiceState({ ...listener, replica, transport, logger, damage }, options),
+    ...selfChecks(options, platform, listener, { backend, store, machine, replica, transport }),
     machine,
     store,
     lessor,
@@ -124,6 +120,18 @@ export function assemble(
     requiresAuth: options.requiresAuth === true,
     identity,
   };
+}
+
+/** The components that decide whether this member is fit to serve. */
+function selfChecks(
+  options: EngineOptions,
+  platform: EnginePlatform,
+  listener: ComponentsListener,
+  parts: Pick<DamageDependencies, 'backend' | 'store' | 'machine' | 'replica' | 'transport'>,
+): Pick<EngineComponents, 'damage' | 'service'> {
+  const { logger, disk, checkSnapshot = (path) => checkMemorySnapshot(disk, path) } = platform;
+  const damage = new DamageControl({ ...platform, ...listener, ...parts, checkSnapshot }, options);
+  return { damage, service: new ServiceState({ ...listener, ...parts, logger, damage }, options) };
 }
 
 /** The components whose deadlines derive from the election timeout. */
