@@ -77,7 +77,12 @@ class Machine {
     const { disk } = this;
     await disk.makeDirectory('/spool');
     const sender = new MemoryBackend({ snapshots: { disk, directory: '/other', logger: silentLogger } });
-    ClusterState.found(sender, [{ id: 1n, name: 'a', peerUrls: ['http://peer-1'] }], confState);
+    const members = [...confState.voters, ...confState.learners].map((id) => ({
+      id,
+      name: `m${id}`,
+      peerUrls: [`http://peer-${id}`],
+    }));
+    ClusterState.found(sender, members, confState);
     sender.setApplied(sent);
     await sender.flush();
     await sender.copyTo(path);
