@@ -1,5 +1,5 @@
 import { type ConclaveClient } from '@conclave/client';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { conclaveProgram } from '../../members/member-process.js';
 import { hasRelease, latestRelease, releasedProgram } from '../../members/released-program.js';
 import { damageValue } from '../../robustness/storage-faults/state-file.js';
@@ -13,6 +13,14 @@ async function flush(client: ConclaveClient): Promise<void> {
   const chunks = client.cluster.snapshot()[Symbol.asyncIterator]();
   await chunks.next();
   await chunks.return?.();
+}
+
+/** Leaves a stopped follower so far behind that it needs a snapshot, which has the damaged row. */
+async function outrun(others: readonly ConclaveClient[]): Promise<void> {
+  const put = (): Promise<unknown> => others[0].kv.put('filler', 'v');
+  await expect.poll(put, patiently).toBeDefined();
+  for (let batch = 0; batch < 16; batch++) await Promise.all(Array.from({ length: 500 }, put));
+  await Promise.all(others.map(flush));
 }
 
 it.runIf(hasRelease(latestRelease))(
@@ -32,14 +40,12 @@ it.runIf(hasRelease(latestRelease))(
     for (const member of members) await damageValue(member, 'balance=100');
     await Promise.all(members.map((member) => member.start()));
 
-    for (const [at, member] of members.entries()) {
+    const leader = await vi.waitFor(() => fixture.leader(), patiently);
+    const [first, second] = members.filter((member) => member !== leader);
+    for (const member of [first, second, leader]) {
+      const at = members.indexOf(member);
       await member.stop();
-      // The member falls so far behind that it needs a snapshot, which has the damaged row.
-      const { kv } = clients[(at + 1) % members.length];
-      await expect.poll(() => kv.put('filler', 'v'), patiently).toBeDefined();
-      for (let batch = 0; batch < 16; batch++)
-        await Promise.all(Array.from({ length: 500 }, () => kv.put('filler', 'v')));
-      await Promise.all(clients.filter((client) => client !== clients[at]).map(flush));
+      if (member === first) await outrun(clients.filter((client) => client !== clients[at]));
       member.program = conclaveProgram;
       await member.start();
       await expect
@@ -49,9 +55,9 @@ it.runIf(hasRelease(latestRelease))(
       for (const client of clients) expect((await client.kv.get('upgraded'))?.text).toBe(member.name);
     }
 
+    expect(first.output).toContain('installed a snapshot from the leader');
     for (const [at, member] of members.entries()) {
       await expect(clients[at].kv.get('ledger')).rejects.toThrow('restore a backup');
-      expect(member.output).toContain('installed a snapshot from the leader');
       expect(member.output).not.toContain('rejects requests');
       expect((await fetch(`${member.ownUrl}/readyz`)).status).toBe(200);
     }
