@@ -2,6 +2,8 @@ import { type ClusterState } from './apply/cluster-state.js';
 import { newestCommandFormat, Proposer } from './apply/command.js';
 import { StateMachine } from './apply/state-machine.js';
 import { Sessions } from './auth/sessions.js';
+import { DamageControl, type DamageDependencies } from './damage/damage-control.js';
+import { checkMemorySnapshot } from './damage/memory-snapshot-check.js';
 import { type EngineOptions } from './engine-options.js';
 import { type EnginePlatform, type Storage } from './engine-storage.js';
 import { Lessor } from './lease/lessor.js';
@@ -41,6 +43,8 @@ export interface ComponentsListener extends ReplicaListener {
   readonly catchUpWanted: () => void;
   /** This member has left service, so it must send its clients away. */
   readonly left: () => void;
+  /** Proposes this member's name and URLs. */
+  readonly publish: (done: () => void) => void;
 }
 
 /**
@@ -82,7 +86,7 @@ export function assemble(
   const compactor = new Compactor(store, machine, backend, clock, platform.meter, compactionRowsPerSlice);
   return {
     replica,
-    service: new ServiceState({ ...listener, replica, transport, logger }, options),
+    ...selfChecks(options, platform, listener, { backend, store, machine, replica, transport }),
     machine,
     store,
     lessor,
@@ -116,6 +120,18 @@ export function assemble(
     requiresAuth: options.requiresAuth === true,
     identity,
   };
+}
+
+/** The components that decide whether this member is fit to serve. */
+function selfChecks(
+  options: EngineOptions,
+  platform: EnginePlatform,
+  listener: ComponentsListener,
+  parts: Pick<DamageDependencies, 'backend' | 'store' | 'machine' | 'replica' | 'transport'>,
+): Pick<EngineComponents, 'damage' | 'service'> {
+  const { logger, disk, checkSnapshot = (path) => checkMemorySnapshot(disk, path) } = platform;
+  const damage = new DamageControl({ ...platform, ...listener, ...parts, checkSnapshot }, options);
+  return { damage, service: new ServiceState({ ...listener, ...parts, logger, damage }, options) };
 }
 
 /** The components whose deadlines derive from the election timeout. */
