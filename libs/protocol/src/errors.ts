@@ -193,3 +193,6 @@ const namesByMessage = new Map<string, ProtocolErrorName>(
 export function protocolErrorNamed(message: string): ProtocolErrorName | undefined {
   return namesByMessage.get(message);
 }
+
+/** Begins the message with which a nearly full store rejects one app's write. etcd has no such error. */
+export const appLimitMessage = 'conclave: app storage limit reached';

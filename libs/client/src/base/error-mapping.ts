@@ -1,4 +1,4 @@
-import { GrpcStatus, protocolErrorNamed, type ProtocolErrorName } from '@conclave/protocol';
+import { appLimitMessage, GrpcStatus, protocolErrorNamed, type ProtocolErrorName } from '@conclave/protocol';
 import {
   CompactedError,
   ConclaveError,
@@ -102,6 +102,8 @@ const noSpaceRemedy = 'the store is full; an administrator can free space with `
 export function toConclaveError(error: TransportError, endpoint?: string): ConclaveError {
   const details = detailsOf(error, endpoint);
   const { message } = error;
+  if (message.startsWith(appLimitMessage))
+    return new ConclaveError('resource-exhausted', message, false, details);
   switch (details.reason) {
     case 'Compacted':
       return new CompactedError(message, 0n, details);
