@@ -28,11 +28,13 @@ import { LeaseListings } from './requests/lease/lease-listings.js';
 import { OpenWatches } from './requests/watch/open-watches.js';
 import { type MemberComponents } from './requests/member-components.js';
 import { ResponseHeader } from './requests/response-header.js';
+import { StoreUsage } from './requests/space/store-usage.js';
 import { WatchHub } from './watch/watch-hub.js';
 
 /** All components of a member, except those that only `engine.ts` needs. */
 export interface EngineComponents extends MemberComponents {
   readonly roster: Roster;
+  readonly usage: StoreUsage;
 }
 
 /** The callbacks of the components. */
@@ -54,7 +56,7 @@ export function assemble(
   storage: Storage,
   listener: ComponentsListener,
 ): EngineComponents {
-  const { clock, random, logger } = platform;
+  const { clock, logger } = platform;
   const { backend, identity } = storage;
   const store = MvccStore.open(backend);
   const lessor = recoverLeases(options, platform, storage);
@@ -65,7 +67,10 @@ export function assemble(
     { backend, store, lessor },
     {
       applied: platform.onApplied,
-      changed: (changes) => hub.notify(changes),
+      changed: (changes, caller) => {
+        usage.record(caller, changes);
+        hub.notify(changes);
+      },
       compacted: () => compactor.wake(),
       raised: listener.restored,
       configured: (change, index) => replica.configured(change, index),
@@ -75,6 +80,7 @@ export function assemble(
     },
   );
   const replica: Replica = createReplica(options, platform, transport, storage, machine, listener);
+  const usage = new StoreUsage(store, machine.auth, options.limits.quotaBackendBytes);
   const hub = createHub(options, platform, storage, store, replica, listener);
   const { memberId } = identity;
   const { electionMs: lingerMs, compactionRowsPerSlice } = options;
@@ -101,21 +107,23 @@ export function assemble(
     rejectedLogins: new RejectedLogins(machine.auth, clock),
     keyNotes: new KeyNotes(clients, (lease) => lessor.keysOf(lease)),
     askForClients: (member, request, timeoutMs) => transport.askForClients(member, request, timeoutMs),
-    passwords: platform.passwords,
-    jsonWebTokens: platform.jsonWebTokens,
     roster,
+    usage,
     header: new ResponseHeader(identity.clusterId, memberId, () => replica.term),
-    clock,
-    random,
-    meter: platform.meter,
-    disk: platform.disk,
-    logger,
+    ...platformComponents(platform),
     outdatedMembers: () => outdatedMembers(machine.cluster, transport, memberId),
     spoolDirectory: spoolDirectoryOf(options),
     limits: options.limits,
     requiresAuth: options.requiresAuth === true,
     identity,
   };
+}
+
+function platformComponents(
+  platform: EnginePlatform,
+): Pick<EngineComponents, keyof EngineComponents & keyof EnginePlatform> {
+  const { clock, random, meter, disk, logger, passwords, jsonWebTokens } = platform;
+  return { clock, random, meter, disk, logger, passwords, jsonWebTokens };
 }
 
 /** The components whose deadlines derive from the election timeout. */

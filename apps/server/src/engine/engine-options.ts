@@ -43,6 +43,8 @@ export interface EngineOptions {
   readonly electionMs: number;
   readonly limits: RequestLimits;
   readonly autoCompaction: AutoCompactionOptions;
+  /** Where the alarm marker and the samples for early compaction are saved. Without it, a restart loses both. */
+  readonly spaceDirectory?: string | undefined;
   /** The number of log rows that a compaction processes between two turns. Default 2,000. */
   readonly compactionRowsPerSlice?: number | undefined;
   /**

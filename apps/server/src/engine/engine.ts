@@ -22,7 +22,8 @@ import { answerMember } from './requests/clients/list-clients.js';
 import { leaderAnswers } from './requests/leader-answers.js';
 import { type MethodTable } from './requests/method.js';
 import { createMethods } from './requests/methods.js';
-import { SpaceQuota } from './requests/maintenance/space-quota.js';
+import { SpaceQuota } from './requests/space/space-quota.js';
+import { type UsageReport } from './requests/space/usage-reporter.js';
 import { clusterVersion, storageVersion } from './requests/version.js';
 
 /** When publishing name and URLs failed, the member tries again after this time. */
@@ -59,6 +60,8 @@ export interface EngineState {
   authRevision(): number;
   /** The logins of existing users that this member has recently rejected. */
   rejectedLogins(): readonly UserRejections[];
+  /** Who uses the store. It names apps, so it is not public. */
+  usage(): UsageReport;
   /** True when this member's copy of the store has a key with this ASCII prefix. */
   hasKeys(prefix: string): boolean;
 }
@@ -144,7 +147,7 @@ class RunningEngine implements Engine {
     this.autoCompaction = new AutoCompaction({ replica, store, clock, disk, logger }, options.autoCompaction);
     this.promotion = options.promotesLearners === true ? new AutoPromotion(parts) : undefined;
     this.restore = new RestoreCompletion(parts, options.restore);
-    this.quota = new SpaceQuota(parts, () => parts.service.needsSpaceAlarm);
+    this.quota = new SpaceQuota(parts, parts.usage, options);
     this.methods = createMethods(parts, this.quota);
     this.answer = leaderAnswers(parts);
     transport.onAskedForClients = (request) => answerMember(parts, request);
@@ -199,12 +202,13 @@ class RunningEngine implements Engine {
         this.restore.tick();
         this.parts.service.tick();
       },
-      noSpace: () => this.quota.raiseAlarmIfFull(),
+      noSpace: () => this.quota.alarm.raiseIfDiskFull(),
       doubted: () => this.dismissClients(),
       left: () => this.dismissClients(),
       restored: () => {
         this.parts.hub.restored();
         this.parts.compactor.wake();
+        this.parts.usage.reload();
         if (this.awaitsRestore) clock.defer(() => this.serve());
       },
       failed: (error) => this.markFailed(error),
@@ -246,7 +250,7 @@ class RunningEngine implements Engine {
     this.parts.health.begin(this.platform.clock.now());
     // The log reports a lack of space only once. That may happen before there is a leader, as on a start with
     // a full disk, and then the alarm was lost. So it is raised again here.
-    this.quota.raiseAlarmIfFull();
+    this.quota.alarm.raiseIfDiskFull();
   }
 
   private observeMembers(): void {
@@ -324,6 +328,7 @@ class RunningEngine implements Engine {
       isAuthEnabled: () => this.machine.auth.isEnabled,
       authRevision: () => this.machine.auth.revision,
       rejectedLogins: () => this.parts.rejectedLogins.list(),
+      usage: () => this.quota.report(),
       hasKeys: (prefix) => {
         const bounds = rangeBounds(prefix, `${prefix}\xff`);
         return this.parts.store.range({ bounds, limit: 1, keysOnly: true, uncounted: true }).length > 0;
@@ -336,11 +341,12 @@ class RunningEngine implements Engine {
     this.parts.waiting.stop();
     this.expiry.stop();
     const compactionStopped = this.autoCompaction.stop();
+    const quotaStopped = this.quota.stop();
     this.parts.compactor.stop();
     this.parts.hub.close();
     this.replica.stop();
     await this.transport.close();
-    await compactionStopped;
+    await Promise.all([compactionStopped, quotaStopped]);
     await this.storage.close();
     this.platform.logger.info('member closed');
   }

@@ -42,6 +42,7 @@ export function engineOptionsOf(
       ...compactionOf(options.autoCompaction),
       sampleFile: `${memberDirectory(options.dataDir)}/compaction.json`,
     },
+    spaceDirectory: memberDirectory(options.dataDir),
     watchProgressIntervalMs: options.watchProgressNotifyInterval,
     authTokenTtlSeconds: options.authTokenTtl,
     walSegmentBytes,

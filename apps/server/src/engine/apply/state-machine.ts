@@ -33,7 +33,7 @@ export interface StateMachineListener {
   /** Called with every entry and its result, before any other callback. */
   readonly applied?: ((entry: Entry, result: ApplyResult) => void) | undefined;
   /** Called with the changes of each revision, before the proposer gets its answer. */
-  readonly changed: (changes: ChangeSet) => void;
+  readonly changed: (changes: ChangeSet, caller: Caller) => void;
   /** Called when a compaction was applied. Its work is still to be done, in slices. */
   readonly compacted: () => void;
   /** Called when a restore has raised the revision and compacted there. */
@@ -117,7 +117,8 @@ export class StateMachine {
     this.listener.applied?.(entry, effect.result);
     const concerned = this.auth.takeConcerned();
     if (concerned !== undefined) this.listener.rightsChanged(concerned);
-    if (effect.changes !== undefined && effect.changes.count > 0) this.listener.changed(effect.changes);
+    if (effect.changes !== undefined && effect.changes.count > 0)
+      this.listener.changed(effect.changes, this.caller);
     return effect.result;
   }
 

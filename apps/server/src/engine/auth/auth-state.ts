@@ -64,6 +64,10 @@ export class AuthState {
     return this.state.revision;
   }
 
+  get users(): Iterable<User> {
+    return this.userByName.values();
+  }
+
   get userNames(): readonly string[] {
     return [...this.userByName.keys()].sort(byBytes);
   }

@@ -3,7 +3,7 @@ import { type Caller } from '../auth/caller.js';
 import { type MemberComponents } from './member-components.js';
 import { type Method } from './method.js';
 import { type RangeTurns } from './kv/range-turns.js';
-import { type SpaceQuota } from './maintenance/space-quota.js';
+import { type SpaceQuota } from './space/space-quota.js';
 
 /**
  * What the caller of a method needs while authentication is on. A function decides by the request. It throws a

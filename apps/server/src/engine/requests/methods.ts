@@ -14,7 +14,7 @@ import { methodTable } from './method-table.js';
 import { type MemberComponents } from './member-components.js';
 import { RangeTurns } from './kv/range-turns.js';
 import { SliceTurns } from './slice-turns.js';
-import { type SpaceQuota } from './maintenance/space-quota.js';
+import { type SpaceQuota } from './space/space-quota.js';
 
 /** Creates the methods of a running member. The transport answers all others with Unimplemented. */
 export function createMethods(parts: MemberComponents, quota: SpaceQuota): MethodTable {

@@ -6,7 +6,7 @@ import { deleteRangeMethod, txnMethod } from '../kv/kv.js';
 import { readRange } from '../kv/range.js';
 import { type RangeTurns } from '../kv/range-turns.js';
 import { grantMethod } from '../lease/lease.js';
-import { type SpaceQuota } from '../maintenance/space-quota.js';
+import { type SpaceQuota } from '../space/space-quota.js';
 import { type MemberComponents } from '../member-components.js';
 import { type Reply, type RequestCaller } from '../method.js';
 

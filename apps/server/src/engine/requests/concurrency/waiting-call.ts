@@ -16,6 +16,7 @@ export type WatchedKeys = Partial<Pick<etcdserverpb.WatchCreateRequest, 'key' | 
  * with the reason, as do all later steps.
  */
 export class WaitingCall implements OpenWatch {
+  readonly size = 1;
   private reason: ProtocolError | undefined;
   private interrupt: ((reason: ProtocolError) => void) | undefined;
 

@@ -25,7 +25,7 @@ import { rangeCalls, rangeMethod, touchedByRange } from './range.js';
 import { rangeStreamMethod } from './range-stream.js';
 import { type MemberComponents } from '../member-components.js';
 import { readTxn } from './read-txn.js';
-import { type SpaceQuota } from '../maintenance/space-quota.js';
+import { type SpaceQuota } from '../space/space-quota.js';
 import { proposeAndReply, unary } from '../unary.js';
 
 const putFields = new PutFields();
@@ -111,8 +111,7 @@ function putMethod(parts: MemberComponents, quota: SpaceQuota): UnaryMethod {
     (bytes, reply, context) => {
       const fields = puts.of(bytes);
       validatePut(fields);
-      quota.admitPut(fields.keyLength + fields.valueLength);
-      propose(parts, context, CommandKind.Put, bytes, reply);
+      propose(parts, context, CommandKind.Put, bytes, quota.admit(context, fields, reply));
     },
     { readsAtOnce: true },
   );
@@ -134,8 +133,7 @@ export function txnMethod(parts: MemberComponents, quota: SpaceQuota, turns: Ran
     const request = txnOf(bytes, maxTxnOps);
     validateTxn(request, maxTxnOps);
     if (isReadOnly(request)) return readTxn(parts, turns, { request, bytes: bytes.length, context, reply });
-    quota.admitTxn(request);
-    propose(parts, context, CommandKind.Txn, bytes, reply);
+    propose(parts, context, CommandKind.Txn, bytes, quota.admit(context, request, reply));
   });
 }
 
@@ -145,7 +143,7 @@ function txnOf(bytes: Uint8Array, maxTxnOps: number): TxnOperation {
   return txns.of(bytes);
 }
 
-/** @throws ProtocolError RequestTooLarge */
+/** Never throws, because the quota counts a write as pending until `reply` is called. */
 function propose(
   parts: MemberComponents,
   context: RequestCaller,
@@ -153,7 +151,8 @@ function propose(
   bytes: Uint8Array,
   reply: Reply,
 ): void {
-  if (bytes.length > parts.limits.maxRequestBytes) throw ProtocolError.of('RequestTooLarge');
+  if (bytes.length > parts.limits.maxRequestBytes)
+    return reply(ProtocolError.of('RequestTooLarge'), undefined);
   proposeAndReply(parts, context, kind, bytes, reply);
 }
 

@@ -9,7 +9,7 @@ import { type MethodDefinition } from '../method-definition.js';
 import { neededForKeepAlive, neededForTimeToLive } from './lease-access.js';
 import { keepAliveMethod } from './lease-keep-alive.js';
 import { type MemberComponents } from '../member-components.js';
-import { type SpaceQuota } from '../maintenance/space-quota.js';
+import { type SpaceQuota } from '../space/space-quota.js';
 import { proposeAndReply, unary } from '../unary.js';
 
 /** The longest TTL of a lease in seconds. */
@@ -69,8 +69,8 @@ export const leaseMethods: readonly MethodDefinition[] = [
 export function grantMethod(parts: MemberComponents, quota: SpaceQuota): UnaryMethod {
   return unary((bytes, reply, context) => {
     const request = decodeRequest(etcdserverpb.LeaseGrantRequest, bytes);
-    quota.admitLease();
-    proposeAndReply(parts, context, CommandKind.LeaseGrant, normalisedGrant(parts, request), reply);
+    const grant = normalisedGrant(parts, request);
+    proposeAndReply(parts, context, CommandKind.LeaseGrant, grant, quota.admit(context, 'lease', reply));
   });
 }
 

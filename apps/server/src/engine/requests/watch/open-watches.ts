@@ -5,6 +5,8 @@ import { type RequestCaller } from '../method.js';
 /** A Watch stream that a caller has open. */
 export interface OpenWatch {
   readonly context: RequestCaller;
+  /** The number of its watches. */
+  readonly size: number;
   /** The keys that are watched now. */
   ranges(): Iterable<RangeBounds>;
   end(error: ProtocolError): void;

@@ -57,6 +57,10 @@ class WatchCall implements RequestStream, OpenWatch {
     parts.watches.add(this);
   }
 
+  get size(): number {
+    return this.stream.watchers.size;
+  }
+
   *ranges(): Iterable<RangeBounds> {
     for (const { bounds } of this.stream.watchers.values()) yield bounds;
   }

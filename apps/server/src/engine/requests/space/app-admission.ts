@@ -1,0 +1,117 @@
+import { appLimitMessage, GrpcStatus, ProtocolError } from '@conclave/protocol';
+import { type MemberComponents } from '../member-components.js';
+import { type Reply } from '../method.js';
+import { type AppAccount } from './app-accounts.js';
+import { rowOverheadBytes, spaceLimits } from './space-limits.js';
+import { type StoreUsage } from './store-usage.js';
+import { costOf, freesSpace, isStatusWrite, type Write } from './write-kinds.js';
+
+// Fractions of the quota.
+const heavyFrom = 0.05;
+const allowance = 0.002;
+const pendingMax = 0.02;
+/** An app may take this fraction of the free reserve, so that some is left after any number of floods. */
+const reservePerApp = 0.25;
+const allowanceBytesMin = 32 << 10;
+/** Larger rows can take twice their size in the file, which is known only after the flush. */
+const smallWriteBytes = 1_024;
+const warnEveryMs = 10 * 60_000;
+
+/** Decides whether an app token may write. It never raises the alarm, because that would stop every app. */
+export class AppAdmission {
+  private readonly quotaBytes: number;
+  private pendingBytes = 0;
+  private isFlushing = false;
+
+  constructor(
+    private readonly parts: MemberComponents,
+    private readonly usage: StoreUsage,
+  ) {
+    this.quotaBytes = parts.limits.quotaBackendBytes;
+  }
+
+  /**
+   * @returns the reply for the proposal. The write counts as pending until it is called.
+   * @throws ProtocolError the app's limit, or RequestTooManyRequests while the outcome depends on earlier writes.
+   */
+  admit(account: AppAccount, write: Write, cost: number, reply: Reply): Reply {
+    const used = this.parts.backend.spaceInUse;
+    const room = this.roomFor(account, used) - cost;
+    if (room < 0) this.admitExempt(account, write, cost, used);
+    else if (this.mustWait(account, cost, room)) throw ProtocolError.of('RequestTooManyRequests');
+    // A lease has no revision and no owner, so it is counted here, and only until the next compaction.
+    if (write === 'lease') this.usage.add(account, cost);
+    this.pendingBytes += cost;
+    account.pendingBytes += cost;
+    return (error, response) => {
+      this.pendingBytes -= cost;
+      account.pendingBytes -= cost;
+      reply(error, response);
+    };
+  }
+
+  private roomFor({ bytes, reserveBytes }: AppAccount, used: number): number {
+    const { quotaBytes } = this;
+    const unreserved = spaceLimits.heavyApps * quotaBytes - used;
+    if (bytes >= heavyFrom * quotaBytes && 2 * bytes >= this.usage.largestBytes) return unreserved;
+    return Math.max(unreserved, reservePerApp * (spaceLimits.lightApps * quotaBytes - used) - reserveBytes);
+  }
+
+  /**
+   * The size of the store omits pending writes, here and on the other members, and is outdated while this member
+   * lags. So a burst is slowed until its effect is known. An app with little pending does not wait for other apps.
+   */
+  private mustWait(account: AppAccount, cost: number, room: number): boolean {
+    const { backend, machine } = this.parts;
+    const window = pendingMax * this.quotaBytes;
+    const isBurst = account.pendingBytes + cost > window / 16;
+    if (isBurst && this.pendingBytes > window) return true;
+    const expected = (isBurst ? this.pendingBytes : account.pendingBytes) * machine.cluster.size;
+    if (expected > room) return true;
+    if (cost <= smallWriteBytes || !(isBurst || account.bytes > window)) return false;
+    const unflushed = backend.spaceInUse - backend.stats.usedBytes;
+    const tolerated = Math.max(room, window / 4);
+    if (4 * unflushed > tolerated) this.flush();
+    return unflushed > tolerated;
+  }
+
+  private flush(): void {
+    if (this.isFlushing) return;
+    this.isFlushing = true;
+    void this.parts.backend.flush().then(() => (this.isFlushing = false));
+  }
+
+  private admitExempt(account: AppAccount, write: Write, cost: number, used: number): void {
+    const fits = used + account.pendingBytes + cost <= spaceLimits.allowance * this.quotaBytes;
+    // Deleted keys stay until they are compacted, so large puts next to them could still take the last reserve.
+    if ((fits || cost <= smallWriteBytes) && freesSpace(write, this.parts.store)) return;
+    const left = Math.max(allowanceBytesMin, allowance * this.quotaBytes) - account.allowanceBytes;
+    if (!fits || cost > left || !isStatusWrite(write)) throw this.reject(account, used);
+    // More than the row's size would not be credited back by its compaction.
+    account.allowanceBytes += costOf(write, rowOverheadBytes);
+  }
+
+  private reject(account: AppAccount, usedBytes: number): ProtocolError {
+    const { quotaBytes } = this;
+    const { app, env, bytes } = account;
+    const percent = (part: number): string => `${Math.round((100 * part) / quotaBytes)}%`;
+    const cause = `the store is ${percent(usedBytes)} full, and ${app} in ${env} uses ${percent(bytes)} of the quota`;
+    const remedy = 'delete keys, write less, or raise --quota-backend-bytes; see `conclave config usage`';
+    account.rejectedAt = this.parts.clock.now();
+    if (account.rejectedAt - account.warnedAt >= warnEveryMs) {
+      account.warnedAt = account.rejectedAt;
+      this.parts.logger.warn(`rejecting an app's writes: ${cause}; ${remedy}`, {
+        app,
+        env,
+        bytes,
+        usedBytes,
+        quotaBytes,
+      });
+    }
+    // Released SDKs treat an unknown ResourceExhausted as retryable.
+    return ProtocolError.unnamed(
+      GrpcStatus.FailedPrecondition,
+      `${appLimitMessage}: ${cause}; nothing was written; ${remedy}`,
+    );
+  }
+}

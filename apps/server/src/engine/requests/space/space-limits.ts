@@ -1,0 +1,6 @@
+/** The fractions of the quota up to which app tokens may write. The rest is for the config center and other users. */
+export const spaceLimits = { heavyApps: 0.9, lightApps: 0.95, allowance: 0.96 } as const;
+
+/** The approximate size of a log row without its KeyValue, including its entry in the file's tree. */
+export const rowOverheadBytes = 32;
+export const leaseBytes = 64;

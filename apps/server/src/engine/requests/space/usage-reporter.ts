@@ -1,0 +1,92 @@
+import { type MemberComponents } from '../member-components.js';
+import { type AppAccount } from './app-accounts.js';
+import { type StoreUsage } from './store-usage.js';
+
+/** Names are encoded as in keys. Connections, watches and rejections are those of this member. */
+export interface AppReport {
+  readonly env: string;
+  readonly app: string;
+  readonly bytes: number;
+  readonly writesPerSecond: number;
+  readonly bytesPerSecond: number;
+  readonly connections: number;
+  readonly watches: number;
+  readonly isLimited: boolean;
+}
+
+export interface UsageReport {
+  readonly apps: readonly AppReport[];
+  readonly isComplete: boolean;
+  readonly compactsEarly: boolean;
+  readonly growthBytesPerSecond?: number;
+}
+
+const sampleEveryMs = 10_000;
+/** Six minutes, which is the longest interval between periodic compactions. A shorter window could miss them. */
+const samplesMax = 37;
+const limitedForMs = 60_000;
+const compactsEarlyForMs = 10 * 60_000;
+
+/** Measures rates, and reports the usage for the Cluster page. App names are private, so there are no metrics. */
+export class UsageReporter {
+  private readonly sizes: { readonly at: number; readonly bytes: number }[] = [];
+  private sampledAt: number;
+
+  constructor(
+    private readonly parts: MemberComponents,
+    private readonly usage: StoreUsage,
+  ) {
+    this.sampledAt = parts.clock.now();
+  }
+
+  tick(now: number): void {
+    if (now - this.sampledAt < sampleEveryMs) return;
+    const seconds = (now - this.sampledAt) / 1_000;
+    this.sampledAt = now;
+    if (this.sizes.push({ at: now, bytes: this.parts.backend.spaceInUse }) > samplesMax) this.sizes.shift();
+    for (const account of this.usage.accounts) {
+      account.writesPerSecond = Math.round((10 * account.recentWrites) / seconds) / 10;
+      account.bytesPerSecond = Math.round(account.recentBytes / seconds);
+      account.recentWrites = account.recentBytes = 0;
+    }
+  }
+
+  report(compactedEarlyAt: number): UsageReport {
+    const now = this.parts.clock.now();
+    const [first, last] = [this.sizes[0], this.sizes[this.sizes.length - 1]];
+    return {
+      apps: this.apps(now).filter(
+        (each) => each.isLimited || each.bytes + each.connections + each.watches > 0,
+      ),
+      isComplete: this.usage.isComplete,
+      compactsEarly: now - compactedEarlyAt < compactsEarlyForMs,
+      ...(first === last
+        ? {}
+        : { growthBytesPerSecond: (1_000 * (last.bytes - first.bytes)) / (last.at - first.at) }),
+    };
+  }
+
+  private apps(now: number): AppReport[] {
+    const { accounts } = this.usage;
+    const connections = new Map<AppAccount, number>();
+    const watches = new Map<AppAccount, number>();
+    const add = (counts: Map<AppAccount, number>, user: string, count: number): void => {
+      const account = accounts.ofUser(user);
+      if (account !== undefined) counts.set(account, (counts.get(account) ?? 0) + count);
+    };
+    for (const client of this.parts.clients.all())
+      for (const { login } of client.connections)
+        if (this.parts.machine.auth.isCurrent(login.caller)) add(connections, login.caller.name, 1);
+    for (const { context, size } of this.parts.watches) add(watches, context.caller?.name ?? '', size);
+    return [...accounts].map((account) => ({
+      env: account.env,
+      app: account.app,
+      bytes: account.bytes,
+      writesPerSecond: account.writesPerSecond,
+      bytesPerSecond: account.bytesPerSecond,
+      connections: connections.get(account) ?? 0,
+      watches: watches.get(account) ?? 0,
+      isLimited: now - account.rejectedAt < limitedForMs,
+    }));
+  }
+}
