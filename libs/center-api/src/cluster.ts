@@ -1,6 +1,6 @@
 import { type JobStatus } from './jobs.js';
 
-// Times are milliseconds since the Unix epoch. An absent value is unknown; nothing is estimated.
+// Times are milliseconds since the Unix epoch. An absent value is unknown.
 
 /** A member's scheduled backups. */
 export interface MemberBackup {
@@ -13,6 +13,35 @@ export interface MemberBackup {
 
 /** Why a member sends its clients to the others. */
 export type OutOfServiceCause = 'stalled' | 'lagging' | 'full' | 'damaged';
+
+/** What the tokens of one app use in one environment. */
+export interface AppUsage {
+  readonly env: string;
+  readonly app: string;
+  /** The approximate size of its keys and their history. */
+  readonly bytes: number;
+  /** Rates cover ten seconds. */
+  readonly writesPerSecond: number;
+  readonly bytesPerSecond: number;
+  readonly connections: number;
+  readonly watches: number;
+  /** True if a write was rejected in the last minute because the store is nearly full. */
+  readonly isLimited: boolean;
+}
+
+/** Who uses the store. */
+export interface StoreUsage {
+  /** The apps that the caller can view, largest first. */
+  readonly apps: readonly AppUsage[];
+  /** False while the bytes are being counted after a restart. */
+  readonly isComplete: boolean;
+  /** True if history within the retention was compacted in the last ten minutes. */
+  readonly compactsEarly: boolean;
+  /** The net growth over up to six minutes. Absent just after a start. */
+  readonly growthBytesPerSecond?: number;
+  /** The time until that growth reaches the quota. Absent without growth or a quota, and while early compaction keeps up. */
+  readonly fullInSeconds?: number;
+}
 
 /** What a member reports about itself. Members exchange this as JSON, so new fields must be optional. */
 export interface MemberReport {
@@ -35,6 +64,8 @@ export interface MemberReport {
   readonly certificateDaysLeft?: number;
   /** The jobs of the member's config center, while it runs. The API moves them to {@link ClusterStatus.jobs}. */
   readonly jobs?: readonly JobStatus[];
+  /** Has all apps, with encoded names. The API merges it into {@link ClusterStatus.usage}. */
+  readonly usage?: StoreUsage;
 }
 
 export interface ClusterMember {
@@ -76,6 +107,8 @@ export type ClusterProblem =
   | { readonly kind: 'clock-skew'; readonly member: string; readonly seconds: number }
   | { readonly kind: 'certificate-expired'; readonly member: string }
   | { readonly kind: 'certificate-expiring'; readonly member: string; readonly days: number }
+  | { readonly kind: 'app-limited'; readonly env: string; readonly app: string }
+  | { readonly kind: 'early-compaction' }
   | { readonly kind: 'quota'; readonly member: string; readonly percent: number };
 
 export interface ClusterStatus {
@@ -86,6 +119,8 @@ export interface ClusterStatus {
   readonly backup: ClusterBackup;
   /** The most severe problem comes first. */
   readonly problems: readonly ClusterProblem[];
+  /** Absent for a standalone config center. */
+  readonly usage?: StoreUsage;
   /** The background jobs of all running config centers. A standalone center lists only its own. */
   readonly jobs?: readonly JobStatus[];
 }

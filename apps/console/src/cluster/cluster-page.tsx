@@ -5,6 +5,7 @@ import { Failure, Skeleton } from '../parts/failure.js';
 import { When } from '../parts/when.js';
 import { useTexts } from '../texts/texts.js';
 import { clock, exact } from '../texts/time.js';
+import { UsageByApp } from './app-usage.js';
 import { BackgroundJobs, FailingJobs } from './background-jobs.js';
 import { MemberCharts } from './charts.js';
 import { clusterQuery } from './cluster-queries.js';
@@ -59,6 +60,7 @@ function Status({ status, isStale }: { readonly status: ClusterStatus; readonly 
           <MemberCard key={member.id} member={member} isConnected={member === connected} />
         ))}
       </div>
+      {status.usage !== undefined && <UsageByApp usage={status.usage} />}
       <BackgroundJobs jobs={jobs} />
       {connected === undefined ? (
         <p className="section dim">{say('noCharts')}</p>

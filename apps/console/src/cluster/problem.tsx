@@ -2,6 +2,7 @@ import { type ClusterProblem } from '@conclave/center-api';
 import { useTexts } from '../texts/texts.js';
 
 export function problemKey(problem: ClusterProblem): string {
+  if ('app' in problem) return `${problem.kind} ${problem.env}/${problem.app}`;
   return `${problem.kind} ${'member' in problem ? problem.member : ''}`;
 }
 

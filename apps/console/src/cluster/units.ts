@@ -14,3 +14,11 @@ export function formatBytes(bytes: number, language: string): string {
 export function formatMs(ms: number, language: string): string {
   return ms < 1_000 ? `${formatNumber(ms, language)} ms` : `${formatNumber(ms / 1_000, language)} s`;
 }
+
+export function formatRoughTime(seconds: number, language: string): string {
+  const [unit, length] =
+    seconds >= 2 * 86_400 ? ['day', 86_400] : seconds >= 2 * 3_600 ? ['hour', 3_600] : ['minute', 60];
+  return new Intl.NumberFormat(language, { style: 'unit', unit, unitDisplay: 'long' }).format(
+    Math.max(1, Math.round(seconds / length)),
+  );
+}

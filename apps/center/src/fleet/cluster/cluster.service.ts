@@ -5,6 +5,7 @@ import { Jobs } from '../../platform/jobs/jobs.js';
 import { withJobs } from './cluster-jobs.js';
 import { type ClusterSource } from './cluster-source.js';
 import { clusterStatusOf } from './cluster-status.js';
+import { withUsage } from './cluster-usage.js';
 
 export const clusterSourceToken = Symbol('ClusterSource');
 
@@ -25,7 +26,8 @@ export class ClusterService {
       .observe()
       .then(clusterStatusOf)
       .finally(() => (this.pending = undefined));
-    return withJobs(await this.pending, this.jobs.statuses(), principal.isAdministrator);
+    const status = withUsage(await this.pending, ({ env, app }) => principal.may('viewer', { env, app }));
+    return withJobs(status, this.jobs.statuses(), principal.isAdministrator);
   }
 
   async metrics(principal: Principal): Promise<ClusterMetrics> {
