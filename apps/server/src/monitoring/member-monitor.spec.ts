@@ -71,6 +71,14 @@ it('collects the connections of the other voters, except unreachable and older o
   expect([...(await stopping.loads())]).toEqual([[addressNumber('m2:2379'), 7]]);
 });
 
+it('does not send the usage to earlier releases, which would show it to every viewer', async () => {
+  monitor['options'].state.usage = () => ({ apps: [], isComplete: true, compactsEarly: false });
+  const reports = await Promise.all(
+    [[], [1], [1, 1]].map((request) => monitor.encodedReport(Uint8Array.from(request))),
+  );
+  expect(reports.map((report) => Buffer.from(report).includes('usage'))).toEqual([false, false, true]);
+});
+
 it('retains one hour of samples, and stops its timer', async () => {
   clock.advance(3 * hour);
   const { from, to, samples } = await monitor.metrics();

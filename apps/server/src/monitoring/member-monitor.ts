@@ -28,6 +28,8 @@ import { databaseBytes, MetricsHistory, sampleIntervalMs } from './metrics-histo
 const backupGraceMs = 60_000;
 /** Earlier releases send an empty request. Their centers would show the jobs' messages to every viewer. */
 const withJobs = Uint8Array.of(1);
+/** Centers that do not send the second byte would show every app's usage to every viewer. */
+const withUsage = Uint8Array.of(1, 1);
 /** Earlier releases respond to these with their ordinary report, which has no such fields. */
 const onlyRejectedLogins = Uint8Array.of(2);
 const onlyTime = Uint8Array.of(3);
@@ -46,6 +48,7 @@ export interface MemberMonitorOptions {
     isLearner(): boolean;
     outOfServiceCause(): MemberReport['outOfService'];
     rejectedLogins(): readonly LoginRejections[];
+    usage?(): MemberReport['usage'];
     raisedAlarms(): readonly { readonly memberId: bigint; readonly kind: string }[];
   };
   readonly members: () => Promise<readonly etcdserverpb.Member[]>;
@@ -120,7 +123,10 @@ export class MemberMonitor implements ClusterSource {
     if (request[0] === onlyTime[0]) return encode({ time: this.options.clock.wall() });
     if (request[0] === onlyRejectedLogins[0])
       return encode({ rejectedLogins: this.options.state.rejectedLogins() });
-    return encode({ ...this.report(), ...(request[0] === withJobs[0] ? {} : { jobs: undefined }) });
+    return encode({
+      ...this.report(request[1] === withUsage[1]),
+      ...(request[0] === withJobs[0] ? {} : { jobs: undefined }),
+    });
   }
 
   async observe(): Promise<ObservedCluster> {
@@ -204,9 +210,9 @@ export class MemberMonitor implements ClusterSource {
   }: etcdserverpb.Member): Promise<ObservedMember> {
     const member = { id: ID.toString(16), name, clientUrls: clientURLs, isLearner };
     if (ID === this.options.state.memberId)
-      return { ...member, isReachable: true, clockOffsetMs: 0, report: this.report() };
+      return { ...member, isReachable: true, clockOffsetMs: 0, report: this.report(true) };
     try {
-      const response = await this.options.requestReport(ID, withJobs, memberTimeoutMs);
+      const response = await this.options.requestReport(ID, withUsage, memberTimeoutMs);
       return {
         ...member,
         isReachable: true,
@@ -226,12 +232,13 @@ export class MemberMonitor implements ClusterSource {
     }
   }
 
-  private report(): MemberReport {
+  private report(hasUsage: boolean): MemberReport {
     const { registry, version, state } = this.options;
     const outOfService = state.outOfServiceCause();
     const leader = state.leader();
     const syncP99Ms = this.history.syncP99Ms();
     const jobs = this.centerJobs();
+    const usage = hasUsage ? state.usage?.() : undefined;
     const [certificate] = this.certificates.expiring();
     return {
       version,
@@ -245,6 +252,7 @@ export class MemberMonitor implements ClusterSource {
       backup: this.backup(),
       ...(certificate === undefined ? {} : { certificateDaysLeft: certificate.daysLeft }),
       ...(jobs === undefined ? {} : { jobs }),
+      ...(usage === undefined ? {} : { usage }),
     };
   }
 
