@@ -19,6 +19,7 @@ const tasks = [
 const foundation = [
   'connection',
   'operator/arguments.ts',
+  'operator/byte-output.ts',
   'editor.ts',
   'exit-codes.ts',
   'failure-report.ts',

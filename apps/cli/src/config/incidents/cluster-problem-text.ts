@@ -18,6 +18,10 @@ export function clusterProblemText(problem: ClusterProblem): string {
       return `the clock of member ${problem.member} differs by ${problem.seconds} s; synchronize all members with NTP`;
     case 'quota':
       return `member ${problem.member} uses ${problem.percent}% of its storage quota; run: conclave alarm recover`;
+    case 'app-limited':
+      return `writes of ${problem.app} in ${problem.env} are rejected because the store is nearly full; run: conclave config usage`;
+    case 'early-compaction':
+      return 'history is compacted early because the store is nearly full; run: conclave config usage';
     case 'certificate-expiring':
       return `member ${problem.member} has a certificate that expires within ${counted(problem.days, 'day')}; renew it`;
     case 'certificate-expired':

@@ -6,19 +6,24 @@ import { listOverrides, removeOverrides } from './override-commands.js';
 import { publishArguments } from '../releasing/release-commands.js';
 import { restore } from '../releasing/restore-command.js';
 import { timeline } from './timeline-command.js';
+import { usage } from './usage-command.js';
 import { timeExamples } from '../base/times.js';
 
 const timesHelp = `
 Times: ${timeExamples}.
 A time without a zone is local. One without a date is the most recent one.`;
 
-/** `conclave config status`, `timeline`, `explain`, `restore` and `override`. */
+/** `conclave config status`, `usage`, `timeline`, `explain`, `restore` and `override`. */
 export function addIncidents(
   config: Command,
   make: MakeCommand,
   withEnv: (command: Command) => Command,
 ): void {
   make('status', 'list what needs attention in all environments', status, config).option(
+    '--env <env>',
+    'list only this environment',
+  );
+  make('usage', 'show the storage, write rate, connections and watches of each app', usage, config).option(
     '--env <env>',
     'list only this environment',
   );
