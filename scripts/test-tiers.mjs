@@ -50,6 +50,7 @@ export const overrides = {
     'apps/server/src/engine/replica/',
     'apps/server/src/engine/requests/kv/sliced-read.spec.ts',
     'apps/server/src/engine/requests/maintenance/maintenance.spec.ts',
+    'apps/server/src/engine/requests/space/space-quota.spec.ts',
     'apps/server/src/engine/snapshot/install-crash.spec.ts',
     'apps/server/src/engine/snapshot/snapshot-file.spec.ts',
     'apps/server/src/engine/wal/segment-reuse.spec.ts',
@@ -68,6 +69,7 @@ export const overrides = {
   // These keep whole clusters or simulations under load, so they do not share the cores with other specs.
   faults: [
     'test/product-simulator/',
+    'test/production/flood.spec.ts',
     'test/production/runbooks.spec.ts',
     'test/robustness/clocks/',
     'test/robustness/cluster/administration.spec.ts',
