@@ -3,6 +3,7 @@ import { RightsClient } from './clients/rights-client.js';
 import { Auditor } from './clients/auditor.js';
 import { Configuration } from './checks/configuration.js';
 import { CommittedLog } from './checks/committed-log.js';
+import { HistoryCheck } from './checks/history-check.js';
 import { LeaseCheck } from './checks/lease-check.js';
 import { Oracle } from './checks/oracle.js';
 import { RaftCheck } from './checks/raft-check.js';
@@ -94,6 +95,8 @@ export class World {
     this.trace = new Trace(options.print);
     const schedule = (this.schedule = new Schedule(fate, this.trace, profile.shufflesTies));
     log.compactsByItself = profile.autoCompactionMs > 0;
+    if (profile.quotaBytes !== undefined)
+      log.historyCheck = new HistoryCheck(schedule, profile.network.clockDrift);
     log.term = () => this.raftCheck.term;
     this.oracle = new Oracle(log, count === 1);
     this.network = count === 1 ? undefined : this.makeNetwork(count);
@@ -171,6 +174,7 @@ export class World {
     const { flushMs } = profile.faults;
     await new FinalChecks({ ...this, operator: this.operator, ttlMs, flushMs, isWaiting }).run();
     this.hearWitnesses();
+    this.log.historyCheck?.finish();
   }
 
   /** Checks K1 a second time, only from the calls and answers of clients. */

@@ -9,6 +9,7 @@ import { Violation } from '../world/violation.js';
 import { decodeConfChange } from '../../../apps/server/src/engine/raft/confchange/conf-change.js';
 import { Configuration } from './configuration.js';
 import { CommandKind, decodeCommand, modelCommand, responseText } from './commands.js';
+import { type HistoryCheck } from './history-check.js';
 import { RightsLog } from './rights-log.js';
 
 /** The place of a cluster's founding in its log. The founding is no entry. */
@@ -72,6 +73,7 @@ export class CommittedLog {
   readonly entries: Committed[] = [];
   readonly leases = new Map<bigint, LeaseLife[]>();
   leaseWatcher: LeaseWatcher | undefined;
+  historyCheck: HistoryCheck | undefined;
   /** Called once, when a member is the first to apply the next entry. */
   onCommit: (() => void) | undefined;
   /** True when members compact by themselves, so that compactions without a client's request are expected. */
@@ -204,6 +206,7 @@ export class CommittedLog {
     else this.compareResult(entry, result, answer);
     if (isCommand) this.assign(data, entry.index);
     if (answer.error === undefined) this.followLease(command, entry.index);
+    this.historyCheck?.applied(this.model.revision, compacted);
     const { onCommit } = this;
     this.onCommit = undefined;
     onCommit?.();

@@ -34,6 +34,7 @@ export class WatchClient {
   private lastId = 0n;
   private steps = 0;
   private reads = 0;
+  private pausedUntil = 0;
   private isDone = false;
 
   constructor(
@@ -103,12 +104,18 @@ export class WatchClient {
   private step(): void {
     this.later();
     if (this.stream === undefined) return this.reconnect();
-    if (this.isDone) return;
+    if (this.isDone || this.isPaused) return;
     const draw = this.parts.fate.draw('watch step', this.number, this.steps);
     const point = draw.next();
     if (point < 0.25) this.send(this.stream, progressRequest());
     else if (point < 0.4) this.replaceOne(draw);
     else if (point < 0.45 && this.parts.members.length > 1) this.move(this.stream);
+    else if (point > 0.98)
+      this.pausedUntil = this.parts.schedule.now + draw.next() * (this.profile.watchPauseMs ?? 0);
+  }
+
+  private get isPaused(): boolean {
+    return !this.isDone && this.parts.schedule.now < this.pausedUntil;
   }
 
   private send(stream: OpenStream, message: Uint8Array): void {
@@ -198,8 +205,9 @@ export class WatchClient {
     const number = ++this.reads;
     stream.isReading = true;
     const delay = fate.below(isSlow ? 30_000 : 2_000, 'watch network', this.number, number) / 1000;
-    schedule.after(delay, `watch client ${this.number} reads`, () => {
+    schedule.after(this.isPaused ? 500 : delay, `watch client ${this.number} reads`, () => {
       if (stream.isBroken) return;
+      if (this.isPaused) return this.readLater(stream);
       this.read(etcdserverpb.WatchResponse.decode(stream.queue.shift()!));
       stream.isReading = false;
       if (stream.queue.length > 0) return this.readLater(stream);

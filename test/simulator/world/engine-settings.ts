@@ -19,10 +19,11 @@ export function engineOptions(profile: Profile, own: Identity, founders: readonl
     limits: {
       maxRequestBytes: 1_572_864,
       maxTxnOps: 128,
-      quotaBackendBytes: 0,
+      quotaBackendBytes: profile.quotaBytes ?? 0,
       minLeaseTtlSeconds: 1,
     },
     autoCompaction: { mode: 'periodic', retention: profile.autoCompactionMs },
+    spaceDirectory: profile.quotaBytes === undefined ? undefined : '/data/db',
     compactionRowsPerSlice: profile.compactionRowsPerSlice,
     leaseCheckpointIntervalSeconds: profile.leaseCheckpointSeconds,
     watchProgressIntervalMs: profile.watchProgressIntervalMs,

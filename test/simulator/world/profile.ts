@@ -51,6 +51,10 @@ export interface Profile {
   readonly hasJobs?: boolean;
   /** True when one member stays sick after all other faults have ended. No drawn world has one. */
   readonly hasSickMember?: boolean;
+  /** A quota that the load outgrows, so that members compact early. No drawn world has one. */
+  readonly quotaBytes?: number;
+  /** Watch clients sometimes stop reading for up to this time. */
+  readonly watchPauseMs?: number;
   /** The mean time between two changes of users and roles; 0 for a world without them. */
   readonly rightsEveryMs: number;
 }
