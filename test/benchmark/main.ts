@@ -7,6 +7,7 @@ import { measureBackup } from './backup.js';
 import { measureLargeFleet } from './capacity/large-fleet.js';
 import { measureLockNames } from './capacity/lock-names.js';
 import { measureSoak } from './capacity/soak.js';
+import { measureSustained } from './capacity/sustained.js';
 import { measureTokenRestart } from './capacity/token-restart.js';
 import { ceilingTable } from './ceiling/ceiling.js';
 import { measureCenter } from './center/center.js';
@@ -65,6 +66,7 @@ const usage = `npm run bench -- [options]
                                each console page with 1,000 apps; preload, its CPU time against an import of the SDK
   --only=lock-names            a member's heap after 165,000 lock names
   --only=soak                  the memory that a member, its center and the SDK keep after 20,000 closed clients
+  --only=sustained             100 callers cycle locks with one app token until they have written twice the quota
   --only=token-restart         the locks that 1,000 clients with their own app tokens lose in a cluster restart
   --only=fleet                 the idle CPU time of 2,000 instances, and the bytes that a rollout sends to each
   --only=jobs                  the writes, live size and history of 1,000 jobs that run every minute
@@ -88,6 +90,7 @@ const usage = `npm run bench -- [options]
   --kills=N                    kills of a leader, default 50
   --tokens=N                   lock holders of token-restart, default 1000
   --jobs=N                     jobs of the part jobs, default 1000
+  --quota-mib=N                quota of sustained, default 2048; 80% of it must hold two minutes of the load
   --quick                      one short round of everything, to see that it works`;
 
 const { values } = parseArgs({
@@ -106,6 +109,7 @@ const { values } = parseArgs({
     keys: { type: 'string', default: '1000000' },
     tokens: { type: 'string', default: '1000' },
     jobs: { type: 'string', default: '1000' },
+    'quota-mib': { type: 'string' },
     kills: { type: 'string', default: '50' },
     quick: { type: 'boolean', default: false },
     help: { type: 'boolean', default: false },
@@ -240,6 +244,12 @@ async function capacityFigures(parts: readonly string[]): Promise<void> {
   if (parts.includes('jobs')) {
     const limits = await measureJobCosts(values.quick ? 60 : Number(values.jobs), effortOf().rounds);
     process.stdout.write(`${limitTable(limits, 'jobs on three instances')}\n\n`);
+  }
+  if (parts.includes('sustained')) {
+    const quotaBytes = values['quota-mib'] === undefined ? undefined : Number(values['quota-mib']) * 2 ** 20;
+    process.stdout.write(
+      `${limitTable(await measureSustained({ quotaBytes, isQuick: values.quick }), 'sustained locks')}\n\n`,
+    );
   }
   if (parts.includes('soak'))
     process.stdout.write(`${limitTable(await measureSoak(values.quick ? 100 : 5_000), 'with churn')}\n\n`);
