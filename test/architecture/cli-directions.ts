@@ -20,6 +20,7 @@ const foundation = [
   'connection',
   'operator/arguments.ts',
   'operator/byte-output.ts',
+  'duration.ts',
   'editor.ts',
   'exit-codes.ts',
   'failure-report.ts',
