@@ -32,9 +32,10 @@ describe('mutants', () => {
   });
 
   const cpuSecondsMax = process.env['CONCLAVE_FULL'] === '1' ? 7 : 3.5;
-  // No cheaper mutant shows that the check of R14 can fail.
+  // No cheaper mutant shows that the checks of R14 and W12 can fail.
+  const always = ['sick-member-keeps-its-streams', 'early-compaction-keeps-no-history'];
   const quick = readTable().filter(
-    ({ name, cpuSeconds }) => cpuSeconds <= cpuSecondsMax || name === 'sick-member-keeps-its-streams',
+    ({ name, cpuSeconds }) => cpuSeconds <= cpuSecondsMax || always.includes(name),
   );
   it.each(quick)('$name is found', ({ name }) => {
     const mutant = mutants.find((each) => each.name === name)!;
