@@ -14,7 +14,7 @@ describe('codes of properties', () => {
 
   it('names a code without a row, with the file that uses it', () => {
     // The codes are put together here, because this file is searched, too.
-    const [first, second] = [`K${99}`, `W${12}`];
+    const [first, second] = [`K${99}`, `W${98}`];
     const texts = [
       { path: 'a.ts', text: `/** Holds for K1 and ${first}. */` },
       { path: 'b.md', text: `| ${second} |` },
