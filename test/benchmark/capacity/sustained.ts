@@ -61,7 +61,7 @@ export async function measureSustained({ quotaBytes, isQuick }: SustainedOptions
   });
   try {
     const client = fixture.instance(await fixture.deploy('prod', 'shop'));
-    const target = await cyclesForTwoQuotas(fixture.client(), client, fixture.url);
+    const target = await cyclesForTwoQuotas(fixture.client(), client, fixture.url, isQuick ? 1_000 : 20_000);
     const load = new LockLoad(client);
     const samples: Sample[] = [];
     while (load.failures.length === 0 && (isQuick ? samples.length < 3 : load.cycles < target)) {
@@ -84,6 +84,7 @@ async function cyclesForTwoQuotas(
   root: ConclaveClient,
   client: ConclaveClient,
   endpoint: string,
+  warmUpCycles: number,
 ): Promise<number> {
   const flushedStatus = async (): Promise<{ dbSizeInUse: bigint; dbSizeQuota: bigint }> => {
     await root.cluster.call('defragment', {}, { endpoint });
@@ -91,7 +92,7 @@ async function cyclesForTwoQuotas(
   };
   const before = await flushedStatus();
   const load = new LockLoad(client);
-  while (load.cycles < 20_000 && load.failures.length === 0) await pause(100);
+  while (load.cycles < warmUpCycles && load.failures.length === 0) await pause(100);
   await load.stop();
   if (load.failures.length > 0) throw new Error(`the warm-up failed: ${load.failures[0]}`);
   const bytesPerCycle = Number((await flushedStatus()).dbSizeInUse - before.dbSizeInUse) / load.cycles;
