@@ -101,6 +101,9 @@ describe('the HTTP API', () => {
       spied.releases(name),
       spied.releaseDetail(name, '~release'),
       spied.progress(name),
+      spied.verdict(name),
+      spied.envPolicy('~env'),
+      spied.changeEnvPolicy('~env', { rollbackOnFailure: true }),
       spied.allProgress(''),
       spied.activity(''),
       spied.changeNamespace('~app', '~namespace', {}),
@@ -213,6 +216,7 @@ describe('the HTTP API', () => {
     const { lifecycle } = spied;
     await Promise.allSettled([
       lifecycle.deleted(),
+      lifecycle.remainingKeys(name.app),
       lifecycle.changeEnv('~env', {}),
       lifecycle.changeApp('~app', {}),
       ...(['env', 'app', 'namespace'] as const)
