@@ -32,8 +32,12 @@ describe('mutants', () => {
   });
 
   const cpuSecondsMax = process.env['CONCLAVE_FULL'] === '1' ? 7 : 3.5;
-  // No cheaper mutant shows that the checks of R14 and S8 can fail.
-  const always = ['sick-member-keeps-its-streams', 'damaged-member-repairs-from-any-leader'];
+  // No cheaper mutant shows that the checks of R14, S8 and W12 can fail.
+  const always = [
+    'sick-member-keeps-its-streams',
+    'damaged-member-repairs-from-any-leader',
+    'early-compaction-keeps-no-history',
+  ];
   const quick = readTable().filter(
     ({ name, cpuSeconds }) => cpuSeconds <= cpuSecondsMax || always.includes(name),
   );

@@ -53,6 +53,10 @@ export interface Profile {
   readonly hasSickMember?: boolean;
   /** True when members scan their data, and bits flip after the final checks. No drawn world has that. */
   readonly hasDamage?: boolean;
+  /** A quota that the load outgrows, so that members compact early. No drawn world has one. */
+  readonly quotaBytes?: number;
+  /** Watch clients sometimes stop reading for up to this time. */
+  readonly watchPauseMs?: number;
   /** The mean time between two changes of users and roles; 0 for a world without them. */
   readonly rightsEveryMs: number;
 }

@@ -46,6 +46,8 @@ export interface EngineOptions {
   /** The clock of automatic compaction, which starts once that is checked. Default: the platform's. */
   readonly retentionClock?: Clock & { readonly checked: Promise<void> };
   readonly autoCompaction: AutoCompactionOptions;
+  /** Where the alarm marker and the samples for early compaction are saved. Without it, a restart loses both. */
+  readonly spaceDirectory?: string | undefined;
   /** The number of log rows that a compaction processes between two turns. Default 2,000. */
   readonly compactionRowsPerSlice?: number | undefined;
   /**

@@ -43,6 +43,7 @@ export function engineOptionsOf(
       sampleFile: `${memberDirectory(options.dataDir)}/compaction.json`,
     },
     scanIntervalMs: options.dataScanInterval === 0 ? undefined : options.dataScanInterval,
+    spaceDirectory: memberDirectory(options.dataDir),
     watchProgressIntervalMs: options.watchProgressNotifyInterval,
     authTokenTtlSeconds: options.authTokenTtl,
     walSegmentBytes,

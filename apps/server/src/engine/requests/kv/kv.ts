@@ -10,7 +10,7 @@ import { CommandKind } from '../../apply/command.js';
 import { LastDecoded } from '../../apply/last-decoded.js';
 import { nobody } from '../../auth/caller.js';
 import { TouchedKeys } from '../../auth/touched-keys.js';
-import { decodeRequest } from '../decode.js';
+import { asProtocolError, decodeRequest } from '../decode.js';
 import {
   isReadOnly,
   isSerializable,
@@ -25,7 +25,7 @@ import { rangeCalls, rangeMethod, touchedByRange } from './range.js';
 import { rangeStreamMethod } from './range-stream.js';
 import { type MemberComponents } from '../member-components.js';
 import { readTxn } from './read-txn.js';
-import { type SpaceQuota } from '../maintenance/space-quota.js';
+import { type SpaceQuota } from '../space/space-quota.js';
 import { proposeAndReply, unary } from '../unary.js';
 
 const putFields = new PutFields();
@@ -111,8 +111,7 @@ function putMethod(parts: MemberComponents, quota: SpaceQuota): UnaryMethod {
     (bytes, reply, context) => {
       const fields = puts.of(bytes);
       validatePut(fields);
-      quota.admitPut(fields.keyLength + fields.valueLength);
-      propose(parts, context, CommandKind.Put, bytes, reply);
+      propose(parts, context, CommandKind.Put, bytes, quota.admit(context, fields, reply));
     },
     { readsAtOnce: true },
   );
@@ -134,8 +133,7 @@ export function txnMethod(parts: MemberComponents, quota: SpaceQuota, turns: Ran
     const request = txnOf(bytes, maxTxnOps);
     validateTxn(request, maxTxnOps);
     if (isReadOnly(request)) return readTxn(parts, turns, { request, bytes: bytes.length, context, reply });
-    quota.admitTxn(request);
-    propose(parts, context, CommandKind.Txn, bytes, reply);
+    propose(parts, context, CommandKind.Txn, bytes, quota.admit(context, request, reply));
   });
 }
 
@@ -152,7 +150,7 @@ function touchedBy(kind: CommandKind, bytes: Uint8Array): TouchedKeys {
   return new TouchedKeys().put({ key, lease, prevKv: prevKv || ignoreValue || ignoreLease });
 }
 
-/** @throws ProtocolError RequestTooLarge */
+/** Never throws, because the quota counts a write as pending until `reply` is called. */
 function propose(
   parts: MemberComponents,
   context: RequestCaller,
@@ -160,9 +158,14 @@ function propose(
   bytes: Uint8Array,
   reply: Reply,
 ): void {
-  if (bytes.length > parts.limits.maxRequestBytes) throw ProtocolError.of('RequestTooLarge');
+  if (bytes.length > parts.limits.maxRequestBytes)
+    return reply(ProtocolError.of('RequestTooLarge'), undefined);
   const { damage } = parts.store.view;
-  if (damage.extent !== undefined) damage.checkWrite(touchedBy(kind, bytes));
+  try {
+    if (damage.extent !== undefined) damage.checkWrite(touchedBy(kind, bytes));
+  } catch (error) {
+    return reply(asProtocolError(error), undefined);
+  }
   proposeAndReply(parts, context, kind, bytes, reply);
 }
 
