@@ -29,6 +29,7 @@ import { incidentReads } from './incident-examples.js';
 import { cliLogins, delegation, signInAdministration } from './sign-in-examples.js';
 import { type Team } from './team.js';
 import { password } from './users.js';
+import { changePolicy, verdictReads, verdicts } from './verdict-examples.js';
 import { common } from './world.js';
 
 const inApp = ({ env, app }: Team): Input => ({ query: { env, app } });
@@ -294,6 +295,7 @@ export const story: readonly (Example | Activity)[] = [
   ...rollouts,
   ...config,
   ...lifecycle,
+  ...verdicts,
   ...secrets,
   ...approvals,
   ...coordination,
@@ -303,11 +305,13 @@ export const story: readonly (Example | Activity)[] = [
   ...reads,
   ...safeReleaseReads,
   ...incidentReads,
+  ...verdictReads,
   ...sessions,
   ...cliLogins,
   ...delegation,
   ...signInAdministration,
   ...administration,
+  changePolicy,
   ...safeReleaseAdministration,
 ];
 

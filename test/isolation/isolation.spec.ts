@@ -4,12 +4,13 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { LiveService } from '../../apps/center/src/fleet/live/live.service.js';
 import { person } from '../../apps/center/src/testing/test-center.js';
 import { Contract } from './contract.js';
-import { type Example, example, requestOf } from './example.js';
+import { type Example, example, ns, requestOf } from './example.js';
 import { examples, story } from './examples.js';
 import { UserTable } from './saved-users.js';
 import { leaksIn, type Stage, type Step, stepMs, stepsOf } from './scenario.js';
 import { Team, teamNames } from './team.js';
 import { password, startUsers, type Users } from './users.js';
+import { reportOutcome } from './verdict-examples.js';
 import { common, type Headers, type Response, World } from './world.js';
 
 const isFull = process.env['CONCLAVE_FULL'] === '1';
@@ -153,6 +154,47 @@ describe('two teams', () => {
       );
     },
   );
+
+  it("a verdict counts the other team's instances without their names and reasons", async () => {
+    const world = await openWorld();
+    const [alpha, beta] = teamNames.map((name) => new Team(name));
+    const { env, ref } = alpha;
+    const send = async (user: string, route: Example['route'], body: object = {}): Promise<Response> =>
+      world.send(
+        await world.login(user),
+        requestOf(
+          example(route, () => ({ body })),
+          alpha,
+          beta,
+        ),
+      );
+    for (const { name, app } of [alpha, beta]) await send(name, 'POST /apps', { name: app });
+    await send('alpha', 'POST /apps/{app}/namespaces', { name: ref.namespace, isPublic: true });
+    for (const [state, policy] of [['working'], ['failed', { rollBack: true }]] as const) {
+      await send('alpha', `PATCH ${ns}/draft`, { set: { state } });
+      await send('alpha', 'POST /releases', { env, documents: [ref], policy });
+      await reportOutcome(world, beta, ref, state);
+      await world.fake.advance('2s');
+    }
+    const failedWith = (group: object): object => ({
+      verdict: { state: 'failed', rollback: {}, documents: [{ evidence: [{ count: 1, ...group }] }] },
+    });
+    const route = `GET ${ns}/verdict` as const;
+    expect((await send('root', route)).body).toMatchObject(
+      failedWith({ app: beta.app, instances: [beta.instance], reason: 'beta cannot connect' }),
+    );
+    expect((await send('alpha', route)).body).toMatchObject(failedWith({ instances: [] }));
+    expect((await send('beta', route)).status).toBe(403);
+    for (const read of [
+      route,
+      `GET ${ns}/releases`,
+      'GET /audit',
+      'GET /envs/{env}/apps/{app}/timeline',
+    ] as const) {
+      const { status, body } = await send('alpha', read);
+      expect([status, JSON.stringify(body)], read).toEqual([200, expect.not.stringContaining('beta')]);
+    }
+  });
 
   const root = person('root');
   const plants: Readonly<Record<string, readonly [path: string, plant: (world: World) => void]>> = {

@@ -1,8 +1,12 @@
-import { type JobName, type NamespaceState, type Rollout } from '@conclave/center-api';
 import {
-  currentKey,
+  type JobName,
+  type NamespaceState,
+  type Rollout,
+  type VerdictResponse,
+  type VerdictState,
+} from '@conclave/center-api';
+import {
   declaredRowKey,
-  decodeCurrent,
   encodeDeclared,
   encodeInstance,
   instanceKey,
@@ -21,7 +25,8 @@ import {
   startWebhookReceiver,
   writePrivateLink,
 } from '../isolation/activities.js';
-import { type Activity, example, ns, root } from '../isolation/example.js';
+import { type Activity, example, ns, requestOf, root } from '../isolation/example.js';
+import { reportOutcome } from '../isolation/verdict-examples.js';
 import { asRequest, type FaultyWorld, type Preparation, type Step } from './faulty-world.js';
 import { borrowed, createToken, releaseWithGrant } from './story.js';
 
@@ -102,18 +107,31 @@ const crashInstance: Activity = {
   },
 };
 
-const failInstance: Activity = {
-  title: 'report a failed handler',
-  run: async ({ store }, { env, app, namespace, instance }) => {
-    const { release: number, sha256 } = decodeCurrent(
-      (await store.kv.get(currentKey({ env, app, namespace })))!.text,
-    );
-    const applied = { state: 'applied', release: number, sha256, outcome: { state: 'failed' } } as const;
-    const namespaces = new Map([[`${app}/${namespace}`, applied]]);
-    const report = { sdk: '1', labels: {}, address: undefined, namespaces };
-    await store.kv.put(instanceKey({ env, app, instance }), encodeInstance(report));
-  },
-};
+function handlerEnds(state: 'working' | 'failed'): Activity {
+  return {
+    title: `report a ${state} handler`,
+    run: (world, own) => reportOutcome(world, own, own.ref, state),
+  };
+}
+
+const withPendingVerdict = [
+  ...released,
+  handlerEnds('working'),
+  edit(2),
+  example('POST /releases', (t) => ({
+    body: { env: t.env, documents: [t.ref], policy: { rollBack: true, timeoutMs: 4_000 } },
+  })),
+  awaitJournal,
+];
+
+/** Empty unless the verdict is the expected one, so that a control with another result fails. */
+function verdictOf(state: VerdictState, isRolledBack: boolean): NonNullable<JobScenario['observe']> {
+  return async ({ world, team }) => {
+    const request = requestOf(example(`GET ${ns}/verdict`), team, team);
+    const { verdict } = (await world.send(await world.login('root'), request)).body as VerdictResponse;
+    return verdict?.state === state && (verdict.rollback !== undefined) === isRolledBack ? [state] : [];
+  };
+}
 
 const removeLink = [
   example(`GET ${ns}`, (t) => ({ params: borrowed(t) })),
@@ -213,9 +231,25 @@ const writing = {
     { title: 'record a missing instance', before: [createApp], trigger: [crashInstance], seconds: 2 },
   ],
   'release-failures': [
-    { title: 'audit a failed release', before: released, trigger: [failInstance], seconds: 0.5 },
+    { title: 'audit a failed release', before: released, trigger: [handlerEnds('failed')], seconds: 0.5 },
   ],
-  verdicts: [],
+  verdicts: [
+    {
+      title: 'conclude that a release works',
+      before: withPendingVerdict,
+      trigger: [handlerEnds('working')],
+      seconds: 1,
+      observe: verdictOf('working', false),
+    },
+    // With a failed handler, the job `release-failures` would get the faults that are meant for this one.
+    {
+      title: 'roll back a release after its deadline',
+      before: withPendingVerdict,
+      trigger: [],
+      seconds: 3,
+      observe: verdictOf('timed-out', true),
+    },
+  ],
   'scheduled-jobs': [
     { title: 'audit a failed job', before: [createApp], trigger: [recordJobs], seconds: 16 },
   ],
