@@ -1,6 +1,6 @@
 import { parseArgs } from 'node:util';
 import { describe } from './operations/operation.js';
-import { deploymentPlanOf, planOf, restartPlanOf } from './operations/plan.js';
+import { deploymentPlanOf, planOf, restartPlanOf, verdictPlanOf } from './operations/plan.js';
 import { plantedBugs } from './planted-bugs.js';
 import { run, type RunOptions, type RunResult, type Violation } from './run.js';
 import { shrink } from './shrink.js';
@@ -11,6 +11,7 @@ const flags = {
   operations: { type: 'string', default: '200' },
   restarts: { type: 'string', default: '24' },
   deployments: { type: 'string', default: '24' },
+  verdicts: { type: 'string', default: '24' },
   find: { type: 'string' },
   planted: { type: 'string' },
   'keep-going': { type: 'boolean' },
@@ -28,12 +29,8 @@ const print = (line: string): void => void process.stdout.write(`${line}\n`);
 export async function main(args: string[]): Promise<number> {
   const { values } = parseArgs({ args, options: flags });
   const [first, last = first] = (values.seeds ?? values.seed).split('..').map(Number);
-  if (
-    ![first, last, Number(values.operations), Number(values.restarts), Number(values.deployments)].every(
-      Number.isInteger,
-    ) ||
-    last < first
-  )
+  const counts = [values.operations, values.restarts, values.deployments, values.verdicts].map(Number);
+  if (![first, last, ...counts].every(Number.isInteger) || last < first)
     throw new Error('expected integers, as in --seeds=1..1000 --operations=200');
   const results = new Map<number, readonly RunResult[]>();
   const startedAt = performance.now();
@@ -76,7 +73,10 @@ async function runChecked(
   return { result, isFailure: violation !== undefined || differs };
 }
 
-function runsOf(seed: number, { operations, restarts, deployments, planted }: Flags): readonly RunOptions[] {
+function runsOf(
+  seed: number,
+  { operations, restarts, deployments, verdicts, planted }: Flags,
+): readonly RunOptions[] {
   const plant = plantedBugs.find(({ name }) => name === planted);
   if (planted !== undefined && plant === undefined)
     throw new Error(`--planted must be one of: ${plantedBugs.map(({ name }) => name).join(', ')}`);
@@ -84,6 +84,7 @@ function runsOf(seed: number, { operations, restarts, deployments, planted }: Fl
     ...(Number(operations) > 0 ? [planOf(seed, Number(operations))] : []),
     ...(Number(restarts) > 0 ? [restartPlanOf(seed, Number(restarts))] : []),
     ...(Number(deployments) > 0 ? [deploymentPlanOf(seed, Number(deployments))] : []),
+    ...(Number(verdicts) > 0 ? [verdictPlanOf(seed, Number(verdicts))] : []),
   ];
   return plans.map((plan) => ({ seed, operations: plan, plant }));
 }

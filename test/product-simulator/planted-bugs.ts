@@ -1,5 +1,4 @@
 import { type Instance } from '@conclave/center-api';
-import { internalsOf } from '@conclave/client/internal';
 import { WebhookSender } from '../../apps/center/src/activity/webhook/webhook-sender.js';
 import { DraftService } from '../../apps/center/src/editing/draft/draft.service.js';
 import { DataKeyService } from '../../apps/center/src/editing/secret/data-key.service.js';
@@ -26,28 +25,10 @@ import { EffectiveSecrets } from '../../apps/center/src/release/restore/effectiv
 import { type RolloutRow } from '../../apps/center/src/release/rollout/rollout-row.js';
 import { RolloutStarts } from '../../apps/center/src/release/rollout/rollout-starts.js';
 import { type TestCenter } from '../../apps/center/src/testing/test-center.js';
-import { type RestartGate } from '../../apps/cli/src/run/restart-gate.js';
-import { type Invariant } from './checks/invariants.js';
-import { type Operation } from './operations/operation.js';
-import { deploymentPlanOf, planOf, restartPlanOf } from './operations/plan.js';
+import { type PlantedBug } from './planted-bug.js';
+import { outcomeBugs } from './planted-outcome-bugs.js';
 import { nameOf } from './world/cast.js';
-import { type Plant } from './world/world.js';
 import { wrap } from './wrap-method.js';
-
-export interface PlantedBug extends Plant {
-  readonly name: string;
-  readonly signature: `${Invariant}/${string}`;
-  /** A seed that finds it, and that has no such violation without it. */
-  readonly seed: number;
-  /** The number of operations that the seed needs for that. */
-  readonly operations: number;
-}
-
-/** A bug in `conclave run` needs the seed's second run, and one in a pod its third. */
-export function operationsFor({ seed, operations, wrapper, pod }: PlantedBug): readonly Operation[] {
-  if (pod !== undefined) return deploymentPlanOf(seed, operations);
-  return (wrapper === undefined ? planOf : restartPlanOf)(seed, operations);
-}
 
 /** The SDK does not export its class for restart-only keys. */
 interface StartupValues {
@@ -343,41 +324,6 @@ export const plantedBugs: readonly PlantedBug[] = [
       wrap(app.get(LinkedAccounts), 'isAmong', (_, user, names) => Promise.resolve(names.includes(user))),
   },
   {
-    name: 'handlers-not-awaited',
-    signature: 'outcomes/working-without-success',
-    seed: 3,
-    operations: 30,
-    client: ({ config }) =>
-      wrap(config, 'onChange', (add, ref, handle) =>
-        add(ref, (change) => void Promise.resolve(handle(change)).catch(() => undefined)),
-      ),
-  },
-  {
-    name: 'restart-not-awaited',
-    signature: 'outcomes/working-without-start',
-    seed: 4,
-    operations: 6,
-    wrapper: (instance) => Reflect.set(instance, 'awaitUp', () => Promise.resolve()),
-  },
-  {
-    name: 'failed-restart-counts-as-confirmed',
-    signature: 'outcomes/failed-restart-spreads',
-    seed: 1,
-    operations: 6,
-    wrapper: (instance) =>
-      wrap(Reflect.get(instance, 'turns') as RestartGate, 'report', (report, release) =>
-        report(release, 'confirmed'),
-      ),
-  },
-  {
-    name: 'draining-pools-ignored',
-    signature: 'outcomes/closed-while-in-use',
-    seed: 15,
-    operations: 14,
-    client: ({ config }) =>
-      wrap(internalsOf(config)!.resources, 'stateOf', (stateOf, ...args) => stateOf(...args) && 'closed'),
-  },
-  {
     name: 'connects-before-approval',
     signature: 'two-people/connection-without-approval',
     seed: 18,
@@ -390,18 +336,5 @@ export const plantedBugs: readonly PlantedBug[] = [
       });
     },
   },
-  {
-    name: 'up-at-once',
-    signature: 'outcomes/up-too-early',
-    seed: 1,
-    operations: 4,
-    pod: (client) => client.markUp(),
-  },
-  {
-    name: 'stop-not-noticed',
-    signature: 'outcomes/failure-while-not-up',
-    seed: 6,
-    operations: 8,
-    pod: (client) => wrap(client, 'stopAcquiring', () => undefined),
-  },
+  ...outcomeBugs,
 ];

@@ -2,11 +2,12 @@ import { fakeConclave } from '@conclave/client/testing';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { openTestCenter } from '../../apps/center/src/testing/test-center.js';
 import { Contract } from '../isolation/contract.js';
-import { invariants } from './checks/invariants.js';
+import { invariants, verdictInvariants } from './checks/invariants.js';
 import { exemptRoutes } from './operations/exempt-routes.js';
-import { deploymentPlanOf, planOf, restartPlanOf, routineOf } from './operations/plan.js';
+import { deploymentPlanOf, planOf, restartPlanOf, routineOf, verdictPlanOf } from './operations/plan.js';
 import { variableKinds } from './operations/variables.js';
-import { operationsFor, plantedBugs } from './planted-bugs.js';
+import { operationsFor } from './planted-bug.js';
+import { plantedBugs } from './planted-bugs.js';
 import { run, type RunResult, type Violation } from './run.js';
 import { shrink } from './shrink.js';
 
@@ -71,7 +72,8 @@ describe('fixed seeds', () => {
   });
 
   it('requests every write route that is not exempt', async () => {
-    const requested = new Set([...results.values()].flatMap(({ routes }) => [...routes.keys()]));
+    const verdicts = await run({ seed: 1, operations: verdictPlanOf(1, 1) });
+    const requested = new Set([...results.values(), verdicts].flatMap(({ routes }) => [...routes.keys()]));
     const unused = (await writeRoutes()).filter((route) => !requested.has(route));
     expect(unused.sort(), 'add an operation, or a reason in exempt-routes.ts').toEqual(
       Object.keys(exemptRoutes).sort(),
@@ -98,15 +100,21 @@ it.each([1, 2, 3])('the deployments of seed %i violate no invariant', async (see
 });
 
 // 9: a health check passed while the command was starting. 17 and 43: a release interrupted a start.
-it.each([9, 17, 43])('the restarts of seed %i violate no invariant', async (seed) => {
+// 76103: a rollout was aborted while its canary's command was stopping.
+it.each([9, 17, 43, 76103])('the restarts of seed %i violate no invariant', async (seed) => {
   const { violations } = await run({ seed, operations: restartPlanOf(seed, 24) });
+  expect(violations, `npm run sim:product -- --seed=${seed} --operations=0 --shrink`).toEqual([]);
+});
+
+it.each([1, 2, 3])('the verdicts of seed %i are true', async (seed) => {
+  const { violations } = await run({ seed, operations: verdictPlanOf(seed, 24) });
   expect(violations, `npm run sim:product -- --seed=${seed} --operations=0 --shrink`).toEqual([]);
 });
 
 describe('planted bugs', () => {
   it('has one for each invariant', () => {
     const covered = new Set(plantedBugs.map(({ signature }) => signature.split('/')[0]));
-    expect([...covered]).toEqual(Object.keys(invariants));
+    expect([...covered]).toEqual(Object.keys({ ...invariants, ...verdictInvariants }));
   });
 
   it.each(plantedBugs)('finds $name as $signature', async (plant) => {

@@ -1,7 +1,13 @@
 import { type Checker, settleMs } from './checks/checker.js';
-import { deploymentInvariants, invariants, restartInvariants } from './checks/invariants.js';
+import {
+  deploymentInvariants,
+  invariants,
+  restartInvariants,
+  verdictInvariants,
+} from './checks/invariants.js';
 import { describe, type Operation } from './operations/operation.js';
 import { kinds } from './operations/plan.js';
+import { verdictKinds } from './operations/verdicts.js';
 import { type Exchange } from './world/api.js';
 import { setUp } from './world/setup.js';
 import { World, type WorldOptions } from './world/world.js';
@@ -83,6 +89,7 @@ export async function run(options: RunOptions): Promise<RunResult> {
 }
 
 function invariantsOf(operations: readonly Operation[]): typeof restartInvariants {
+  if (operations.some(({ kind }) => kind in verdictKinds)) return verdictInvariants;
   if (operations.some(({ kind }) => kind === 'start-pods')) return deploymentInvariants;
   return operations.some(({ kind }) => kind === 'start-wrappers') ? restartInvariants : invariants;
 }

@@ -1,5 +1,6 @@
 import { type EnvFileExport } from '@conclave/center-api/archive';
 import { type Commit, type Model } from '../model/model.js';
+import { type Published } from '../model/published.js';
 import { type Exchange, type Request } from '../world/api.js';
 import { type Place } from '../world/cast.js';
 import { type Command } from '../world/command.js';
@@ -24,10 +25,13 @@ export interface Observer {
   onInstance?(instance: Instance, event: InstanceEvent): void;
   /** An instance has connected with the values of a preflight check. */
   onConnect?(instance: Instance, name: string): void;
-  onLaunch?(wrapper: Wrapper, command: Command): void;
+  /** @param published the state when the restart began. It can change while the previous command stops. */
+  onLaunch?(wrapper: Wrapper, command: Command, published: Published): void;
   onWebhook?(name: string, body: string): void;
   onExport?(exported: Export): void;
   onMalformedReport?(app: string): void;
+  /** No center has run for this long. */
+  onOutage?(ms: number): void;
   onDefect?(error: unknown): void;
 }
 

@@ -19,6 +19,7 @@ import { StatusIsTrue } from './status-is-true.js';
 import { SuccessIsObserved } from './success-is-observed.js';
 import { TeamsAreIndependent } from './teams-are-independent.js';
 import { TwoPeople } from './two-people.js';
+import { VerdictsAreTrue } from './verdicts-are-true.js';
 import { WebhookMessages } from './webhook-messages.js';
 import { WorkEnds } from './work-ends.js';
 import { PhasesAreTrue } from './phases-are-true.js';
@@ -53,4 +54,6 @@ export const restartInvariants: Checkers = {
 
 export const deploymentInvariants: Checkers = { ...restartInvariants, outcomes: [PhasesAreTrue] };
 
-export type Invariant = keyof typeof invariants;
+export const verdictInvariants = { verdicts: [VerdictsAreTrue], work: [WorkEnds] } satisfies Checkers;
+
+export type Invariant = keyof typeof invariants | keyof typeof verdictInvariants;

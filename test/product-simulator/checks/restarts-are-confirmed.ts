@@ -1,6 +1,7 @@
 import { type Progress } from '@conclave/center-api';
 import { type Document } from '../model/documents.js';
 import { type Commit } from '../model/model.js';
+import { type Published } from '../model/published.js';
 import { type Values } from '../model/values.js';
 import { harmsOf } from '../world/builds.js';
 import { nameOf, ownNamespaces } from '../world/cast.js';
@@ -23,9 +24,12 @@ export class RestartsAreConfirmed extends Checker {
   /** The instance that has stopped a working command for a harmful configuration, by that configuration. */
   private readonly harmed = new Map<string, string>();
 
-  onLaunch({ commands, options: { env, app, id } }: Wrapper, { harm, values }: Command): void {
+  onLaunch(
+    { commands, options: { env, app, id } }: Wrapper,
+    { harm, values }: Command,
+    published: Published,
+  ): void {
     if (harm === undefined || commands.at(-2)?.hasBeenUp !== true) return;
-    const { published } = this.model;
     const releases = ownNamespaces(app)
       .flatMap((name) => published.layers(env, name, id))
       .map((name) => published.document(env, name, id))

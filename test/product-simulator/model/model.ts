@@ -24,6 +24,12 @@ export interface RolloutRow {
   readonly progress: { readonly step: number; readonly bakedMs: number; readonly pause?: object };
 }
 
+export interface VerdictRow {
+  readonly state: string;
+  readonly documents: readonly (Ref & { readonly release: string })[];
+  readonly notRolledBack?: string;
+}
+
 /** One revision of the store. */
 export interface Commit {
   readonly revision: string;
@@ -139,6 +145,19 @@ export class Model {
 
   changesRollouts({ writes }: Commit): boolean {
     return [...writes.keys()].some((key) => key.startsWith('/conclave/rollouts/'));
+  }
+
+  /** The verdicts that a commit has concluded. */
+  verdictsOf({ writes }: Commit): readonly VerdictRow[] {
+    return [...writes].flatMap(([key, text]) =>
+      key.startsWith('/conclave/verdicts/') && text !== undefined
+        ? (JSON.parse(text) as { verdict: VerdictRow }).verdict
+        : [],
+    );
+  }
+
+  hasOpenVerdict(): boolean {
+    return this.table('/conclave/open-verdicts/').size > 0;
   }
 
   reportKey(env: string, app: string, instance: string): string {

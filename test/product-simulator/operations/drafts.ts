@@ -1,7 +1,7 @@
 import { type NamespaceState } from '@conclave/center-api';
 import { type Draw } from '../../simulator/world/fate.js';
 import { ns, paramsOf } from '../world/api.js';
-import { appOf, common, marked, otherApp, type Place, refOf, userOf } from '../world/cast.js';
+import { appOf, common, marked, modePathOf, otherApp, type Place, userOf } from '../world/cast.js';
 import { type World } from '../world/world.js';
 import { kind, type Kinds, sometimes, type Target } from './operation.js';
 
@@ -59,10 +59,9 @@ export async function setBases(world: World, place: Place, bases: readonly strin
   await world.api.call(userOf(place.name, 'editor'), `PUT ${ns}/draft`, paramsOf(place), body);
 }
 
-/** The path is named after the namespace, so that no other namespace overrides the harmful value. */
 function harmful(draw: Draw, { name, serial }: Target): Edit {
   const harm = `${draw.pick(['unhealthy', 'crash', 'stop', 'freeze'])}-after-${draw.pick([0, 4, 12, 24])}s`;
-  return { path: `${refOf(name).namespace}Mode`, value: marked(harm, name, serial) };
+  return { path: modePathOf(name), value: marked(harm, name, serial) };
 }
 
 function replicas({ name, serial }: Target): Edit {
@@ -93,7 +92,7 @@ export const draftKinds: Kinds = {
     weight: 3,
     next: publish,
     args: (draw, { name }) => ({
-      path: draw.pick(['size', 'note', 'password', 'token', 'replicas', `${refOf(name).namespace}Mode`]),
+      path: draw.pick(['size', 'note', 'password', 'token', 'replicas', modePathOf(name)]),
     }),
     run: (world, each) => patch(world, each, { remove: [each.path] }),
   }),

@@ -12,6 +12,7 @@ import { releaseKinds } from './releases.js';
 import { wrapperKinds } from './restarts.js';
 import { leaderKinds, scenarioKinds } from './scenarios.js';
 import { variableKinds } from './variables.js';
+import { verdictKinds } from './verdicts.js';
 import { podKinds } from './deployments.js';
 
 const routineKinds: Kinds = {
@@ -31,6 +32,7 @@ export const kinds: Kinds = {
   ...variableKinds,
   ...wrapperKinds,
   ...podKinds,
+  ...verdictKinds,
   ...jobKinds,
 };
 
@@ -93,14 +95,14 @@ const restartFaults = ['stop-wrapper', 'crash-wrapper', 'freeze-wrapper', 'chang
 
 /** Draws the operations of a seed's second run, in which one app's instances restart for each release. */
 export function restartPlanOf(seed: number, count: number): readonly Operation[] {
-  const fleet = { first: 'start-wrappers', events: restartFaults, always: [], rate: 0.12 };
+  const fleet = { first: ['start-wrappers'], events: restartFaults, always: [], rate: 0.12 };
   return fleetPlanOf(new Fate(seed).draw('restarts'), count, fleet);
 }
 
 /** Draws the operations of a seed's third run, in which instances start and stop slowly, or are in a crash loop. */
 export function deploymentPlanOf(seed: number, count: number): readonly Operation[] {
   const fleet = {
-    first: 'start-pods',
+    first: ['start-pods'],
     events: ['crash-pods', 'change-leader'],
     always: ['replace-pod'],
     rate: 0.4,
@@ -108,8 +110,37 @@ export function deploymentPlanOf(seed: number, count: number): readonly Operatio
   return fleetPlanOf(new Fate(seed).draw('deployments'), count, fleet);
 }
 
+const verdictChains: ReadonlyMap<readonly string[], number> = new Map([
+  [['release-harmless', 'await-verdict', 'wait'], 4],
+  [['release-harmless'], 1],
+  [['release-harmful', 'await-verdict', 'wait', 'release-harmless', 'await-verdict', 'scale-up', 'wait'], 4],
+  [['release-harmful', 'wait', 'release-harmful', 'await-verdict', 'release-harmless', 'wait'], 1],
+  [['release-harmful', 'colleague-rollback', 'await-verdict'], 1],
+  [['set-default'], 0.5],
+]);
+
+/** Draws the operations of a seed's fourth run, in which the center concludes releases and rolls them back. */
+export function verdictPlanOf(seed: number, count: number): readonly Operation[] {
+  const fleet = {
+    first: ['set-default', 'start-replicas'],
+    chains: verdictChains,
+    events: [
+      'crash-replica',
+      'kill-center',
+      'kill-every-center',
+      'freeze-center',
+      'lose-response',
+      'change-leader',
+    ],
+    always: ['replace-replica', 'replace-replica', 'scale-up', 'scale-down'],
+    rate: 0.4,
+  };
+  return fleetPlanOf(new Fate(seed).draw('verdicts'), count, fleet);
+}
+
 interface FleetEvents {
-  readonly first: string;
+  readonly first: readonly string[];
+  readonly chains?: typeof restartChains;
   /** A seed has each of these, or not. */
   readonly events: readonly string[];
   readonly always: readonly string[];
@@ -119,17 +150,17 @@ interface FleetEvents {
 function fleetPlanOf(
   draw: Draw,
   count: number,
-  { first, events, always, rate }: FleetEvents,
+  { first, chains = restartChains, events, always, rate }: FleetEvents,
 ): readonly Operation[] {
   const env = draw.pick(envs);
   const names = ownNamespaces('blog');
   const faults = [...always, ...events.filter(() => draw.chance(0.5))];
-  const operations = [drawn(draw, first, { env, name: names[0], serial: 1 })];
+  const operations = first.map((kind, at) => drawn(draw, kind, { env, name: names[0], serial: at + 1 }));
   const add = (kind: string, name: string): void =>
     void operations.push(drawn(draw, kind, { env, name, serial: operations.length + 1 }));
   while (operations.length < count) {
     const name = draw.pick([...names, names[0], common]);
-    for (const kind of weighted(draw, restartChains)) {
+    for (const kind of weighted(draw, chains)) {
       add(kind, name);
       if (faults.length > 0 && draw.chance(rate)) add(draw.pick(faults), name);
     }

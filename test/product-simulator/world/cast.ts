@@ -64,6 +64,11 @@ export function hasRoleIn(user: string, name: string): boolean {
   return user === 'root' || (team === appOf(name) && (role !== 'viewer' || name.endsWith('/main')));
 }
 
+/** The path of a harmful value. It is named after the namespace, so that no other namespace overrides it. */
+export function modePathOf(name: string): string {
+  return `${refOf(name).namespace}Mode`;
+}
+
 /** A unique value that names its namespace, so that a check can recognize it anywhere. */
 export function marked(kind: string, name: string, serial: number): string {
   return `${kind}~${name.replace('/', '~')}~${serial}~`;

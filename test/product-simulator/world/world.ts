@@ -13,6 +13,7 @@ import { Identities } from './identities.js';
 import { type LeaderChange, Store } from './store.js';
 import { Process, Time } from './time.js';
 import { type Pod } from './pod.js';
+import { type Replica } from './replica.js';
 import { type Wrapper } from './wrapper.js';
 
 /** Two election timeouts at their longest. */
@@ -50,6 +51,7 @@ export class World {
   /** The instances of `conclave run`, including those that have ended. */
   readonly pods: Pod[] = [];
   readonly wrappers: Wrapper[] = [];
+  readonly replicas: Replica[] = [];
   readonly identities = new Identities(this);
   readonly trace: Trace;
   readonly observers: Observer[] = [];
@@ -102,6 +104,10 @@ export class World {
   /** True when the instances of an app declare one path as restart-only. None restarts by itself. */
   hasRestartOnlyKey(app: string): boolean {
     return this.fate.below(3, `restart-only ${app}`, 0, 0) === 0;
+  }
+
+  get hasCenter(): boolean {
+    return this.centers.some(({ process }) => !process.isKilled);
   }
 
   /** Replaces killed centers. */

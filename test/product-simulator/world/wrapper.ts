@@ -2,6 +2,7 @@ import { internal, type InternalConfigOptions } from '@conclave/client/internal'
 import { CommandInstance } from '../../../apps/cli/src/run/command-instance.js';
 import { type RunHost } from '../../../apps/cli/src/run/run-host.js';
 import { planOf } from '../../../apps/cli/src/run/run-plan.js';
+import { type Published } from '../model/published.js';
 import { ownNamespaces } from './cast.js';
 import { Command } from './command.js';
 import { Connection } from './connection.js';
@@ -91,14 +92,17 @@ export class Wrapper {
       now: () => process.monotonic(),
       random: () => draw.next(),
       wait: (ms, signal) => wait(process, ms, signal),
-      startLauncher: () => Promise.resolve(new Command(process, traits, (command) => this.onLaunch(command))),
+      startLauncher: () => {
+        const { published } = world.model;
+        return Promise.resolve(new Command(process, traits, (command) => this.onLaunch(command, published)));
+      },
     };
   }
 
-  private onLaunch(command: Command): void {
+  private onLaunch(command: Command, published: Published): void {
     this.commands.push(command);
     this.world.disturb(`${this.options.id} starts its command`, turnMs);
-    this.world.notify('onLaunch', this, command);
+    this.world.notify('onLaunch', this, command, published);
   }
 }
 

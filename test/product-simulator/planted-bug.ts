@@ -1,0 +1,26 @@
+import { type Invariant } from './checks/invariants.js';
+import { type Operation } from './operations/operation.js';
+import { deploymentPlanOf, planOf, restartPlanOf, verdictPlanOf } from './operations/plan.js';
+import { type Plant } from './world/world.js';
+
+export interface PlantedBug extends Plant {
+  readonly name: string;
+  readonly signature: `${Invariant}/${string}`;
+  /** A seed that finds it, and that has no such violation without it. */
+  readonly seed: number;
+  /** The number of operations that the seed needs for that. */
+  readonly operations: number;
+}
+
+/** A bug in `conclave run` needs the seed's second run, one in a pod its third, and one in verdicts its fourth. */
+export function operationsFor({
+  seed,
+  operations,
+  signature,
+  wrapper,
+  pod,
+}: PlantedBug): readonly Operation[] {
+  if (signature.startsWith('verdicts/')) return verdictPlanOf(seed, operations);
+  if (pod !== undefined) return deploymentPlanOf(seed, operations);
+  return (wrapper === undefined ? planOf : restartPlanOf)(seed, operations);
+}

@@ -1,0 +1,105 @@
+import { internalsOf } from '@conclave/client/internal';
+import { type Decision } from '../../apps/center/src/release/verdict/decision.js';
+import { VerdictWrites } from '../../apps/center/src/release/verdict/verdict-writes.js';
+import { type TestCenter } from '../../apps/center/src/testing/test-center.js';
+import { type RestartGate } from '../../apps/cli/src/run/restart-gate.js';
+import { type PlantedBug } from './planted-bug.js';
+import { wrap } from './wrap-method.js';
+
+/** Replaces each decision for which `change` returns another. */
+function decides(change: (decision: Decision) => Decision | false): (center: TestCenter) => void {
+  return ({ app }) =>
+    wrap(app.get(VerdictWrites), 'conclude', (conclude, stored, decision, ...rest) =>
+      conclude(stored, change(decision) || decision, ...rest),
+    );
+}
+
+/** Bugs in what instances report about a release, and in what the center concludes from that. */
+export const outcomeBugs: readonly PlantedBug[] = [
+  {
+    name: 'handlers-not-awaited',
+    signature: 'outcomes/working-without-success',
+    seed: 3,
+    operations: 30,
+    client: ({ config }) =>
+      wrap(config, 'onChange', (add, ref, handle) =>
+        add(ref, (change) => void Promise.resolve(handle(change)).catch(() => undefined)),
+      ),
+  },
+  {
+    name: 'restart-not-awaited',
+    signature: 'outcomes/working-without-start',
+    seed: 4,
+    operations: 6,
+    wrapper: (instance) => Reflect.set(instance, 'awaitUp', () => Promise.resolve()),
+  },
+  {
+    name: 'failed-restart-counts-as-confirmed',
+    signature: 'outcomes/failed-restart-spreads',
+    seed: 1,
+    operations: 6,
+    wrapper: (instance) =>
+      wrap(Reflect.get(instance, 'turns') as RestartGate, 'report', (report, release) =>
+        report(release, 'confirmed'),
+      ),
+  },
+  {
+    name: 'draining-pools-ignored',
+    signature: 'outcomes/closed-while-in-use',
+    seed: 15,
+    operations: 14,
+    client: ({ config }) =>
+      wrap(internalsOf(config)!.resources, 'stateOf', (stateOf, ...args) => stateOf(...args) && 'closed'),
+  },
+  {
+    name: 'up-at-once',
+    signature: 'outcomes/up-too-early',
+    seed: 1,
+    operations: 4,
+    pod: (client) => client.markUp(),
+  },
+  {
+    name: 'stop-not-noticed',
+    signature: 'outcomes/failure-while-not-up',
+    seed: 6,
+    operations: 8,
+    pod: (client) => wrap(client, 'stopAcquiring', () => undefined),
+  },
+
+  {
+    name: 'crashes-count-as-success',
+    signature: 'verdicts/false-success',
+    seed: 24,
+    operations: 5,
+    center: decides(
+      ({ row }) =>
+        row.documents.some(({ evidence }) => evidence.some(({ cause }) => cause === 'crashed')) && {
+          row: { ...row, state: 'untested' },
+          toRollBack: [],
+        },
+    ),
+  },
+  {
+    name: 'scale-down-rolls-back',
+    signature: 'verdicts/false-failure',
+    seed: 18,
+    operations: 5,
+    center: ({ app }) => {
+      const writes = app.get(VerdictWrites);
+      wrap(writes, 'checkpoint', async (checkpoint, stored, row, fence) => {
+        const toRollBack = row.documents.filter(({ evidence }) =>
+          evidence.some(({ cause }) => cause === 'replacement'),
+        );
+        if (toRollBack.length === 0 || row.policy.rollBack === 'never') return checkpoint(stored, row, fence);
+        await writes.conclude(stored, { row: { ...row, state: 'failed' }, toRollBack }, fence);
+      });
+    },
+  },
+  {
+    name: 'rollback-ignores-policy',
+    signature: 'verdicts/false-rollback',
+    seed: 72,
+    operations: 5,
+    center: decides(({ row }) => row.state === 'failed' && { row, toRollBack: row.documents }),
+  },
+];
