@@ -40,7 +40,7 @@ const release = (value: number, policy?: object) => [
 export const verdicts = [
   example('POST /apps/{app}/namespaces', (t) => ({ body: { name: checked(t).namespace } })),
   ...release(1),
-  ...release(2, { rollBack: true }),
+  ...release(2, { percentage: 100 }),
   idle,
   idle,
 ];

@@ -80,6 +80,7 @@ const masks: readonly RegExp[] = [
   /(?<=127\.0\.0\.1:)\d+/g,
   // Times and revisions.
   /\b0*1[78]\d{11}\b/g,
+  /(?<="observedMs":)\d+/g,
   /\b7000\d{6}\b/g,
   /(?<=of revision |"authRevision":")\d+/g,
 ];

@@ -1,6 +1,7 @@
 import {
   type JobName,
   type NamespaceState,
+  type ReleasePolicy,
   type Rollout,
   type VerdictResponse,
   type VerdictState,
@@ -114,12 +115,12 @@ function handlerEnds(state: 'working' | 'failed'): Activity {
   };
 }
 
-const withPendingVerdict = [
+const withPolicy = (policy: ReleasePolicy): readonly Step[] => [
   ...released,
   handlerEnds('working'),
   edit(2),
   example('POST /releases', (t) => ({
-    body: { env: t.env, documents: [t.ref], policy: { rollBack: true, timeoutMs: 4_000 } },
+    body: { env: t.env, documents: [t.ref], policy },
   })),
   awaitJournal,
 ];
@@ -236,7 +237,7 @@ const writing = {
   verdicts: [
     {
       title: 'conclude that a release works',
-      before: withPendingVerdict,
+      before: withPolicy({}),
       trigger: [handlerEnds('working')],
       seconds: 1,
       observe: verdictOf('working', false),
@@ -244,7 +245,7 @@ const writing = {
     // With a failed handler, the job `release-failures` would get the faults that are meant for this one.
     {
       title: 'roll back a release after its deadline',
-      before: withPendingVerdict,
+      before: withPolicy({ rollBack: true, timeoutMs: 4_000 }),
       trigger: [],
       seconds: 3,
       observe: verdictOf('timed-out', true),
