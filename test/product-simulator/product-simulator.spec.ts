@@ -106,7 +106,8 @@ it.each([9, 17, 43, 76103])('the restarts of seed %i violate no invariant', asyn
   expect(violations, `npm run sim:product -- --seed=${seed} --operations=0 --shrink`).toEqual([]);
 });
 
-it.each([1, 2, 3])('the verdicts of seed %i are true', async (seed) => {
+// 1035: the default rolled a release back for a handler that was already hanging.
+it.each([1, 2, 3, 1035])('the verdicts of seed %i are true', async (seed) => {
   const { violations } = await run({ seed, operations: verdictPlanOf(seed, 24) });
   expect(violations, `npm run sim:product -- --seed=${seed} --operations=0 --shrink`).toEqual([]);
 });
