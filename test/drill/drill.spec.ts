@@ -8,13 +8,20 @@ import { report } from './report.js';
 const hasServers = postgresPrograms !== undefined && hasProgram('redis-server');
 
 describe.runIf(hasServers)('the deployment drill (install postgresql and redis-server)', () => {
-  it('finds nothing in a deployment with a release, a kill and a wrong address', async ({ signal }) => {
-    const result = await runDrill({ seed: 66, steps: 3, kinds: stepKinds, signal });
+  it('finds nothing in a deployment with a release, a kill, a crash loop and a wrong address', async ({
+    signal,
+  }) => {
+    const result = await runDrill({ seed: 27_009, steps: 4, kinds: stepKinds, signal });
     expect(result.findings.length, report(result)).toBe(0);
 
     const { releases, kills, rows } = result.history;
-    expect(releases.map(({ key, status }) => `${key} ${status}`)).toEqual(['TOPIC 0', 'BROKER_URL 4']);
-    expect(kills).toHaveLength(1);
+    expect(releases.map(({ key, status }) => `${key} ${status}`)).toEqual([
+      'TOPIC 0',
+      'TOPIC 4',
+      'BROKER_URL 4',
+    ]);
+    expect(releases[1].output, 'the output of `config verdict`').toMatch(/^release 3 of shop\/env/m);
+    expect(kills.length).toBeGreaterThan(1);
     for (const kind of ['locked', 'elected', 'tick', 'run-ended']) {
       const processes = new Set(rows.filter((row) => row.kind === kind).map(({ process }) => process));
       expect(processes.size, kind).toBeGreaterThan(1);

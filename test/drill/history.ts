@@ -64,7 +64,7 @@ export interface Change {
   readonly isHarmless: boolean;
 }
 
-/** One `conclave config release --wait 100% --rollback-on-failure`. */
+/** One `conclave config release --wait 100% --rollback-on-failure`, or the `config verdict` after its cancellation. */
 export interface Release extends Change {
   readonly previous: string;
   readonly endedAt: number;
@@ -76,17 +76,25 @@ export interface Release extends Change {
   readonly readings: Readonly<Record<string, Readings>>;
 }
 
+/** From a release that crashes the processes until every pod serves again. */
+export interface Outage {
+  readonly from: number;
+  to: number;
+}
+
 export interface History {
   /** In the order of their insertion. */
   readonly rows: Row[];
   readonly exchanges: Exchange[];
+  /** By the drill, or by a crashing topic. */
   readonly kills: Death[];
-  /** Uncaught exceptions, as in a start with a wrong address. */
+  /** Other uncaught exceptions, as in a start with a wrong address. */
   readonly crashes: Death[];
   readonly exits: Exit[];
   readonly releases: Release[];
+  readonly outages: Outage[];
 }
 
 export function emptyHistory(): History {
-  return { rows: [], exchanges: [], kills: [], crashes: [], exits: [], releases: [] };
+  return { rows: [], exchanges: [], kills: [], crashes: [], exits: [], releases: [], outages: [] };
 }

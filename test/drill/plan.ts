@@ -9,8 +9,11 @@ export const stepKinds = [
   'kill',
   'good-topic',
   'wrong-topic',
+  'hanging-topic',
+  'crashing-topic',
   'good-address',
   'wrong-address',
+  'hanging-address',
 ] as const;
 
 export type StepKind = (typeof stepKinds)[number];
@@ -24,6 +27,10 @@ export interface Step {
   readonly target: number;
   /** Whether a deployment's release arrives while the target stops, or while its replacement starts. */
   readonly releaseAt: 'stop' | 'start';
+  /** Whether the releasing command is killed once it has published. */
+  readonly isCancelled: boolean;
+  /** How a crashing topic ends a process. */
+  readonly crash: 'exception' | 'sigkill';
 }
 
 /** Each round has every kind once, in a random order. A shorter plan is a prefix of a longer one. */
@@ -43,6 +50,8 @@ export function planSteps(seed: number, count: number, kinds: readonly StepKind[
       launcher,
       target: draw.below(3),
       releaseAt: draw.chance(0.7) ? 'stop' : 'start',
+      isCancelled: kind !== 'kill' && draw.chance(0.4),
+      crash: draw.chance(0.5) ? 'exception' : 'sigkill',
     };
   });
 }
@@ -62,6 +71,10 @@ function shuffle<T>(items: readonly T[], draw: Draw): T[] {
   return items.map(() => rest.splice(draw.below(rest.length), 1)[0]);
 }
 
-export function describeStep({ kind, launcher, target, releaseAt }: Step): string {
-  return kind === 'deploy' ? `deploy (${launcher}), with a release during ${releaseAt} ${target + 1}` : kind;
+export function describeStep({ kind, launcher, target, releaseAt, isCancelled, crash }: Step): string {
+  const details: Partial<Record<StepKind, string>> = {
+    deploy: ` (${launcher}), with a release during ${releaseAt} ${target + 1}`,
+    'crashing-topic': ` (${crash})`,
+  };
+  return kind + (details[kind] ?? '') + (isCancelled ? ', command cancelled' : '');
 }

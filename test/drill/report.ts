@@ -29,7 +29,7 @@ function totals({ exchanges, rows, releases, kills }: History): string {
     `${exchanges.filter(({ status }) => status < 300).length} of ${exchanges.length} requests succeeded`,
     `${times.length} of ${due} scheduled times ran`,
     `leaderships: ${rows.filter(({ kind }) => kind === 'elected').length}`,
-    `releases: ${releases.length}`,
+    `releases: ${releases.length} (${releases.filter(({ value, current }) => value !== current).length} rolled back)`,
     `kills: ${kills.length}`,
   ].join(', ');
 }

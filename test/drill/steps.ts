@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { until } from '../production/until.js';
 import { type Change, type Readings } from './history.js';
 import { type Step, type StepKind } from './plan.js';
+import { type ReleaseOptions } from './world/operator.js';
 import { type Pod, type PodSpec } from './world/pod.js';
 import { type World } from './world/world.js';
 
@@ -15,20 +16,19 @@ export const actions: Readonly<Record<StepKind, (world: World, step: Step) => Pr
   deploy,
   scale,
   kill,
-  'good-topic': (world, step) => release(world, topic('good', step)),
-  'wrong-topic': (world, step) => release(world, topic('wrong', step)),
-  'good-address': (world, step) => release(world, address(world, 'good', step)),
+  'good-topic': (world, step) => release(world, topic('good', step), step),
+  'wrong-topic': (world, step) => release(world, topic('wrong', step), step),
+  'hanging-topic': (world, step) => releaseHanging(world, topic('wrong', step), step),
+  'crashing-topic': releaseCrashing,
+  'good-address': (world, step) => release(world, address(world, 'good', step), step),
   'wrong-address': releaseWrongAddress,
+  'hanging-address': (world, step) => releaseHanging(world, address(world, 'wrong', step), step),
 };
 
 /** Waits until the fleet has recovered, so that the effects of one step are not attributed to the next. */
 export async function settle(world: World): Promise<void> {
   const { fleet, operator, history } = world;
-  await until('every pod to serve with the current release', async () => {
-    await fleet.replaceExited();
-    const readings = await Promise.all(fleet.desired.map((pod) => pod.readings()));
-    return readings.every((each) => isDeepStrictEqual(each?.broker, world.settings));
-  });
+  await untilServed(world);
   await until('a leader', async () => (await leadingPod(world)) !== undefined);
   // Every earlier request can be queued before a killed process's place in the lock's queue.
   const earlier = history.exchanges.length;
@@ -42,6 +42,13 @@ export async function settle(world: World): Promise<void> {
     return (
       instances.length === fleet.desired.length && instances.every(({ state }) => state === 'up-to-date')
     );
+  });
+}
+
+function untilServed({ fleet, settings }: World): Promise<void> {
+  return until('every pod to serve with the current release', async () => {
+    const readings = await Promise.all(fleet.desired.map((pod) => pod.readings()));
+    return readings.every((each) => isDeepStrictEqual(each?.broker, settings));
   });
 }
 
@@ -85,7 +92,7 @@ async function releaseDuring(
   const gate = broker.hold(command, 8_000 + fleet.startMs);
   const releaseInHook = async (): Promise<void> => {
     await until(`a pod to ${command}`, () => gate.hasBeenReached);
-    await release(world, topic('good', step), pods);
+    await release(world, topic('good', step), step, pods);
   };
   await Promise.all([action(), releaseInHook().finally(gate.open)]);
 }
@@ -93,22 +100,43 @@ async function releaseDuring(
 /** The connection hangs before it fails, long enough for the next pod to restart if it is wrongly allowed to. */
 async function releaseWrongAddress(world: World, step: Step): Promise<void> {
   const gate = world.broker.hold('connect', 12_000 + 2 * world.fleet.startMs);
-  await release(world, address(world, 'wrong', step)).finally(gate.open);
+  await release(world, address(world, 'wrong', step), step).finally(gate.open);
 }
 
-async function release(world: World, change: Change, pods = world.fleet.desired): Promise<void> {
+/** The broker responds only after the verdict, so that nothing but the deadline can end the release. */
+async function releaseHanging(world: World, change: Change, { isCancelled }: Step): Promise<void> {
+  const isLive = change.key === 'TOPIC';
+  const gate = world.broker.hold(isLive ? 'subscribe' : 'connect', 600_000);
+  const timeoutSeconds = isLive ? 5 : 8 + Math.ceil(world.fleet.startMs / 1_000);
+  await release(world, change, { isCancelled, timeoutSeconds }).finally(gate.open);
+}
+
+async function releaseCrashing(world: World, step: Step): Promise<void> {
+  const outage = { from: Date.now(), to: Infinity };
+  world.history.outages.push(outage);
+  await release(world, topic(`crashing-${step.crash}`, step), step);
+  await untilServed(world);
+  outage.to = Date.now();
+}
+
+async function release(
+  world: World,
+  change: Change,
+  options: ReleaseOptions,
+  pods = world.fleet.desired,
+): Promise<void> {
   const { operator, history, settings } = world;
   const { key, value, isHarmless } = change;
   const changed = { ...settings, [key]: value };
-  const { status, output } = await operator.release(changed);
+  const { status, output } = await operator.release(changed, options);
   const endedAt = Date.now();
   const readings = isHarmless && status === 0 ? await readingsOf(pods) : {};
   const current = await operator.current(key);
   history.releases.push({ ...change, previous: settings[key], endedAt, status, output, current, readings });
   if (current !== value) return;
   if (isHarmless) return void (world.settings = changed);
-  // Record the damage before repairing it.
-  await readingsOf(pods);
+  // Record the damage before repairing it. Pods in a crash loop never serve.
+  if (!value.startsWith('crashing')) await readingsOf(pods);
   await operator.rollBack();
 }
 
@@ -121,7 +149,7 @@ async function readingsOf(pods: readonly Pod[]): Promise<Record<string, Readings
   return result;
 }
 
-function topic(quality: 'good' | 'wrong', { number }: Step): Change {
+function topic(quality: 'good' | 'wrong' | `crashing-${Step['crash']}`, { number }: Step): Change {
   return { key: 'TOPIC', value: `${quality}-${number}`, isHarmless: quality === 'good' };
 }
 

@@ -11,6 +11,7 @@ import { Injectable, Module, type OnApplicationBootstrap, type OnModuleDestroy }
 import { once } from 'node:events';
 import { get, type IncomingMessage } from 'node:http';
 import { type Settings } from '../history.js';
+import { crashOn } from './crash.js';
 import { warmsUp } from './pod.js';
 import { record } from './record.js';
 
@@ -33,6 +34,7 @@ export class BrokerClient implements OnApplicationBootstrap, OnModuleDestroy {
 
   async onApplicationBootstrap(): Promise<void> {
     await this.send('connect');
+    await crashOn(this.config.value.topic);
     this.state = 'open';
     if (!warmsUp) await record('started');
   }
@@ -46,6 +48,7 @@ export class BrokerClient implements OnApplicationBootstrap, OnModuleDestroy {
   @OnConfigChange(BrokerConfig)
   async subscribe(): Promise<void> {
     if (this.state === 'closed') throw new Error('the broker connection is closed');
+    await crashOn(this.config.value.topic);
     await this.send(`subscribe/${this.config.value.topic}`);
   }
 

@@ -18,6 +18,11 @@ function row(process: string, kind: RowKind, at: number, subject: string | numbe
 
 const kill = (process: string, at: number): Partial<History> => ({ kills: [{ process, at }] });
 
+const outage = (process: string, at: number, to: number): Partial<History> => ({
+  ...kill(process, at),
+  outages: [{ from: 50, to }],
+});
+
 /** The processes `a`, `b` and `web` have started at 0. */
 function check(cases: readonly Case[]): void {
   for (const [title, { rows = [], ...rest }, ...problems] of cases)
@@ -32,6 +37,7 @@ describe('requests', () => {
   const response = (status: number, fields: Partial<Exchange> = {}): Partial<History> => ({
     exchanges: [{ path: '/payments/1', endedAt: 100, process: 'a', status, body: '', ...fields }],
   });
+  const unserved = response(503, { process: undefined });
   const failed = 'a request failed';
   check([
     ['a payment with its row', { ...response(201), rows: [row('a', 'unlocking', 90, '/payments/1')] }],
@@ -54,6 +60,10 @@ describe('requests', () => {
     ],
     ['a 500 from a killed process', { ...response(500), ...kill('a', 99) }, failed],
     ['no process to accept it', { ...response(503, { process: undefined }), ...kill('a', 99) }, failed],
+    ['no process during an outage', { ...unserved, ...outage('a', 99, 101) }],
+    ['no process before the first crash', { ...unserved, ...outage('a', 101, 102) }, failed],
+    ['no process after an outage', { ...unserved, ...outage('a', 98, 99) }, failed],
+    ['a 503 from a process during an outage', { ...response(503), ...outage('a', 99, 101) }, failed],
   ]);
 });
 
@@ -176,7 +186,7 @@ describe('releases', () => {
 
 describe('exits', () => {
   const exit = (status: Exit['status'], sent?: Exit['sent']): Partial<History> => ({
-    exits: [{ pod: 'a', at: 0, status, sent }],
+    exits: [{ pod: 'a', at: 100, status, sent }],
   });
   check([
     [
@@ -188,5 +198,12 @@ describe('exits', () => {
     ['a kill', exit(137, 'SIGKILL')],
     ['a crash during a stop', exit(1, 'SIGTERM'), 'a pod did not stop cleanly'],
     ['an exit without a signal', exit(0), 'a pod exited by itself'],
+    ['an exit for a crashing topic', { ...exit(1), ...outage('a/1', 99, 101) }],
+    [
+      'an exit at the crash of another pod',
+      { ...exit(1), ...outage('b/1', 99, 101) },
+      'a pod exited by itself',
+    ],
+    ['an exit after an outage', { ...exit(1), ...outage('a/1', 98, 99) }, 'a pod exited by itself'],
   ]);
 });

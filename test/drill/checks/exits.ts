@@ -1,6 +1,6 @@
 import { type History } from '../history.js';
 import { type Finding } from './finding.js';
-import { lifetimesOf } from './lifetimes.js';
+import { crashedPods, lifetimesOf } from './lifetimes.js';
 
 export function* checkExits(history: History): Iterable<Finding> {
   const { started } = lifetimesOf(history);
@@ -13,7 +13,8 @@ export function* checkExits(history: History): Iterable<Finding> {
       };
   for (const { pod, at, status, sent } of history.exits) {
     const evidence = `${pod} exited with ${status}`;
-    if (sent === undefined) yield { problem: 'a pod exited by itself', at, evidence };
+    if (sent === undefined && !crashedPods(history, at).includes(pod))
+      yield { problem: 'a pod exited by itself', at, evidence };
     // After its shutdown hooks, Nest raises the signal again.
     if (sent === 'SIGTERM' && status !== 0 && status !== 'SIGTERM')
       yield { problem: 'a pod did not stop cleanly', at, evidence };

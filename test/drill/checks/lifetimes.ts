@@ -18,3 +18,9 @@ export function lifetimesOf({ rows, kills, crashes }: History): Lifetimes {
     crashed: lookup(crashes),
   };
 }
+
+/** The pods that a crashing topic has ended by this time, if its outage still lasts. */
+export function crashedPods({ outages, kills }: History, at: number): string[] {
+  const from = outages.find((each) => each.from <= at && at <= each.to)?.from ?? Infinity;
+  return kills.filter((kill) => from <= kill.at && kill.at <= at).map(({ process }) => process.split('/')[0]);
+}

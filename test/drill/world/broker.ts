@@ -27,7 +27,7 @@ export class Gate {
 export class Broker {
   private readonly gates = new Map<string, Gate>();
 
-  hold(command: 'connect' | 'flush', limitMs: number): Gate {
+  hold(command: 'connect' | 'subscribe' | 'flush', limitMs: number): Gate {
     const gate = new Gate(limitMs);
     this.gates.set(command, gate);
     return gate;

@@ -1,6 +1,6 @@
 import { Pod, type PodContext, type PodSpec } from './pod.js';
 
-/** Starts pods, and replaces those that exit by themselves. */
+/** Starts and replaces pods. */
 export class Fleet {
   /** How long the latest start took, as a measure of the machine's speed. */
   startMs = 0;
@@ -32,12 +32,6 @@ export class Fleet {
   async killAndReplace(pod: Pod): Promise<void> {
     await pod.kill();
     await this.add(pod.spec);
-  }
-
-  async replaceExited(): Promise<void> {
-    await Promise.all(
-      this.desired.filter(({ hasExited }) => hasExited).map((pod) => this.killAndReplace(pod)),
-    );
   }
 
   async remove(): Promise<void> {

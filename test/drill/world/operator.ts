@@ -13,10 +13,16 @@ export interface CliResult {
   readonly output: string;
 }
 
+export interface ReleaseOptions {
+  readonly isCancelled: boolean;
+  readonly timeoutSeconds?: number;
+}
+
 const namespace = { env: 'dev', app: 'shop', namespace: 'env' } as const;
 const author = { kind: 'program', name: 'drill' } as const;
 /** It only detects hangs. */
 const releaseTimeoutSeconds = 300;
+const attachHint = /run: conclave (config verdict .*)\n/;
 
 /** Administers the application's configuration. Everything that is checked goes through the packed CLI. */
 export class Operator {
@@ -45,11 +51,18 @@ export class Operator {
     return this.succeed('tokens create shop --url');
   }
 
-  async release(settings: Settings): Promise<CliResult> {
+  /** After a cancellation, the result is that of the command that the CLI has suggested. Earlier CLIs suggest none. */
+  async release(
+    settings: Settings,
+    { isCancelled, timeoutSeconds = releaseTimeoutSeconds }: ReleaseOptions,
+  ): Promise<CliResult> {
     await this.center.editDraft(namespace, { set: settings });
-    return this.cli(
-      `config release shop/env --wait 100% --rollback-on-failure --timeout ${releaseTimeoutSeconds}s`,
+    const result = await this.cli(
+      `config release shop/env --wait 100% --rollback-on-failure --timeout ${timeoutSeconds}s`,
+      isCancelled ? attachHint : undefined,
     );
+    const attach = attachHint.exec(result.output)?.[1];
+    return isCancelled && attach !== undefined ? this.cli(attach) : result;
   }
 
   async rollBack(): Promise<void> {
@@ -75,7 +88,7 @@ export class Operator {
     return stdout.trim();
   }
 
-  private cli(line: string): Promise<CliResult> {
+  private cli(line: string, killAt?: RegExp): Promise<CliResult> {
     const { address, url, program } = this.member;
     const env = {
       HOME: this.folder,
@@ -90,13 +103,22 @@ export class Operator {
       timeout: 2_000 * releaseTimeoutSeconds,
     };
     return new Promise((resolve) => {
-      execFile(process.execPath, [program, ...line.split(' ')], options, (error, stdout, stderr) =>
-        resolve({
-          status: error === null ? 0 : (error.code ?? String(error.signal)),
-          stdout,
-          output: stderr + stdout,
-        }),
+      const child = execFile(
+        process.execPath,
+        [program, ...line.split(' ')],
+        options,
+        (error, stdout, stderr) =>
+          resolve({
+            status: error === null ? 0 : (error.code ?? String(error.signal)),
+            stdout,
+            output: stderr + stdout,
+          }),
       );
+      let printed = '';
+      child.stderr?.on('data', (chunk: string) => {
+        printed += chunk;
+        if (killAt?.test(printed) === true) child.kill('SIGKILL');
+      });
     });
   }
 }

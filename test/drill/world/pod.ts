@@ -27,18 +27,31 @@ export interface PodContext {
 const application = ['--import', '@conclave/client/register', 'dist/drill/main.js'];
 const wrapper = ['run', '--restart', '--pass-credentials', '--grace=120s', '--start-timeout=60s'];
 
-/** One instance of the application. Under `conclave run`, it has a new process after each restart. */
+const backOffMs = 2_000;
+
+/** One instance of the application. If it exits by itself, it restarts with its name and cache, as a container does. */
 export class Pod implements Backend {
-  hasExited = false;
   sent: Exit['sent'];
   private listener: { readonly pid: number; readonly url: string } | undefined;
-  private readonly child: ChildProcessWithoutNullStreams;
+  /** Undefined between an exit and the restart. */
+  private child: ChildProcessWithoutNullStreams | undefined;
+  private restart: NodeJS.Timeout | undefined;
 
   constructor(
     readonly name: string,
     readonly spec: PodSpec,
     private readonly context: PodContext,
   ) {
+    this.start();
+  }
+
+  /** True once it has exited and will not restart. */
+  get hasExited(): boolean {
+    return this.sent !== undefined && this.child === undefined;
+  }
+
+  private start(): void {
+    const { name, spec, context } = this;
     const { folder, program, variables, history } = context;
     const launcher =
       spec.launcher === 'run' ? [program, ...wrapper, `--instance-id=${name}`, '--', process.execPath] : [];
@@ -48,7 +61,8 @@ export class Pod implements Backend {
     for (const input of [this.child.stdout, this.child.stderr])
       createInterface({ input }).on('line', (line) => this.onLine(line));
     this.child.once('close', (code, signal) => {
-      this.hasExited = true;
+      if (this.sent === undefined) this.restart = setTimeout(() => this.start(), backOffMs);
+      this.child = undefined;
       this.listener = undefined;
       history.exits.push({ pod: name, at: Date.now(), status: code ?? signal!, sent: this.sent });
     });
@@ -92,7 +106,8 @@ export class Pod implements Backend {
 
   private signal(signal: NonNullable<Exit['sent']>): Promise<void> {
     this.sent = signal;
-    this.child.kill(signal);
+    clearTimeout(this.restart);
+    this.child?.kill(signal);
     return until(`${this.name} to exit after ${signal}`, () => this.hasExited);
   }
 
@@ -100,8 +115,11 @@ export class Pod implements Backend {
     appendFileSync(join(this.context.logFolder, `${this.name}.log`), `${new Date().toISOString()} ${line}\n`);
     const match = /^Process (\d+) listens on (\S+)$/.exec(line);
     if (match !== null) this.listener = { pid: Number(match[1]), url: match[2] };
-    const crash = /^Process (\d+) crashes at (\d+)$/.exec(line);
-    if (crash !== null)
-      this.context.history.crashes.push({ process: `${this.name}/${crash[1]}`, at: Number(crash[2]) });
+    const end = /^Process (\d+) (crashes|is ended by its topic) at (\d+)$/.exec(line);
+    if (end === null) return;
+    const { kills, crashes } = this.context.history;
+    const death = { process: `${this.name}/${end[1]}`, at: Number(end[3]) };
+    if (!kills.some(({ process }) => process === death.process))
+      (end[2] === 'crashes' ? crashes : kills).push(death);
   }
 }
