@@ -95,6 +95,8 @@ export const overrides = {
     'test/e2e/cluster/outcome-upgrade.spec.ts',
     'test/e2e/cluster/sign-in-upgrade.spec.ts',
     'test/e2e/cluster/token-upgrade.spec.ts',
+    'test/e2e/cluster/verdict-recovery.spec.ts',
+    'test/e2e/cluster/verdict-upgrade.spec.ts',
     'test/e2e/cluster/webhook-upgrade.spec.ts',
     'test/e2e/cluster/production-upgrade.spec.ts',
     'test/e2e/packages/applications.spec.ts',
