@@ -45,11 +45,13 @@ export const lifecycleEn = {
   typeToDelete: 'Type {{name}} to confirm',
   deleteNow: 'Delete',
   deleteAgain: 'Delete again',
+  remainingKeys: 'Keys that the app wrote remain, and the next owner of its name can read them ({{total}}):',
+  remainingKeysRemedy: 'To delete them, run as root:',
   purgeObjectNow: 'Purge now',
   purgeObject: 'Purge',
   purgeObjectTitle: 'Purge {{kind}} {{name}}?',
   purgeObjectText:
-    'Its releases, drafts, keys and all access to it are removed, and its name becomes free. You cannot undo this. Only root can purge releases of a protected environment.',
+    'Its releases, drafts, encryption keys and all access to it are removed, and its name becomes free. You cannot undo this. Only root can purge releases of a protected environment.',
   deletedItems: 'Deleted items',
   deletedText:
     'Deleted items are purged after {{days}} days. If an instance reads one, its purge is suspended until you restore it or delete it again.',
@@ -113,6 +115,8 @@ export const lifecycleZh: Readonly<Record<keyof typeof lifecycleEn, string>> = {
   typeToDelete: '输入 {{name}} 以确认',
   deleteNow: '删除',
   deleteAgain: '再次删除',
+  remainingKeys: '应用自己写入的键会保留，之后使用该名称的应用可以读取（{{total}} 个）：',
+  remainingKeysRemedy: '如需删除，请以 root 身份运行：',
   purgeObjectNow: '立即清除',
   purgeObject: '清除',
   purgeObjectTitle: '清除{{kind}} {{name}}？',
