@@ -16,7 +16,7 @@ export const verdictsEn = {
   verdictFailedSince:
     'Instances are failing with it now. A failure after the verdict is not rolled back automatically.',
   verdictNeeds: 'Target: {{percentage}}% of the instances.',
-  verdictWillRollBack: 'If it fails, it is rolled back, also after you close this page.',
+  verdictWillRollBack: 'Automatic rollback is on, also after you close this page.',
   verdictRolledBack: 'It was rolled back automatically.',
   verdictRolledBackUnproven:
     'It was rolled back automatically, to a release that is not known to work either. Check the instances.',
@@ -84,7 +84,7 @@ export const verdictsZh: Readonly<Record<keyof typeof verdictsEn, string>> = {
   verdictTitle_superseded: '版本 {{number}} 在得出结果前已被取代',
   verdictFailedSince: '目前有实例使用此版本时失败。得出结论之后的失败不会自动回滚。',
   verdictNeeds: '目标：{{percentage}}% 的实例。',
-  verdictWillRollBack: '若失败将自动回滚，关闭本页面后同样有效。',
+  verdictWillRollBack: '已开启自动回滚，关闭本页面后同样有效。',
   verdictRolledBack: '已自动回滚。',
   verdictRolledBackUnproven: '已自动回滚，但恢复的版本也未确认可用。请检查实例。',
   verdictNoPolicy: '此次发布未要求自动回滚，因此未回滚。',

@@ -8,8 +8,6 @@ export interface ProcessEnd {
   readonly atMs: number;
   /** True when the process must have ended before the release. */
   readonly isEarlier: boolean;
-  /** True when it comes from the history, which has no times. */
-  readonly isUndated?: boolean | undefined;
 }
 
 /** One run of an instance, since a release. */
@@ -26,7 +24,6 @@ export interface Moment {
   readonly observedMs: number;
   /** Includes the time in which no center observed. */
   readonly sinceReleaseMs: number;
-  readonly isUndated?: boolean;
 }
 
 /**
@@ -77,12 +74,11 @@ export class ProcessLog {
   }
 
   /** @param isSeen false when the history is compacted, so that an announcement may have been missed. */
-  delete(key: string, { observedMs: atMs, sinceReleaseMs, isUndated }: Moment, isSeen = true): void {
+  delete(key: string, { observedMs: atMs, sinceReleaseMs }: Moment, isSeen = true): void {
     this.vacate(key, {
       kind: isSeen ? 'expired' : 'stopped',
       atMs,
       isEarlier: sinceReleaseMs < earliestExpiryMs,
-      isUndated,
     });
   }
 

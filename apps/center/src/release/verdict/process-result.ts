@@ -70,8 +70,6 @@ export function processResult(
     return { ...ended, ...judgedOf(last, name, inForce), presence: 'left' };
   const hasReceived = judged.cause !== 'not-received';
   if (end.isEarlier && !hasReceived) return { ...ended, presence: 'dead' };
-  // It may have died before the release, so its peers and its replacement decide.
-  if (end.isUndated === true && !hasReceived) return { ...ended, presence: 'left' };
   const startedEarlier = first?.row.starting === true && active.row.starting === true;
   if (
     end.kind === 'stopped' ||

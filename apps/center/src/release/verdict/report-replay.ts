@@ -56,7 +56,7 @@ export class ReportReplay {
     client.watch
       .events(prefix, { prefix: true, fromRevision: replay.revision + 1n, trackKeys: false, signal })
       .subscribe({
-        next: (batch) => replay.take(batch, { ...now(), isUndated: batch.revision <= present.revision }),
+        next: (batch) => replay.take(batch, now()),
         error: (error: unknown) => (replay.failure = { error }),
       });
     return replay;

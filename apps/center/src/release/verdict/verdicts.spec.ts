@@ -192,14 +192,14 @@ describe('a center that takes over', () => {
     expect(await stateAfter(5)).toBe('timed-out');
   });
 
-  it('does not blame the release for a report that has expired at an unknown time', async () => {
+  it('does not take a report that has expired meanwhile for a scale-down', async () => {
     await world.start('b');
-    (await world.start('a')).clock.suspend();
-    await stateAfter(8);
+    await world.start('a', { handle: (_, { clock }) => clock.suspend() });
     await world.release('good');
     await killCenterAfter(1);
+    await world.base.conclave.advance('20s');
     await world.base.startCenter();
-    expect(await stateAfter(40)).toBe('working');
+    expect(await stateAfter(30)).toBe('failed');
   });
 
   it('finds a crash that no center has seen', async () => {

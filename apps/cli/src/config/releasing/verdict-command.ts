@@ -74,8 +74,10 @@ export function announcePolicy(
 ): void {
   if (revision === undefined || first === undefined || policy === undefined || policy.rollBack === 'never')
     return;
+  const condition =
+    policy.rollBack === 'default' ? `it breaks healthy instances of ${first.app}` : 'it fails';
   terminal.tell(
-    `the config center rolls this release back if it fails; to follow it from anywhere, run: ${attachCommand(env, first)}`,
+    `the config center rolls this release back if ${condition}; to follow it from anywhere, run: ${attachCommand(env, first)}`,
   );
 }
 

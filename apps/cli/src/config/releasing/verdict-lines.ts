@@ -47,6 +47,9 @@ export function verdictWord(state: VerdictState): string {
 export function verdictLines({ state, policy, documents, notRolledBack }: Verdict): readonly string[] {
   const reason = notRolledBack ?? (state === 'superseded' && policy.rollBack !== 'never' ? state : undefined);
   const ignored = documents.flatMap(({ evidence }) => evidence.filter((each) => each.state === 'ignored'));
+  const hidden = documents
+    .flatMap(({ evidence }) => evidence)
+    .reduce((sum, each) => sum + (each.state === 'failed' && each.app === undefined ? each.count : 0), 0);
   const meaning =
     state === 'untested' && documents.length === 1
       ? 'nothing has failed, but nothing has exercised the new values'
@@ -56,6 +59,7 @@ export function verdictLines({ state, policy, documents, notRolledBack }: Verdic
       ({ count, instances }) =>
         `  ignored, because failing before the release: ${[counted(count, 'instance'), ...instances].join(', ')}`,
     ),
+    ...(hidden === 0 ? [] : [`  failed: ${counted(hidden, 'instance')} of other apps, which are not listed`]),
     `verdict: ${verdictWord(state)}: ${meaning}`,
     ...(reason === undefined ? [] : [`not rolled back: ${obstacles[reason]}`]),
   ];

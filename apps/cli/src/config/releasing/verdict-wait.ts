@@ -92,7 +92,9 @@ export async function showVerdict(
     ...(state === 'superseded' ? [] : result.progress.flatMap(progressLines)),
     ...verdictLines(verdict),
   ]);
-  if (current.length > 0) warnOfFailures(session, result.progress);
+  // Its advice is a plain rollback, which must not lead to a release that has failed.
+  const canReturn = verdict.notRolledBack === undefined || verdict.notRolledBack === 'not-caused';
+  if (current.length > 0 && canReturn) warnOfFailures(session, result.progress);
   if (rollback === undefined) return exitCodes.notApplied;
   result.rollback = await rollbackOutcome(session, env, rollback);
   session.showLines(rollbackLines(result.rollback, 'rolled back'));
