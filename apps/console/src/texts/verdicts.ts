@@ -64,8 +64,6 @@ export const verdictsEn = {
   'kind_rollback-skipped': 'Automatic rollback skipped',
   'kind_env-rollback-enabled': 'Automatic rollbacks enabled',
   'kind_env-rollback-disabled': 'Automatic rollbacks disabled',
-  job_verdicts: 'Verdicts',
-  jobPurpose_verdicts: 'Concludes releases, and rolls failed ones back.',
 } as const;
 
 export const verdictsZh: Readonly<Record<keyof typeof verdictsEn, string>> = {
@@ -126,6 +124,4 @@ export const verdictsZh: Readonly<Record<keyof typeof verdictsEn, string>> = {
   'kind_rollback-skipped': '跳过自动回滚',
   'kind_env-rollback-enabled': '启用自动回滚',
   'kind_env-rollback-disabled': '停用自动回滚',
-  job_verdicts: '发布结论',
-  jobPurpose_verdicts: '得出发布结论，并回滚失败的发布。',
 };

@@ -1,5 +1,6 @@
 import { attemptResult, type WebhookAttempt, type WebhookPayload } from '@conclave/center-api';
-import { compare, op } from '@conclave/client';
+import { compare, op, type Revision } from '@conclave/client';
+import { type NamespaceId, type NamespaceRef, releaseKey } from '@conclave/config-model';
 import { type Changes } from '../../pipeline/changes/changes.js';
 import { type Term } from '../../platform/jobs/job.js';
 import { type CenterClock, type DefectLog, type StoreClient } from '../../platform/runtime/runtime.js';
@@ -79,7 +80,7 @@ export class DeliveryQueue {
       const payload =
         entry.payload &&
         (await filtered(entry.payload, this.row, (released) =>
-          this.context.changes.affectedBy(released, entry.revision),
+          this.affectedBy(released, entry.payload!, entry.revision),
         ));
       if (payload !== undefined) return this.deliver(progress, payload, { entries: entries.slice(at), end });
     }
@@ -88,6 +89,20 @@ export class DeliveryQueue {
     this.skipped += entries.length;
     if (this.skipped >= skippedMax) await this.save(this.progress);
     return 0;
+  }
+
+  /** A failure or a verdict is audited after its release, so the values have changed at an earlier revision. */
+  private async affectedBy(
+    released: readonly NamespaceId[],
+    { type, data }: WebhookPayload,
+    auditedAt: Revision,
+  ): Promise<readonly NamespaceRef[]> {
+    const { client, changes } = this.context;
+    const number = data.namespaces[0]?.release ?? '';
+    if (type !== 'release.failed' && type !== 'release.concluded')
+      return changes.affectedBy(released, auditedAt);
+    const row = /^\d+$/.test(number) ? await client.kv.get(releaseKey(released[0]!, BigInt(number))) : null;
+    return row === null ? [] : changes.affectedBy(released, row.modRevision);
   }
 
   private async load(): Promise<Progress> {

@@ -86,6 +86,14 @@ describe('webhook delivery', () => {
       { namespaces: [], affected: [{ app: 'mail', namespace: 'main' }] },
       { namespaces: [{ app: 'mail' }] },
     ]);
+    await world.edit({ level: 'info' }, [limits]);
+    await releases.release(ann, { env: 'prod', documents: [limits], policy: {} });
+    await world.conclave.advance('1s');
+    await eventually(delivery).toMatchObject({ delivered: 4 });
+    expect(receiver.messages[3]?.payload).toMatchObject({
+      type: 'release.concluded',
+      data: { verdict: 'untested', affected: [{ app: 'mail' }] },
+    });
   });
 
   it('reports aborted and promoted rollouts, and applies the filters', async () => {

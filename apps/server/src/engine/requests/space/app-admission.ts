@@ -96,7 +96,8 @@ export class AppAdmission {
     const { app, env, bytes } = account;
     const percent = (part: number): string => `${Math.round((100 * part) / quotaBytes)}%`;
     const cause = `the store is ${percent(usedBytes)} full, and ${app} in ${env} uses ${percent(bytes)} of the quota`;
-    const remedy = 'delete keys, write less, or raise --quota-backend-bytes; see `conclave config usage`';
+    const remedy =
+      'delete keys and wait for a compaction, write less, or raise --quota-backend-bytes; see `conclave config usage`';
     account.rejectedAt = this.parts.clock.now();
     if (account.rejectedAt - account.warnedAt >= warnEveryMs) {
       account.warnedAt = account.rejectedAt;
