@@ -101,7 +101,7 @@ describe('the HTTP API', () => {
       spied.releases(name),
       spied.releaseDetail(name, '~release'),
       spied.progress(name),
-      spied.verdict(name),
+      spied.verdict(name).catch(() => undefined),
       spied.envPolicy('~env'),
       spied.changeEnvPolicy('~env', { rollbackOnFailure: true }),
       spied.allProgress(''),

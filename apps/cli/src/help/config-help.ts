@@ -25,6 +25,7 @@ const tasks: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'Incident commands:': {
     status: '--env prod',
     instances: 'shop',
+    usage: '--output json',
     timeline: 'shop',
     explain: 'shop --path retry.max',
     restore: 'shop --to 14:30 --dry-run',
