@@ -1,29 +1,27 @@
-import { type OnApplicationBootstrap } from '@nestjs/common';
-import { type ModulesContainer } from '@nestjs/core';
+import { type ModulesContainer, NestApplicationContext } from '@nestjs/core';
 import { type Clock, type Timer } from '../../base/runtime.js';
 import { type Lifecycle } from './lifecycle.js';
 import { logger } from './logger.js';
+import { type Context } from './shutdown-start.js';
+
+const callbacks = new WeakMap<ModulesContainer, () => void>();
+let isExtended = false;
 
 /**
- * Calls back when every module's bootstrap has succeeded, for which Nest has no hook. It calls the hook of a module's
- * class after those of its providers, so counting these works in any order of the modules.
+ * Calls back when every module's bootstrap has succeeded. Nest has no hook for that, and counting the modules' hooks
+ * fails, because it calls none for a lazily loaded module or a request-scoped module class.
  */
 export function afterBootstrap(modules: ModulesContainer, callback: () => void): void {
-  const instances = [...modules.values()].flatMap(({ providers, metatype }) => {
-    const wrapper = providers.get(metatype);
-    return wrapper?.isDependencyTreeStatic() === true
-      ? ((wrapper.instance as Partial<OnApplicationBootstrap> | null) ?? [])
-      : [];
+  callbacks.set(modules, callback);
+  if (isExtended) return;
+  isExtended = true;
+  const { prototype } = NestApplicationContext;
+  const original = Reflect.get(prototype, 'callBootstrapHook') as (this: Context) => Promise<void>;
+  Reflect.set(prototype, 'callBootstrapHook', async function (this: Context): Promise<void> {
+    await original.call(this);
+    const own = this.container?.getModules();
+    if (own !== undefined) callbacks.get(own)?.();
   });
-  const awaited = new Set(instances.filter((instance) => Object.isExtensible(instance)));
-  for (const instance of awaited) {
-    const own = instance.onApplicationBootstrap?.bind(instance);
-    const value = async (): Promise<void> => {
-      await own?.();
-      if (awaited.delete(instance) && awaited.size === 0) callback();
-    };
-    Object.defineProperty(instance, 'onApplicationBootstrap', { value, configurable: true, writable: true });
-  }
 }
 
 const slowStartMs = 60_000;

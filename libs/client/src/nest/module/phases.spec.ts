@@ -1,5 +1,6 @@
 import { decodeInstance, instanceKey } from '@conclave/config-model';
-import { Global, Injectable, Module, type Provider } from '@nestjs/common';
+import { Global, Inject, Injectable, Module, type Provider, Scope } from '@nestjs/common';
+import { LazyModuleLoader, NestFactory } from '@nestjs/core';
 import { ScheduleModule, SchedulerRegistry } from '@nestjs/schedule';
 import { Test } from '@nestjs/testing';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -114,6 +115,40 @@ describe('an application that is starting', () => {
     expect([...app.get(Work).calls].sort()).toEqual(['check', 'handler', 'job', 'leader job']);
     const { starting, outcome } = await report();
     expect([starting, outcome]).toEqual([undefined, { state: 'working' }]);
+  });
+
+  it('is up although a module that was loaded lazily gets no bootstrap hook', async () => {
+    @Module({})
+    class Plugin {}
+    @Global()
+    @Module({})
+    class Plugins {
+      @Inject(LazyModuleLoader) loader!: LazyModuleLoader;
+      onModuleInit = () => this.loader.load(() => Plugin);
+    }
+    const imports = [Plugins, ConclaveModule.forRoot(connectedTo(center))];
+    const app = await Test.createTestingModule({ imports }).setLogger(logs).compile();
+    cleanups.push(() => app.close());
+    await app.init();
+    expect(app.get(Connections).lifecycle.application.current).toBe('up');
+  });
+
+  it('waits for the providers of a module whose class is request-scoped', async () => {
+    const phases: string[] = [];
+    @Injectable({ scope: Scope.REQUEST })
+    class Tenant {}
+    @Injectable()
+    class Cache {
+      @Inject(Connections) connections!: Connections;
+      onApplicationBootstrap = () => phases.push(this.connections.lifecycle.application.current);
+    }
+    @Module({ imports: [ConclaveModule.forRoot(connectedTo(center))], providers: [Tenant, Cache] })
+    class Root {
+      @Inject(Tenant) tenant!: Tenant;
+    }
+    const app = await NestFactory.createApplicationContext(Root, { logger: logs, abortOnError: false });
+    cleanups.push(() => app.close());
+    expect([...phases, app.get(Connections).lifecycle.application.current]).toEqual(['starting', 'up']);
   });
 
   it('waits for markUp() if the option says so, and warns when that call does not come', async () => {

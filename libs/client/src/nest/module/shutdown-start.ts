@@ -3,7 +3,8 @@ import { type ApplicationPhase } from '../../base/application-phase.js';
 import { reportsOfProcess } from '../../config/reporting/report-group.js';
 import { observeStopSignals } from '../../process/stop-signals.js';
 
-interface Context {
+/** The protected part of NestApplicationContext that is used. */
+export interface Context {
   readonly container?: { getModules(): ModulesContainer };
 }
 
