@@ -59,6 +59,13 @@ export class VerdictWorld {
     return pod;
   }
 
+  /** Like a real process, it responds to no probe once it has been killed. */
+  async startMortal(instanceId: string, options?: PodOptions): Promise<Pod> {
+    const pod = await this.start(instanceId, options);
+    pod.client.config.addHealthCheck(() => !pod.clock.isSuspended || new Promise<boolean>(() => undefined));
+    return pod;
+  }
+
   async release(
     mode: string,
     fields: Partial<CreateRelease> = { policy: { rollBack: true } },

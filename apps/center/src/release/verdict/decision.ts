@@ -151,6 +151,6 @@ function kept(row: VerdictRow, notRolledBack: NoRollbackReason): Decision {
   return { row: { ...row, notRolledBack }, toRollBack: [] };
 }
 
-function isOwn({ documents }: VerdictRow, finding: Finding): boolean {
+export function isOwn({ documents }: VerdictRow, finding: Finding): boolean {
   return documents.some(({ app }) => app === finding.app);
 }

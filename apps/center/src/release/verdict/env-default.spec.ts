@@ -94,9 +94,19 @@ describe("an environment's default", () => {
     await world.start('b', { app: 'blog', handle: () => Promise.reject(new Error('unusable')) });
     await world.release('slow', {});
     expect(await stateAfter(4)).toBe('pending');
-    expect(await world.verdictAfter(3)).toMatchObject({ state: 'failed', notRolledBack: 'not-caused' });
+    expect(await world.verdictAfter(6)).toMatchObject({ state: 'failed', notRolledBack: 'not-caused' });
     await world.release('bad slow', {});
     expect((await world.verdictAfter(10))?.rollback).toBeDefined();
+  });
+
+  it("still finds a crash just after the own handlers, when another app's failure comes first", async () => {
+    await world.start('b', { app: 'blog', handle: () => Promise.reject(new Error('unusable')) });
+    const { clock } = await world.startMortal('a');
+    await world.release('good', {});
+    await stateAfter(2);
+    clock.suspend();
+    await stateAfter(45);
+    expect(await world.history()).toEqual(['3 restores 1', '2 failed', '1']);
   });
 
   it('is reversed only by naming the failed release, and does not apply to that undo', async () => {

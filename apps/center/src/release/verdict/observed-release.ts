@@ -9,7 +9,7 @@ import { type LiveRows } from '../../platform/store/live-rows.js';
 import { nameOf } from '../rollout/cohort.js';
 import { type FleetWatch, gapMaxMs } from '../rollout/fleet-watch.js';
 import { type SignsOfLife } from '../rollout/signs-of-life.js';
-import { decide, type Decision, type Observation } from './decision.js';
+import { decide, type Decision, isOwn, type Observation } from './decision.js';
 import { findingsOf } from './findings.js';
 import { type Moment } from './process-log.js';
 import { type Finding, processResult } from './process-result.js';
@@ -81,16 +81,19 @@ export class ObservedRelease {
     const isConfirmed = await this.settling.isConfirmed();
     const observation = await this.observe(stored, replay);
     const decision = decide(this.row, observation);
-    const { env, state, policy, observedMs, deadline } = decision.row;
-    this.row = { ...decision.row, state: 'pending' };
-    if (isFailedVerdict(state)) this.failure = decision;
-    if (state === 'pending') this.settling.reset();
-    if (state !== 'working' && state !== 'untested') return state === 'pending' ? undefined : decision;
-    const isOverdue = observedMs >= deadline.endsAtMs && !this.settling.isProbing;
-    const passed = passedReports(observation, replay);
-    if (policy.rollBack === 'never' || passed.length === 0 || isConfirmed || isOverdue) return decision;
-    this.settling.hold(env, observedMs, passed);
-    return undefined;
+    const { row } = decision;
+    this.row = { ...row, state: 'pending', notRolledBack: undefined };
+    if (row.state === 'pending') {
+      this.settling.reset();
+      return undefined;
+    }
+    const passed = isConfirmed ? [] : runningReports(witnessesOf(row, observation), replay);
+    if (passed.length > 0) {
+      this.settling.hold(row, passed);
+      return undefined;
+    }
+    if (isFailedVerdict(row.state)) this.failure = decision;
+    return decision;
   }
 
   /** @returns false while the reports may be out of date. That time does not count. */
@@ -152,12 +155,24 @@ export class ObservedRelease {
   }
 }
 
-/** Those that have exercised the release come first. */
-function passedReports({ findings }: Observation, { log }: ReportReplay): readonly Report[] {
+/**
+ * The instances whose success spares a release its rollback. Those of its own apps come first, and among them those that
+ * have exercised it.
+ */
+function witnessesOf(row: VerdictRow, { findings }: Observation): readonly Finding[] {
+  const { state, policy, notRolledBack } = row;
+  const isSuccess = state === 'working' || state === 'untested';
+  if (policy.rollBack === 'never' || (!isSuccess && notRolledBack !== 'not-caused')) return [];
+  const rankOf = (each: Finding): number => 2 * Number(!isOwn(row, each)) + Number(each.state !== 'working');
+  return findings
+    .flatMap((each) => each ?? [])
+    .filter((each) => hasPassed(each) && (isSuccess || isOwn(row, each)))
+    .sort((a, b) => rankOf(a) - rankOf(b));
+}
+
+function runningReports(findings: readonly Finding[], { log }: ReportReplay): readonly Report[] {
   const running = new Map(
     log.all.flatMap(({ last, end }) => (end ? [] : [[nameOf(last.id), last] as const])),
   );
-  const passed = findings.flatMap((each) => each ?? []).filter(hasPassed);
-  const ordered = [...passed.filter(({ state }) => state === 'working'), ...passed];
-  return [...new Set(ordered.flatMap((finding) => running.get(nameOf(finding)) ?? []))];
+  return [...new Set(findings.flatMap((finding) => running.get(nameOf(finding)) ?? []))];
 }

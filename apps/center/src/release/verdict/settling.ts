@@ -1,10 +1,14 @@
 import { isFailing, probeCapability } from '@conclave/config-model';
 import { type Report } from '../../fleet/instance/taken-releases.js';
+import { type VerdictRow } from '../../fleet/verdict/verdict-row.js';
+import { append } from '../../platform/namespace/link-graph.js';
 import { type Probed, type SignsOfLife } from '../rollout/signs-of-life.js';
 
 /** A wrong value often crashes a process just after its handler has returned, at the first message or request. */
 const settleMs = 3_000;
-const probedMax = 3;
+/** One app's survival says nothing about another's, so each is probed. */
+const probedPerApp = 3;
+const probedAppsMax = 25;
 
 /**
  * Holds a success back until some instances have outlived it. The report of a dead process stays for up to 15 s, so
@@ -18,10 +22,6 @@ export class Settling {
     private readonly signs: SignsOfLife,
     private readonly signal: AbortSignal,
   ) {}
-
-  get isProbing(): boolean {
-    return this.probe !== undefined;
-  }
 
   reset(): void {
     this.since = this.probe = undefined;
@@ -37,13 +37,21 @@ export class Settling {
     return isConfirmed;
   }
 
-  /** @param passed the running instances that have passed, the most telling first. */
-  hold(env: string, observedMs: number, passed: readonly Report[]): void {
+  /**
+   * The deadline shortens the wait for the probe, but does not replace the probe.
+   *
+   * @param passed the running instances that have passed, the most telling first.
+   */
+  hold({ env, observedMs, deadline }: VerdictRow, passed: readonly Report[]): void {
     this.since ??= observedMs;
-    if (this.probe !== undefined || observedMs < this.since + settleMs) return;
-    const probed = passed
-      .filter(({ row }) => row.capabilities?.includes(probeCapability) === true && !isFailing(row.health))
-      .slice(0, probedMax)
+    if (this.probe !== undefined || observedMs < Math.min(this.since + settleMs, deadline.endsAtMs)) return;
+    const byApp = new Map<string, Report[]>();
+    for (const report of passed)
+      if (report.row.capabilities?.includes(probeCapability) === true && !isFailing(report.row.health))
+        append(byApp, report.id.app, report);
+    const probed = [...byApp.values()]
+      .slice(0, probedAppsMax)
+      .flatMap((reports) => reports.slice(0, probedPerApp))
       .map(({ id, row }): Probed => ({
         ...id,
         sharedId: row.sharedId?.instanceId,

@@ -111,10 +111,20 @@ describe('a changing fleet', () => {
     expect((await evidence())?.[0]).toMatchObject({ cause: 'crashed', instances: ['a'] });
   });
 
-  it('fails the release when its instances die just after their handlers', async () => {
-    const { client, clock } = await world.start('a');
-    // A dead process responds to no probe.
-    client.config.addHealthCheck(() => !clock.isSuspended || new Promise<boolean>(() => undefined));
+  it.each([
+    ['failed', {}],
+    ['timed-out', { timeoutMs: 2_500 }],
+  ])('is %s when its instances die just after their handlers, with the policy %o', async (state, policy) => {
+    const { clock } = await world.startMortal('a');
+    await world.release('good', { policy: { rollBack: true, ...policy } });
+    await stateAfter(2);
+    clock.suspend();
+    expect(await stateAfter(40)).toBe(state);
+  });
+
+  it.each(['shop', 'warehouse'])('finds such a crash in %s, although another app survives', async (app) => {
+    for (const name of ['a', 'b', 'c']) await world.startMortal(name, { app: 'blog' });
+    const { clock } = await world.startMortal('d', { app });
     await world.release('good');
     await stateAfter(2);
     clock.suspend();
