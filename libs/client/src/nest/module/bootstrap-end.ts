@@ -1,5 +1,6 @@
 import { type ModulesContainer, NestApplicationContext } from '@nestjs/core';
-import { type Clock, type Timer } from '../../base/runtime.js';
+import { type ApplicationPhase } from '../../base/application-phase.js';
+import { type Clock } from '../../base/runtime.js';
 import { type Lifecycle } from './lifecycle.js';
 import { logger } from './logger.js';
 import { type Context } from './shutdown-start.js';
@@ -25,16 +26,24 @@ export function afterBootstrap(modules: ModulesContainer, callback: () => void):
 }
 
 const slowStartMs = 60_000;
+const remedies: Readonly<Record<Lifecycle['awaits'], string>> = {
+  start:
+    'call app.init() if main.ts does not call app.listen(), or look for a factory or hook that never returns',
+  bootstrap:
+    'if an onApplicationBootstrap hook never returns, do not await its work, or call client.markUp() in it',
+  markUp: "call client.markUp(), because start.up is 'manual'",
+};
 
-/** An application that serves requests but never becomes up would otherwise lose its jobs in silence. */
-export function watchForSlowStart(clock: Clock, lifecycle: Lifecycle): Timer {
-  return clock.setTimer(slowStartMs, () => {
-    const remedy =
-      lifecycle.awaits === 'bootstrap'
-        ? 'if an onApplicationBootstrap hook never returns, do not await its work, or call client.markUp() in it'
-        : "call client.markUp(), because start.up is 'manual'";
+/**
+ * An application that serves requests but never becomes up would otherwise lose its jobs in silence. Call it before any
+ * hook, because Nest calls none in an application that only starts its microservices.
+ */
+export function watchForSlowStart(clock: Clock, lifecycle: Lifecycle, client: ApplicationPhase): void {
+  const timer = clock.setTimer(slowStartMs, () => {
     logger.warn(
-      `the application is still starting after ${slowStartMs / 1_000} s, so its jobs, change handlers and health checks have not begun; ${remedy}`,
+      `the application is still starting after ${slowStartMs / 1_000} s, so its jobs, change handlers and health checks have not begun; ${remedies[lifecycle.awaits]}`,
     );
   });
+  // After a failed start, only the client is closed.
+  for (const phase of ['up', 'stopping'] as const) client.on(phase, () => timer.cancel());
 }

@@ -13,7 +13,7 @@ import { bindInstance, Connections, setRunning } from './connections.js';
 import { type ProviderWrapper as Wrapper } from './registrations.js';
 import { watchForShutdownHooks } from './shutdown-hooks.js';
 import { clockOf } from './started-client.js';
-import { afterBootstrap, watchForSlowStart } from './bootstrap-end.js';
+import { afterBootstrap } from './bootstrap-end.js';
 import { beforeShutdown } from './shutdown-start.js';
 
 /** A decorated method, on an instance that Nest made. */
@@ -92,9 +92,7 @@ export class ConclaveExplorer
     const [first] = this.connections.all();
     if (first !== undefined) {
       const watching = watchForShutdownHooks(clockOf(first.options));
-      const starting = watchForSlowStart(clockOf(first.options), this.connections.lifecycle);
-      this.connections.lifecycle.onUp(() => starting.cancel());
-      this.connections.lifecycle.onStop(() => [watching, starting].forEach((timer) => timer.cancel()));
+      this.connections.lifecycle.onStop(() => watching.cancel());
     }
     this.metrics.publish();
     this.connections.lifecycle.start();

@@ -62,7 +62,8 @@ export class Lifecycle {
   }
 
   /** What keeps the application from being up. */
-  get awaits(): 'bootstrap' | 'markUp' {
+  get awaits(): 'start' | 'bootstrap' | 'markUp' {
+    if (this.awaited.has('start')) return 'start';
     return this.awaited.has('bootstrap') ? 'bootstrap' : 'markUp';
   }
 

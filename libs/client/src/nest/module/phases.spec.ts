@@ -160,6 +160,14 @@ describe('an application that is starting', () => {
     expect(app.get(Work).calls.size).toBe(3);
   });
 
+  it('warns if it is never initialized, as a hybrid application without an HTTP server can be', async () => {
+    const imports = [ConclaveModule.forRoot(connectedTo(center))];
+    const app = await Test.createTestingModule({ imports }).setLogger(logs).compile();
+    cleanups.push(() => app.close());
+    await center.clock.advance(60_000);
+    expect(logs.has('still starting', 'app.init()')).toBe(true);
+  });
+
   it('lets a bootstrap hook await its leadership, a lock, an initial handler and a job', async () => {
     @Injectable()
     class Eager extends Work {

@@ -12,6 +12,7 @@ import { connectionUrlOf, scopeOptionOf } from '../../url-options.js';
 import { FollowedNamespaces } from '../config-service/followed-namespaces.js';
 import { liveSource } from '../config-service/live-variables.js';
 import { meteredTelemetry } from '../metrics/metrics-options.js';
+import { watchForSlowStart } from './bootstrap-end.js';
 import { type Connections } from './connections.js';
 import { toLog } from './logger.js';
 import { moduleNames } from './option-checks.js';
@@ -66,6 +67,8 @@ async function start(
     phase.runsJobs = options.background !== false;
     connections.lifecycle.lead(phase, isUpManual(given.start));
   }
+  if (connections.all().length === 1)
+    watchForSlowStart(clockOf(options), connections.lifecycle, phase ?? connections.lifecycle.application);
   connections.lifecycle.onUp(() => options[internal]?.link?.start());
   if (options.start?.mode === 'require-live') await reached(client, options, connections);
   try {
