@@ -37,9 +37,13 @@ function appFindings(all: readonly ProcessResult[], mustSurvive: boolean): reado
     .sort((a, b) => Number(a.state === 'pending') - Number(b.state === 'pending'))
     .filter(({ state }, at) => state !== 'pending' || at < vacancies.length);
   const isGone = running.length === 0 && mustSurvive;
+  // A replacement that is stopped before it is up, as by a startup probe, is replaced in turn.
+  const isRetrying = all.some(
+    (each) => !isOriginal(each) && each.presence === 'left' && each.state === 'pending' && isRecent(each),
+  );
   const unfilled = vacancies
     .slice(newcomers.length)
-    .filter(({ presence, ageMs = 0 }) => presence !== 'dead' && (isGone || ageMs < replacementMs))
+    .filter((each) => each.presence !== 'dead' && (isGone || isRetrying || isRecent(each)))
     .map((each): Finding => ({ ...each, state: 'pending', cause: isGone ? 'gone' : 'replacement' }));
   const vacant = new Set(vacancies);
   const ended = all.filter(
@@ -92,6 +96,10 @@ function worstByName(findings: readonly Finding[]): readonly Finding[] {
     if (known === undefined || rankOf(finding) > rankOf(known)) worst.set(finding.instance, finding);
   }
   return [...worst.values()];
+}
+
+function isRecent({ ageMs = 0 }: ProcessResult): boolean {
+  return ageMs < replacementMs;
 }
 
 function isRunning({ presence }: ProcessResult): boolean {

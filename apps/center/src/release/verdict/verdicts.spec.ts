@@ -178,6 +178,15 @@ describe('a changing fleet', () => {
     expect(await stateAfter(6)).toBe('working');
   });
 
+  it('awaits the successor of a replacement that was stopped before it came up', async () => {
+    await (await releaseToTwo())[0].client.close();
+    const replacement = await world.start('c', { isStarting: true });
+    await stateAfter(30);
+    await replacement.client.close();
+    expect(await stateAfter(10)).toBe('pending');
+    expect(await stateAfter(10)).toBe('working');
+  });
+
   it('ends the wait for an instance that never comes up', async () => {
     await world.start('a', { isStarting: true });
     await world.release('good');
