@@ -49,6 +49,8 @@ export interface VerdictRow extends Omit<Verdict, 'rollback'> {
   readonly deadline: Deadline;
   /** The instances of the release's own apps that had failed with the previous release. */
   readonly failedBefore?: number | undefined;
+  /** Those, and the ones that were failing for another reason. */
+  readonly failingBefore?: number | undefined;
   readonly rollback?: Omit<AutomaticRollback, 'revision'> | undefined;
 }
 

@@ -11,6 +11,7 @@ import {
   type StoredEvidence,
   type VerdictRow,
 } from '../../fleet/verdict/verdict-row.js';
+import { nameOf } from '../rollout/cohort.js';
 import { boundedEvidence } from './evidence.js';
 import { type Finding } from './process-result.js';
 
@@ -43,7 +44,11 @@ export function decide(before: VerdictRow, observation: Observation): Decision {
   const row: VerdictRow = {
     ...before,
     deadline: nextDeadline(before, all),
-    failedBefore: all.filter((each) => each.before === 'failed' && isOwn(before, each)).length,
+    failedBefore: countOwn(
+      before,
+      all.filter((each) => each.before === 'failed'),
+    ),
+    failingBefore: countOwn(before, all.filter(wasFailing)),
     documents: documents.map((document, at) => {
       const findings = observation.findings[at];
       if (findings === undefined) return document;
@@ -121,10 +126,18 @@ function nextDeadline({ policy, deadline, observedMs }: VerdictRow, findings: re
 
 /** If all were failing, they are the only evidence. */
 function withoutEarlierFailures(findings: readonly Finding[]): readonly Finding[] {
-  const wasFailing = ({ before }: Finding): boolean => before === 'failed' || before === 'failing';
   return findings.every(wasFailing)
     ? findings
     : findings.filter((each) => !wasFailing(each) || hasPassed(each));
+}
+
+function wasFailing({ before }: Finding): boolean {
+  return before === 'failed' || before === 'failing';
+}
+
+/** An instance counts once, however many of the namespaces it reads. */
+function countOwn(row: VerdictRow, findings: readonly Finding[]): number {
+  return new Set(findings.filter((each) => isOwn(row, each)).map(nameOf)).size;
 }
 
 function evidenceOf(

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { ann, billing } from '../../testing/rollout-world.js';
-import { VerdictWorld } from '../../testing/verdict-world.js';
+import { type Pod, VerdictWorld } from '../../testing/verdict-world.js';
 
 let world: VerdictWorld;
 beforeEach(async () => {
@@ -12,6 +12,8 @@ afterEach(async () => {
   expect(world.base.defects).toEqual([]);
 });
 
+const failLater = ({ clock }: Pod) =>
+  new Promise((_, reject) => clock.setTimer(8_000, () => reject(new Error('unusable'))));
 const stateAfter = async (seconds: number) => (await world.verdictAfter(seconds))?.state;
 
 describe("an environment's default", () => {
@@ -61,6 +63,34 @@ describe("an environment's default", () => {
     expect(await world.verdictAfter(5)).toMatchObject({ state: 'failed', notRolledBack: 'not-caused' });
     await world.release('bad', {});
     expect((await world.verdictAfter(5))?.rollback).toBeDefined();
+  });
+
+  it('does not take an instance that fails with every release for a failure of the previous one', async () => {
+    await world.start('a');
+    const sick = await world.start('b', { handle: () => Promise.reject(new Error('disk')) });
+    sick.client.config.addHealthCheck(() => false);
+    await stateAfter(20);
+    for (const mode of ['good', 'bad', 'bad too']) {
+      await world.release(mode, {});
+      await stateAfter(7);
+    }
+    expect(await world.history()).toEqual([
+      '6 restores 4',
+      '5 failed',
+      '4 restores 2',
+      '3 failed',
+      '2 working',
+      '1',
+    ]);
+  });
+
+  it('never returns to a release that an instance has failed with after its verdict', async () => {
+    await world.start('a');
+    await world.start('b', { handle: (mode, pod) => mode === 'good' && failLater(pod) });
+    await world.release('good', { policy: { percentage: 50 } });
+    expect(await stateAfter(10)).toBe('working');
+    await world.release('bad hotfix', {});
+    expect(await world.verdictAfter(5)).toMatchObject({ state: 'failed', notRolledBack: 'previous-failed' });
   });
 
   it('does not act on a crash loop under new names, while the sound instances run', async () => {

@@ -1,6 +1,6 @@
 import { CenterError, isFailedVerdict, type NoRollbackReason } from '@conclave/center-api';
 import { compare, type Comparison, op } from '@conclave/client';
-import { ConfigModelError, parseRef } from '@conclave/config-model';
+import { ConfigModelError, type NamespaceId, parseRef, type ReleaseRow } from '@conclave/config-model';
 import { Inject, Injectable } from '@nestjs/common';
 import { readRestores } from '../../activity/history/restores.js';
 import {
@@ -13,7 +13,7 @@ import {
   verdictRoot,
   type VerdictRow,
 } from '../../fleet/verdict/verdict-row.js';
-import { VerdictRows } from '../../fleet/verdict/verdict-rows.js';
+import { type NamedRelease, VerdictRows } from '../../fleet/verdict/verdict-rows.js';
 import { defaultHistory, firstKeptRelease } from '../../pipeline/publishing/kept-history.js';
 import {
   type CommitPart,
@@ -31,6 +31,11 @@ import { RollbackService } from '../direct/rollback.service.js';
 import { type Decision } from './decision.js';
 
 type Fence = readonly Comparison[];
+
+interface EarlierVerdicts {
+  readonly previous: readonly VerdictRow[];
+  readonly undone: readonly VerdictRow[];
+}
 
 /**
  * Writes verdicts.
@@ -66,8 +71,8 @@ export class VerdictWrites {
   async conclude(stored: StoredVerdict, { row, toRollBack }: Decision, fence: Fence): Promise<boolean> {
     if (toRollBack.length === 0) return this.end(stored, row, fence);
     if (await this.endIfRestored(stored, fence)) return false;
-    const previous = await this.previousVerdicts(row);
-    const hasFailed = hasPreviousFailed(row, previous);
+    const { previous, undone } = await this.earlierVerdicts(row);
+    const hasFailed = hasPreviousFailed(row, { previous, undone });
     if (row.policy.rollBack === 'default' && hasFailed)
       return this.end(stored, { ...row, notRolledBack: 'previous-failed' }, fence);
     const isUnproven =
@@ -104,12 +109,30 @@ export class VerdictWrites {
     return revision === undefined ? 'first-release' : true;
   }
 
-  private async previousVerdicts({ env, documents }: VerdictRow): Promise<readonly VerdictRow[]> {
-    const releases = documents.map(async ({ app, namespace, previous }) => {
-      const head = await readRelease(this.client, { env, app, namespace }, BigInt(previous));
-      return head === undefined ? [] : { id: { env, app, namespace }, head };
+  /**
+   * @returns (resolves) the verdicts of the releases that this one has replaced, and those of the releases that they
+   * have rolled back.
+   */
+  private async earlierVerdicts({ env, documents }: VerdictRow): Promise<EarlierVerdicts> {
+    const previous = await this.releasesOf(
+      documents.map(({ app, namespace, previous: number }) => [{ env, app, namespace }, BigInt(number)]),
+    );
+    const undone = await this.releasesOf(
+      previous.flatMap(({ id, head }) => (head.restores === undefined ? [] : [[id, head.basedOn] as const])),
+    );
+    const rowsOf = async (releases: readonly NamedRelease[]): Promise<readonly VerdictRow[]> =>
+      (await this.verdicts.of(releases)).flatMap((each) => each?.row ?? []);
+    return { previous: await rowsOf(previous), undone: await rowsOf(undone) };
+  }
+
+  private async releasesOf(
+    numbers: readonly (readonly [NamespaceId, bigint])[],
+  ): Promise<readonly { readonly id: NamespaceId; readonly head: ReleaseRow }[]> {
+    const releases = numbers.map(async ([id, number]) => {
+      const head = await readRelease(this.client, id, number);
+      return head === undefined ? [] : { id, head };
     });
-    return (await this.verdicts.of((await Promise.all(releases)).flat())).flatMap((each) => each?.row ?? []);
+    return (await Promise.all(releases)).flat();
   }
 
   private async end(stored: StoredVerdict, row: VerdictRow, fence: Fence): Promise<boolean> {
@@ -150,11 +173,18 @@ export class VerdictWrites {
   }
 }
 
-/** An instance that had failed before the previous release too does not count against that. */
-function hasPreviousFailed({ failedBefore = 0 }: VerdictRow, previous: readonly VerdictRow[]): boolean {
+/**
+ * An instance that was failing before the previous release too does not count against that. An automatic rollback has no
+ * verdict, so that of the release which it has undone has the count.
+ */
+function hasPreviousFailed({ failedBefore = 0 }: VerdictRow, { previous, undone }: EarlierVerdicts): boolean {
+  const baselines = [
+    ...previous,
+    ...undone.filter(({ rollback }) => rollback && rollback.isUnproven !== true),
+  ];
   return (
     previous.some(({ state, notRolledBack }) => isFailedVerdict(state) && notRolledBack !== 'not-caused') ||
-    failedBefore > Math.max(0, ...previous.map((each) => each.failedBefore ?? 0))
+    failedBefore > Math.max(0, ...baselines.map((each) => each.failingBefore ?? 0))
   );
 }
 
