@@ -223,6 +223,14 @@ describe('an application that is stopping', () => {
     expect((await report()).outcome).toEqual({ state: 'not-exercised', cause: 'stop' });
   });
 
+  it('claims no runs after client.stopAcquiring()', async () => {
+    const { app, client } = await start('a', [Work]);
+    client.stopAcquiring();
+    app.get(Work).calls.clear();
+    await pass(3);
+    expect(app.get(Work).calls).not.toContain('job');
+  });
+
   it('begins at a signal for which the application listens', async () => {
     const others = process.rawListeners('SIGINT') as (() => void)[];
     process.removeAllListeners('SIGINT');

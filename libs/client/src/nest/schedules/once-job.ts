@@ -1,3 +1,4 @@
+import { stepsOf } from '../../base/application-phase.js';
 import { InvalidArgumentError } from '../../base/errors.js';
 import { type Clock, dateAt } from '../../base/runtime.js';
 import { type StoreTime, storeTimeOf } from '../../base/store-time.js';
@@ -51,7 +52,9 @@ export class OnceJob implements RecordedJob {
 
   /** Why this process claims no runs. */
   static obstacle({ connection }: OnceSettings, connections: Connections): RunOutcome | undefined {
-    if (connections.lifecycle.application.current === 'stopping') return 'stopping';
+    // A client's phase follows the application's, but `stopAcquiring()` and the preload stop only the client.
+    const phase = stepsOf(connections.client(connection))?.phase ?? connections.lifecycle.application;
+    if (phase.current === 'stopping') return 'stopping';
     return connections.options(connection).background === false ? 'following' : undefined;
   }
 
