@@ -14,6 +14,7 @@ export class LeaderRoles {
   private readonly roles = new Map<string, LeaderRole>();
   private readonly joined = new Set<LeaderRole>();
   private phase: 'starting' | 'running' | 'over' = 'starting';
+  private isWithdrawn = false;
 
   constructor(
     private readonly connections: Connections,
@@ -56,8 +57,7 @@ export class LeaderRoles {
     const scoping = declareName(this.connections, connection, 'elections', election);
     const role = new LeaderRole(client, election, { ...options.elections, scoping }, surroundings);
     this.roles.set(key, role);
-    if (options.background === false || this.connections.lifecycle.application.current === 'stopping')
-      role.withdraw();
+    if (options.background === false || this.isWithdrawn) role.withdraw();
     if (this.phase === 'over') role.drain();
     return role;
   }
@@ -69,6 +69,7 @@ export class LeaderRoles {
   }
 
   withdraw(): void {
+    this.isWithdrawn = true;
     for (const role of this.roles.values()) role.withdraw();
   }
 

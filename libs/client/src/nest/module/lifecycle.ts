@@ -10,6 +10,7 @@ type Callback = () => void | Promise<void>;
 export class Lifecycle {
   private phase: 'starting' | 'running' | 'stopped' = 'starting';
   private readonly starting: Callback[] = [];
+  private readonly bootstrapping: (() => void)[] = [];
   private readonly stopping: Callback[] = [];
   private readonly closing: (() => void)[] = [];
   /** Unlike `phase`, which follows the SDK's own hooks, this covers those of all modules. */
@@ -72,6 +73,12 @@ export class Lifecycle {
     this.closing.push(callback);
   }
 
+  /** Registers a callback for the end of all bootstrap hooks, also after a stop. It is called at once if they have ended. */
+  onBootstrapEnd(callback: () => void): void {
+    if (this.awaited.has('bootstrap')) this.bootstrapping.push(callback);
+    else callback();
+  }
+
   endBootstrap(): void {
     this.arrived('bootstrap');
   }
@@ -89,6 +96,7 @@ export class Lifecycle {
 
   private arrived(step: ApplicationPhase | 'bootstrap' | 'start'): void {
     if (this.awaited.delete(step) && this.awaited.size === 0) this.application.up();
+    if (step === 'bootstrap') for (const callback of this.bootstrapping.splice(0)) callback();
   }
 
   async stop(): Promise<void> {

@@ -231,6 +231,24 @@ describe('an application that is stopping', () => {
     expect(app.get(Work).calls).not.toContain('job');
   });
 
+  it('still elects a bootstrap hook that awaits its leadership, because Nest waits for that hook', async () => {
+    @Injectable()
+    class Eager {
+      isLeader = false;
+      @OnElected('e') elected() {
+        this.isLeader = true;
+      }
+      onModuleInit = () => pause(2_000);
+      async onApplicationBootstrap() {
+        for (let left = 100; left > 0 && !this.isLeader; left--) await pause(100);
+      }
+    }
+    const { app } = await start('a', [Eager]);
+    const closed = outcomeOf(app.close());
+    await pass(3);
+    expect([app.get(Eager).isLeader, closed.settled]).toEqual([true, true]);
+  });
+
   it('begins at a signal for which the application listens', async () => {
     const others = process.rawListeners('SIGINT') as (() => void)[];
     process.removeAllListeners('SIGINT');

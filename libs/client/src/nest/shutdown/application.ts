@@ -31,7 +31,9 @@ export class Application {
 
   constructor(private readonly connections: Connections) {
     this.roles = new LeaderRoles(connections, this.work);
-    connections.lifecycle.application.on('stopping', () => this.roles.withdraw());
+    const { lifecycle } = connections;
+    // Nest's shutdown can wait for a bootstrap hook, and that hook for a leadership.
+    lifecycle.application.on('stopping', () => lifecycle.onBootstrapEnd(() => this.roles.withdraw()));
   }
 
   /** @throws InvalidArgumentError for impossible times. */
@@ -46,6 +48,7 @@ export class Application {
     this.connections.lifecycle.application.stop();
     this.work.takeNoMoreRuns();
     this.jobs.end();
+    this.roles.withdraw();
     for (const { client } of this.connections.all()) stepsOf(client)?.stopCampaigning();
   }
 
