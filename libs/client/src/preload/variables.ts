@@ -73,8 +73,9 @@ export class Variables {
     if (check === undefined) return [];
     const recording: SchemaCheck = (input) =>
       check(input, (output) => {
-        const changed = [...variables.keys()].filter((name) => output[name] !== input[name]);
-        const results = new Map(changed.map((name) => [`${name}=${input[name]}`, output[name]]));
+        const results = new Map(
+          [...variables.keys()].map((name) => [`${name}=${input[name]}`, output[name]]),
+        );
         this.conversions = [results, ...this.conversions].slice(0, rememberedValidations);
         this.defaults ??= new Map();
         for (const name of this.applied.keys())

@@ -52,7 +52,9 @@ export class ConfigServiceBridge implements ServiceHooks {
 
   changes(own$: Observable<ServiceChange>, own: ReadOwn): Observable<ServiceChange> {
     const shown = (path: string, stored: ConfigValue | undefined): unknown =>
-      writableCopy(this.typed(path, stored)) ?? this.fallback(path, [], own);
+      stored === undefined || stored === null
+        ? this.fallback(path, [], own)
+        : writableCopy(this.typed(path, stored));
     const store$ = this.values.changes$.pipe(
       map(({ path, oldValue, newValue }) => ({
         path,
@@ -70,7 +72,8 @@ export class ConfigServiceBridge implements ServiceHooks {
 
   private liveVariable(name: string, rest: readonly unknown[], own: ReadOwn): unknown {
     const value = writableCopy(this.live.get(name));
-    return value ?? (this.live.isCurrent(name) ? this.fallback(name, rest, own) : own(name, ...rest));
+    if (value !== undefined) return value;
+    return this.live.isCurrent(name) ? this.fallback(name, rest, own) : own(name, ...rest);
   }
 
   private other(path: string, rest: readonly unknown[], own: ReadOwn): unknown {
@@ -97,7 +100,8 @@ export class ConfigServiceBridge implements ServiceHooks {
     const isVariable =
       this.live.has(path) || (this.variables !== undefined && /^[A-Z][A-Z0-9_]*$/.test(path));
     if (!isVariable || typeof stored !== 'string') return stored;
-    return (this.live.typed(path, stored) as ConfigValue | undefined) ?? stored;
+    const value = this.live.typed(path, stored) as ConfigValue | undefined;
+    return value === undefined ? stored : value;
   }
 
   private isStored(path: unknown): boolean {

@@ -30,6 +30,10 @@ const schema = z.object({
   SECRET: z.string(),
 });
 const names = Object.keys(schema.shape);
+/** Its result has another type for some values. */
+const mixed = schema.extend({
+  HOSTS: z.string().transform((text) => (text === 'none' ? null : text === '*' || text)),
+});
 const first = { MAINTENANCE: 'false', 'pool.size': 5, HOSTS: 'a', SECRET: 'one' };
 const Flags = configClass<Record<string, unknown>>({
   name: 'Flags',
@@ -56,6 +60,7 @@ interface Setup {
   readonly permitted?: readonly string[];
   readonly liveVariables?: readonly string[];
   readonly hasSchema?: boolean;
+  readonly schema?: z.ZodType<Record<string, unknown>>;
   readonly isValidated?: boolean;
   readonly providers?: Provider[];
   readonly load?: ConfigFactory[];
@@ -67,7 +72,9 @@ async function preload(center: FakeCenter, setup: Setup, logs: LogLines): Promis
   for (const name of [...names, 'CONCLAVE_PRELOADED']) vi.stubEnv(name, preset[name]);
   const url = parseConnectionUrl('conclave://localhost?app=shop');
   const plan = planOf('preload', { url, read: () => permitted.map((name) => `${name}=\n`).join('') });
-  const loadSchema = hasSchema ? () => Promise.resolve(schemaIn({ schema })) : undefined;
+  const loadSchema = hasSchema
+    ? () => Promise.resolve(schemaIn({ schema: setup.schema ?? schema }))
+    : undefined;
   const context = { environment: process.env, root: '/', fileValues, loadSchema, warn: logs.warn };
   const variables = new Variables(plan as PreloadPlan, context);
   const rejections = new Rejections(center.cache, ['rejected']);
@@ -103,7 +110,7 @@ async function start(setup: Setup = {}) {
     ConfigModule.forRoot({
       ignoreEnvFile: true,
       load: setup.load ?? [],
-      ...(setup.isValidated !== false && { validate: (all) => schema.parse(all) }),
+      ...(setup.isValidated !== false && { validate: (all) => (setup.schema ?? schema).parse(all) }),
     }),
     ConclaveModule.forRoot(connectedTo(center, { liveVariables, clientFactory })),
     ConclaveModule.forFeature([Flags, Login]),
@@ -161,6 +168,26 @@ describe('a live variable', () => {
     const { publish, values } = await start({ hasSchema: true });
     await publish({ MAINTENANCE: 'enabled', HOSTS: 'a,b' });
     expect(values()).toEqual([true, 5, ['a', 'b'], 'one']);
+  });
+
+  it.for([
+    ['none', '*', true],
+    ['*', 'none', null],
+    ['a', '*', true],
+    ['*', 'a', 'a'],
+  ] as const)('changes its type if the schema does: from %j to %j', async ([before, after, expected]) => {
+    const { publish, values } = await start({ hasSchema: true, schema: mixed, startWith: { HOSTS: before } });
+    await publish({ HOSTS: after });
+    expect(values()[2]).toBe(expected);
+  });
+
+  it.for<[string, Setup]>([
+    ['ConfigModule does not validate', { isValidated: false }],
+    ['a load factory provides it', { load: [() => ({ POOL_SIZE: process.env['POOL_SIZE'] })] }],
+  ])('stays a string despite CONCLAVE_SCHEMA if %s', async ([, setup]) => {
+    const { publish, values } = await start({ ...setup, hasSchema: true });
+    await publish({ 'pool.size': 7 });
+    expect(values()[1]).toBe('7');
   });
 
   it('keeps the conversion of its current value, but not those of all rejected releases', async () => {

@@ -26,6 +26,8 @@ export class LiveVariables {
   private service: ConfigServiceLike | undefined;
   private readonly followed = new Map<string, ReleasedVariables>();
   private readonly fallbacks = new Map<string, Fallback | undefined>();
+  /** The variables that the schema is known to convert. Their type can depend on the value, as for a number or null. */
+  private readonly typedBySchema = new Set<string>();
 
   /** @param service the one that ConfigModule provides. */
   useService(service: ConfigServiceLike): void {
@@ -108,13 +110,21 @@ export class LiveVariables {
   /** Undefined when the string cannot have the variable's type. */
   typed(name: string, text: string): unknown {
     const own = this.own(name);
-    if (own !== undefined && text === process.env[name]) return own;
     const converted = currentPreloaded()?.converted?.(name, text);
-    if (converted !== undefined && (own === undefined || typeof own === typeof converted)) return converted;
+    if (converted !== undefined && converted !== text && this.isValidated(name)) this.typedBySchema.add(name);
+    if (own !== undefined && text === process.env[name]) return own;
+    const fits = own === undefined || typeof own === typeof converted || this.typedBySchema.has(name);
+    if (converted !== undefined && fits) return converted;
     if (typeof own === 'boolean') return booleans.get(text.trim().toLowerCase());
     if (typeof own === 'number')
       return text.trim() === '' || !Number.isFinite(Number(text)) ? undefined : Number(text);
     return own === undefined || own === null || typeof own === 'string' ? text : undefined;
+  }
+
+  /** True when the application's own value is the result of ConfigModule's validation. */
+  private isValidated(name: string): boolean {
+    const { internalConfig = {} } = this.service ?? {};
+    return '_PROCESS_ENV_VALIDATED' in internalConfig && !(name in internalConfig);
   }
 
   private violationsOf(name: string, text: string | undefined): readonly string[] {
