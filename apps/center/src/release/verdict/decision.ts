@@ -144,10 +144,12 @@ function evidenceOf(
   { app, instance, state, cause, reason, sources, ageMs }: Finding,
   isCounted: boolean,
 ): StoredEvidence {
-  const named = { app, count: 1, instances: instance === '' ? [] : [instance] };
-  if (!isCounted) return { ...named, state: 'ignored' };
+  const instances = instance === '' ? [] : [instance];
+  if (!isCounted) return { app, count: 1, instances, state: 'ignored' };
   return {
-    ...named,
+    app,
+    count: 1,
+    instances,
     state,
     cause,
     reason,

@@ -22,6 +22,8 @@ const checkpointMs = 5_000;
 /** An older CLI polls twice a second. If it missed the failure, it would take the rollback's progress for its own. */
 const olderCliMs = 2_000;
 const catchUpMs = 50;
+/** A decision reads every process. In a large fleet, reports change all the time, so decisions would never pause. */
+const processesPerMs = 5;
 
 export interface ObservingContext {
   readonly client: StoreClient;
@@ -40,6 +42,8 @@ export class ObservedRelease {
   private replay: ReportReplay | undefined;
   /** The time of the previous decision, unless observation has been interrupted since. */
   private observedAt: number | undefined;
+  /** In observed time. */
+  private nextDecisionAtMs = 0;
   /** An observed failure stands, also while it cannot be written. A success must still hold when it is. */
   private failure: Decision | undefined;
   private readonly settling: Settling;
@@ -64,6 +68,9 @@ export class ObservedRelease {
     const replay = await this.replayOf(stored);
     if (!replay.hasCaughtUp) return catchUpMs;
     if (!this.countTime()) return;
+    const pauseMs = this.nextDecisionAtMs - this.row.observedMs;
+    if (pauseMs > 0) return pauseMs;
+    this.nextDecisionAtMs = this.row.observedMs + Math.floor(replay.log.size / processesPerMs);
     const conclusion = this.failure ?? (await this.decide(stored, replay));
     const { row } = this;
     if (conclusion === undefined) {

@@ -54,6 +54,10 @@ export class ProcessLog {
     return [...this.processes.values()];
   }
 
+  get size(): number {
+    return this.processes.size;
+  }
+
   get keys(): readonly string[] {
     return [...this.byKey.keys()];
   }

@@ -1,4 +1,7 @@
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { op } from '@conclave/client';
+import { instanceKey } from '@conclave/config-model';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { Instances } from '../../fleet/instance/instances.js';
 import { ann, billing, limits } from '../../testing/rollout-world.js';
 import { userWith } from '../../testing/test-center.js';
 import { VerdictWorld } from '../../testing/verdict-world.js';
@@ -82,6 +85,26 @@ describe('a verdict', () => {
       documents: [{ namespace: 'billing' }],
       movedOn: [{ namespace: 'limits' }],
     });
+  });
+
+  it('is decided less often in a large fleet', async () => {
+    const { store, conclave, any } = world.base;
+    await world.start('a', { isStarting: true });
+    const { text } = (await store.kv.get(instanceKey({ ...billing, instance: 'a' })))!;
+    const report = (at: number) => op.put(instanceKey({ ...billing, instance: `pod-${at}` }), text);
+    for (let from = 0; from < 2_000; from += 100)
+      await store.kv
+        .txn()
+        .do(...Array.from({ length: 100 }, (_, at) => report(from + at)))
+        .commit();
+    await world.release('good');
+    const readers = vi.spyOn(any.center.app.get(Instances), 'readers');
+    for (let at = 0; at < 20; at += 1) {
+      await store.kv.txn().do(report(at)).commit();
+      await conclave.advance(100);
+    }
+    expect(readers.mock.calls.length).toBeGreaterThan(2);
+    expect(readers.mock.calls.length).toBeLessThan(8);
   });
 
   it("counts another team's instances without their names and reasons", async () => {
