@@ -5,6 +5,7 @@ import {
   overridesOf,
   type Preflight,
   type PreflightGroup,
+  type ReleasePolicy,
   requestPreflightGroupsMax,
   userKind,
 } from '@conclave/center-api';
@@ -125,6 +126,8 @@ export class ApprovalGate {
         acknowledged: terms.preflight?.acknowledge,
       };
     }
+    if (row?.state === 'pending' && proposal.policy?.rollBack === true && row.policy?.rollBack !== true)
+      await this.replacePolicy(row, revision, proposal.policy);
     if (row?.state === 'pending' || row?.state === 'rejected') throw approvalRequired(row);
     const created = this.rowOf(candidate, terms, id);
     await this.store(created, revision);
@@ -202,6 +205,15 @@ export class ApprovalGate {
       requested: { by: caller.actor, at, comment },
       expiresAt: at + requestLifetimeMs,
     };
+  }
+
+  /** The policy is not part of a request's ID, so a repeated request can add a rollback. It cannot remove one. */
+  private async replacePolicy(row: RequestRow, seen: Revision, policy: ReleasePolicy): Promise<void> {
+    const key = requestKey(row);
+    await this.writer.commit(
+      [compare.modRevision(key).equals(seen)],
+      [op.put(key, encodeRequest({ ...row, policy }))],
+    );
   }
 
   /** A failed comparison means that a concurrent attempt has stored the same request. */

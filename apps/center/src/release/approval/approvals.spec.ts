@@ -81,19 +81,23 @@ describe('a protected environment', () => {
     expect(await stateOf({ env, id })).toBe('approved');
   });
 
-  it("keeps a request's policy without changing its id, and needs no approval for the automatic rollback", async () => {
-    const attempt = (fields: object) =>
-      world.whileTimePasses(center.releases.release(ann, { env, documents: [billing], ...fields }));
-    world.isHealthy = ({ versions }) => versions[0] === 1;
-    await edit(2);
-    const request = await requestOf(attempt({ policy: { rollBack: true } }));
-    expect(await requestOf(release())).toEqual(request);
-    await approvals.decide(bob, request, 'approved');
-    expect(await requestOf(attempt({ skipRollback: 'in a hurry' }))).not.toEqual(request);
-    expect(await attempt({ policy: {} })).toMatchObject({ policy: { rollBack: 'requested' } });
-    await world.conclave.advance('30s');
-    expect([await content(), await unapproved()]).toEqual(['version: 1\n', []]);
-  });
+  it.each([{}, { policy: { rollBack: true } }])(
+    "keeps a request's rollback under the same id, and needs no approval for it (first request: %j)",
+    async (first) => {
+      const attempt = (fields: object) =>
+        world.whileTimePasses(center.releases.release(ann, { env, documents: [billing], ...fields }));
+      world.isHealthy = ({ versions }) => versions[0] === 1;
+      await edit(2);
+      const request = await requestOf(attempt(first));
+      expect(await requestOf(attempt({ policy: { rollBack: true } }))).toEqual(request);
+      expect(await requestOf(attempt({ policy: { rollBack: false } }))).toEqual(request);
+      await approvals.decide(bob, request, 'approved');
+      expect(await requestOf(attempt({ skipRollback: 'in a hurry' }))).not.toEqual(request);
+      expect(await attempt({ policy: {} })).toMatchObject({ policy: { rollBack: 'requested' } });
+      await world.conclave.advance('30s');
+      expect([await content(), await unapproved()]).toEqual(['version: 1\n', []]);
+    },
+  );
 
   it('holds a release until a second user approves it, and audits each step once', async () => {
     await edit(2);
