@@ -185,6 +185,23 @@ describe('an application that is starting', () => {
     }
     expect((await start('a', [Eager])).started).toMatchObject({ settled: true, value: expect.anything() });
   });
+
+  it("lets a bootstrap hook await a leader of a job's election, and joins early only if there is none", async () => {
+    @Injectable()
+    class Waiting extends Work {
+      @Inject(Connections) connections!: Connections;
+      async onApplicationBootstrap() {
+        const election = this.connections.client().elections.election('jobs');
+        while ((await election.leader()) === null) await pause(100);
+      }
+    }
+    const { started, client } = await start('a', [Waiting]);
+    await pass(6);
+    expect(started).toMatchObject({ settled: true, value: expect.anything() });
+    await start('b', [Work], { hookMs: 20_000 });
+    await pass(12);
+    expect(await client.elections.election('jobs').candidates()).toHaveLength(1);
+  });
 });
 
 describe('an application that is stopping', () => {

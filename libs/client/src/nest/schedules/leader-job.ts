@@ -1,5 +1,5 @@
 import { type Leadership } from '../../concurrency/elections/leadership.js';
-import { type Clock, dateAt } from '../../base/runtime.js';
+import { type Clock, dateAt, type Timer } from '../../base/runtime.js';
 import { type StoreTime, storeTimeOf } from '../../base/store-time.js';
 import { type EndRun, type JobLedger, type Occasion } from '../../services/jobs/job-ledger.js';
 import { recorded, type RunOutcome } from '../../services/jobs/job-runner.js';
@@ -28,6 +28,7 @@ export interface LeaderSettings {
 }
 
 const graceMs = 30_000;
+const vacancyCheckMs = 5_000;
 
 /** One `@LeaderCron` job in one application. Only the leader writes its record, and no run waits for that. */
 export class LeaderJob implements RecordedJob {
@@ -122,8 +123,30 @@ export function leaderTimers(
     if (timers.some(isStarted) || (!disabled && (isDelayed || timers.length === 0)))
       roles.join(election, connection);
   };
+  if (!disabled) connections.lifecycle.onStart(() => fillVacancy(settings, connections, onTimers));
   // The previous leader has run the times before this one's election.
   return { context, onTimers, keepsEarlyTick: () => role.leadership !== undefined };
+}
+
+/** A bootstrap hook may be waiting for a leader. So during a long start, an election that has none is joined early. */
+function fillVacancy(settings: LeaderSettings, connections: Connections, join: () => void): void {
+  const { election, connection } = settings;
+  const options = connections.options(connection);
+  const { application } = connections.lifecycle;
+  const { elections } = connections.client(connection);
+  const check = async (): Promise<void> => {
+    // An unreachable store is reported elsewhere, and the next check tries again.
+    const leader = await elections
+      .election(election, scopingOf(options, 'elections', election))
+      .leader()
+      .catch(() => undefined);
+    if (application.current !== 'starting') return;
+    if (leader === null) join();
+    else timer = schedule();
+  };
+  const schedule = (): Timer => clockOf(options).setTimer(vacancyCheckMs, () => void check());
+  let timer = schedule();
+  for (const phase of ['up', 'stopping'] as const) application.on(phase, () => timer.cancel());
 }
 
 /** Version 4 of @nestjs/schedule drops the option `context`. */
