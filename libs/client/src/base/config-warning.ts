@@ -19,7 +19,7 @@ export type ConfigWarningCode =
   /** A release has changed keys that keep their startup value. */
   | 'restart-needed'
   | 'changed-since-startup'
-  /** A handler of `config.onChange` has thrown. */
+  /** A handler of `config.onChange` has thrown, or a change handler has exceeded its time limit. */
   | 'handler-failed'
   /** A resource could not be rebuilt or closed, or was closed while in use. */
   | 'resource-failed';

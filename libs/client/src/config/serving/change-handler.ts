@@ -1,4 +1,5 @@
 import { type Subscription } from 'rxjs';
+import { type OnConfigWarning } from '../../base/config-warning.js';
 import { type Duration, durationMs } from '../../base/duration.js';
 import { InvalidArgumentError } from '../../base/errors.js';
 import { type Clock, type Timer } from '../../base/runtime.js';
@@ -42,6 +43,7 @@ export interface HandlerContext<C> {
   readonly clock: Clock;
   readonly record: HandlerRecord;
   readonly call: ConfigChangeHandler<C>;
+  readonly warn: OnConfigWarning;
 }
 
 interface Waiting<C> {
@@ -162,15 +164,20 @@ export class ChangeHandler<C extends object> {
 
   /** Never rejects. */
   private async call({ change, tickets }: Waiting<C>): Promise<void> {
-    const { name, clock, record, call } = this.context;
+    const { name, clock, record, call, warn } = this.context;
     const { timeoutMs } = this.times;
+    const reason = `${name} did not finish within ${timeoutMs} ms`;
     // It repeats, because the changes that arrive later wait for this call too.
     const expire = (): void => {
       const blocked = [...tickets, ...this.waiting.flatMap((each) => each.tickets)];
-      record.settle(blocked, { reason: `${name} did not finish within ${timeoutMs} ms` });
+      record.settle(blocked, { reason });
       timer = clock.setTimer(timeoutMs, expire);
     };
-    let timer = clock.setTimer(timeoutMs, expire);
+    let timer = clock.setTimer(timeoutMs, () => {
+      const message = `${reason}; it gets no further change, not even a rollback, until it returns; restart the process if it hangs`;
+      warn({ code: 'handler-failed', message });
+      expire();
+    });
     try {
       await call(change);
       record.settle(tickets, 'succeeded');

@@ -42,6 +42,7 @@ export class ChangeHandlers {
       name,
       call,
       clock: this.context.clock,
+      warn: this.context.warn,
       record: this.recordOf(ref, name),
     });
   }
@@ -64,7 +65,7 @@ export class ChangeHandlers {
         throw error;
       }
     };
-    const handler = new ChangeHandler(ref, options, { name, call, clock, record });
+    const handler = new ChangeHandler(ref, options, { name, call, clock, record, warn });
     handler.start();
     return () => handler.stop().then(() => record.settle([], 'succeeded'));
   }
