@@ -176,6 +176,7 @@ export {
   encodeInstance,
   restartCapability,
   restartLimits,
+  preloadCapability,
   stopCapability,
   type ExtendedRelease,
   type HeldRelease,

@@ -39,7 +39,8 @@ async function start(name: string) {
 
 it('the clients of a process are one instance, until the last has closed and the preload reports again', async () => {
   const { app, running, reports } = await start('shop');
-  const [{ startedAt }] = await app.instances();
+  const [{ startedAt, capabilities }] = await app.instances();
+  expect(capabilities).not.toContain('preload');
   await app.set({ PORT: 'none' });
   expect((await app.conclave('config release shop/env --check').exits(5)).output).toContain(
     'PORT: must be a number',
@@ -53,6 +54,7 @@ it('the clients of a process are one instance, until the last has closed and the
   running.write();
   await running.json(2);
   await expect.poll(async () => (await app.instances())[0]?.startedAt ?? 0).toBeGreaterThan(startedAt!);
+  expect((await app.instances())[0].capabilities).toContain('preload');
   expect((await reports()).filter((key) => !key.includes('/_'))).toHaveLength(1);
 });
 

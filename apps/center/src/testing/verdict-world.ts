@@ -1,5 +1,6 @@
 import { type CreateRelease, type Verdict } from '@conclave/center-api';
 import { type ConclaveClient, configClass } from '@conclave/client';
+import { internal } from '@conclave/client/internal';
 import { EnvPolicyService } from '../release/verdict/env-policy.service.js';
 import { VerdictService } from '../release/verdict/verdict.service.js';
 import { ann, billing, ProcessClock, RolloutWorld } from './rollout-world.js';
@@ -20,6 +21,8 @@ export interface Pod {
 export interface PodOptions {
   readonly app?: string;
   readonly isStarting?: boolean;
+  /** It reports as the preload does before the application has loaded. */
+  readonly isPreload?: true;
   /** Default: it throws for a mode that begins with `bad`, and takes 5 s for `slow`. */
   readonly handle?: (mode: string, pod: Pod) => unknown;
 }
@@ -34,7 +37,7 @@ export class VerdictWorld {
 
   async start(
     instanceId: string,
-    { app = 'shop', isStarting = false, handle = handleMode }: PodOptions = {},
+    { app = 'shop', isStarting = false, isPreload, handle = handleMode }: PodOptions = {},
   ): Promise<Pod> {
     const { conclave } = this.base;
     const clock = new ProcessClock(conclave.clock);
@@ -45,6 +48,7 @@ export class VerdictWorld {
       report: true,
       environment: {},
       start: isStarting ? ({ up: 'manual' } as const) : {},
+      [internal]: isPreload ? { isPreload } : {},
     };
     const pod = {
       clock,

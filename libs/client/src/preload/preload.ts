@@ -94,7 +94,8 @@ async function load(variables: Variables, { role, isInline }: PreloadedProcess):
   setPreloaded(instance);
   const quietMs = role === 'tool' ? neverMs : isInline ? probeMs : 0;
   const start = { timeout: startTimeout() };
-  const wiring = { quietMs, process: role === 'instance' && !isInline ? thisProcess() : undefined };
+  const identity = role === 'instance' && !isInline ? thisProcess() : undefined;
+  const wiring = { quietMs, process: identity, isPreload: true } as const;
   const config: InternalConfigOptions = { app, env, cache, start, [internal]: wiring };
   // The application may remove the URL from its environment.
   const connection = resolveOptions({ config });

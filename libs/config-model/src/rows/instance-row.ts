@@ -100,6 +100,12 @@ export const restartCapability = 'restarts';
  */
 export const stopCapability = 'announces-stop';
 
+/**
+ * Marks a report that comes from the preload alone. The process runs with its startup values, and may still be loading
+ * the application.
+ */
+export const preloadCapability = 'preload';
+
 /** The number of paths awaiting a restart that a report or a verdict names, and their length. */
 export const restartLimits = { paths: 50, length: 200 } as const;
 

@@ -14,6 +14,8 @@ export interface ProcessEnd {
 export interface LoggedProcess {
   /** Its report at the release; absent if it came later. */
   readonly first?: Report | undefined;
+  /** True when it began before the release, even if it reported only later. */
+  readonly isOlder: boolean;
   /** Its last report before a stop, and its last report of all. */
   active: Report;
   last: Report;
@@ -44,7 +46,7 @@ export class ProcessLog {
   ) {
     for (const [key, report] of reports) {
       const end = report.row.stopping && ({ kind: 'stopped', atMs: 0, isEarlier: true } as const);
-      const process = { first: report, active: report, last: report, end };
+      const process = { first: report, isOlder: true, active: report, last: report, end };
       this.processes.set(identityOf(report), process);
       this.byKey.set(key, process);
     }
@@ -68,7 +70,7 @@ export class ProcessLog {
     if (this.byKey.get(key) !== known)
       this.vacate(key, { kind: 'replaced', atMs, isEarlier: startedAt < this.releasedAt });
     if (known === undefined && stopping === true) return;
-    const process = known ?? { active: report, last: report };
+    const process = known ?? { isOlder: startedAt < this.releasedAt, active: report, last: report };
     process.last = report;
     if (stopping !== true) process.active = report;
     const kind = crashed === true ? 'crashed' : stopping && 'stopped';

@@ -1,5 +1,5 @@
 import { type EvidenceCause, hasFailedInUse, hasPassed, judgeInstance } from '@conclave/center-api';
-import { formatRef, type InstanceRow, isFailing } from '@conclave/config-model';
+import { formatRef, type InstanceRow, isFailing, preloadCapability } from '@conclave/config-model';
 import { messageSources } from '../../fleet/instance/report-messages.js';
 import { stateOfReport } from '../../fleet/instance/report-states.js';
 import { judgeAsReported, reportedDocuments } from '../../fleet/instance/reported-releases.js';
@@ -47,7 +47,7 @@ const returnMs: Readonly<Record<ProcessEnd['kind'], number>> = {
 
 /** Undefined for an SDK that does not report the namespace. */
 export function processResult(
-  { first, active, last, end }: LoggedProcess,
+  { first, isOlder, active, last, end }: LoggedProcess,
   document: StoredDocument,
   inForce: InForceByName,
   observedMs: number,
@@ -70,7 +70,7 @@ export function processResult(
     return { ...ended, ...judgedOf(last, name, inForce), presence: 'left' };
   const hasReceived = judged.cause !== 'not-received';
   if (end.isEarlier && !hasReceived) return { ...ended, presence: 'dead' };
-  const startedEarlier = first?.row.starting === true && active.row.starting === true;
+  const startedEarlier = isOlder && hasStartupValues((first ?? active).row) && hasStartupValues(active.row);
   if (
     end.kind === 'stopped' ||
     judged.state === 'failed' ||
@@ -85,6 +85,11 @@ export function processResult(
     cause: hasReceived || end.kind === 'crashed' ? 'crashed' : 'missing',
     presence: 'lost',
   };
+}
+
+/** Such a process has not applied a release that arrived after its start, so that release cannot have crashed it. */
+function hasStartupValues({ starting, capabilities }: InstanceRow): boolean {
+  return starting === true || capabilities?.includes(preloadCapability) === true;
 }
 
 function judgedOf(report: Report, name: string, inForce: InForceByName): Judged | undefined {

@@ -179,6 +179,31 @@ describe('a changing fleet', () => {
     expect(await stateAfter(14)).toBe('working');
   });
 
+  it.each([{ isStarting: true }, { isPreload: true }] as const)(
+    'keeps a hotfix although a process that began before it crashes: %o',
+    async (options) => {
+      (await world.start('a', options)).clock.suspend();
+      await world.release('hotfix');
+      await world.start('b');
+      expect(await stateAfter(45)).toBe('untested');
+    },
+  );
+
+  it.each([
+    ['working', 'before', 0],
+    ['failed', 'after', 60_000],
+  ])('is %s if a preloaded process that began %s it reports late and crashes', async (state, _, laterMs) => {
+    await world.start('b');
+    const { kv } = world.base.store;
+    const report = JSON.parse((await kv.get(instanceKey({ ...billing, instance: 'b' })))!.text);
+    await world.release('slow');
+    const key = instanceKey({ ...billing, instance: 'a' });
+    const late = { ...report, startedAt: report.startedAt + laterMs, capabilities: ['preload'] };
+    await kv.put(key, JSON.stringify({ ...late, crashed: true }));
+    await kv.delete(key);
+    expect(await stateAfter(45)).toBe(state);
+  });
+
   it('times out when all instances have stopped', async () => {
     for (const { client } of await releaseToTwo()) await client.close();
     expect(await stateAfter(55)).toBe('pending');

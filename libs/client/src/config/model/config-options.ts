@@ -130,6 +130,8 @@ export interface ProcessWiring {
   readonly hasRun?: () => boolean;
   /** Identifies the endpoints and the user. Only clients that agree in it can share a report. */
   readonly connection?: string;
+  /** Set for the preload's own client. */
+  readonly isPreload?: true;
   /** How long the first report waits. */
   readonly quietMs?: number;
   /** Clients in other processes that belong to this instance. */

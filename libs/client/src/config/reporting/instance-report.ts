@@ -6,6 +6,7 @@ import {
   instanceKey,
   type InstanceRow,
   preflightCapability,
+  preloadCapability,
   probeCapability,
   shardsCapability,
   restartCapability,
@@ -320,6 +321,7 @@ export class InstanceReport implements ReportPeer {
       // Checks and shards need the same permission.
       ...(this.respond ? [preflightCapability, probeCapability, shardsCapability] : []),
       ...(settings.restartsApplication ? [restartCapability] : []),
+      ...(settings.wiring.isPreload ? [preloadCapability] : []),
     ];
   }
 
