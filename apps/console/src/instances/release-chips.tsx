@@ -1,6 +1,7 @@
 import { type InstanceNamespace } from '@conclave/center-api';
 import { selectionLabel } from '../parts/selection-label.js';
 import { useTexts } from '../texts/texts.js';
+import { problemOf } from './release-state.js';
 
 const chips = { applied: 'good', pending: '', missing: '', rejected: 'bad' } as const;
 
@@ -36,14 +37,22 @@ export function ReleaseChips({
           : awaitsRestart
             ? say('restartInChip')
             : '';
+    const problem = problemOf(running);
+    const base = problem?.base;
+    const subject = base && `${base.app} / ${base.namespace} ${base.release ?? ''} `;
+    const remarks = [
+      trial === undefined ? word : say(selectionLabel(trial)),
+      problem && (subject ? `(${subject}${say(problem.word)})` : say(problem.word)),
+    ];
+    const tone = problem?.tone || (lacksBase || awaitsRestart ? 'warn' : (problem?.tone ?? chips[state]));
     return (
       <span
         key={`${app}/${namespace}`}
-        className={`chip ${isStale ? '' : lacksBase || awaitsRestart ? 'warn' : chips[state]}`}
+        className={`chip ${isStale ? '' : tone}`}
         style={{ marginRight: 4 }}
         title={error}
       >
-        {namespace} {release} {trial === undefined ? word : say(selectionLabel(trial))}
+        {namespace} {release} {remarks.filter(Boolean).join(say('comma'))}
       </span>
     );
   });
