@@ -53,7 +53,7 @@ export async function awaitProgress(
         : ['not rolled back: a newer release has replaced this one'],
     );
   } else if (failed.length === 0) session.showLines(['a newer release has replaced this one']);
-  else warnOfFailures(session, failed);
+  else await warnOfFailures(session, awaited.env, failed);
   return exitCodes.notApplied;
 }
 
@@ -73,11 +73,23 @@ export function showApplied(
     : exitCodes.done;
 }
 
-export function warnOfFailures({ terminal, env }: ConfigSession, progress: readonly Progress[]): void {
-  for (const each of progress.filter(({ failed, missing }) => (failed ?? missing) !== undefined))
+export async function warnOfFailures(
+  { center, terminal }: ConfigSession,
+  env: string,
+  progress: readonly Progress[],
+): Promise<void> {
+  for (const each of progress.filter(({ failed, missing }) => (failed ?? missing) !== undefined)) {
+    const detail = await center.releaseDetail({ ...each, env }, each.release).catch(() => undefined);
+    // Undoing a rollback or restore would bring back the values that it has replaced.
+    const canUndo = detail !== undefined && (detail.restores ?? detail.restoredTo) === undefined;
+    const target = `${refText(each)} --env ${env}`;
+    const advice = canUndo
+      ? `correct it, or run \`conclave config rollback ${target} --if-current ${each.release}\``
+      : `check the instances' logs; if its values are the cause, correct them, or find a release that worked with \`conclave config history ${target}\` and pass it to \`rollback --to\``;
     terminal.tell(
-      `warning: release ${each.release} stays current, so an instance that starts gets it too; correct it, or run \`conclave config rollback ${refText(each)} --env ${env} --if-current ${each.release}\``,
+      `warning: release ${each.release} stays current, so an instance that starts gets it too; ${advice}`,
     );
+  }
 }
 
 /**

@@ -54,7 +54,10 @@ describe('an instance that goes missing', () => {
   it('is awaited for 20 s', async () => {
     const returned = { ...none, applied: 3 };
     expect(await wait(...before(24), ...away(39), returned)).toEqual([returned]);
-    expect(told).toEqual(['shop/billing: applied 2 of 3', 'shop/billing: applied 2 of 3, 1 missing']);
+    expect(told).toEqual([
+      'waiting: shop/billing: applied 2 of 3',
+      'waiting: shop/billing: applied 2 of 3, 1 missing',
+    ]);
   });
 
   it('then fails the wait by name, also if the center briefly lists it nowhere', async () => {

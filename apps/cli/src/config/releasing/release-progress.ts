@@ -8,7 +8,7 @@ import {
 import { refText } from '@conclave/config-model';
 import { type Terminal } from '../../terminal.js';
 import { awaitedCount, lostDuringWait } from './lost-instances.js';
-import { causeText, outcomeDetail, startupReadText } from './outcome-text.js';
+import { causeText, hungHandlerAdvice, outcomeDetail, startupReadText } from './outcome-text.js';
 import { rotationsSince } from './rotation-lines.js';
 
 export const pollIntervalMs = 500;
@@ -73,8 +73,7 @@ export async function waitForInstances(
     if (isExpired) throw new CenterError({ code: 'unavailable', message: unknownProgress });
     [isConfirming, lastTotal] = [isDone, total];
     const note = draining > 0 ? `; previous resources are draining on ${draining}` : '';
-    const line =
-      progress === undefined ? 'waiting for the config center' : progress.map(progressLine).join('; ') + note;
+    const line = progress === undefined ? 'waiting for the config center' : waitingLine(progress) + note;
     if (line !== printed) terminal.tell(line);
     printed = line;
   }
@@ -153,6 +152,11 @@ function totalOf({ applied, pending, rejected, missing = [] }: Progress): number
   return applied + pending + rejected + missing.length;
 }
 
+/** The prefix distinguishes it from the result, which often has the same counts. */
+export function waitingLine(progress: readonly Progress[]): string {
+  return `waiting: ${progress.map(progressLine).join('; ')}`;
+}
+
 export function progressLine(progress: Progress): string {
   const { applied, rejected, failed = 0, restarting, unconfirmed, missing } = progress;
   const { restartNeeded, changedSinceStartup, overridden, notExercised } = progress;
@@ -190,7 +194,9 @@ function missingLines({ missing }: Progress): readonly string[] {
 function outcomeNotes({ laggards, failed = 0, notExercised, unconfirmed }: Progress): readonly string[] {
   const named = laggards.flatMap(({ outcome }) => (outcome?.state === 'failed' ? outcome : []));
   const mayBeHealth = named.length < failed || named.some(({ cause }) => cause === 'health-check');
+  const handlerReasons = named.filter(({ cause }) => cause === 'handler').map(({ reason }) => reason);
   return [
+    ...hungHandlerAdvice(handlerReasons).map((advice) => `  ${advice}`),
     ...(mayBeHealth
       ? [
           '  a health check that fails after a direct release can be a coincidence; --rollout compares with the other instances',

@@ -44,25 +44,40 @@ export function verdictWord(state: VerdictState): string {
   return state.replace('-', ' ');
 }
 
-export function verdictLines({ state, policy, documents, notRolledBack }: Verdict): readonly string[] {
+/** @param progress the counts that are printed with the verdict, which can be newer than its evidence. */
+export function verdictLines(verdict: Verdict, progress: readonly Progress[] = []): readonly string[] {
+  const { state, policy, documents, notRolledBack } = verdict;
   const reason = notRolledBack ?? (state === 'superseded' && policy.rollBack !== 'never' ? state : undefined);
   const ignored = documents.flatMap(({ evidence }) => evidence.filter((each) => each.state === 'ignored'));
   const hidden = documents
     .flatMap(({ evidence }) => evidence)
     .reduce((sum, each) => sum + (each.state === 'failed' && each.app === undefined ? each.count : 0), 0);
-  const meaning =
-    state === 'untested' && documents.length === 1
-      ? 'nothing has failed, but nothing has exercised the new values'
-      : meanings[state];
   return [
     ...ignored.map(
       ({ count, instances }) =>
         `  ignored, because failing before the release: ${[counted(count, 'instance'), ...instances].join(', ')}`,
     ),
     ...(hidden === 0 ? [] : [`  failed: ${counted(hidden, 'instance')} of other apps, which are not listed`]),
-    `verdict: ${verdictWord(state)}: ${meaning}`,
+    `verdict: ${verdictWord(state)}: ${meaningOf(verdict, progress)}`,
     ...(reason === undefined ? [] : [`not rolled back: ${obstacles[reason]}`]),
   ];
+}
+
+function meaningOf({ state, documents }: Verdict, progress: readonly Progress[]): string {
+  if (state !== 'untested') return meanings[state];
+  if (
+    progress.length > 0 &&
+    progress.every(isExercised) &&
+    !documents.map(progressOfEvidence).every(isExercised)
+  )
+    return 'instances have worked with the new values, but only after the verdict, which is final';
+  return documents.length === 1
+    ? 'nothing has failed, but nothing has exercised the new values'
+    : meanings[state];
+}
+
+function isExercised({ applied, notExercised, unconfirmed = 0 }: Progress): boolean {
+  return applied > (notExercised?.instances ?? 0) + unconfirmed;
 }
 
 export function attachCommand(env: string, document: Omit<VerdictDocument, 'evidence'>): string {

@@ -17,11 +17,11 @@ import {
   type Awaited,
   hasApplied,
   pollIntervalMs,
-  progressLine,
   progressLines,
   readProgress,
   rotationsOf,
   waitForInstances,
+  waitingLine,
   type WaitTarget,
 } from './release-progress.js';
 import { attachCommand, progressOfEvidence, verdictLines } from './verdict-lines.js';
@@ -55,7 +55,8 @@ export async function awaitVerdict(
     }
     const line =
       verdict === 'unavailable' ? 'waiting for the config center' : await pendingLine(session, verdict);
-    if (line !== printed && line !== '') terminal.tell(line);
+    if (line === printed || line === '') continue;
+    terminal.tell(line);
     printed = line;
   }
 }
@@ -80,10 +81,10 @@ export async function showVerdict(
       ? exitCodes.notApplied
       : showApplied(session, verdict, result.progress, target);
     session.showLines([
-      ...verdictLines(verdict),
+      ...verdictLines(verdict, result.progress),
       ...(hasFailedSince ? ['instances have failed since the verdict, which rolls nothing back'] : []),
     ]);
-    if (hasFailedSince) warnOfFailures(session, result.progress);
+    if (hasFailedSince) await warnOfFailures(session, env, result.progress);
     return code;
   }
   const current = (await ownProgress(session, verdict)) ?? [];
@@ -94,7 +95,7 @@ export async function showVerdict(
   ]);
   // Its advice is a plain rollback, which must not lead to a release that has failed.
   const canReturn = verdict.notRolledBack === undefined || verdict.notRolledBack === 'not-caused';
-  if (current.length > 0 && canReturn) warnOfFailures(session, result.progress);
+  if (current.length > 0 && canReturn) await warnOfFailures(session, env, result.progress);
   if (rollback === undefined) return exitCodes.notApplied;
   result.rollback = await rollbackOutcome(session, env, rollback);
   session.showLines(rollbackLines(result.rollback, 'rolled back'));
@@ -109,7 +110,7 @@ export async function showVerdict(
 async function pendingLine(session: ConfigSession, verdict: Verdict): Promise<string> {
   const progress =
     verdict.observedMs > 0 ? verdict.documents.map(progressOfEvidence) : await ownProgress(session, verdict);
-  return progress?.map(progressLine).join('; ') ?? '';
+  return progress === undefined ? '' : waitingLine(progress);
 }
 
 /** At 100%, it waits for the resources that the release has replaced to close. */
