@@ -5,7 +5,7 @@ import { type AppId } from '../declared/declared-builds.js';
 import { appPath, type FleetRow } from '../instance/fleet-rows.js';
 import { type MissingReport } from '../instance/missing-report.js';
 import { type Report } from '../instance/taken-releases.js';
-import { interimBuilds } from './build-changes.js';
+import { hasSettledBuild, interimBuilds } from './build-changes.js';
 import { type Departure } from './departures.js';
 import { showsHealth } from './health-changes.js';
 import { trackedMax } from './journal-state.js';
@@ -107,6 +107,7 @@ export class AppFleets {
 function looksSame(a: InstanceRow, b: InstanceRow): boolean {
   return (
     a.build === b.build &&
+    hasSettledBuild(a) === hasSettledBuild(b) &&
     a.health?.state === b.health?.state &&
     showsHealth(a) === showsHealth(b) &&
     rejectedReleases(a) === rejectedReleases(b)

@@ -12,6 +12,11 @@ type InterimBuilds = ReadonlyMap<string, readonly string[]>;
 
 const buildOf = ({ row }: Report): string | undefined => row.build?.slice(0, textMax);
 
+/** A process that is not up may not have loaded all its config classes, and can end before it has. */
+export function hasSettledBuild({ build = '', starting, stopping }: InstanceRow): boolean {
+  return !defaultBuild.test(build) || (starting !== true && stopping !== true);
+}
+
 /** The default builds that a process has reported before its current one, updated with its next report. */
 export function interimBuilds(
   known: readonly string[] = [],
@@ -35,7 +40,10 @@ export function observeBuilds(
     (state, report) => withFinalBuild(state, buildOf(report), interim.get(report.id.instance)),
     stored,
   );
-  const seen = [...new Set(reports.toSorted(newestFirst).flatMap((report) => buildOf(report) ?? []))]
+  const settled = reports.filter(
+    ({ row }) => hasSettledBuild(row) || before.running.includes(row.build ?? ''),
+  );
+  const seen = [...new Set(settled.toSorted(newestFirst).flatMap((report) => buildOf(report) ?? []))]
     .filter((build) => before.interim?.includes(build) !== true)
     .slice(0, buildsMax);
   if (seen.length === 0) return before;
@@ -73,8 +81,13 @@ function withFinalBuild(
   return {
     running: [...new Set(running.map((each) => (earlier.includes(each) ? build : each)))],
     interim: [...new Set([...interim, ...earlier])].filter((each) => each !== build).slice(-buildsMax),
-    series: isRenamed ? { ...series, last: { ...series.last, build } } : series,
+    series: isRenamed ? renamed(series, build) : series,
   };
+}
+
+function renamed(series: Series, build: string): Series {
+  const { previousBuild, ...last } = series.last;
+  return { ...series, last: { ...(previousBuild === build ? last : series.last), build } };
 }
 
 /** A rolling deployment is one event, which counts the instances as they start. */

@@ -278,6 +278,28 @@ describe('fleet events', () => {
     ]);
   });
 
+  it('record a default build only once its process is up', async () => {
+    const [partial, first, second] = ['a', 'b', 'c'].map((each) => each.repeat(12));
+    const start = async (...rows: Partial<InstanceRow>[]) => {
+      const startedAt = Math.floor(wall());
+      for (const row of rows) await report('pod', { ...row, startedAt }).then(() => wait(90));
+    };
+    await start({ build: first });
+    await start({ build: partial, starting: true }, { build: partial, stopping: true });
+    await start({ build: partial, starting: true }, { build: first, starting: true }, { build: first });
+    expect(await events()).toEqual([]);
+    await start({ build: second, starting: true }, { build: second });
+    expect(await events()).toMatchObject([{ build: second, previousBuild: first }]);
+  });
+
+  it('do not name a build as its own predecessor when a process loads a config class late', async () => {
+    await report('pod', { build: 'b'.repeat(12) }).then(() => wait(90));
+    const startedAt = Math.floor(wall());
+    for (const each of ['a', 'b'])
+      await report('pod', { build: each.repeat(12), startedAt }).then(() => wait(90));
+    expect((await events()).filter(({ build, previousBuild }) => build === previousBuild)).toEqual([]);
+  });
+
   it('bound the writes and rows of a fleet that flaps, crashes and changes builds for 20 minutes', async () => {
     for (let step = 0; step < 400; step++) {
       await report('pod', { build: `v${step}`, ...(step % 2 === 0 ? unhealthy : healthy) });
