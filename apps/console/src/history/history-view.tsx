@@ -155,7 +155,7 @@ function Summary({
       </span>
       <span className="grow">
         <span className="cut" style={{ display: 'block' }}>
-          {comment || (restores === undefined ? releasedBy.name : say('backTo', { number: restores }))}
+          {comment || (restores !== undefined && say('backTo', { number: restores }))}
         </span>
         {restoredTo !== undefined && (
           <strong className="small" style={{ display: 'block' }}>

@@ -52,6 +52,7 @@ describe.skipIf(browserPath === undefined)('editing in the console', () => {
       await page.getByRole('searchbox', { name: 'Filter by changed key' }).fill('old');
       const found = page.getByRole('navigation', { name: 'History' }).getByRole('link');
       await expect.poll(() => found.count()).toBe(2);
+      expect((await found.first().innerText()).match(/cart-releaser/g)).toHaveLength(1);
       await ui.text('old · cart-admin').waitFor();
       await page.getByRole('combobox', { name: 'Compare with' }).selectOption('release 1');
       await ui.text('theirs').waitFor();
