@@ -103,6 +103,11 @@ export class FaultDetector {
     return this.periods(this.commit.ticks) < commitStallLimit;
   }
 
+  /** True long before that is a fault, because members with equally slow disks reach the limit at different times. */
+  get isFlushOverdue(): boolean {
+    return this.periods(this.flush.ticks) >= flushStallLimit / 2;
+  }
+
   /** The longest recent wait for the log, in periods. */
   get slowestWrite(): number {
     return this.periods(this.slowest.ticks);

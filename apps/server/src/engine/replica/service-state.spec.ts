@@ -30,6 +30,12 @@ async function stallUntilOut(cluster: TestCluster, member: TestMember): Promise<
   return resume;
 }
 
+function blockFlush({ engine }: TestMember): void {
+  const { backend } = engine!.snapshotSource;
+  const [stats, flushed] = [{ ...backend.stats, mustPushBack: true }, backend.flushed];
+  Object.defineProperties(backend, { stats: { value: stats }, flushed: { value: flushed } });
+}
+
 /** The members find no space for their next log segment, and still have some in the current one. */
 async function fill(cluster: TestCluster, members: readonly TestMember[]): Promise<void> {
   for (const member of members) member.leaveRoom(0);
@@ -148,6 +154,16 @@ describe('no member leaves', () => {
     }
   });
 
+  it('when all flushes block writes, one shortly after another', async () => {
+    const cluster = await TestCluster.found(3);
+    const { leader, followers } = cluster;
+    for (const member of [...followers, leader]) {
+      blockFlush(member);
+      await cluster.run(500);
+    }
+    expect(await departuresWithin(cluster, leader, 40_000)).toEqual([]);
+  });
+
   it.each([[[250, 250, 250]], [[400, 400, 1_800]], [[2_000, 2_500, 3_000]]])(
     'when all disks are slow: %j ms',
     async (delays) => {
@@ -157,6 +173,13 @@ describe('no member leaves', () => {
       expect(await departuresWithin(cluster, leader, 40_000)).toEqual([]);
     },
   );
+});
+
+it('a member leaves as stalled when only its own flush blocks writes', async () => {
+  const cluster = await TestCluster.found(3);
+  const [member] = cluster.followers;
+  blockFlush(member);
+  await cluster.until(() => causeOf(member) === 'stalled', 35_000);
 });
 
 it('a member that gets heartbeats but no entries leaves as lagging, until it has caught up', async () => {

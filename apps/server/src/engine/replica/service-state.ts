@@ -188,10 +188,10 @@ export class ServiceState {
 
   private condition(): MemberCondition {
     const { leader, refusal, progress } = this.parts.replica;
-    const { seesCommits, slowestWrite } = this.detector;
+    const { seesCommits, isFlushOverdue, slowestWrite } = this.detector;
     const { isDiskFull, applied: appliedIndex } = progress;
     const isSound = this.suspected === undefined && refusal === undefined && !isDiskFull;
-    const isWorking = isSound && leader !== 0n && seesCommits;
+    const isWorking = isSound && leader !== 0n && seesCommits && !isFlushOverdue;
     return { isWorking, isDiskFull, appliedIndex, slowestWrite, data: this.parts.damage.condition };
   }
 
