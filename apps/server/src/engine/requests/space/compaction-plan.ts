@@ -10,7 +10,7 @@ export class CompactionPlan {
   private readonly cursor: LogCursor;
 
   constructor(
-    private readonly backend: BackendReader,
+    backend: BackendReader,
     readonly compactRevision: number,
   ) {
     this.revision = compactRevision;
@@ -30,7 +30,7 @@ export class CompactionPlan {
     });
     for (const { main, prevMain, prevSub, ownBytes } of changes) {
       if (this.freedBytes >= wantedBytes) return;
-      this.freedBytes += ownBytes + rowOverheadBytes + (this.backend.getLog(prevMain, prevSub)?.length ?? 0);
+      this.freedBytes += ownBytes + rowOverheadBytes + this.cursor.bytesAt(prevMain, prevSub);
       // A compaction keeps the tombstones at its own revision.
       this.revision = ownBytes > 0 ? Math.min(main + 1, lastRevision) : main;
     }

@@ -26,24 +26,33 @@ export class LogCursor {
     const from = this.next;
     let work = 0;
     this.next = { main: lastRevision + 1, sub: 0 };
-    this.backend.scanLog(from, this.next, (main, sub, bytes) => {
-      if (work >= rowsPerSlice) {
-        this.next = { main, sub };
-        return false;
-      }
-      work += 1 + (bytes.length >>> 10);
-      if (this.decode(bytes, main, sub)) visit(this.row);
-      return true;
-    });
+    unlessDamaged(() =>
+      this.backend.scanLog(from, this.next, (main, sub, bytes) => {
+        if (work >= rowsPerSlice) {
+          this.next = { main, sub };
+          return false;
+        }
+        work += 1 + (bytes.length >>> 10);
+        unlessDamaged(() => {
+          decodeLogRow(bytes, main, sub, this.row);
+          visit(this.row);
+        });
+        return true;
+      }),
+    );
   }
 
-  /** An estimate must not stop the member. The readers that need a damaged row report it. */
-  private decode(bytes: Uint8Array, main: number, sub: number): boolean {
-    try {
-      decodeLogRow(bytes, main, sub, this.row);
-      return true;
-    } catch {
-      return false;
-    }
+  /** The size of any row; 0 if it cannot be read. */
+  bytesAt(main: number, sub: number): number {
+    return unlessDamaged(() => this.backend.getLog(main, sub)?.length) ?? 0;
+  }
+}
+
+/** An estimate must not stop the member. The readers that need a damaged row or page report it. */
+function unlessDamaged<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch {
+    return undefined;
   }
 }

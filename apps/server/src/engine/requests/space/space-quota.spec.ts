@@ -1,5 +1,6 @@
 import { appLimitMessage, etcdserverpb as pb } from '@conclave/protocol';
 import { describe, expect, it } from 'vitest';
+import { damagedFile } from '../../backend/lmdb-error.js';
 import { limits, quotaBytes, SmallStore } from './testing/small-store.js';
 
 const hourly = { autoCompaction: { mode: 'periodic', retention: 3_600_000 } } as const;
@@ -60,6 +61,17 @@ describe('early compaction', () => {
     await store.cluster.run(135_000);
     expect([store.cluster.leader === store.member, store.alarms]).toEqual([false, []]);
   });
+});
+
+it.each(['scanLog', 'getLog'] as const)('estimates survive a damaged page in %s', async (read) => {
+  const store = await SmallStore.start(hourly);
+  await store.fill('root', () => 'k');
+  store.member.engine!.snapshotSource.backend[read] = () => {
+    throw damagedFile('memory', 'a page is corrupted');
+  };
+  await store.secure('blog');
+  await store.cluster.run(125_000);
+  expect(store.member.failure).toBeUndefined();
 });
 
 describe('the NOSPACE alarm', () => {
