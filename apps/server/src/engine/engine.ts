@@ -157,7 +157,8 @@ class RunningEngine implements Engine {
     this.machine = machine;
     const { replica } = this;
     const timing = { clock, extendMs: options.electionMs };
-    this.expiry = new LeaseExpiry({ replica, lessor, machine, meter, renewal, ...timing });
+    const { damage } = store.view;
+    this.expiry = new LeaseExpiry({ replica, lessor, machine, damage, meter, renewal, ...timing });
     this.autoCompaction = new AutoCompaction(
       { replica, store, clock: options.retentionClock ?? clock, disk, logger },
       options.autoCompaction,

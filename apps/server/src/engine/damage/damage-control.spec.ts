@@ -48,12 +48,15 @@ async function leaveBehind(cluster: TestCluster, member: TestMember): Promise<vo
 
 /** Changes one key, and then reads the damaged one. */
 function readingWrite(member: TestMember): Call<pb.TxnResponse> {
-  const success = ['other', 'paid'].map((key) => ({
-    request: {
-      $case: 'request_put' as const,
-      value: { key: Buffer.from(key), value: Buffer.from('w'), prev_kv: true },
-    },
-  }));
+  const fields = { value: Buffer.from('w'), prev_kv: true };
+  return txn(member, operation('put', 'other', fields), operation('put', 'paid', fields));
+}
+
+function operation(kind: 'put' | 'range', key: string, fields: object = {}): object {
+  return { request: { $case: `request_${kind}`, value: { key: Buffer.from(key), ...fields } } };
+}
+
+function txn(member: TestMember, ...success: object[]): Call<pb.TxnResponse> {
   return member.call('KV/Txn', pb.TxnRequest, pb.TxnRequest.fromPartial({ success }), pb.TxnResponse);
 }
 
@@ -70,13 +73,8 @@ function watch(
   return stream;
 }
 
-function compact(member: TestMember, revision: bigint): Call<pb.CompactionResponse> {
-  return member.call(
-    'KV/Compact',
-    pb.CompactionRequest,
-    { revision, physical: false },
-    pb.CompactionResponse,
-  );
+function compact(member: TestMember, revision: bigint, physical = false): Call<pb.CompactionResponse> {
+  return member.call('KV/Compact', pb.CompactionRequest, { revision, physical }, pb.CompactionResponse);
 }
 
 describe('one damaged member', () => {
@@ -183,6 +181,48 @@ describe('damage without a sound source', () => {
     },
   );
 
+  it('rejects a transaction that would keep the damaged value', async () => {
+    const cluster = await allDamaged(3, inValue);
+    const { leader } = cluster;
+    const { error } = await cluster.answered(txn(leader, operation('put', 'paid', { ignore_value: true })));
+    expect(error).toMatch(namesRemedy);
+    expect(await cluster.read(leader, 'other')).toBe('v@1');
+  });
+
+  it('rejects a writing transaction that reads the damaged history', async () => {
+    const cluster = await allDamaged(3, inValue);
+    const { leader } = cluster;
+    await cluster.answered(cluster.put(leader, 'paid'));
+    await cluster.run(2 * often);
+    const writeAndRead = (revision: bigint): Promise<Call<pb.TxnResponse>> =>
+      cluster.answered(txn(leader, operation('put', 'new'), operation('range', 'paid', { revision })));
+    expect((await writeAndRead(3n)).error).toMatch(namesRemedy);
+    expect((await writeAndRead(0n)).error).toBeUndefined();
+  });
+
+  it.each([1, 3])('keeps a lease whose key is damaged, and serves on %i members', async (size) => {
+    const cluster = await clusterOf(size, often);
+    const { leader } = cluster;
+    for (const [key, ID] of Object.entries({ paid: 1n, expiring: 2n })) {
+      const grant = { ID, TTL: 8n };
+      await cluster.answered(
+        leader.call('Lease/LeaseGrant', pb.LeaseGrantRequest, grant, pb.LeaseGrantResponse),
+      );
+      await cluster.answered(cluster.put(leader, key, 'v', ID));
+    }
+    for (const member of cluster.members.values()) await member.flipBit({ ...inKey, part: 'value' });
+    await cluster.run(12_000);
+    expect(await cluster.read(leader, 'expiring')).toBeUndefined();
+    const revoke = leader.call(
+      'Lease/LeaseRevoke',
+      pb.LeaseRevokeRequest,
+      { ID: 1n },
+      pb.LeaseRevokeResponse,
+    );
+    expect((await cluster.answered(revoke)).error).toMatch(namesRemedy);
+    expect(await cluster.read(leader, 'other')).toBe('v@1');
+  });
+
   it('does not keep a member with the same damage from catching up', async () => {
     const cluster = await allDamaged(3, inValue);
     const [member] = cluster.followers;
@@ -206,8 +246,14 @@ describe('damage without a sound source', () => {
 
   it('stops a compaction, but not the member', async () => {
     const cluster = await allDamaged(1, inValue);
-    await cluster.answered(compact(cluster.leader, 3n));
-    await cluster.run(500);
+    expect((await cluster.answered(compact(cluster.leader, 3n, true))).error).toMatch(namesRemedy);
+    const defragment = cluster.leader.call(
+      'Maintenance/Defragment',
+      pb.DefragmentRequest,
+      {},
+      pb.DefragmentResponse,
+    );
+    expect((await cluster.answered(defragment)).error).toMatch(namesRemedy);
     expect(await cluster.read(cluster.leader, 'other')).toBe('v@1');
   });
 

@@ -32,13 +32,15 @@ export class KnownDamage {
       this.fail('the index entry of a requested key is damaged');
   }
 
-  /** Call this before a write is proposed. Once committed, it would stop every member that has this damage. */
-  checkWrite(keys: { readonly read: RangeBounds[]; readonly written: RangeBounds[] }): void {
-    const { extent } = this;
-    if (extent === undefined) return;
-    for (const bounds of [...keys.read, ...keys.written]) this.checkRange(bounds);
-    if (keys.read.some((bounds) => overlaps(bounds, extent.unreadable)))
+  checkValues(bounds: RangeBounds): void {
+    this.checkRange(bounds);
+    if (this.extent !== undefined && overlaps(bounds, this.extent.unreadable))
       this.fail('the value of a requested key is damaged');
+  }
+
+  /** @param list Called only if damage is known. */
+  checkKeys(list: () => Iterable<ByteString>): void {
+    if (this.extent !== undefined) for (const key of list()) this.checkKey(key);
   }
 
   checkHistory(from: number): void {

@@ -22,7 +22,7 @@ export class Compactor {
   lastAtSeconds = 0;
   private scheduled = false;
   private stopped = false;
-  private waiting: (() => void)[] = [];
+  private waiting: ((damage?: Error) => void)[] = [];
   /** When the present work began. Undefined while there is none. */
   private began: number | undefined;
   private readonly pauses: Histogram;
@@ -65,7 +65,9 @@ export class Compactor {
         this.machine.compactSlice(this.rowsPerSlice);
       } catch (error) {
         // The work waits for a repair. Skipping a damaged row would leave the version before it for ever.
-        return void this.store.view.damage.report(error);
+        const damage = this.store.view.damage.report(error);
+        for (const callback of this.waiting.splice(0)) callback(damage);
+        return;
       }
       this.pauses.observe(this.clock.now() - from);
       if (this.store.compactionPending) this.wake();
@@ -73,8 +75,8 @@ export class Compactor {
     });
   }
 
-  /** Calls back when the compacted history is removed, durably. */
-  whenDone(callback: () => void): void {
+  /** Calls back when the compacted history is removed, durably, or with the damage that has stopped the work. */
+  whenDone(callback: (damage?: Error) => void): void {
     this.waiting.push(callback);
     if (this.store.compactionPending) this.wake();
     else this.finished();

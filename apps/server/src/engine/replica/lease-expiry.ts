@@ -2,6 +2,7 @@ import { CommandKind } from '../apply/command.js';
 import { encodeExpiry } from '../apply/lease-payload.js';
 import { type StateMachine } from '../apply/state-machine.js';
 import { type Lessor } from '../lease/lessor.js';
+import { type KnownDamage } from '../mvcc/known-damage.js';
 import { type Clock, type Timer } from '../platform/clock.js';
 import { type Counter, type Meter } from '../platform/meter.js';
 import { type LeaseRenewal } from './lease-renewal.js';
@@ -28,6 +29,7 @@ export class LeaseExpiry {
       readonly replica: Replica;
       readonly lessor: Lessor;
       readonly machine: StateMachine;
+      readonly damage: KnownDamage;
       readonly clock: Clock;
       readonly meter: Meter;
       readonly renewal: LeaseRenewal;
@@ -73,11 +75,24 @@ export class LeaseExpiry {
     this.parts.renewal.tick(term);
     const { appliedIndex } = machine;
     for (const id of lessor.expired(clock.now(), revokesPerInterval)) {
+      if (!this.isRevocable(id)) continue;
       replica.proposeAsLeader(CommandKind.LeaseExpire, encodeExpiry({ term, appliedIndex }, id), (error) => {
         if (error === undefined) this.expired.add(1);
         // This happens during a transfer of leadership that then fails.
         else if (error.reason === 'LeaderChanged') lessor.notRevoked(id, clock.now());
       });
+    }
+  }
+
+  /** Deleting a key with a damaged index entry would halt every member that has the damage. */
+  private isRevocable(id: bigint): boolean {
+    const { damage, lessor } = this.parts;
+    try {
+      damage.checkKeys(() => lessor.keysOf(id));
+      return true;
+    } catch (error) {
+      damage.report(error);
+      return false;
     }
   }
 }

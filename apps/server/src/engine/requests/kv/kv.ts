@@ -1,5 +1,6 @@
 import {
   etcdserverpb,
+  type KvOperation,
   KvOperationReader,
   ProtocolError,
   PutFields,
@@ -23,6 +24,7 @@ import { type MethodDefinition } from '../method-definition.js';
 import { type RangeTurns } from './range-turns.js';
 import { rangeCalls, rangeMethod, touchedByRange } from './range.js';
 import { rangeStreamMethod } from './range-stream.js';
+import { checkAgainstDamage } from './damage-check.js';
 import { type MemberComponents } from '../member-components.js';
 import { readTxn } from './read-txn.js';
 import { type SpaceQuota } from '../space/space-quota.js';
@@ -143,11 +145,10 @@ function txnOf(bytes: Uint8Array, maxTxnOps: number): TxnOperation {
   return txns.of(bytes);
 }
 
-function touchedBy(kind: CommandKind, bytes: Uint8Array): TouchedKeys {
-  if (kind === CommandKind.Txn) return new TouchedKeys().txn(txns.of(bytes));
-  if (kind === CommandKind.DeleteRange) return new TouchedKeys().deleteRange(deletes.of(bytes));
-  const { key, lease, prevKv, ignoreValue, ignoreLease } = puts.of(bytes);
-  return new TouchedKeys().put({ key, lease, prevKv: prevKv || ignoreValue || ignoreLease });
+function operationOf(kind: CommandKind, bytes: Uint8Array): KvOperation {
+  if (kind === CommandKind.Txn) return { kind: 'txn', request: txns.of(bytes) };
+  if (kind === CommandKind.DeleteRange) return { kind: 'delete', request: deletes.of(bytes) };
+  return { kind: 'put', request: puts.of(bytes) };
 }
 
 /** Never throws, because the quota counts a write as pending until `reply` is called. */
@@ -162,7 +163,7 @@ function propose(
     return reply(ProtocolError.of('RequestTooLarge'), undefined);
   const { damage } = parts.store.view;
   try {
-    if (damage.extent !== undefined) damage.checkWrite(touchedBy(kind, bytes));
+    if (damage.extent !== undefined) checkAgainstDamage(damage, operationOf(kind, bytes));
   } catch (error) {
     return reply(asProtocolError(error), undefined);
   }
@@ -178,7 +179,10 @@ function compact(parts: MemberComponents, bytes: Uint8Array, reply: Reply, conte
   context.wasPassedOn = true;
   parts.replica.propose(context.caller ?? nobody, CommandKind.Compact, bytes, (error, result) => {
     if (error !== undefined || result === undefined) return reply(error, undefined);
-    const answer = (): void => reply(undefined, parts.header.before(result.revision, result.body));
+    const answer = (damage?: Error): void =>
+      damage === undefined
+        ? reply(undefined, parts.header.before(result.revision, result.body))
+        : reply(asProtocolError(damage), undefined);
     if (request.physical) parts.compactor.whenDone(answer);
     else answer();
   });

@@ -34,7 +34,8 @@ export const leaseMethods: readonly MethodDefinition[] = [
     access: (bytes) => new TouchedKeys().lease(decodeRequest(etcdserverpb.LeaseRevokeRequest, bytes).ID),
     create: (parts) =>
       unary((bytes, reply, context) => {
-        decodeRequest(etcdserverpb.LeaseRevokeRequest, bytes);
+        const { ID } = decodeRequest(etcdserverpb.LeaseRevokeRequest, bytes);
+        parts.store.view.damage.checkKeys(() => parts.lessor.keysOf(ID));
         proposeAndReply(parts, context, CommandKind.LeaseRevoke, bytes, reply);
       }),
   },

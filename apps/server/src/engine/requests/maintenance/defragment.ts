@@ -1,4 +1,5 @@
 import { doublingBuckets } from '../../platform/meter.js';
+import { asProtocolError } from '../decode.js';
 import { type UnaryMethod } from '../method.js';
 import { type MemberComponents } from '../member-components.js';
 import { unary } from '../unary.js';
@@ -26,8 +27,9 @@ export function defragmentMethod(parts: MemberComponents): UnaryMethod {
   return unary((_bytes, reply) => {
     const began = clock.now();
     inFlight++;
-    compactor.whenDone(() => {
+    compactor.whenDone((damage) => {
       inFlight--;
+      if (damage !== undefined) return reply(asProtocolError(damage), undefined);
       durations.observe((clock.now() - began) / 1_000);
       reply(undefined, new Uint8Array(0));
     });

@@ -59,7 +59,10 @@ export class EarlyCompaction {
     if (plan.isPast(limit)) return;
     this.isBusy = true;
     // The size shows what earlier compactions have freed only after a flush.
-    compactor.whenDone(() => this.advance(plan, limit));
+    compactor.whenDone((damage) => {
+      if (damage === undefined) this.advance(plan, limit);
+      else this.isBusy = false;
+    });
   }
 
   stop(): Promise<void> {
