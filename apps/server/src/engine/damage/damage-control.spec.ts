@@ -113,6 +113,26 @@ describe('one damaged member', () => {
     expect(await cluster.read(member, 'other')).toBe('w@2');
   });
 
+  it('is repaired although a membership change follows the entry that it cannot apply', async () => {
+    const cluster = await clusterOf(3, onlyAtStart);
+    const { leader, followers } = cluster;
+    await cluster.run(6_000);
+    const send = leader.transport!.sendSnapshot.bind(leader.transport);
+    leader.transport!.sendSnapshot = () => Promise.reject(new Error('the network is down'));
+    await followers[0].flipBit(inValue);
+    await cluster.answered(readingWrite(leader));
+    const learner = { peerURLs: ['http://peer-4:2380'], isLearner: true };
+    const added = leader.call('Cluster/MemberAdd', pb.MemberAddRequest, learner, pb.MemberAddResponse);
+    expect((await cluster.answered(added)).error).toBeUndefined();
+    await cluster.run(3_000);
+    leader.transport!.sendSnapshot = send;
+    await cluster.run(5_000);
+    expect(followers[0].failure).toBeUndefined();
+    await expectRepair(cluster, followers[0], 'w@2');
+    const [own, leaders] = [followers[0], leader].map(({ engine }) => engine!.snapshotSource.replica.status);
+    expect(own.confState).toEqual(leaders.confState);
+  });
+
   it('serves and campaigns again when it loses its source', async () => {
     const cluster = await clusterOf(3, often);
     const { leader, followers } = cluster;

@@ -169,6 +169,12 @@ export class Raft {
     return result.confState;
   }
 
+  skipConfChanges(count: number, result: ConfState): void {
+    for (let skipped = 0; skipped < count; skipped++) this.log.configDecided();
+    this.activeConfiguration = new Configuration(result);
+    this.currentRole.reconfigured();
+  }
+
   /**
    * The snapshot holds more than the log and replaces it. Nothing of the new log counts as durable before
    * `installed`.

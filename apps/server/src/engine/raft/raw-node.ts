@@ -210,6 +210,14 @@ export class RawNode {
   }
 
   /**
+   * Replaces `applyConfChange` for the oldest `count` undecided `config` entries, when the host has their result
+   * from a snapshot and keeps its log.
+   */
+  skipConfChanges(count: number, result: ConfState): void {
+    this.raft.skipConfChanges(count, result);
+  }
+
+  /**
    * The transfer that `Work.snapshots` asked for has ended. The member then holds a snapshot up to `mark`;
    * undefined means that the transfer failed. In both cases the leader asks the member what it has as soon as
    * that answers again, and requests another snapshot if need be. Harmless when the leader changed meanwhile.

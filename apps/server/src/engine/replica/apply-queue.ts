@@ -96,23 +96,29 @@ export class ApplyQueue {
   /**
    * A snapshot at `index` is about to replace the applied state. Skips all waiting entries up to there.
    * Membership changes and the entries before them are still applied, because the consensus core must learn
-   * of each change. Returns the index of the last entry that was applied for this, or 0.
+   * of each change. Only damage can prevent that.
+   *
+   * @returns the index of the last entry that was applied for this, or 0, and the number of skipped changes.
    */
-  skipTo(index: number): number {
+  skipTo(index: number): { readonly last: number; readonly skippedChanges: number } {
     assert(this.holds(index), `entry ${index} waits to be applied`);
     let last = 0;
     let end = this.from + index - this.entries[this.from].index + 1;
     const isChange = (entry: Entry): boolean => entry.kind === 'config';
     const changes = this.entries.slice(this.from, end).findLastIndex(isChange) + 1;
     this.readAt = this.clock.now();
-    for (const until = this.from + changes; this.from < until || this.machine.isRunning;) {
-      const entry = this.entries[this.from];
-      if (this.applyNext(entry)) last = entry.index;
+    try {
+      for (const until = this.from + changes; this.from < until || this.machine.isRunning;) {
+        const entry = this.entries[this.from];
+        if (this.applyNext(entry)) last = entry.index;
+      }
+    } catch (error) {
+      this.machine.halt(error);
     }
     end = Math.max(end, this.from);
-    this.entries.splice(0, end);
+    const skippedChanges = this.entries.splice(0, end).slice(this.from).filter(isChange).length;
     this.from = 0;
-    return last;
+    return { last, skippedChanges };
   }
 
   /**

@@ -72,6 +72,8 @@ export class SnapshotInstallation {
    */
   private isBegun = false;
   private isStaging = false;
+  /** The membership changes up to the snapshot that damage has kept this member from applying. */
+  private skippedChanges = 0;
   /** Runs after a snapshot could not be stored. */
   private pause: Timer | undefined;
   /** The applied index at which a snapshot did not fit on the disk. */
@@ -162,8 +164,12 @@ export class SnapshotInstallation {
     const was = integrity();
     logger.info('replacing diverged state with a snapshot from the leader', { index, term });
     const isTaken = (): boolean => this.skipTo(state);
+    const installed = (): void => {
+      if (this.skippedChanges > 0) raft.skipConfChanges(this.skippedChanges, confState);
+      replaced({ index, term, confState });
+    };
     await this.parts.checks().admit(state);
-    await backend.install(path, { index, term }, () => replaced({ index, term, confState }), isTaken);
+    await backend.install(path, { index, term }, installed, isTaken);
     raft.applied(index);
     if (was === 'log-differs') await new Promise<void>((resolve) => logCut.forget({ index, term }, resolve));
     this.done();
@@ -173,7 +179,8 @@ export class SnapshotInstallation {
   /** Gives up the state that is to be replaced. Returns false when the snapshot is not needed any more. */
   private skipTo({ index }: ReceivedSnapshot): boolean {
     const { queue, raft } = this.parts;
-    const last = queue.skipTo(index);
+    const { last, skippedChanges } = queue.skipTo(index);
+    this.skippedChanges = skippedChanges;
     if (last > 0) raft.applied(last);
     this.isBegun = last !== index;
     return this.isBegun;
