@@ -162,7 +162,7 @@ export class SnapshotInstallation {
     const { backend, logCut, logger, integrity, replaced, resumed, raft } = this.parts;
     const { index, term, confState, path } = state;
     const was = integrity();
-    logger.info('replacing diverged state with a snapshot from the leader', { index, term });
+    logger.info('replacing diverged or damaged state with a snapshot from the leader', { index, term });
     const isTaken = (): boolean => this.skipTo(state);
     const installed = (): void => {
       if (this.skippedChanges > 0) raft.skipConfChanges(this.skippedChanges, confState);
