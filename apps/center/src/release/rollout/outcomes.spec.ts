@@ -113,7 +113,10 @@ describe('a change handler', () => {
     await start('a', { handle: (value) => value === 'slow' && sleep(25_000), options: { timeout: '10s' } });
     const { laggards } = await release({ pool: 'slow' }, '11s');
     expect(laggards).toMatchObject([
-      { state: 'rejected', error: 'reconnect did not finish within 10000 ms' },
+      {
+        state: 'rejected',
+        error: 'reconnect did not finish within 10000 ms; if it hangs, restart the instance',
+      },
     ]);
     expect(await release({ pool: 'good' })).toMatchObject({ pending: 1 });
     expect(await after('10s')).toMatchObject({ failed: 1 });

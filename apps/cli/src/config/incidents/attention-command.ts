@@ -6,7 +6,6 @@ import { requireEnv } from '../base/known-names.js';
 import { tooOldFor } from '../base/older-center.js';
 import { type ConfigSession } from '../base/session.js';
 import { commandLine } from '../base/words.js';
-import { hungHandlerAdvice } from '../releasing/outcome-text.js';
 
 /** `conclave config status`: what needs attention. Only an explicit `--env` narrows it, so a default cannot hide production. */
 export async function status(session: ConfigSession, { env }: { readonly env?: string }): Promise<void> {
@@ -38,10 +37,6 @@ export async function status(session: ConfigSession, { env }: { readonly env?: s
   ]);
   const troubled = envs.find(({ issues }) => issues[0]?.severity === 'error');
   if (troubled === undefined || session.isJson) return;
-  const reasons = envs.flatMap(({ issues }) =>
-    issues.flatMap((each) => (each.kind === 'instances' ? each.reasons : [])),
-  );
-  for (const advice of hungHandlerAdvice(reasons)) terminal.tell(advice);
   const command = commandLine(['config', 'timeline', '--env', troubled.env, '--since', '1h ago']);
   terminal.tell(`to see what changed: ${command}`);
 }

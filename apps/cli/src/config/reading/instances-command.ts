@@ -7,7 +7,6 @@ import { requireApp } from '../base/known-names.js';
 import { isUnknownRoute, tooOldFor } from '../base/older-center.js';
 import { type ConfigSession } from '../base/session.js';
 import { exactTime } from '../base/times.js';
-import { hungHandlerAdvice } from '../releasing/outcome-text.js';
 
 interface InstancesOptions {
   readonly missing?: boolean;
@@ -38,10 +37,7 @@ export async function instances(
       ]),
     ),
   );
-  if (isJson) return;
-  const running = found.filter(({ missingSince }) => missingSince === undefined);
-  for (const advice of hungHandlerAdvice(running.map(({ health }) => health?.reason))) terminal.tell(advice);
-  await warnOfRejectedLogins(session, app);
+  if (!isJson) await warnOfRejectedLogins(session, app);
 }
 
 /** Every state that applies, the most urgent first. Empty for an older center. */

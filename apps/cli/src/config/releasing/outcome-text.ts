@@ -16,9 +16,6 @@ const causes: Readonly<Record<string, string>> = {
   unhealthy: 'the application was already unhealthy',
 };
 
-/** Reports have no code for it, so this matches the SDK's reason. The check of `conclave run --health` has a similar one. */
-const handlerTimeout = /(?<!--health) did not finish within \d+ ms/;
-
 /** A later center may send a cause that has no text here. */
 export function causeText(cause: string): string {
   return Object.hasOwn(causes, cause) ? causes[cause]! : cause;
@@ -28,15 +25,6 @@ export function causeText(cause: string): string {
 export function outcomeDetail({ state, cause, reason }: InstanceOutcome): string | undefined {
   if (state !== 'failed') return cause && causeText(cause);
   return cause === 'health-check' ? `it failed three health checks in a row (${reason})` : reason;
-}
-
-/** The next step for instances that report one of these reasons, if a change handler has exceeded its timeout. */
-export function hungHandlerAdvice(reasons: readonly (string | undefined)[]): readonly string[] {
-  return reasons.some((reason) => reason !== undefined && handlerTimeout.test(reason))
-    ? [
-        'a change handler that never returns blocks later releases, including a rollback; restart the instances on which it did not finish',
-      ]
-    : [];
 }
 
 export function startupReadText(paths: string): string {

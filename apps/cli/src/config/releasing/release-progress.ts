@@ -8,7 +8,7 @@ import {
 import { refText } from '@conclave/config-model';
 import { type Terminal } from '../../terminal.js';
 import { awaitedCount, lostDuringWait } from './lost-instances.js';
-import { causeText, hungHandlerAdvice, outcomeDetail, startupReadText } from './outcome-text.js';
+import { causeText, outcomeDetail, startupReadText } from './outcome-text.js';
 import { rotationsSince } from './rotation-lines.js';
 
 export const pollIntervalMs = 500;
@@ -194,9 +194,7 @@ function missingLines({ missing }: Progress): readonly string[] {
 function outcomeNotes({ laggards, failed = 0, notExercised, unconfirmed }: Progress): readonly string[] {
   const named = laggards.flatMap(({ outcome }) => (outcome?.state === 'failed' ? outcome : []));
   const mayBeHealth = named.length < failed || named.some(({ cause }) => cause === 'health-check');
-  const handlerReasons = named.filter(({ cause }) => cause === 'handler').map(({ reason }) => reason);
   return [
-    ...hungHandlerAdvice(handlerReasons).map((advice) => `  ${advice}`),
     ...(mayBeHealth
       ? [
           '  a health check that fails after a direct release can be a coincidence; --rollout compares with the other instances',

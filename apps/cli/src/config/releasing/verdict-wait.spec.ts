@@ -51,13 +51,6 @@ describe('a failed verdict', () => {
       expect(advice).not.toContain('--if-current');
     },
   );
-
-  it('advises a restart only after a change handler has timed out', async () => {
-    const reason = 'Work.mode did not finish within 45000 ms';
-    const hung = verdictOf('failed', { state: 'failed', cause: 'handler', reason });
-    expect((await output([hung])).join()).toContain('restart the instances');
-    expect((await output([failed])).join()).not.toContain('restart');
-  });
 });
 
 describe('an untested verdict', () => {

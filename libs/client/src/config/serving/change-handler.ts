@@ -166,7 +166,7 @@ export class ChangeHandler<C extends object> {
   private async call({ change, tickets }: Waiting<C>): Promise<void> {
     const { name, clock, record, call, warn } = this.context;
     const { timeoutMs } = this.times;
-    const reason = `${name} did not finish within ${timeoutMs} ms`;
+    const reason = `${name} did not finish within ${timeoutMs} ms; if it hangs, restart the instance`;
     // It repeats, because the changes that arrive later wait for this call too.
     const expire = (): void => {
       const blocked = [...tickets, ...this.waiting.flatMap((each) => each.tickets)];
@@ -174,8 +174,10 @@ export class ChangeHandler<C extends object> {
       timer = clock.setTimer(timeoutMs, expire);
     };
     let timer = clock.setTimer(timeoutMs, () => {
-      const message = `${reason}; it gets no further change, not even a rollback, until it returns; restart the process if it hangs`;
-      warn({ code: 'handler-failed', message });
+      warn({
+        code: 'handler-failed',
+        message: `${reason}, because it gets no further change until it returns`,
+      });
       expire();
     });
     try {
