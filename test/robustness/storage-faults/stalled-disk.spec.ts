@@ -40,8 +40,9 @@ describe.skipIf(!canInject())('a member of a secured cluster whose disk stalls',
     expect(await get(sick, '/health')).toContain(text);
     expect(await get(sick, '/livez')).toBe('200 ok\n');
     expect(await get(sick, '/metrics')).toContain('conclave_server_out_of_service{cause="stalled"} 1');
-    const { stdout, stderr } = await fixture.cli('root', 'status', '--cluster');
-    expect(stdout + stderr).toContain(text);
+    const { code, stdout, stderr } = await fixture.cli('root', 'status', '--cluster');
+    expect(code).toBe(0);
+    expect(stdout.toString()).toContain(text);
     expect(stdout + stderr).not.toContain('quorum');
     await expect
       .poll(async () => (await fixture.center('root', sound.url).cluster()).problems, patiently)

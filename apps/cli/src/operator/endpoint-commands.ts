@@ -4,6 +4,7 @@ import { tableLines } from '../table.js';
 import { hexId, parseInteger } from './arguments.js';
 import { formatBytes } from './byte-output.js';
 import { type DefineCommand } from './define-command.js';
+import { mayBeOutage } from './failures.js';
 import { knownMembers, memberAddresses } from './members.js';
 import { type OperatorSession } from './session.js';
 
@@ -15,6 +16,8 @@ interface EndpointFlags {
 interface Report {
   readonly fields: object;
   readonly cells: readonly string[];
+  /** Fails the command although the endpoint has a row. */
+  readonly isFailure?: boolean;
 }
 
 export function addEndpointCommands(program: Command, define: DefineCommand): void {
@@ -42,7 +45,7 @@ export function addEndpointCommands(program: Command, define: DefineCommand): vo
 
 async function status(session: OperatorSession, flags: EndpointFlags): Promise<number> {
   const header = ['ID', 'ROLE', 'VERSION', 'IN USE', 'QUOTA', 'REVISION', 'TERM', 'INDEX', 'ERRORS'];
-  return report(session, await endpointsOf(session, flags), header, async (endpoint) => {
+  const inspect = async (endpoint: string): Promise<Report> => {
     const response = await session.client.cluster.call('status', {}, { endpoint });
     const { leader, version, raftTerm, raftIndex, dbSizeInUse, dbSizeQuota, errors } = response;
     const { member_id: id = 0n, cluster_id: clusterId = 0n, revision = 0n } = response.header ?? {};
@@ -56,7 +59,28 @@ async function status(session: OperatorSession, flags: EndpointFlags): Promise<n
     const sizes = [formatBytes(dbSizeInUse), dbSizeQuota > 0n ? formatBytes(dbSizeQuota) : '-'];
     const counters = [revision, raftTerm, raftIndex].map(String);
     return { fields, cells: [hexId(id), role, version, ...sizes, ...counters, problemsOf(errors)] };
-  });
+  };
+  return report(session, await endpointsOf(session, flags), header, (endpoint) =>
+    inspect(endpoint).catch(async (error: unknown) => {
+      const row = flags.cluster && mayBeOutage(error) ? await departedStatus(session, endpoint) : undefined;
+      if (row === undefined) throw error;
+      return row;
+    }),
+  );
+}
+
+/** A member that is out of service checks no password, so its row has only what is known without its status. */
+async function departedStatus(session: OperatorSession, endpoint: string): Promise<Report | undefined> {
+  const departure = await session.departureOf(endpoint);
+  if (departure === undefined) return undefined;
+  const { cause, isInDoubt } = departure;
+  const member = (await knownMembers(session)).find(({ clientUrls }) => clientUrls.includes(endpoint));
+  const id = member && hexId(member.id);
+  return {
+    fields: { id, errors: [cause], ...(isInDoubt ? { error: cause } : {}) },
+    cells: [id ?? '-', ...Array<string>(7).fill('-'), cause],
+    isFailure: isInDoubt,
+  };
 }
 
 async function health(session: OperatorSession, flags: EndpointFlags): Promise<number> {
@@ -161,12 +185,12 @@ async function report(
   const results = await Promise.all(
     endpoints.map(async (endpoint) => {
       try {
-        const { fields, cells } = await inspect(endpoint);
-        return { json: { endpoint, ...fields }, row: [endpoint, ...cells] };
+        const { fields, cells, isFailure } = await inspect(endpoint);
+        return { json: { endpoint, ...fields }, row: [endpoint, ...cells], isFailure };
       } catch (caught) {
         const error = await session.explain(caught, [endpoint], endpoints);
         session.terminal.tell(`${endpoint}: ${error}`);
-        return { json: { endpoint, error } };
+        return { json: { endpoint, error }, isFailure: true };
       }
     }),
   );
@@ -175,5 +199,5 @@ async function report(
     results.map(({ json }) => json),
     rows.length === 0 ? [] : tableLines(['ENDPOINT', ...header], rows),
   );
-  return rows.length === endpoints.length ? exitCodes.done : exitCodes.failed;
+  return results.some(({ isFailure }) => isFailure) ? exitCodes.failed : exitCodes.done;
 }

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { type AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
-import { findOutage } from './outage.js';
+import { findDeparture, findOutage } from './outage.js';
 
 /** The address of a member whose `/health` reports this reason. */
 async function memberWith(reason: string): Promise<string> {
@@ -20,4 +20,12 @@ it.each([
   ['OUT OF SERVICE:b is full', '', /^b is full; use another member meanwhile$/],
 ])('explains "%s" while another member reports "%s"', async (own, other, advice) => {
   expect(await findOutage([await memberWith(own)], undefined, [await memberWith(other)])).toMatch(advice);
+});
+
+it.each([
+  ['OUT OF SERVICE:b is full', { cause: 'b is full', isInDoubt: false }],
+  ['IN DOUBT:b differs', { cause: 'b differs', isInDoubt: true }],
+  ['RAFT NO LEADER', undefined],
+])('reads from "%s" whether a member has left service', async (reason, departure) => {
+  expect(await findDeparture(await memberWith(reason), undefined)).toEqual(departure);
 });

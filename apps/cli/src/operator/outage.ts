@@ -27,9 +27,7 @@ export async function findOutage(
   const restoring = endpoints.find((_, at) => reasons[at]?.startsWith('RESTORING'));
   if (restoring !== undefined)
     return `${restoring} is reachable, but the cluster is restoring; start a majority of the members, and retry after --restore-grace has passed`;
-  const [departure] = reasons.flatMap(
-    (reason) => /^(?:OUT OF SERVICE|IN DOUBT):(.*)/.exec(reason ?? '')?.[1] ?? [],
-  );
+  const [departure] = reasons.flatMap((reason) => departureIn(reason)?.cause ?? []);
   if (departure !== undefined) return `${departure}; use another member meanwhile`;
   const leaderless = endpoints.find((_, at) => reasons[at] === 'RAFT NO LEADER');
   if (leaderless === undefined) return undefined;
@@ -37,6 +35,26 @@ export async function findOutage(
   return healthy === undefined
     ? `${leaderless} is reachable, but has no quorum; ${quorumRemedy}`
     : `${leaderless} has no leader, but ${healthy} has one; check the network between the members`;
+}
+
+/** Why a member does not serve clients. */
+export interface Departure {
+  readonly cause: string;
+  /** True if its data may differ from that of the majority. */
+  readonly isInDoubt: boolean;
+}
+
+/** Undefined if the member is in service or unreachable. Needs no credentials. */
+export async function findDeparture(
+  endpoint: string,
+  tls: TlsMaterial | undefined,
+): Promise<Departure | undefined> {
+  return departureIn(await healthReason(endpoint, tls).catch(() => undefined));
+}
+
+function departureIn(reason = ''): Departure | undefined {
+  const match = /^(OUT OF SERVICE|IN DOUBT):(.*)/.exec(reason);
+  return match === null ? undefined : { cause: match[2], isInDoubt: match[1] === 'IN DOUBT' };
 }
 
 /** Empty for a healthy member. */

@@ -14,7 +14,7 @@ import { UsageError } from '../exit-codes.js';
 import { type InteractiveTerminal } from '../terminal.js';
 import { parseList } from './arguments.js';
 import { describeFailure, isSdkError, mayBeOutage } from './failures.js';
-import { findOutage } from './outage.js';
+import { type Departure, findDeparture, findOutage } from './outage.js';
 
 export interface OperatorFlags extends SharedFlags {
   readonly endpoints?: string;
@@ -123,6 +123,11 @@ export class OperatorSession {
       this.tls,
       others.filter((other) => !endpoints.includes(other)),
     );
+  }
+
+  /** See {@link findDeparture}. */
+  departureOf(endpoint: string): Promise<Departure | undefined> {
+    return findDeparture(endpoint, this.tls);
   }
 
   /** Prints the lines, or the result as one line of JSON. 64-bit integers become strings. */
