@@ -22,6 +22,8 @@ export class AppAccount {
   writesPerSecond = 0;
   bytesPerSecond = 0;
   rejectedAt = -Infinity;
+  /** The cost of the last rejected write. */
+  rejectedBytes = 0;
   warnedAt = -Infinity;
 
   /** Both names are encoded as in keys. */

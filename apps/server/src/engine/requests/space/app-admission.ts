@@ -86,18 +86,22 @@ export class AppAdmission {
     // Deleted keys stay until they are compacted, so large puts next to them could still take the last reserve.
     if ((fits || cost <= smallWriteBytes) && freesSpace(write, this.parts.store)) return;
     const left = Math.max(allowanceBytesMin, allowance * this.quotaBytes) - account.allowanceBytes;
-    if (!fits || cost > left || !isStatusWrite(write)) throw this.reject(account, used);
+    if (!fits || cost > left || !isStatusWrite(write)) throw this.reject(account, cost, used);
     // More than the row's size would not be credited back by its compaction.
     account.allowanceBytes += costOf(write, rowOverheadBytes);
   }
 
-  private reject(account: AppAccount, usedBytes: number): ProtocolError {
+  private reject(account: AppAccount, cost: number, usedBytes: number): ProtocolError {
     const { quotaBytes } = this;
     const { app, env, bytes } = account;
     const percent = (part: number): string => `${Math.round((100 * part) / quotaBytes)}%`;
     const cause = `the store is ${percent(usedBytes)} full, and ${app} in ${env} uses ${percent(bytes)} of the quota`;
-    const remedy =
-      'delete keys and wait for a compaction, write less, or raise --quota-backend-bytes; see `conclave config usage`';
+    const action =
+      bytes < heavyFrom * quotaBytes
+        ? 'the remaining space is reserved, so an operator must free space or raise --quota-backend-bytes'
+        : 'delete keys and wait for a compaction, write less, or raise --quota-backend-bytes';
+    const remedy = `${action}; see \`conclave config usage\``;
+    account.rejectedBytes = cost;
     account.rejectedAt = this.parts.clock.now();
     if (account.rejectedAt - account.warnedAt >= warnEveryMs) {
       account.warnedAt = account.rejectedAt;

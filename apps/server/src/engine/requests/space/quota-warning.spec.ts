@@ -2,10 +2,18 @@ import { expect, it } from 'vitest';
 import { QuotaWarning } from './quota-warning.js';
 
 /** Each step is the time in minutes, the bytes in use, and whether the alarm is raised. */
-function logged(quotaBytes: number, steps: readonly (readonly [number, number, boolean?])[]): string[] {
+function logged(
+  quotaBytes: number,
+  steps: readonly (readonly [number, number, boolean?])[],
+  hasRetention = false,
+): string[] {
   const lines: string[] = [];
   const log = (message: string): void => void lines.push(message);
-  const warning = new QuotaWarning({ debug: log, info: log, warn: log, error: log }, quotaBytes);
+  const warning = new QuotaWarning(
+    { debug: log, info: log, warn: log, error: log },
+    quotaBytes,
+    hasRetention,
+  );
   for (const [minute, usedBytes, isRaised = false] of steps)
     warning.check(minute * 60_000, usedBytes, isRaised);
   return lines;
@@ -35,4 +43,9 @@ it('names the recovery command each time the alarm is raised', () => {
     [3, 1, true],
   ]);
   expect(lines).toEqual(Array(2).fill(expect.stringMatching(/NOSPACE.*conclave alarm recover/)));
+});
+
+it('recommends a retention only if none is set', () => {
+  expect(logged(1_000, [[0, 800]])[0]).toContain('--auto-compaction-retention');
+  expect(logged(1_000, [[0, 800]], true)[0]).not.toContain('--auto-compaction-retention');
 });

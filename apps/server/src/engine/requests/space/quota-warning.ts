@@ -12,6 +12,7 @@ export class QuotaWarning {
   constructor(
     private readonly logger: Logger,
     private readonly quotaBytes: number,
+    private readonly hasRetention: boolean,
   ) {}
 
   check(now: number, usedBytes: number, isAlarmRaised: boolean): void {
@@ -28,9 +29,10 @@ export class QuotaWarning {
     this.nextErrorAt = -Infinity;
     if (quotaBytes <= 0 || usedBytes < warningFraction * quotaBytes || now < this.nextWarningAt) return;
     this.nextWarningAt = now + repeatMs;
+    const prevention = this.hasRetention ? 'delete keys' : 'set --auto-compaction-retention';
     logger.warn(
       `the store uses ${Math.floor((100 * usedBytes) / quotaBytes)}% of its quota and rejects writes at 100%; ` +
-        'run `conclave alarm recover` to discard old revisions, and set --auto-compaction-retention or raise --quota-backend-bytes',
+        `run \`conclave alarm recover\` to discard old revisions, and ${prevention} or raise --quota-backend-bytes`,
       { usedBytes, quotaBytes },
     );
   }

@@ -30,10 +30,11 @@ export class SpaceQuota {
   ) {
     const { quotaBackendBytes } = parts.limits;
     this.alarm = new SpaceAlarm(parts, directory && `${directory}/nospace-alarm`);
-    this.warning = new QuotaWarning(parts.logger, quotaBackendBytes);
+    const hasRetention = autoCompaction.retention > 0;
+    this.warning = new QuotaWarning(parts.logger, quotaBackendBytes, hasRetention);
     this.apps = new AppAdmission(parts, usage);
-    this.reporter = new UsageReporter(parts, usage);
-    if (autoCompaction.retention > 0 && quotaBackendBytes > 0)
+    this.reporter = new UsageReporter(parts, usage, hasRetention);
+    if (hasRetention && quotaBackendBytes > 0)
       this.early = new EarlyCompaction(parts, usage, directory && `${directory}/recent-revisions.json`);
   }
 

@@ -18,14 +18,21 @@ export interface UsageReport {
   readonly apps: readonly AppReport[];
   readonly isComplete: boolean;
   readonly compactsEarly: boolean;
+  readonly hasRetention: boolean;
   readonly growthBytesPerSecond?: number;
 }
 
 const sampleEveryMs = 10_000;
 /** Six minutes, which is the longest interval between periodic compactions. A shorter window could miss them. */
 const samplesMax = 37;
+/** One minute. */
+const recentSamples = 6;
 const limitedForMs = 60_000;
 const compactsEarlyForMs = 10 * 60_000;
+
+// Fractions of the quota, below which a report ends early. They leave a margin, so that it does not flap under load.
+const limitedFrom = 0.85;
+const compactsEarlyFrom = 0.65;
 
 /** Measures rates, and reports the usage for the Cluster page. App names are private, so there are no metrics. */
 export class UsageReporter {
@@ -35,6 +42,7 @@ export class UsageReporter {
   constructor(
     private readonly parts: MemberComponents,
     private readonly usage: StoreUsage,
+    private readonly hasRetention: boolean,
   ) {
     this.sampledAt = parts.clock.now();
   }
@@ -53,17 +61,34 @@ export class UsageReporter {
 
   report(compactedEarlyAt: number): UsageReport {
     const now = this.parts.clock.now();
-    const [first, last] = [this.sizes[0], this.sizes[this.sizes.length - 1]];
     return {
       apps: this.apps(now).filter(
         (each) => each.isLimited || each.bytes + each.connections + each.watches > 0,
       ),
       isComplete: this.usage.isComplete,
-      compactsEarly: now - compactedEarlyAt < compactsEarlyForMs,
-      ...(first === last
-        ? {}
-        : { growthBytesPerSecond: (1_000 * (last.bytes - first.bytes)) / (last.at - first.at) }),
+      compactsEarly: now - compactedEarlyAt < compactsEarlyForMs && this.reaches(compactsEarlyFrom),
+      hasRetention: this.hasRetention,
+      ...(this.sizes.length < 2 ? {} : { growthBytesPerSecond: this.growth(now) }),
     };
+  }
+
+  private reaches(fraction: number, addedBytes = 0): boolean {
+    const { backend, limits } = this.parts;
+    return backend.spaceInUse + addedBytes >= fraction * limits.quotaBackendBytes;
+  }
+
+  /**
+   * The net growth up to now, limited to the last minute's so that a finished burst predicts nothing. That limit
+   * ignores decreases, because a periodic compaction would otherwise hide a leak.
+   */
+  private growth(now: number): number {
+    const bytes = this.parts.backend.spaceInUse;
+    const [first] = this.sizes;
+    const recent = [...this.sizes.slice(-recentSamples), { at: now, bytes }];
+    const added = recent
+      .slice(1)
+      .reduce((sum, size, at) => sum + Math.max(0, size.bytes - recent[at].bytes), 0);
+    return 1_000 * Math.min((bytes - first.bytes) / (now - first.at), added / (now - recent[0].at));
   }
 
   private apps(now: number): AppReport[] {
@@ -86,7 +111,7 @@ export class UsageReporter {
       bytesPerSecond: account.bytesPerSecond,
       connections: connections.get(account) ?? 0,
       watches: watches.get(account) ?? 0,
-      isLimited: now - account.rejectedAt < limitedForMs,
+      isLimited: now - account.rejectedAt < limitedForMs && this.reaches(limitedFrom, account.rejectedBytes),
     }));
   }
 }
