@@ -25,7 +25,7 @@ export interface AppUsage {
   readonly bytesPerSecond: number;
   readonly connections: number;
   readonly watches: number;
-  /** True if a write was rejected in the last minute because the store is nearly full. */
+  /** True if a write was rejected in the last minute because the store is nearly full, and it still is. */
   readonly isLimited: boolean;
 }
 
@@ -35,9 +35,11 @@ export interface StoreUsage {
   readonly apps: readonly AppUsage[];
   /** False while the bytes are being counted after a restart. */
   readonly isComplete: boolean;
-  /** True if history within the retention was compacted in the last ten minutes. */
+  /** True if history within the retention was compacted in the last ten minutes, and the store is still nearly full. */
   readonly compactsEarly: boolean;
-  /** The net growth over up to six minutes. Absent just after a start. */
+  /** True if automatic compaction is enabled. */
+  readonly hasRetention?: boolean;
+  /** The net growth over up to six minutes, but at most the last minute's growth. Absent just after a start. */
   readonly growthBytesPerSecond?: number;
   /** The time until that growth reaches the quota. Absent without growth or a quota, and while early compaction keeps up. */
   readonly fullInSeconds?: number;
@@ -106,13 +108,19 @@ export type ClusterProblem =
   | { readonly kind: 'no-leader' }
   | { readonly kind: 'corrupt' | 'no-space' | 'unreachable' | 'backup-overdue'; readonly member: string }
   | { readonly kind: 'damaged-data'; readonly member: string }
+  | { readonly kind: 'all-damaged' }
   | { readonly kind: 'out-of-service'; readonly member: string; readonly cause: OutOfServiceCause }
   | { readonly kind: 'clock-skew'; readonly member: string; readonly seconds: number }
   | { readonly kind: 'certificate-expired'; readonly member: string }
   | { readonly kind: 'certificate-expiring'; readonly member: string; readonly days: number }
   | { readonly kind: 'app-limited'; readonly env: string; readonly app: string }
   | { readonly kind: 'early-compaction' }
-  | { readonly kind: 'quota'; readonly member: string; readonly percent: number };
+  | {
+      readonly kind: 'quota';
+      readonly member: string;
+      readonly percent: number;
+      readonly hasRetention?: boolean;
+    };
 
 export interface ClusterStatus {
   /** The id of the member that serves this config center. Absent for a standalone config center. */

@@ -37,4 +37,19 @@ describe.skipIf(browserPath === undefined)('the Cluster page', () => {
       }
     },
   );
+
+  it('says in the header that the serving member is out of service', async () => {
+    const fixture = await CenterFixture.start('conclave');
+    const message = 'member b is out of service (full): its disk is full; nothing was changed';
+    try {
+      await page.route('**/api/v1/envs', (route) =>
+        route.fulfill({ status: 503, json: { code: 'unavailable', message } }),
+      );
+      await page.goto(`${fixture.url}/console/-/cluster`);
+      await page.getByRole('banner').getByText('Member out of service').waitFor();
+    } finally {
+      await page.unrouteAll();
+      await fixture.end();
+    }
+  });
 });

@@ -56,9 +56,7 @@ it('reports the damage, and stays ready', async () => {
   expect(metrics).toContain('\nconclave_server_data_damage_total 1');
   expect(metrics).toMatch(/^conclave_server_data_scans_total [1-9]/m);
   expect([await get('/livez'), await get('/readyz')]).toEqual(['ok\n', 'ok\n']);
-  await expect
-    .poll(() => get('/api/v1/cluster'), patiently)
-    .toContain('{"kind":"damaged-data","member":"test"}');
+  await expect.poll(() => get('/api/v1/cluster'), patiently).toContain('{"kind":"all-damaged"}');
   expect(await conclave('endpoint', 'status', `--endpoints=${member.url}`)).toContain(text);
 });
 

@@ -38,7 +38,7 @@ function Status({ status, isStale }: { readonly status: ClusterStatus; readonly 
   const { connectedId, members, quorum, backup, problems } = status;
   const jobs = summarizeJobs(status.jobs);
   const connected = members.find(({ id }) => id === connectedId);
-  const { tone, headline, advice } = quorumText(quorum, say);
+  const { tone, headline, advice } = quorumText(quorum, say, problems);
   return (
     <div className="cluster">
       <Problems problems={problems} failingJobs={jobs.filter(isFailing)} />

@@ -21,7 +21,19 @@ it.each([
 
 it('advises against a restart while a member is out of service', () => {
   const quorum = { voters: 3, reachable: 3, outOfService: 1, required: 2, hasLeader: true };
-  expect(quorumText(quorum, (key) => key)).toMatchObject({ tone: 'warn', advice: 'doNotRestart' });
+  expect(quorumText(quorum, (key) => key)).toEqual({
+    tone: 'warn',
+    headline: expect.stringMatching(/^membersInService/),
+    advice: 'awaitService',
+  });
+});
+
+it.each([
+  [{ kind: 'all-damaged' }, 'bad', 'restartRepairsNothing'],
+  [{ kind: 'damaged-data', member: 'a' }, 'warn', 'awaitRepair'],
+] as const)('does not call a restart safe with %j', (problem, tone, advice) => {
+  const quorum = { voters: 3, reachable: 3, required: 2, hasLeader: true };
+  expect(quorumText(quorum, (key) => key, [problem])).toMatchObject({ tone, advice });
 });
 
 it('leaves a gap where a value is unknown', () => {

@@ -11,10 +11,12 @@ export function Problem({ problem }: { readonly problem: ClusterProblem }) {
   const { say } = useTexts();
   const plural: { count?: number } = 'days' in problem ? { count: problem.days } : {};
   const topic = problem.kind === 'out-of-service' ? problem.cause : problem.kind;
+  const { hasRetention, ...values } = { hasRetention: false, ...problem };
+  const remedy = hasRetention ? 'quota-with-retention' : topic;
   return (
     <span className="grow problem">
-      <strong>{say(`problem_${topic}`, { ...problem, ...plural })}</strong>
-      <WithCode text={say(`remedy_${topic}`)} />
+      <strong>{say(`problem_${topic}`, { ...values, ...plural })}</strong>
+      <WithCode text={say(`remedy_${remedy}`)} />
     </span>
   );
 }

@@ -126,11 +126,13 @@ function TopBar({ env, app, namespace, search }: Place & { readonly search: (() 
 /** Without a connection the page stays visible, with a notice of how old it is. */
 function Offline() {
   const { say, language } = useTexts();
-  const { isLost, answeredAt } = useConnection();
+  const { isLost, isOutOfService, answeredAt } = useConnection();
   if (!isLost) return null;
+  const disconnected =
+    answeredAt === 0 ? say('noAnswer') : say('asOf', { time: clock(answeredAt, language) });
   return (
     <span className="chip warn" role="status" title={say('offline')}>
-      {answeredAt === 0 ? say('noAnswer') : say('asOf', { time: clock(answeredAt, language) })}
+      {isOutOfService ? say('memberOutOfService') : disconnected}
     </span>
   );
 }

@@ -9,6 +9,9 @@ export const clusterEn = {
   quorum: 'Quorum',
   membersReachable_one: '{{reachable}} of {{count, number}} member',
   membersReachable_other: '{{reachable}} of {{count, number}} members',
+  membersInService: '{{serving}} of {{voters}} members in service',
+  noneSound: 'none has sound data',
+  someDamaged: 'some data is damaged',
   mayFail: '{{spare}} may fail',
   noneMayFail: 'none may fail',
   noQuorum: 'no quorum',
@@ -17,6 +20,9 @@ export const clusterEn = {
   quorumNeeds: 'Writes need a leader and {{required}} voting members.',
   safeToRestart: 'You can restart one member at a time.',
   doNotRestart: 'Do not stop another member until the others are back.',
+  awaitService: 'Do not stop a working member until all are in service again.',
+  awaitRepair: 'Do not stop a sound member until the damaged data is repaired.',
+  restartRepairsNothing: 'A restart does not repair the data.',
   addMembers: 'Run three members to keep serving when one fails.',
   thisMember: 'serves this console',
   role_leader: 'Leader',
@@ -75,7 +81,7 @@ export const clusterEn = {
   usageSteady: 'The store is not growing.',
   'problem_app-limited': 'Writes of {{app}} in {{env}} are rejected: the store is nearly full',
   'remedy_app-limited':
-    'Delete its keys, reduce its writes, or raise `--quota-backend-bytes`. Its writes resume when compaction has freed space.',
+    'Delete keys, reduce the writes of the largest apps, or raise `--quota-backend-bytes`. Its writes resume when compaction has freed space.',
   'problem_early-compaction': 'History is compacted early because the store is nearly full',
   'remedy_early-compaction':
     'At least two minutes of history remain, and releases are unaffected. To keep the full retention, reduce the writes of the largest apps, or raise `--quota-backend-bytes`.',
@@ -87,7 +93,7 @@ export const clusterEn = {
     'Compare the members with `conclave endpoint hashkv --cluster`, replace those with incorrect data, then run `conclave alarm disarm`.',
   'problem_no-space': 'NOSPACE alarm on {{member}}: writes are rejected',
   'remedy_no-space':
-    'Free disk space if the disk is full, then run `conclave alarm recover`. To prevent a recurrence, limit retention with `--auto-compaction-retention=1h`.',
+    'Free disk space if the disk is full, then run `conclave alarm recover`. If no retention is set, prevent a recurrence with `--auto-compaction-retention=1h`.',
   problem_stalled: 'Member {{member}} is out of service: its disk has stalled',
   remedy_stalled: 'Check its disk and kernel log. It returns by itself when the disk works again.',
   problem_lagging: 'Member {{member}} is out of service: it lags behind the others',
@@ -100,6 +106,9 @@ export const clusterEn = {
   'problem_damaged-data': 'Member {{member}} has damaged data: some requests fail',
   'remedy_damaged-data':
     'It repairs itself once a sound member leads. If there is none, restore a backup. Its log names the file.',
+  'problem_all-damaged': 'Every member has damaged data: some requests fail, and no member can repair itself',
+  'remedy_all-damaged':
+    'The logs list the affected keys. If only a value is damaged, overwrite or delete its key, and compact. Otherwise, restore a backup. Follow “Data corruption” in the troubleshooting guide.',
   problem_unreachable: 'Member {{member}} is unreachable',
   remedy_unreachable:
     'Check its process and network. If it lost its disk, replace it with `conclave member remove` and `conclave member add`.',
@@ -109,6 +118,8 @@ export const clusterEn = {
   problem_quota: 'Storage on {{member}} is at {{percent}}% of the quota',
   remedy_quota:
     'Heavy apps are rejected from 90%, and all writes at 100%. Run `conclave alarm recover` to discard old revisions, and limit retention with `--auto-compaction-retention=1h`. If it stays high, raise `--quota-backend-bytes`.',
+  'remedy_quota-with-retention':
+    'Heavy apps are rejected from 90%, and all writes at 100%. Run `conclave alarm recover` to discard old revisions. If it stays high, delete keys or raise `--quota-backend-bytes`.',
   'problem_certificate-expiring_one': 'Member {{member}} has a certificate that expires within a day',
   'problem_certificate-expiring_other':
     'Member {{member}} has a certificate that expires within {{days}} days',
@@ -131,6 +142,9 @@ export const clusterZh: Readonly<Record<keyof typeof clusterEn, string>> = {
   quorum: '多数派',
   membersReachable_one: '{{reachable}} / {{count, number}} 个节点在线',
   membersReachable_other: '{{reachable}} / {{count, number}} 个节点在线',
+  membersInService: '{{serving}} / {{voters}} 个节点在服务',
+  noneSound: '数据均已损坏',
+  someDamaged: '部分数据已损坏',
   mayFail: '可容忍 {{spare}} 个故障',
   noneMayFail: '无法容忍节点故障',
   noQuorum: '已失去多数派',
@@ -139,6 +153,9 @@ export const clusterZh: Readonly<Record<keyof typeof clusterEn, string>> = {
   quorumNeeds: '写入需要主节点，且至少 {{required}} 个投票节点在线。',
   safeToRestart: '可以逐个重启节点。',
   doNotRestart: '其他节点恢复前，请勿再停止节点。',
+  awaitService: '所有节点恢复服务前，请勿停止正常的节点。',
+  awaitRepair: '损坏的数据修复前，请勿停止数据完好的节点。',
+  restartRepairsNothing: '重启无法修复数据。',
   addMembers: '部署三个节点，即可在单个节点故障时继续服务。',
   thisMember: '当前连接',
   role_leader: '主节点',
@@ -197,7 +214,7 @@ export const clusterZh: Readonly<Record<keyof typeof clusterEn, string>> = {
   usageSteady: '存储用量没有增长。',
   'problem_app-limited': '存储即将用满，{{app}} 在 {{env}} 的写入已被拒绝',
   'remedy_app-limited':
-    '请删除该应用的键、减少写入，或调大 `--quota-backend-bytes`。压缩腾出空间后，写入会自动恢复。',
+    '请删除键、减少用量最大的应用的写入，或调大 `--quota-backend-bytes`。压缩腾出空间后，写入会自动恢复。',
   'problem_early-compaction': '存储即将用满，历史版本已被提前压缩',
   'remedy_early-compaction':
     '至少保留最近两分钟的历史版本，发布记录不受影响。如需完整的保留时长，请减少用量最大的应用的写入，或调大 `--quota-backend-bytes`。',
@@ -209,7 +226,7 @@ export const clusterZh: Readonly<Record<keyof typeof clusterEn, string>> = {
     '请用 `conclave endpoint hashkv --cluster` 对比各节点，替换数据有误的节点，再执行 `conclave alarm disarm`。',
   'problem_no-space': '{{member}} 触发 NOSPACE 告警，写入已被拒绝',
   'remedy_no-space':
-    '若磁盘已满请先清理，再执行 `conclave alarm recover`。为避免复发，请用 `--auto-compaction-retention=1h` 限制历史保留时长。',
+    '若磁盘已满请先清理，再执行 `conclave alarm recover`。若尚未设置保留时长，为避免复发，请用 `--auto-compaction-retention=1h` 限制历史保留时长。',
   problem_stalled: '节点 {{member}} 已暂停服务：磁盘无响应',
   remedy_stalled: '请检查其磁盘和内核日志。磁盘正常后，节点会自动恢复服务。',
   problem_lagging: '节点 {{member}} 已暂停服务：落后于其他节点',
@@ -221,6 +238,9 @@ export const clusterZh: Readonly<Record<keyof typeof clusterEn, string>> = {
     '数据完好的节点成为主节点后，它会自动修复。若没有这样的节点，请从备份恢复。损坏的文件见节点日志。',
   problem_damaged: '节点 {{member}} 已暂停服务：数据已损坏或与多数节点不一致',
   remedy_damaged: '从主节点获取快照后，节点会自动恢复服务。若反复出现，请更换机器。',
+  'problem_all-damaged': '所有节点的数据均已损坏：部分请求会失败，且无法自动修复',
+  'remedy_all-damaged':
+    '受影响的键见节点日志。若只是值损坏，请覆盖或删除该键，然后压缩历史版本；否则请从备份恢复。步骤见故障排查文档的“Data corruption”一节。',
   problem_unreachable: '节点 {{member}} 无法连接',
   remedy_unreachable:
     '请检查其进程和网络。若磁盘已丢失，请用 `conclave member remove` 和 `conclave member add` 替换该节点。',
@@ -229,6 +249,8 @@ export const clusterZh: Readonly<Record<keyof typeof clusterEn, string>> = {
   problem_quota: '{{member}} 的存储用量已达配额的 {{percent}}%',
   remedy_quota:
     '达到 90% 后将拒绝高用量应用的写入，用满后拒绝所有写入。请执行 `conclave alarm recover` 清理历史版本，并用 `--auto-compaction-retention=1h` 限制保留时长。若用量仍高，请调大 `--quota-backend-bytes`。',
+  'remedy_quota-with-retention':
+    '达到 90% 后将拒绝高用量应用的写入，用满后拒绝所有写入。请执行 `conclave alarm recover` 清理历史版本。若用量仍高，请删除键或调大 `--quota-backend-bytes`。',
   'problem_certificate-expiring_one': '{{member}} 的证书将在 1 天内过期',
   'problem_certificate-expiring_other': '{{member}} 的证书将在 {{days}} 天内过期',
   'remedy_certificate-expiring': '该节点的日志会指出是哪一个。请续期，例如运行 `conclave init renew`。',

@@ -39,6 +39,7 @@ export const en = {
   production: 'Production',
   asOf: 'Disconnected · last updated {{time}}',
   noAnswer: 'Config center unreachable',
+  memberOutOfService: 'Member out of service · use another member',
   offline: 'Editing is disabled until the connection to the config center is restored.',
   pageFailed: 'This page could not be loaded. The config center may be restarting; retry in a moment.',
   releasedAlso: 'This release also changed other namespaces. Check their instances:',

@@ -39,6 +39,7 @@ export const zh: Texts = {
   production: '生产环境',
   asOf: '连接已断开 · 数据截至 {{time}}',
   noAnswer: '无法连接配置中心',
+  memberOutOfService: '节点已暂停服务 · 请改用其他节点',
   offline: '与配置中心恢复连接前无法修改。',
   pageFailed: '无法加载此页面。配置中心可能正在重启，请稍后重试。',
   releasedAlso: '本次发布还修改了其他命名空间，请检查它们的实例：',

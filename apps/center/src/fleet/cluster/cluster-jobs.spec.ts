@@ -36,3 +36,12 @@ it('hides the messages from everyone but root', () => {
 it('lists the jobs of a standalone center without a member', () => {
   expect(withJobs({ ...status, connectedId: undefined, members: [] }, [own], true).jobs).toEqual([own]);
 });
+
+it.each([
+  ['1', own],
+  ['2', failing],
+])('omits the jobs of a member that is out of service, at member %s', (connectedId, job) => {
+  const stalled = { ...member('2'), report: { ...report, outOfService: 'stalled' } } as const;
+  const { jobs } = withJobs({ ...status, connectedId, members: [member('1'), stalled] }, [job], true);
+  expect(jobs).toEqual([{ ...job, member: 'm1' }]);
+});

@@ -12,7 +12,9 @@ export function withJobs(
   showsMessages: boolean,
 ): ClusterStatus {
   const { members, connectedId } = status;
-  const jobs = members.flatMap(({ id, name, report }) =>
+  // The center of a member that is out of service cannot use the store, and the others do its work.
+  const inService = members.filter(({ report }) => report?.outOfService === undefined);
+  const jobs = inService.flatMap(({ id, name, report }) =>
     (id === connectedId ? own : (report?.jobs ?? [])).map((job) => ({ ...job, member: name })),
   );
   const all = members.some(({ id }) => id === connectedId) ? jobs : [...own, ...jobs];

@@ -125,3 +125,9 @@ it('reports an expired certificate before one that nears its end', () => {
     { kind: 'certificate-expiring', member: 'm1', days: 3 },
   ]);
 });
+
+it('reports one problem if no member is sound, and otherwise names the damaged ones', () => {
+  const damaged = (id: string) => running(id, { isDamaged: true });
+  expect(statusOf([damaged('1'), damaged('2')]).problems).toEqual([{ kind: 'all-damaged' }]);
+  expect(statusOf([damaged('1'), running('2')]).problems).toEqual([{ kind: 'damaged-data', member: 'm1' }]);
+});

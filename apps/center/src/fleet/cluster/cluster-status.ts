@@ -79,6 +79,9 @@ function problemsOf(
   ): ClusterProblem[] => members.filter(test).map(({ name }) => ({ kind, member: name }));
   // All members store the same data and one remedy covers them, so space is reported once.
   const [full] = alarmed('NOSPACE');
+  // A repair needs a sound leader, and a learner cannot lead.
+  const voters = members.filter(({ role }) => role !== 'learner');
+  const areAllDamaged = voters.length > 0 && voters.every(({ report }) => report?.isDamaged === true);
   return [
     ...(hasLeader ? [] : [{ kind: 'no-leader' } as const]),
     ...alarmed('CORRUPT').map((member) => ({ kind: 'corrupt', member }) as const),
@@ -86,7 +89,12 @@ function problemsOf(
     ...named('certificate-expired', ({ report }) => (report?.certificateDaysLeft ?? 1) <= 0),
     ...named('unreachable', ({ isReachable }) => !isReachable),
     ...members.flatMap(outOfServiceProblem),
-    ...named('damaged-data', ({ report }) => report?.isDamaged === true && report.outOfService !== 'damaged'),
+    ...(areAllDamaged
+      ? [{ kind: 'all-damaged' } as const]
+      : named(
+          'damaged-data',
+          ({ report }) => report?.isDamaged === true && report.outOfService !== 'damaged',
+        )),
     ...(full === undefined ? quotaProblems(members) : []),
     ...named('backup-overdue', ({ report }) => report?.backup?.isOverdue === true),
     ...members.flatMap(expiringCertificate),

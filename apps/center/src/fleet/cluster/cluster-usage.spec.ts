@@ -49,3 +49,9 @@ it.each([
     expect([problems.map(({ kind }) => kind), usage?.fullInSeconds]).toEqual([kinds, fullInSeconds]);
   },
 );
+
+it('marks the quota problem of a store that has a retention', () => {
+  expect(statusOf(890, { hasRetention: true }).problems).toEqual([
+    { kind: 'quota', member: 'm0', percent: 89, hasRetention: true },
+  ]);
+});

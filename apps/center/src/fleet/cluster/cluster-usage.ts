@@ -19,7 +19,7 @@ export function withUsage(status: ClusterStatus, mayView: (app: AppUsage) => boo
     .sort((a, b) => Number(b.isComplete) - Number(a.isComplete) || Number(b.leads) - Number(a.leads));
   const [best] = reports;
   if (best === undefined) return status;
-  const { isComplete, growthBytesPerSecond } = best;
+  const { isComplete, growthBytesPerSecond, hasRetention } = best;
   const all = mergedApps(reports);
   const apps = all.filter(mayView);
   const compactsEarly = reports.some((each) => each.compactsEarly);
@@ -31,7 +31,11 @@ export function withUsage(status: ClusterStatus, mayView: (app: AppUsage) => boo
     members: status.members.map(withoutUsage),
     problems: [
       // The remedy for the quota would discard the remaining history for nothing.
-      ...status.problems.filter(({ kind }) => !(keepsUp && kind === 'quota')),
+      ...status.problems
+        .filter(({ kind }) => !(keepsUp && kind === 'quota'))
+        .map((problem) =>
+          problem.kind === 'quota' && hasRetention ? { ...problem, hasRetention } : problem,
+        ),
       ...apps
         .filter(({ isLimited }) => isLimited)
         .map(({ env, app }) => ({ kind: 'app-limited', env, app }) as const),
@@ -41,6 +45,7 @@ export function withUsage(status: ClusterStatus, mayView: (app: AppUsage) => boo
       apps,
       isComplete,
       compactsEarly,
+      ...(hasRetention === undefined ? {} : { hasRetention }),
       ...(growthBytesPerSecond === undefined ? {} : { growthBytesPerSecond }),
       ...(fullInSeconds === undefined ? {} : { fullInSeconds }),
     },

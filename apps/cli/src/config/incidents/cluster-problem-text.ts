@@ -14,6 +14,8 @@ export function clusterProblemText(problem: ClusterProblem): string {
       return `member ${problem.member} is unreachable; check its process and network`;
     case 'damaged-data':
       return `member ${problem.member} has damaged data; run: conclave status --cluster`;
+    case 'all-damaged':
+      return 'every member has damaged data, so none can repair itself; follow "Data corruption" in the troubleshooting guide';
     case 'out-of-service':
       return `member ${problem.member} is out of service (${problem.cause}); run: conclave status --cluster`;
     case 'clock-skew':
