@@ -108,7 +108,7 @@ export const clusterEn = {
     'It repairs itself once a sound member leads. If there is none, restore a backup. Its log names the file.',
   'problem_all-damaged': 'Every member has damaged data: some requests fail, and no member can repair itself',
   'remedy_all-damaged':
-    'The logs list the affected keys. If only a value is damaged, overwrite or delete its key, and compact. Otherwise, restore a backup. Follow “Data corruption” in the troubleshooting guide.',
+    'The logs list the affected keys. If only a value is damaged, overwrite or delete its key, and compact. If this notice remains, restore a backup. Follow “Data corruption” in the troubleshooting guide.',
   problem_unreachable: 'Member {{member}} is unreachable',
   remedy_unreachable:
     'Check its process and network. If it lost its disk, replace it with `conclave member remove` and `conclave member add`.',
@@ -240,7 +240,7 @@ export const clusterZh: Readonly<Record<keyof typeof clusterEn, string>> = {
   remedy_damaged: '从主节点获取快照后，节点会自动恢复服务。若反复出现，请更换机器。',
   'problem_all-damaged': '所有节点的数据均已损坏：部分请求会失败，且无法自动修复',
   'remedy_all-damaged':
-    '受影响的键见节点日志。若只是值损坏，请覆盖或删除该键，然后压缩历史版本；否则请从备份恢复。步骤见故障排查文档的“Data corruption”一节。',
+    '受影响的键见节点日志。若只是值损坏，请覆盖或删除该键，然后压缩历史版本；若此提示仍未消失，请从备份恢复。步骤见故障排查文档的“Data corruption”一节。',
   problem_unreachable: '节点 {{member}} 无法连接',
   remedy_unreachable:
     '请检查其进程和网络。若磁盘已丢失，请用 `conclave member remove` 和 `conclave member add` 替换该节点。',
