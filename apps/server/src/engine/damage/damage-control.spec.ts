@@ -77,6 +77,28 @@ function compact(member: TestMember, revision: bigint, physical = false): Call<p
   return member.call('KV/Compact', pb.CompactionRequest, { revision, physical }, pb.CompactionResponse);
 }
 
+describe('the data check', () => {
+  const hasPassed = ({ infos }: TestMember): boolean =>
+    infos.some((line) => line.includes('passed the data'));
+
+  it('passes only after a majority has confirmed the rows without a checksum', async () => {
+    const cluster = await clusterOf(3, onlyAtStart);
+    const [member] = cluster.followers;
+    member.kill();
+    member.infos.length = 0;
+    cluster.network.isolate(member.id);
+    await cluster.restart(member);
+    await cluster.run(10_000);
+    expect(hasPassed(member)).toBe(false);
+    cluster.network.rejoin(member.id);
+    await cluster.until(() => hasPassed(member));
+  });
+
+  it('passes on a lone member after its scan', async () => {
+    expect(hasPassed((await clusterOf(1, onlyAtStart)).leader)).toBe(true);
+  });
+});
+
 describe('one damaged member', () => {
   it.each([inValue, inKey, inMeta])('gives up leadership and is repaired: $table $part', async (flip) => {
     const cluster = await clusterOf(3, often);

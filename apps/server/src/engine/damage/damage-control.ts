@@ -212,16 +212,14 @@ export class DamageControl implements DataChecks {
 
   private logChange(): void {
     const { explanation } = this;
-    const isChecked = this.isScanned && this.comparison.hasRun;
+    const isNewlyChecked = this.logged !== 'passed' && this.isScanned && this.comparison.hasPassed;
     if (explanation !== undefined && this.logged !== 'damaged') {
       this.logged = 'damaged';
       this.detections++;
       this.parts.logger.error(explanation);
-    } else if (explanation === undefined && this.logged !== 'passed' && isChecked) {
+    } else if (explanation === undefined && isNewlyChecked) {
       this.logged = 'passed';
-      this.parts.logger.info(`member ${this.options.name} passed the data check`, {
-        comparison: this.comparison.verdict,
-      });
+      this.parts.logger.info(`member ${this.options.name} passed the data check`);
     }
   }
 

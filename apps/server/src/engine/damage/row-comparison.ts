@@ -36,8 +36,9 @@ export class RowComparison {
 
   constructor(private readonly parts: ComparisonDependencies) {}
 
-  get hasRun(): boolean {
-    return this.decidedAt > 0;
+  /** True if a majority has the same rows, or there is no other voter to compare with. */
+  get hasPassed(): boolean {
+    return this.verdict === 'agreed' || this.otherVoters.length === 0;
   }
 
   /** Returns the steps that must run before the entry after `index` is applied. */

@@ -42,6 +42,8 @@ const nothing = { add() {}, set() {}, observe() {} };
 
 /** One member with the production engine. Its simulated disk and its store in memory survive restarts. */
 export class TestMember {
+  /** The messages that it has logged at the level info. */
+  readonly infos: string[] = [];
   engine: Engine | undefined;
   transport: TestTransport | undefined;
   /** The error with which the member stopped by itself. */
@@ -217,7 +219,7 @@ export class TestMember {
       clock: this.clock,
       disk,
       random: random(Number(this.id) * 1_000 + this.starts),
-      logger: silent,
+      logger: { ...silent, info: (message) => void this.infos.push(message) },
       passwords: quickPasswords,
       meter: {
         counter: () => nothing,
