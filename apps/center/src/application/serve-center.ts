@@ -1,7 +1,7 @@
 import { type IncomingMessage, type Server } from 'node:http';
 import { setFlagsFromString } from 'node:v8';
 import { type JobStatus } from '@conclave/center-api';
-import { type ConclaveClient } from '@conclave/client';
+import { type ConclaveClient, nodeRuntime } from '@conclave/client';
 import { type NestFastifyApplication } from '@nestjs/platform-fastify';
 import { firstValueFrom, race } from 'rxjs';
 import { Jobs } from '../platform/jobs/jobs.js';
@@ -53,7 +53,9 @@ export async function serveCenter(serving: CenterServing): Promise<RunningCenter
         after(clock, clockWaitMs),
       ),
     );
-  await checkClock();
+  // Nothing else keeps the process running yet: the measurement is background work, and no server listens.
+  const hold = nodeRuntime.clock.setTimer(2 * clockWaitMs, () => undefined, true);
+  await checkClock().finally(() => hold.cancel());
   const runtime = {
     client,
     clock,
