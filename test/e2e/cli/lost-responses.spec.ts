@@ -122,16 +122,13 @@ describe.each(Object.entries(faults))('after %s', (_, fault) => {
   });
 });
 
-it('an automatic rollback happens once, although its response and that of the release are lost', async () => {
+it('an automatic rollback happens once, although responses with the release and its verdict are lost', async () => {
   await fixture
     .client({ onWarning: () => undefined, config: { app, env: 'dev', cache: false } })
     .config.ref(Retries);
   await expect.poll(() => center.progress(billing())).toMatchObject({ applied: 1 });
   await center.editDraft(billing(), { set: { 'retry.max': 50 } });
-  proxy.losses.push(
-    { of: /POST .*releases/, drops: 'response' },
-    { of: /POST .*rollbacks/, drops: 'response' },
-  );
+  proxy.losses.push({ of: /POST .*releases/, drops: 'response' }, { of: /GET .*verdict/, drops: 'response' });
   const { code, stdout, stderr } = await conclave(
     `config release ${app}/billing --wait 100% --rollback-on-failure --override-check test`,
   );
