@@ -114,6 +114,7 @@ const elsewhere: Readonly<Record<string, readonly string[]>> = {
     'conclave_server_data_scans_total',
   ],
   'test/robustness/storage-faults/stalled-disk.spec.ts': ['conclave_server_out_of_service'],
+  'test/robustness/clocks/one-wrong-clock.spec.ts': ['conclave_server_clock_offset_seconds'],
   'apps/server/src/peer/snapshot-transfer.spec.ts': [
     ...['etcd_network_snapshot_receive_success', 'etcd_network_snapshot_send_failures'],
     ...['etcd_network_snapshot_send_success', 'etcd_snap_db_fsync_duration_seconds'],
