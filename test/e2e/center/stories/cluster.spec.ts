@@ -124,7 +124,7 @@ describe.skipIf(browserPath === undefined)('the console of a cluster with failur
       for (let percent = 0; percent < 81; percent++) await overwrite();
       await ui.open('/prod');
       const warning = ui.page.getByRole('link', { name: /Storage on m\d is at \d+% of the quota/ });
-      expect(await warning.innerText()).toMatch(/conclave alarm recover.*--auto-compaction-retention/s);
+      expect(await warning.innerText()).toMatch(/conclave alarm recover.*delete keys or raise/s);
       await warning.click();
       await region('Quorum').waitFor();
     });
