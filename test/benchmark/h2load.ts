@@ -50,6 +50,12 @@ export async function h2load(load: Load): Promise<LoadResult> {
   }
 }
 
+/** Sends GET requests over HTTP/1. */
+export async function h1load(url: string, connections: number, seconds: number): Promise<LoadResult> {
+  const flags = ['--h1', `-c${connections}`, `-D${Math.round(seconds * 1000)}ms`, url];
+  return parse(await run('h2load', flags, { warmUpSeconds: 0, seconds }));
+}
+
 function flagsOf(load: Load, body: string): string[] {
   const { requests, perConnection, logFile, token } = load;
   // Without this limit, a connection whose handshake ends after the measured time sends for ever.
@@ -79,7 +85,12 @@ function flagsOf(load: Load, body: string): string[] {
 function run(
   command: string,
   args: readonly string[],
-  { signal, requests, warmUpSeconds, seconds }: Load,
+  {
+    signal,
+    requests,
+    warmUpSeconds,
+    seconds,
+  }: Pick<Load, 'signal' | 'requests' | 'warmUpSeconds' | 'seconds'>,
 ): Promise<string> {
   const timeout =
     requests === undefined ? Math.ceil(warmUpSeconds + seconds + overdueSeconds) * 1000 : undefined;

@@ -46,6 +46,7 @@ import { measureSizes } from './sizes/sizes.js';
 import { measureRestore } from './restore.js';
 import { measureStart } from './start.js';
 import { withTargets } from './target.js';
+import { measureCounting } from './sdk/request-counting.js';
 import { measureUsers } from './users.js';
 import { compareWatch } from './watch.js';
 
@@ -64,6 +65,7 @@ const usage = `npm run bench -- [options]
                                restore, the time from a snapshot to the first read; locks, lock throughput
                                against release 6c23ad2, and the list of 10,000 held locks; pages, the CPU time of
                                each console page with 1,000 apps; preload, its CPU time against an import of the SDK
+  --only=counting              the throughput of a bare Fastify server whose requests the SDK counts
   --only=lock-names            a member's heap after 165,000 lock names
   --only=soak                  the memory that a member, its center and the SDK keep after 20,000 closed clients
   --only=sustained             100 callers cycle locks with one app token until they have written twice the quota
@@ -252,6 +254,8 @@ async function capacityFigures(parts: readonly string[]): Promise<void> {
       `${limitTable(await measureSustained({ quotaBytes, isQuick: values.quick }), 'sustained locks')}\n\n`,
     );
   }
+  if (parts.includes('counting'))
+    process.stdout.write(`${await measureCounting(effortOf({ rounds: 15, seconds: 2 }))}\n\n`);
   if (parts.includes('soak'))
     process.stdout.write(`${limitTable(await measureSoak(values.quick ? 100 : 5_000), 'with churn')}\n\n`);
   if (parts.includes('token-restart')) {

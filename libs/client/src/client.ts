@@ -33,6 +33,7 @@ import { QueueHeads } from './concurrency/claims/queue-head.js';
 import { type MigrationOptions, Scopes } from './concurrency/claims/scopes.js';
 import { SessionPool } from './concurrency/claims/session-pool.js';
 import { type ConfigOptions } from './config/model/config-options.js';
+import { processRequests } from './requests/process-requests.js';
 import { ClientConfigs, type ConfigContext } from './config/client-configs.js';
 import { type Configs } from './config/configs.js';
 import { type Kv } from './kv/kv.js';
@@ -189,8 +190,10 @@ export function hostOf(options: ClientOptions): Host {
   const unheard = options.telemetry?.logger === undefined ? nodeHost.warn : () => undefined;
   // On a simulated clock nothing keeps the process running: it might wait forever for time that does not
   // pass.
-  const hold = simulatedClockOf(options) === undefined ? nodeHost.hold : undefined;
-  const own: Host = { ...nodeHost, warn: options.onWarning ?? unheard, hold };
+  const isReal = simulatedClockOf(options) === undefined;
+  const hold = isReal ? nodeHost.hold : undefined;
+  const countRequests = isReal ? () => processRequests(nodeRuntime.clock) : undefined;
+  const own: Host = { ...nodeHost, warn: options.onWarning ?? unheard, hold, countRequests };
   return observedHost(own, telemetryOf(options.telemetry));
 }
 
@@ -349,6 +352,7 @@ export class StoreClient implements ConclaveClient {
       holder,
       phase: this.phase,
       onIdle: holder.hold === undefined ? undefined : holder.onIdle,
+      countRequests: holder.countRequests,
       coordination: () => log.current(),
       coordinationChanges$: log.changes$,
     };

@@ -16,3 +16,4 @@ export { thisProcess } from './process/this-process.js';
 export { fromUrl } from './remote/remote-network.js';
 export { storeTimeOf } from './base/store-time.js';
 export { decodeMessage, floorOf, topicKeys } from './services/message.js';
+export { RequestCounter } from './requests/request-counter.js';

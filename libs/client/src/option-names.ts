@@ -58,6 +58,7 @@ export const configNames = namesOf<ConfigOptions>()({
   environment: true,
   report: true,
   reportLocalValues: true,
+  countRequests: true,
   build: true,
   appKey: true,
   secretKeys: true,

@@ -218,6 +218,20 @@ export {
 } from './rows/job-record.js';
 export { type JobClaim, type JobRequest, jobRows } from './rows/job-rows.js';
 export { type CanaryJob, canaryJobsMax } from './rows/canary-jobs.js';
+export {
+  firstLatencyBucket,
+  latencyBoundsMs,
+  overdueMs,
+  type RequestCounts,
+  requestCountsLength,
+  requestLimits,
+  type RequestOutcome,
+  requestOutcomes,
+  type RequestPeriod,
+  type RequestSample,
+  requestsCapability,
+  type RouteCounts,
+} from './rows/request-counts.js';
 export { rowVersion } from './rows/row-reader.js';
 export { decodeTrial, encodeTrial, type TrialRow } from './rows/trial-row.js';
 export {
@@ -234,10 +248,13 @@ export { rolloutOfRule, rolloutRulePrefix } from './gray/rollout-rule.js';
 export { jobInReason, siblingsInRejection } from './rows/reported-sentences.js';
 export { type InstanceHealth, isFailing } from './rows/instance-health.js';
 export {
+  leastReassuring,
+  rotatedDetailsMax,
   type RotatedPath,
   rotatedPathsMax,
   rotatedStates,
   rotationsCapability,
+  type SecretCopy,
 } from './rows/rotated-path.js';
 export { type InstanceOutcome, outcomeReasonMax, outcomesCapability } from './rows/instance-outcome.js';
 export {

@@ -3,6 +3,7 @@ import { type ConfigWarning } from './config-warning.js';
 import { type LeaseId } from './entry.js';
 import { CountedHold, type Holder } from './process-hold.js';
 import { onProcessIdle } from './process-idle.js';
+import { type RequestSource } from './request-source.js';
 import { keepProcess } from './runtime.js';
 import { type Telemetry } from './telemetry.js';
 
@@ -114,6 +115,8 @@ export interface Host extends Holder {
   exit(code: number): void;
   /** Calls the listener when the process is about to exit for lack of work. The result removes it. */
   readonly onIdle?: ((listener: () => void) => () => void) | undefined;
+  /** Begins to count the HTTP requests that the process serves. */
+  readonly countRequests?: (() => RequestSource) | undefined;
 }
 
 const processHold = new CountedHold(keepProcess);

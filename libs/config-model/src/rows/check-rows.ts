@@ -3,6 +3,12 @@ import { formatRef, type NamespaceRef, parseRef } from '../keyspace/namespace-re
 import { type ConfigValue, isTree } from '../value.js';
 import { restartLimits } from './instance-row.js';
 import { readReleaseNumbers, releaseNumbersField } from './release-numbers.js';
+import {
+  type RequestPeriod,
+  requestPeriods,
+  type RequestSample,
+  requestSamplesOf,
+} from './request-counts.js';
 import { RowReader, rowVersion } from './row-reader.js';
 
 /** The capability that an instance reports when it responds to checks. */
@@ -33,6 +39,8 @@ export interface CheckRow {
    * host, so the center sets it only for a change that the caller could release.
    */
   readonly connect?: readonly string[];
+  /** Requests the counts of the application's HTTP requests, instead of a health check. */
+  readonly requests?: RequestPeriod;
 }
 
 /** A document as it would be after a release. Its secrets are encrypted. */
@@ -87,6 +95,8 @@ export interface VerdictRow {
   readonly isProvisional?: true;
   /** In the response to a probe, identifies the process like its report does. */
   readonly startedAt?: number;
+  /** One for each process of the instance that counts its requests. */
+  readonly requests?: readonly RequestSample[];
 }
 
 const violationsMax = 50;
@@ -116,6 +126,7 @@ export function decodeCheck(text: string): CheckRow {
     verdictLease: BigInt(lease),
     ...(row.has('revisions') ? { revisions: readReleaseNumbers(row, 'revisions') } : {}),
     ...(row.has('connect') ? { connect: row.strings('connect') } : {}),
+    ...(row.has('requests') ? { requests: row.oneOf('requests', requestPeriods) } : {}),
   };
 }
 
@@ -157,6 +168,7 @@ export function decodeVerdict(text: string): VerdictRow {
   const [restartKeys, uncheckedKeys] = [keysOf(row.raw('restartKeys')), keysOf(row.raw('uncheckedKeys'))];
   const startupKeys = keysOf(row.raw('startupKeys'));
   const resources = resourcesOf(row.raw('resources'));
+  const requests = requestSamplesOf(row.raw('requests'));
   return {
     hash: row.string('hash'),
     validators: row.integer('validators'),
@@ -167,6 +179,7 @@ export function decodeVerdict(text: string): VerdictRow {
     ...(resources.length > 0 && { resources }),
     ...(row.raw('isProvisional') === true ? { isProvisional: true } : {}),
     ...(row.has('startedAt') ? { startedAt: row.integer('startedAt') } : {}),
+    ...(requests && { requests }),
   };
 }
 

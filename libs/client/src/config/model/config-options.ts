@@ -11,6 +11,7 @@ import { type OnConfigWarning } from '../../base/config-warning.js';
 import { type Duration, durationMs } from '../../base/duration.js';
 import { InvalidArgumentError } from '../../base/errors.js';
 import { type ProcessIdentity } from '../../base/process-identity.js';
+import { type RequestSource } from '../../base/request-source.js';
 import { type ReportLink, type ReportMembers } from '../../base/shared-report.js';
 import { type CacheFiles, nodeCacheFiles } from '../../cache/cache-files.js';
 import { type CacheStore } from '../../cache/cache-store.js';
@@ -75,6 +76,11 @@ export interface ConfigOptions extends ConfigIdentity {
    */
   readonly reportLocalValues?: boolean;
   /**
+   * Counts the application's HTTP requests by route and result, so that they test a rollout. Default: true unless
+   * `CONCLAVE_COUNT_REQUESTS` is `off`.
+   */
+  readonly countRequests?: boolean;
+  /**
    * Identifies the application's code, such as a commit or an image tag. Default: a hash of the config classes
    * and the version in `package.json`.
    */
@@ -138,6 +144,8 @@ export interface ProcessWiring {
   readonly members?: ReportMembers;
   /** The instance that this client belongs to, instead of being one. */
   readonly link?: ReportLink;
+  /** Replaces the requests of this process, for an instance that is simulated. */
+  readonly requests?: RequestSource;
 }
 
 export interface ReaderTraits extends InstanceTraits {
@@ -160,6 +168,7 @@ export interface ConfigSettings {
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly report: boolean;
   readonly reportLocalValues: boolean;
+  readonly countRequests: boolean;
   readonly build: string | undefined;
   readonly secretKeys: SecretKeys;
   readonly restartOnly: readonly string[];
@@ -199,6 +208,7 @@ export function settingsOf(options: InternalConfigOptions, warn: OnConfigWarning
     report: options.report ?? options[internal]?.preloaded?.isTool !== true,
     reportLocalValues:
       (options.reportLocalValues ?? environment['CONCLAVE_REPORT_LOCAL_VALUES'] === 'on') === true,
+    countRequests: options.countRequests ?? environment['CONCLAVE_COUNT_REQUESTS'] !== 'off',
     // Deployments often pass an unset variable as an empty string.
     build: build === '' ? undefined : named(() => encodeSegment(build, 'config.build') && build),
     secretKeys: new SecretKeys(

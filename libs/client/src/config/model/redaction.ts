@@ -111,6 +111,20 @@ export function redactReason(reason: string, secrets: readonly Secret[]): string
   return redactText(reason, secrets, (paths) => withheld('the check failed', paths, 'its reason'));
 }
 
+/**
+ * Removes secrets from a route template, such as a webhook's path with a token. Short segments stay, because a
+ * connection string often contains a word such as `orders`.
+ */
+export function redactRoute(route: string, secrets: readonly Secret[]): string {
+  const whole = secrets.flatMap(({ text }) => [text, encodeURIComponent(Buffer.from(text).toString())]);
+  return whole
+    .filter((text) => text.length >= fragmentLength)
+    .reduce((all, text) => all.replaceAll(text, placeholder), route)
+    .replace(/[^/]{12,}/g, (segment) =>
+      whole.some((text) => text.includes(segment)) ? placeholder : segment,
+    );
+}
+
 /** The name and code of an error. Its message is never reported, because it can contain a connection string. */
 export function errorKind(error: unknown, secrets: readonly Secret[]): string {
   const { name, code } = (error ?? {}) as { readonly name?: unknown; readonly code?: unknown };

@@ -7,6 +7,7 @@ import {
   type InstanceOutcome,
   type InstanceRow,
   preflightCapability,
+  requestsCapability,
   restartLimits,
 } from '@conclave/config-model';
 import { type ReportLink, type ReportMember } from '../../base/shared-report.js';
@@ -122,6 +123,10 @@ function merged(verdicts: readonly Verdict[]): Verdict {
   const restartKeys = distinct(verdicts.flatMap((verdict) => verdict.restartKeys ?? []));
   const startupKeys = distinct(verdicts.flatMap((verdict) => verdict.startupKeys ?? []));
   const resources = verdicts.flatMap((verdict) => verdict.resources ?? []);
+  // The clients of one process share a counter.
+  const requests = new Map(
+    verdicts.flatMap((verdict) => verdict.requests ?? []).map((one) => [one.counter, one]),
+  );
   const [first = [], ...others] = verdicts.map((verdict) => verdict.uncheckedKeys ?? []);
   const uncheckedKeys = first.filter(({ namespace, path }) =>
     others.every((keys) => keys.some((key) => key.namespace === namespace && key.path === path)),
@@ -133,6 +138,7 @@ function merged(verdicts: readonly Verdict[]): Verdict {
     ...(startupKeys.length === 0 ? {} : { startupKeys }),
     ...(uncheckedKeys.length === 0 ? {} : { uncheckedKeys }),
     ...(resources.length === 0 ? {} : { resources }),
+    ...(requests.size === 0 ? {} : { requests: [...requests.values()] }),
   };
 }
 
@@ -191,6 +197,9 @@ function withMember(row: InstanceRow, member: InstanceRow): InstanceRow {
       ...(failedElections.length > 0 && { failedElections }),
     },
     jobs: member.jobs === undefined ? row.jobs : [...(row.jobs ?? []), ...member.jobs],
+    ...(member.capabilities?.includes(requestsCapability) && {
+      capabilities: distinct([...(row.capabilities ?? []), requestsCapability]),
+    }),
     // The keys that the member's classes declare are stored under its build.
     ...(member.build === undefined ? {} : { build: member.build }),
   };

@@ -1,6 +1,15 @@
-import { type Coordination, type InstanceHealth, plainPath } from '@conclave/config-model';
+import {
+  type Coordination,
+  type InstanceHealth,
+  plainPath,
+  type RequestPeriod,
+  type RequestSample,
+} from '@conclave/config-model';
 import { filter, Subscription, take } from 'rxjs';
 import { type OnConfigWarning } from '../../base/config-warning.js';
+import { type Host } from '../../base/host.js';
+import { type RequestSource } from '../../base/request-source.js';
+import { redactRoute } from '../model/redaction.js';
 import { type Holder } from '../../base/process-hold.js';
 import { type Leases } from '../../lease/leases.js';
 import { BuildId } from './build-id.js';
@@ -38,6 +47,7 @@ export interface ReportingContext extends ReaderDependencies {
   /** Keeps the process running while a caller waits. Reading in the background does not. */
   readonly holder: Holder;
   readonly onIdle?: ((listener: () => void) => () => void) | undefined;
+  readonly countRequests?: Host['countRequests'];
   /** The part of the instance report about locks, elections and schedules. */
   readonly coordination: () => Coordination | undefined;
 }
@@ -64,6 +74,7 @@ export class InstanceReporter {
   private reader: ConfigReader | undefined;
   private report: InstanceReport | undefined;
   private responder: PreflightResponder | undefined;
+  private requests: RequestSource | undefined;
   private readonly subscriptions = new Subscription();
 
   constructor(
@@ -101,6 +112,8 @@ export class InstanceReporter {
     this.subscriptions.add(delivery().changes$.subscribe(() => this.healthChecks.valuesChanged()));
     this.subscriptions.add(outcomes.changes$.subscribe(() => this.onOutcome(reader)));
     if (!settings.report) return;
+    if (settings.countRequests)
+      this.startCounting(settings.wiring.requests ?? this.context.countRequests?.());
     const report = this.startReporting(reader, settings);
     if (settings.preloaded) this.followPreload(reader, freezes, report, settings.preloaded);
   }
@@ -124,6 +137,20 @@ export class InstanceReporter {
     this.subscriptions.unsubscribe();
     this.responder?.close();
     await this.report?.close(isClean);
+  }
+
+  private startCounting(requests: RequestSource | undefined): void {
+    if (requests === undefined) return;
+    this.requests = requests;
+    this.subscriptions.add(requests.close);
+    this.subscriptions.add(this.parts.delivery().changes$.subscribe(() => requests.restartPast()));
+  }
+
+  private requestSamples(period: RequestPeriod): readonly RequestSample[] {
+    if (this.requests === undefined) return [];
+    const { counter, routes } = this.requests.sample(period);
+    const secrets = this.parts.secrets.all;
+    return [{ counter, routes: routes.map(([route, counts]) => [redactRoute(route, secrets), counts]) }];
   }
 
   private onOutcome(reader: ConfigReader): void {
@@ -221,6 +248,7 @@ export class InstanceReporter {
       declarations,
       build: () => build.current(),
       responder: () => (this.responder?.isWatching === true ? this.responder.respondAsMember : undefined),
+      countsRequests: this.requests !== undefined,
       collect: () => this.running.collect(),
       delayMs: () => pacing.delayMs(context.random),
       jobs: () => this.parts.jobs.onCanary(),
@@ -263,6 +291,7 @@ export class InstanceReporter {
       resources: (name, view) => resources.candidates(name, view),
       report,
       passesHealthCheck: () => this.healthChecks.passesNow(),
+      requestSamples: (period) => this.requestSamples(period),
       failed: () => report.due(),
     });
   }

@@ -6,6 +6,8 @@ import {
   decodeCandidate,
   decodeCheck,
   encodeVerdict,
+  type RequestPeriod,
+  type RequestSample,
   verdictKey,
 } from '@conclave/config-model';
 import { createHash } from 'node:crypto';
@@ -35,13 +37,15 @@ export interface ResponderDependencies extends PlacementDependencies, CheckConte
   readonly reader: CheckContext['reader'] & Pick<ConfigReader, 'news$'>;
   readonly report: Pick<InstanceReport, 'instance' | 'startedAt' | 'group'>;
   readonly passesHealthCheck: () => Promise<boolean>;
+  /** Empty if this client does not count requests. */
+  readonly requestSamples: (period: RequestPeriod) => readonly RequestSample[];
   /** Called when the checks cannot be watched, for example without the permission. */
   readonly failed: () => void;
 }
 
 /**
- * Responds to the center's preflight checks, and to the probes that end a rollout's step. After any failure it stays
- * silent, which the center never takes for success.
+ * Responds to the center's preflight checks, and to a rollout's probes for health and request counts. After any
+ * failure it stays silent, which the center never takes for success.
  */
 export class PreflightResponder {
   private readonly prefix: string;
@@ -89,9 +93,11 @@ export class PreflightResponder {
       .finally(() => this.running.delete(key));
   }
 
-  private async respond(check: string, value: Uint8Array, signal: AbortSignal): Promise<void> {
+  private async respond(check: string, value: Uint8Array, ended: AbortSignal): Promise<void> {
     const { kv, settings } = this.context;
     const row = decodeCheck(textOf(value));
+    // The center deletes a check for request counts at once, and still waits for the response.
+    const signal = row.requests === undefined ? ended : new AbortController().signal;
     const { instance, startedAt } = this.context.report;
     // Of several clients in one process, the first collects the verdicts.
     const [first, ...peers] = this.context.report.group.all.filter(({ respond }) => respond !== undefined);
@@ -143,6 +149,8 @@ export class PreflightResponder {
     signal: AbortSignal,
     sendEarly?: (verdict: Verdict) => Promise<void>,
   ): Promise<Verdict | undefined> {
+    if (row.requests !== undefined)
+      return { validators: 0, violations: [], requests: this.context.requestSamples(row.requests) };
     if (row.candidates === 0)
       return (await this.context.passesHealthCheck()) ? { validators: 0, violations: [] } : undefined;
     const texts = await this.readCandidates(id, row, signal);

@@ -126,7 +126,15 @@ export function clientOptionsOf(
     ...rest
   }: ProcessOptions = withUrlIdentity(options);
   const { app, env, instanceId, labels, address, build, clientFactory: _clientFactory, ...others } = rest;
-  const { appKey, secretKeys, restartOnly, restartsApplication, reportLocalValues, ...unkeyed } = others;
+  const {
+    appKey,
+    secretKeys,
+    restartOnly,
+    restartsApplication,
+    reportLocalValues,
+    countRequests,
+    ...unkeyed
+  } = others;
   const { start, cache, overrideFile, moduleValues, environment, report, holdRelease, files, ...client } =
     unkeyed;
   const identity = defined({ env, instanceId, labels, address });
@@ -145,6 +153,7 @@ export function clientOptionsOf(
     environment,
     report,
     reportLocalValues,
+    countRequests,
     holdRelease,
     files,
     build,

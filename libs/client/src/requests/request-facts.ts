@@ -1,0 +1,54 @@
+import { type IncomingHttpHeaders } from 'node:http';
+import { type RequestCounter, type Route } from './request-counter.js';
+
+const fastifyTemplate = Symbol('route template');
+/** Probes succeed whatever the application does with its users' requests, so they must not look like a test. */
+const probeAgent = /^(?:kube-probe|Prometheus|ELB-HealthChecker|GoogleHC|Envoy\/HC|Consul Health)/;
+
+/** A request of HTTP/1, or a stream of HTTP/2. */
+export interface RouteHolder {
+  [fastifyTemplate]?: unknown;
+  /** Express sets it. */
+  readonly route?: { readonly path?: unknown } | null;
+}
+
+interface FastifyTrace {
+  readonly request: {
+    readonly raw: RouteHolder & { readonly httpVersionMajor: number; stream?: RouteHolder };
+  };
+  readonly route: { readonly url?: unknown };
+}
+
+/** Subscribes to `tracing:fastify.request.handler:start`. */
+export function noteFastifyRoute(message: unknown): void {
+  const { request, route } = message as FastifyTrace;
+  const { raw } = request;
+  ((raw.httpVersionMajor === 2 && raw.stream) || raw)[fastifyTemplate] = route.url;
+}
+
+/** @param url given for a request that has failed, perhaps before it reached its handler. */
+export function routeOf(
+  counter: RequestCounter,
+  holder: RouteHolder,
+  method: string,
+  url: string | undefined,
+): Route | undefined {
+  const template = holder[fastifyTemplate] ?? holder.route?.path;
+  if (typeof template === 'string') return { method, template };
+  return url === undefined ? undefined : counter.routeFor(method, url);
+}
+
+export function isProbe(headers: IncomingHttpHeaders): boolean {
+  const agent = headers['user-agent'];
+  return agent !== undefined && probeAgent.test(agent);
+}
+
+/** True for a request that is meant to stay open, even before its response begins. */
+export function isLongLived({ accept, upgrade = '' }: IncomingHttpHeaders): boolean {
+  // Some clients offer h2c with every ordinary request.
+  return isEventStream(accept) || (upgrade !== '' && upgrade !== 'h2c');
+}
+
+export function isEventStream(mediaType: unknown): boolean {
+  return typeof mediaType === 'string' && mediaType.startsWith('text/event-stream');
+}

@@ -1,0 +1,67 @@
+import { type ConfigValue, isTree } from '../value.js';
+
+/** The capability of an instance that responds to a check with the counts of its HTTP requests. */
+export const requestsCapability = 'requests';
+
+/** How a request has ended, as its position in {@link RequestCounts}. The first four have a response. */
+export const requestOutcomes = {
+  ok: 0,
+  clientError: 1,
+  unavailable: 2,
+  serverError: 3,
+  reset: 4,
+  overdue: 5,
+} as const;
+
+export type RequestOutcome = (typeof requestOutcomes)[keyof typeof requestOutcomes];
+
+/** The lower bounds of the latency buckets, which follow the outcomes. Faster responses are in no bucket. */
+export const latencyBoundsMs: readonly number[] = [30, 100, 300, 1_000, 3_000];
+export const firstLatencyBucket = 6;
+export const requestCountsLength = firstLatencyBucket + latencyBoundsMs.length;
+/** A request without a response is overdue after this time. */
+export const overdueMs = 10_000;
+export const requestLimits = { routes: 100, routeLength: 120, samples: 64 } as const;
+
+/** The number of requests with each outcome, and then in each latency bucket. */
+export type RequestCounts = readonly number[];
+
+/** A method and a template, such as `GET /orders/:id`. The empty name has the requests without a known route. */
+export type RouteCounts = readonly [route: string, counts: RequestCounts];
+
+/** `totals` never fall, so a lost response loses no count. `recent` covers up to 5 minutes with the current values. */
+export const requestPeriods = ['totals', 'recent'] as const;
+
+export type RequestPeriod = (typeof requestPeriods)[number];
+
+/** The requests of one process. */
+export interface RequestSample {
+  /** Differs between processes, because their totals begin at zero. */
+  readonly counter: string;
+  readonly routes: readonly RouteCounts[];
+}
+
+/** Instances are not trusted: it drops what is malformed, and bounds the rest. */
+export function requestSamplesOf(list: ConfigValue | undefined): readonly RequestSample[] | undefined {
+  if (!Array.isArray(list)) return undefined;
+  const samples = (list as readonly ConfigValue[]).slice(0, requestLimits.samples).filter(isTree);
+  return samples.flatMap(({ counter, routes }) => {
+    if (typeof counter !== 'string' || !Array.isArray(routes)) return [];
+    const rows = (routes as readonly ConfigValue[]).slice(0, requestLimits.routes + 1);
+    return { counter: counter.slice(0, 64), routes: rows.flatMap(routeCountsOf) };
+  });
+}
+
+function routeCountsOf(row: ConfigValue): readonly RouteCounts[] {
+  const [route, given] = Array.isArray(row) ? (row as readonly unknown[]) : [];
+  if (typeof route !== 'string' || !Array.isArray(given)) return [];
+  // Later versions may append counts.
+  const counts = (given as readonly unknown[]).slice(0, requestCountsLength);
+  if (counts.length < requestCountsLength || !counts.every(isCount)) return [];
+  // Route names reach terminals.
+  return [[route.slice(0, requestLimits.routeLength).replace(/[\p{Cc}\p{Cf}]/gu, '\uFFFD'), counts]];
+}
+
+function isCount(value: unknown): value is number {
+  return Number.isSafeInteger(value) && (value as number) >= 0;
+}
