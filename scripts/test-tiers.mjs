@@ -40,6 +40,7 @@ export const overrides = {
     'apps/center/src/release/rollout/containment.spec.ts',
     'apps/center/src/release/rollout/jobs.spec.ts',
     'apps/center/src/release/rollout/outcomes.spec.ts',
+    'apps/center/src/release/rollout/requests/',
     'apps/center/src/release/rollout/restart-only.spec.ts',
     'apps/center/src/release/rollout/secret-rollouts.spec.ts',
     'apps/console/src/first-run/snippet.spec.ts',

@@ -80,6 +80,7 @@ export class ApprovalClient {
       allowMissingKeys,
       includeAborted,
       skipRollback,
+      expectErrors,
       requested,
     } = await this.get(name);
     if (state !== 'approved') {
@@ -96,7 +97,7 @@ export class ApprovalClient {
       return this.undoGroup(name, { ...common, app, namespace });
     const bodies = {
       release: { ...common, allowMissingKeys, includeAborted, skipRollback, documents },
-      rollout: { ...common, allowMissingKeys, documents, plan },
+      rollout: { ...common, allowMissingKeys, expectErrors, documents, plan },
       rollback: { ...common, app, namespace, to },
       restore: { ...common, ...restore },
       trial: { env, documents, ...target },

@@ -59,6 +59,8 @@ export interface ApprovalRequest {
   readonly allowMissingKeys?: string;
   /** The requester's reason for bypassing the environment's automatic rollback. */
   readonly skipRollback?: string;
+  /** The requester's reason why a rollout may fail requests. */
+  readonly expectErrors?: string;
   /** It applies unless the approved change is repeated with another one. The ID does not bind it. */
   readonly policy?: ReleasePolicy;
   /** Set when the release includes changes from an aborted rollout. */
@@ -146,7 +148,7 @@ export function basesAmong(
 /** What an approval covers in addition to the documents. */
 export type ApprovalTerms = Pick<
   ApprovalRequest,
-  'kind' | 'plan' | 'target' | 'preflight' | 'allowMissingKeys' | 'skipRollback'
+  'kind' | 'plan' | 'target' | 'preflight' | 'allowMissingKeys' | 'skipRollback' | 'expectErrors'
 >;
 
 /** The values that a request's ID binds. An attempt uses the request only if they are equal. */
@@ -166,10 +168,12 @@ export function overridesOf({
   preflight,
   allowMissingKeys,
   skipRollback,
-}: Pick<ApprovalTerms, 'preflight' | 'allowMissingKeys' | 'skipRollback'>): string | undefined {
+  expectErrors,
+}: Omit<ApprovalTerms, 'kind' | 'plan' | 'target'>): string | undefined {
   const { override = '', acknowledge = [] } = preflight ?? {};
   const parts = [override, allowMissingKeys?.trim() ?? '', ...[...new Set(acknowledge)].sort()];
-  // The strings of requests without it must not change, because their IDs are stored.
+  // The strings of requests without these must not change, because their IDs are stored.
+  if (expectErrors !== undefined) return JSON.stringify([parts, { expectErrors }]);
   if (skipRollback !== undefined) return JSON.stringify([parts, skipRollback]);
   return parts.every((part) => part === '') ? undefined : JSON.stringify(parts);
 }

@@ -228,7 +228,7 @@ export class CenterClient {
   envPolicy(env: string): Promise<EnvPolicy> {
     return this.get(`/envs/${segment(env)}/policy`);
   }
-  changeEnvPolicy(env: string, change: EnvPolicy): Promise<EnvPolicy> {
+  changeEnvPolicy(env: string, change: Partial<EnvPolicy>): Promise<EnvPolicy> {
     return this.send('PATCH', `/envs/${segment(env)}/policy`, change);
   }
 

@@ -54,6 +54,7 @@ export * from './approval-client.js';
 export * from './rollout.js';
 export * from './rollout-client.js';
 export * from './rollout-plan.js';
+export * from './rollout-requests.js';
 export type * from './secrets.js';
 export { type SecretsClient } from './secrets-client.js';
 export * from './users.js';

@@ -108,6 +108,13 @@ const reasons: Readonly<Record<RolloutReasonCode, (who: string) => string>> = {
   'missing-keys': () => 'instances lack the key for its secrets; promote it yourself to see which',
   'too-large': () => 'the cohort no longer fits into one transaction',
   'promotion-failed': () => 'the automatic promotion was rejected; promote it yourself to see why',
+  'server-errors': (who) => `${who} has more server errors with the change`,
+  'client-errors': (who) => `${who} rejects more requests with the change`,
+  unavailable: (who) => `${who} is unavailable for more requests with the change`,
+  overdue: (who) => `${who} leaves more requests without a response with the change`,
+  slow: (who) => `${who} is much slower with the change`,
+  undecided: (who) => `the requests of ${who} paused it, and it was not resumed before the deadline`,
+  'no-counts': (who) => `${who} has not sent its request counts; resume to continue without them`,
 };
 
 /** Describes a reason in English. */

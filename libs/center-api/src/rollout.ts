@@ -2,6 +2,7 @@ import { type Actor, type DocumentFormat } from '@conclave/config-model';
 import { type ChangedSetting, type ChangedValue, type EffectiveChange, type Int64 } from './namespace.js';
 import { type Preflight, type PreflightOptions } from './preflight.js';
 import { type CreateRelease } from './release.js';
+import { type RequestSignal, type RolloutRequests } from './rollout-requests.js';
 
 /** How a rollout advances. */
 export interface RolloutPlan {
@@ -19,6 +20,8 @@ export interface RolloutPlan {
 
 export interface CreateRollout extends Omit<CreateRelease, 'dryRun' | 'skipUnchanged' | 'includeAborted'> {
   readonly plan: RolloutPlan;
+  /** The reason why the change may fail requests, which then only cause warnings. It is audited, and an approval binds it. */
+  readonly expectErrors?: string;
 }
 
 /** A promotion repeats preflight and the key check. These apply in addition to the overrides of the start. */
@@ -43,7 +46,7 @@ export interface RolloutPreview {
   readonly readers: number;
   /** The number of those that match the labels and can be selected. */
   readonly eligible: number;
-  /** The number of eligible instances without a health check. Only rejections and crashes show on them. */
+  /** The number of eligible instances without a health check. Only rejections, crashes and failed requests show on them. */
   readonly unchecked: number;
   readonly steps: readonly {
     readonly target: string;
@@ -75,7 +78,12 @@ export type RolloutReasonCode =
   | 'too-large'
   | 'preflight-failed'
   | 'missing-keys'
-  | 'promotion-failed';
+  | 'promotion-failed'
+  | RequestSignal
+  /** Requests paused the rollout, and no user resumed it before the step's deadline. */
+  | 'undecided'
+  /** A canary has not sent its request counts after the bake. */
+  | 'no-counts';
 
 export interface RolloutReason {
   readonly code: RolloutReasonCode;
@@ -154,4 +162,8 @@ export interface Rollout {
   readonly canaries: readonly RolloutCanary[];
   /** At most 100, of the apps that you can view. Absent when there are none, and after an abort. */
   readonly jobs?: readonly RolloutJob[];
+  /** Absent until a canary has sent request counts, and in lists. */
+  readonly requests?: RolloutRequests;
+  /** The author's reason for expecting failed requests. */
+  readonly expectErrors?: string;
 }

@@ -22,6 +22,11 @@ export interface EffectivePolicy extends Omit<ReleasePolicy, 'rollBack'> {
 /** The defaults of an environment's releases. */
 export interface EnvPolicy {
   readonly rollbackOnFailure: boolean;
+  /**
+   * Pauses a rollout whose canary has more 4xx or 503 responses, overdue requests or much higher latency. Otherwise
+   * they only cause warnings. New production environments have it.
+   */
+  readonly pauseOnWorseRequests: boolean;
 }
 
 export const defaultVerdictTimeoutMs = 60_000;

@@ -77,7 +77,7 @@ describe.runIf(hasRelease(previousCommit))(`verdicts next to ${previousCommit}`,
     const [older, center] = [clientOf(member), clientOf(standalone)];
     await center.changeEnvPolicy(env, { rollbackOnFailure: true });
     await older.lifecycle.changeEnv(env, { description: 'Edited', isProduction: true });
-    expect(await center.envPolicy(env)).toEqual({ rollbackOnFailure: true });
+    expect(await center.envPolicy(env)).toMatchObject({ rollbackOnFailure: true });
     await expectOneRollback(conclaveProgram, member, waitAndRollBack);
     await expectOneRollback(conclaveProgram, standalone, wait);
     await expectOneRollback(conclaveProgram, standalone, waitAndRollBack);

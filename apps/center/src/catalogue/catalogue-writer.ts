@@ -35,9 +35,10 @@ import { audited } from '../platform/audit-log/audit-entry.js';
 import { type AuditEvent } from '../platform/audit-log/audit-events.js';
 import { checkNotDeleted, deletedError, notDeleted, objectText } from '../platform/namespace/deleted.js';
 import { CenterClock, StoreClient } from '../platform/runtime/runtime.js';
-import { StoreWriter } from '../platform/store/store-writer.js';
+import { StoreWriter, type Write } from '../platform/store/store-writer.js';
 import { Tombstones } from '../platform/store/tombstones.js';
 import { Catalogue, declaredSummary, described } from './catalogue.js';
+import { encodeEnvPolicy, policyKey } from './env-policy-row.js';
 
 type CatalogueRow = AppRow | EnvRow | NamespaceRow;
 
@@ -57,7 +58,12 @@ export class CatalogueWriter {
     const { name: env, isImported, isProduction = false, description } = create;
     checkName(env, isImported);
     const row = { ...(await this.lastEnv(by)), production: isProduction, ...described(description) };
-    await this.create({ kind: 'env', env }, row, { action: 'env-created', env }, clonedFrom);
+    // An imported environment is not new, and keeps the behavior that it had.
+    const policy =
+      isProduction && !isImported
+        ? [op.put(policyKey(env), encodeEnvPolicy({ pauseOnWorseRequests: true }))]
+        : [];
+    await this.create({ kind: 'env', env }, row, { action: 'env-created', env }, clonedFrom, policy);
     return shownEnv(env, row);
   }
 
@@ -171,12 +177,14 @@ export class CatalogueWriter {
     row: CatalogueRow,
     created: AuditEvent,
     clonedFrom?: string,
+    also: readonly Write[] = [],
   ): Promise<void> {
     const event: AuditEvent =
       clonedFrom === undefined
         ? created
         : { action: `${object.kind}-cloned`, ...objectPlace(object), detail: clonedFrom };
-    if (await this.write(object, 0n, { ...row, clonedFrom }, row.createdBy, event)) return;
+    if (await this.write(object, 0n, { ...row, clonedFrom }, [audited(row.createdBy, event), ...also]))
+      return;
     const tombstone = await this.client.kv.get(tombstoneKey(object));
     if (tombstone !== null) throw deletedError(object, decodeTombstone(tombstone.text), 'already-exists');
     await checkNotDeleted(this.client, [object]);
@@ -192,7 +200,8 @@ export class CatalogueWriter {
   ): Promise<Row> {
     const stored = await this.client.kv.get(objectKey(object));
     const row = await next(stored?.text, stored?.modRevision ?? 0n);
-    if (await this.write(object, stored?.modRevision ?? 0n, row, by, event)) return row;
+    const audit = event === undefined ? [] : [audited(by, event)];
+    if (await this.write(object, stored?.modRevision ?? 0n, row, audit)) return row;
     await checkNotDeleted(this.client, [object]);
     const message = `another user changed ${objectText(object)} at the same time; your change was not saved; reload and retry`;
     throw new CenterError({ code: 'conflict', message });
@@ -203,13 +212,12 @@ export class CatalogueWriter {
     object: CatalogueObject,
     seen: Revision,
     row: CatalogueRow,
-    by: Actor,
-    event: AuditEvent | undefined,
+    also: readonly Write[],
   ): Promise<boolean> {
     const key = objectKey(object);
     const revision = await this.writer.commit(
       [compare.modRevision(key).equals(seen), ...notDeleted(object)],
-      [op.put(key, encodeCatalogueRow(row)), ...(event === undefined ? [] : [audited(by, event)])],
+      [op.put(key, encodeCatalogueRow(row)), ...also],
     );
     if (revision !== undefined) this.tombstones.wrote(revision);
     return revision !== undefined;

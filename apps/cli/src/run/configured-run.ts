@@ -77,6 +77,8 @@ export class ConfiguredRun {
       environment,
       start: { timeout },
       report: true,
+      // The SDK in the command counts them.
+      countRequests: false,
       restartsApplication: this.plan.restarts,
       [internal]: {
         ...(this.channel && { members: this.channel }),

@@ -63,7 +63,7 @@ export function Deed({ env, entry }: { readonly env: string; readonly entry: Act
       ...entry.releases?.[0],
     });
   }
-  if (action === 'rollback-skipped')
+  if (action === 'rollback-skipped' || action === 'errors-expected')
     return linked(say(`action_${action}`, { name: entry.drafts?.join(say('comma')) ?? name }));
   if (action === 'restored') return <RestoreNote backupAt={entry.backupAt} />;
   return linked(say(action === 'rolled-back' ? 'rolledBackPruned' : `action_${action}`, { name }));

@@ -113,6 +113,7 @@ function Terms({ review }: { readonly review: ApprovalReview }): ReactElement {
     acknowledged && say('approvalAcknowledged', { name: acknowledged }),
     allowMissingKeys && say('approvalMissingKeys', { reason: allowMissingKeys }),
     review.policy?.rollBack === true && say('approvalRollsBack'),
+    review.expectErrors && say('requestsExpected', { reason: review.expectErrors }),
     review.skipRollback && say('approvalSkipsRollback', { reason: review.skipRollback }),
     review.includeAborted && say('approvalIncludesAborted'),
     ...review.diffs.map(

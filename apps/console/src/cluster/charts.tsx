@@ -2,8 +2,8 @@ import { type ClusterMetrics } from '@conclave/center-api';
 import { useQuery } from '@tanstack/react-query';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { useTexts } from '../texts/texts.js';
-import { roundAxis, roundByteAxis } from './chart-geometry.js';
-import { Chart } from './chart.js';
+import { roundAxis, roundByteAxis } from '../parts/chart-geometry.js';
+import { Chart } from '../parts/chart.js';
 import { metricsQuery } from './cluster-queries.js';
 import { formatBytes, formatMs, formatNumber } from './units.js';
 

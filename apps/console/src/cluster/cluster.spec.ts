@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { linePath, roundAxis } from './chart-geometry.js';
+import { linePath, roundAxis } from '../parts/chart-geometry.js';
 import { quorumText } from './quorum-text.js';
 import { formatBytes, formatMs } from './units.js';
 

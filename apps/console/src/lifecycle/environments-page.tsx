@@ -8,7 +8,7 @@ import { NameForm } from '../config/new-names.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { useDenial, WriteButton } from '../parts/write-button.js';
 import { EnforcePreflight } from '../preflight/enforce-preflight.js';
-import { RollbackDefault } from '../release/rollback-default.js';
+import { PolicySettings } from '../release/policy-settings.js';
 import { useTexts } from '../texts/texts.js';
 import { DescriptionForm } from './description-form.js';
 import { ownerOf, reloadNames } from './lifecycle-queries.js';
@@ -105,7 +105,7 @@ function EnvPanel({
           denial={denial}
           onChange={(isEnforced) => mutate({ enforcePreflight: isEnforced })}
         />
-        <RollbackDefault env={name} isProduction={isProduction} denial={denial} />
+        <PolicySettings env={name} isProduction={isProduction} denial={denial} />
         <div className="row lifecycle-part">
           <label className="row grow" title={denial}>
             <input

@@ -24,7 +24,7 @@ import {
   type PreflightQuery,
   usePreflight,
 } from '../preflight/use-preflight.js';
-import { RolloutButton } from '../rollout/rollout-dialog.js';
+import { RolloutAdvice, RolloutButton } from '../rollout/rollout-dialog.js';
 import { RolloutNotes } from '../rollout/rollout-links.js';
 import { useTexts } from '../texts/texts.js';
 import { TrialNotes, useTrials } from '../trial/trial-notes.js';
@@ -217,6 +217,7 @@ function Confirm({ env, states, check, includeAborted, readers, isLoaded, ...but
         hasInstances={readers.length + button.instanceCount > 0}
         {...{ options, setOptions }}
       />
+      <RolloutAdvice env={env} instances={Math.max(readers.length, button.instanceCount)} />
       {rollbackChoice}
       <Failure error={releasing.error} />
       <MissingKeys error={releasing.error} override={releasing.mutate} />

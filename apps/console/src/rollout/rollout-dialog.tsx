@@ -9,10 +9,10 @@ import {
 } from '@conclave/center-api';
 import { keepPreviousData, useMutation, useQuery } from '@tanstack/react-query';
 import { useNavigate } from '@tanstack/react-router';
-import { type ReactElement, useState } from 'react';
+import { type KeyboardEvent, type ReactElement, useState } from 'react';
 import { useIsProtected, useRequestRole } from '../approval/approval-queries.js';
 import { RequestLink, useMatchingRequest } from '../approval/draft-requests.js';
-import { center } from '../center.js';
+import { center, read } from '../center.js';
 import { Ask } from '../parts/ask.js';
 import { ErrorText } from '../parts/failure.js';
 import { DocumentDiffs } from '../parts/review.js';
@@ -56,6 +56,21 @@ function planOf({ steps, minutes, labels, manual }: typeof defaults): Required<R
   });
 }
 
+/** A direct release has no other instances to compare its requests with. */
+export function RolloutAdvice({
+  env,
+  instances,
+}: {
+  readonly env: string;
+  readonly instances: number;
+}): ReactElement | null {
+  const { say } = useTexts();
+  const isProduction = useQuery(read.envs()).data?.find(({ name }) => name === env)?.isProduction === true;
+  return isProduction && instances > 1 ? (
+    <p className="small dim rollout-advice">{say('requestsRecommendRollout')}</p>
+  ) : null;
+}
+
 /** The release page's button for a staged rollout or a gray release. */
 export function RolloutButton({
   disabled,
@@ -79,6 +94,8 @@ function RolloutDialog({ release, onClose }: { readonly release: Release; readon
   const { say } = useTexts();
   const navigate = useNavigate();
   const [fields, setFields] = useState(defaults);
+  const [reason, setReason] = useState('');
+  const expectErrors = reason.trim() || undefined;
   const { env, comment, states, isWithholding, decision } = release;
   const documents = documentsOf(states);
   const check = usePreflight(env, states, { includeAborted: true });
@@ -94,7 +111,7 @@ function RolloutDialog({ release, onClose }: { readonly release: Release; readon
   const starting = useMutation({
     // The page's drafts disappear with the start, which unmounts this dialog.
     mutationFn: async (allowMissingKeys: string | undefined) => {
-      const request = { env, comment, documents, preflight, allowMissingKeys };
+      const request = { env, comment, documents, preflight, allowMissingKeys, expectErrors };
       const { id } = await center().rollouts.start({ ...request, plan: planOf(fields) });
       await navigate({ to: '/$env/-/rollouts/$id', params: { env, id } });
       await reloadRollouts();
@@ -105,16 +122,11 @@ function RolloutDialog({ release, onClose }: { readonly release: Release; readon
   const error = preview.error ?? starting.error;
   return (
     <Ask title={say('rolloutButton')} onClose={onClose}>
-      {/* Enter in a field would submit the surrounding form, which releases to all instances. */}
-      <div
-        className="rollout-form"
-        onKeyDown={(event) =>
-          event.key === 'Enter' && event.target instanceof HTMLInputElement && event.preventDefault()
-        }
-      >
+      <div className="rollout-form" onKeyDown={ignoreEnter}>
         <p className="dim">{say('rolloutDialogText')}</p>
         {isWithholding && <WholeDrafts check={check} decision={decision} />}
         <Fields fields={fields} onChange={setFields} />
+        <ExpectedErrors reason={reason} onChange={setReason} />
         {preview.data !== undefined && preview.error === null && <Preview preview={preview.data} />}
         {error !== null && (
           <div className="error rollout-wrap" role="alert">
@@ -131,6 +143,7 @@ function RolloutDialog({ release, onClose }: { readonly release: Release; readon
             terms={{
               plan: preview.isSuccess && !preview.isPlaceholderData ? planOf(fields) : undefined,
               preflight,
+              expectErrors,
             }}
             disabled={starting.isPending || !preview.isSuccess || !isReviewed}
             onClick={() => starting.mutate(undefined)}
@@ -141,9 +154,35 @@ function RolloutDialog({ release, onClose }: { readonly release: Release; readon
   );
 }
 
+/** Enter in a field would submit the surrounding form, which releases to all instances. */
+function ignoreEnter(event: KeyboardEvent): void {
+  if (event.key === 'Enter' && event.target instanceof HTMLInputElement) event.preventDefault();
+}
+
+function ExpectedErrors({
+  reason,
+  onChange,
+}: {
+  readonly reason: string;
+  readonly onChange: (reason: string) => void;
+}): ReactElement {
+  const { say } = useTexts();
+  return (
+    <label className="rollout-reason">
+      <span className="small dim">{say('requestsExpectField')}</span>
+      <input
+        className="field"
+        maxLength={2_000}
+        value={reason}
+        onChange={({ target }) => onChange(target.value)}
+      />
+    </label>
+  );
+}
+
 interface StartProps {
   readonly release: Release;
-  readonly terms: Pick<ApprovalRequest, 'plan' | 'preflight'>;
+  readonly terms: Pick<ApprovalRequest, 'plan' | 'preflight' | 'expectErrors'>;
   readonly disabled: boolean;
   readonly onClick: () => void;
 }

@@ -1,5 +1,5 @@
 import './rollout.css';
-import { hasLeftDrafts, type PromoteRollout, type Rollout } from '@conclave/center-api';
+import { hasLeftDrafts, isRequestSignal, type PromoteRollout, type Rollout } from '@conclave/center-api';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { Link, useParams } from '@tanstack/react-router';
 import { type ReactElement, useState } from 'react';
@@ -16,6 +16,7 @@ import { isPreflightFailure } from '../preflight/use-preflight.js';
 import { isMissingKeys } from '../secrets/missing-keys.js';
 import { type Say, useTexts } from '../texts/texts.js';
 import { FrozenDrafts } from './frozen-drafts.js';
+import { RequestsPanel } from './requests-panel.js';
 import { hasFrozenContent, isActive, reloadRollouts, rolloutQuery } from './rollout-queries.js';
 import { namesOf, RolloutState, tones } from './rollout-state.js';
 
@@ -59,10 +60,14 @@ export function RolloutPage() {
             </strong>
           </div>
           {state === 'aborted' && <div className="dim">{abortedText(rollout, say)}</div>}
+          {state === 'paused' && isRequestSignal(rollout.reason?.code) && (
+            <div className="dim">{say('requestsDecide', { seconds: rollout.plan.deadlineMs / 1_000 })}</div>
+          )}
           {isActive(rollout) && <Controls rollout={rollout} />}
         </div>
       </div>
       <FrozenDrafts rollout={rollout} />
+      <RequestsPanel rollout={rollout} />
       <div className="rollout-panels">
         <Steps rollout={rollout} />
         {isActive(rollout) && <Canaries rollout={rollout} />}

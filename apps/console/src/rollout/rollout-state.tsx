@@ -1,4 +1,4 @@
-import { type Rollout, type RolloutReason } from '@conclave/center-api';
+import { isRequestSignal, type Rollout, type RolloutReason } from '@conclave/center-api';
 import { type Say, useTexts } from '../texts/texts.js';
 
 export const tones = {
@@ -27,6 +27,10 @@ export function RolloutState({ rollout }: { readonly rollout: Rollout }) {
     return say('rolloutConfirming', { step: step + 1, steps: plan.steps.length });
   if (state === 'running' && selected === 0)
     return say('rolloutEmptyStep', { step: step + 1, steps: plan.steps.length });
-  const why = reason === undefined ? '' : reasonText(reason, say);
+  // The requests' panel shows the comparison, in the page's language.
+  const isShown =
+    rollout.requests !== undefined && (isRequestSignal(reason?.code) || reason?.code === 'undecided');
+  const why =
+    reason === undefined ? '' : reasonText(isShown ? { ...reason, detail: undefined } : reason, say);
   return say(`rolloutState_${state}`, { step: step + 1, steps: plan.steps.length, healthy, selected, why });
 }

@@ -13,6 +13,7 @@ import { appRestoreEn } from './app-restore.js';
 import { importEn } from './import-export.js';
 import { jobsEn } from './jobs.js';
 import { lifecycleEn } from './lifecycle.js';
+import { requestsEn } from './requests.js';
 import { rolloutsEn } from './rollouts.js';
 import { secretsEn } from './secrets.js';
 import { loginEn } from './login.js';
@@ -208,6 +209,7 @@ export const en = {
   ...findingEn,
   ...lifecycleEn,
   ...rolloutsEn,
+  ...requestsEn,
   ...approvalsEn,
   ...auditActionsEn,
   ...secretsEn,

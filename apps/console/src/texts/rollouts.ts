@@ -3,7 +3,7 @@ export const rolloutsEn = {
   rolloutOf: 'Rollout of {{name}}',
   rolloutButton: 'Roll out gradually',
   rolloutDialogText:
-    'Each step adds instances and must stay healthy for the bake time. If one rejects the change, crashes or fails its health check, all return to the current release.',
+    'Each step adds instances and must stay healthy for the bake time. If one rejects the change, crashes, or fails its health check or its requests, all return to the current release.',
   rolloutField_steps: 'Steps (counts or percentages)',
   rolloutField_minutes: 'Bake time in minutes',
   rolloutField_labels: 'Labels (optional)',
@@ -11,7 +11,8 @@ export const rolloutsEn = {
   rolloutStart: 'Start rollout',
   rolloutStartGray: 'Start gray release',
   rolloutEligible: '{{eligible}} of {{readers}} instances can be selected',
-  rolloutUnchecked: 'Instances without a health check: {{unchecked}}. They show only rejections and crashes.',
+  rolloutUnchecked:
+    'Instances without a health check: {{unchecked}}. They show only rejections, crashes and failed requests.',
   rolloutMore: '{{others}} more',
   rolloutSteps: 'Steps',
   rolloutStep: 'Step {{step}}: {{target}}',
@@ -99,7 +100,7 @@ export const rolloutsZh: Readonly<Record<keyof typeof rolloutsEn, string>> = {
   rolloutOf: '{{name}} 的灰度发布',
   rolloutButton: '分批发布',
   rolloutDialogText:
-    '每一步增加一批实例，并须在观察期内保持健康。只要有实例拒绝变更、崩溃或健康检查失败，所有实例都会回到当前版本。',
+    '每一步增加一批实例，并须在观察期内保持健康。只要有实例拒绝变更、崩溃、健康检查失败或请求失败，所有实例都会回到当前版本。',
   rolloutField_steps: '步骤（数量或百分比）',
   rolloutField_minutes: '观察期（分钟）',
   rolloutField_labels: '标签（可选）',
@@ -107,7 +108,7 @@ export const rolloutsZh: Readonly<Record<keyof typeof rolloutsEn, string>> = {
   rolloutStart: '开始分批发布',
   rolloutStartGray: '开始灰度发布',
   rolloutEligible: '{{readers}} 个实例中有 {{eligible}} 个可选',
-  rolloutUnchecked: '{{unchecked}} 个实例没有健康检查，只能发现它们的拒绝和崩溃。',
+  rolloutUnchecked: '{{unchecked}} 个实例没有健康检查，只能发现它们的拒绝、崩溃和请求失败。',
   rolloutMore: '另有 {{others}} 个',
   rolloutSteps: '步骤',
   rolloutStep: '第 {{step}} 步：{{target}}',

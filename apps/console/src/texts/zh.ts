@@ -14,6 +14,7 @@ import { appRestoreZh } from './app-restore.js';
 import { importZh } from './import-export.js';
 import { jobsZh } from './jobs.js';
 import { lifecycleZh } from './lifecycle.js';
+import { requestsZh } from './requests.js';
 import { rolloutsZh } from './rollouts.js';
 import { secretsZh } from './secrets.js';
 import { loginZh } from './login.js';
@@ -194,6 +195,7 @@ export const zh: Texts = {
   ...findingZh,
   ...lifecycleZh,
   ...rolloutsZh,
+  ...requestsZh,
   ...approvalsZh,
   ...auditActionsZh,
   ...secretsZh,

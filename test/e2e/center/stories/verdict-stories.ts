@@ -30,7 +30,9 @@ export function verdictStories(ui: ProductionConsole): void {
     onTestFinished(async () => void (await root.changeEnvPolicy('dev', { rollbackOnFailure: false })));
     await ui.openAs('root', '/-/environments');
     await page.getByRole('region', { name: 'dev' }).getByLabel('Roll back failed releases').click();
-    await expect.poll(() => root.envPolicy('dev')).toEqual({ rollbackOnFailure: true });
+    await expect
+      .poll(() => root.envPolicy('dev'))
+      .toEqual({ rollbackOnFailure: true, pauseOnWorseRequests: false });
 
     await compose(7);
     await ui.button(/Release to/).click();

@@ -17,12 +17,13 @@ import {
   type Usage,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
+import { policyRoot } from '../../catalogue/env-policy-row.js';
 import { secretFlagsRoot } from '../../fleet/declared/secret-flags.js';
 import { fleetRoot } from '../../fleet/instance/fleet-rows.js';
 import { fleetEventsRoot } from '../../fleet/journal/fleet-events.js';
 import { episodesRoot } from '../../fleet/scheduled-jobs/episode-rows.js';
 import { recordKeysBelow } from '../../fleet/scheduled-jobs/schedule-scopes.js';
-import { openVerdictRoot, policyRoot, verdictRoot } from '../../fleet/verdict/verdict-row.js';
+import { openVerdictRoot, verdictRoot } from '../../fleet/verdict/verdict-row.js';
 import { placeOf } from '../../identity/token/token-names.js';
 import { audited, centerActor } from '../../platform/audit-log/audit-entry.js';
 import { StoreUsers } from '../../platform/member/store-users.js';

@@ -11,7 +11,6 @@ import { type Actor, encodeSegment, formatRef, parseRef } from '@conclave/config
 /** A row moves from the first root to the second when it is concluded. Centers watch only the first. */
 export const openVerdictRoot = '/conclave/open-verdicts/';
 export const verdictRoot = '/conclave/verdicts/';
-export const policyRoot = '/conclave/policies/';
 
 export interface StoredEvidence extends Evidence {
   /** The namespaces whose values `reason` can quote. */
@@ -58,11 +57,6 @@ export interface StoredVerdict {
   readonly row: VerdictRow;
   readonly createRevision: Revision;
   readonly modRevision: Revision;
-}
-
-/** It is not a field of the environment's row, because an older center would drop it when it edits that row. */
-export function policyKey(env: string): string {
-  return `${policyRoot}${encodeSegment(env, 'env')}/release`;
 }
 
 /** The key below either root. It names the release's first namespace, so the row is pruned and purged with that. */

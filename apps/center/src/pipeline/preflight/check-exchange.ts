@@ -43,6 +43,7 @@ export interface CheckRequest {
   readonly candidates: readonly string[];
   readonly revisions?: CheckRow['revisions'];
   readonly connect?: CheckRow['connect'];
+  readonly requests?: CheckRow['requests'];
   readonly first: Round;
   /** Decides whether another round follows the first. */
   readonly second?: (verdicts: Verdicts) => Round | undefined;
@@ -84,9 +85,9 @@ export class CheckExchange {
     try {
       const [lease, verdictLease] = await Promise.all(grants);
       const id = { env: request.env, app: request.app, check: this.random.bytes(8).toString('hex') };
-      const { candidates, revisions, connect, first, second } = request;
+      const { candidates, revisions, connect, requests, first, second } = request;
       const hash = createHash('sha256').update(candidates.join('')).digest('hex');
-      const row = { candidates: candidates.length, hash, verdictLease, revisions, connect };
+      const row = { candidates: candidates.length, hash, verdictLease, revisions, connect, requests };
       const check: OpenCheck = { id, lease, row, asked: new Map(), verdicts: new Map() };
       const documents = candidates.map((value, at) => ({ key: `${candidatesPrefix(id)}${at}`, value }));
       await this.run(check, first, documents);
@@ -127,6 +128,9 @@ export class CheckExchange {
       value: encodeCheck({ ...row, targets }),
     }));
     await this.put(lease, [...documents, ...checks]);
+    // These checks repeat, and a key that awaited a silent instance would keep failing commits in its environment.
+    if (row.requests !== undefined && checks.length > 0)
+      await this.writer.write(...checks.map(({ key }) => op.delete(key)));
     const { isDone = (): boolean => round.targets.every((target) => hasResponded(verdicts, target)) } = round;
     const collected$ = this.client.watch.events(verdictsPrefix(id), { prefix: true, initial: true }).pipe(
       tap(({ changes }) => {

@@ -114,6 +114,7 @@ export class ApprovalGate {
       preflight: { block, override, acknowledge },
       allowMissingKeys,
       skipRollback: proposal.skipRollback,
+      expectErrors: proposal.expectErrors,
     });
     const { id, row, revision } = await this.find(candidate, terms);
     if (row?.state === 'approved') {

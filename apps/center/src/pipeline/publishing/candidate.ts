@@ -75,6 +75,8 @@ export interface Proposal {
   readonly policy?: ReleasePolicy | undefined;
   /** The reason for bypassing the environment's automatic rollback. */
   readonly skipRollback?: string | undefined;
+  /** The reason why a rollout may fail requests. */
+  readonly expectErrors?: string | undefined;
 }
 
 /**

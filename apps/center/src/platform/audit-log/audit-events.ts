@@ -110,10 +110,13 @@ interface AuditFields extends LifecycleFields {
   readonly 'env-changed': { readonly env: string };
   readonly 'env-rollback-enabled': { readonly env: string };
   readonly 'env-rollback-disabled': { readonly env: string };
+  readonly 'env-pause-enabled': { readonly env: string };
+  readonly 'env-pause-disabled': { readonly env: string };
   readonly 'app-changed': { readonly app: string };
 
   // Rollouts
   readonly 'rollout-started': Rollout;
+  readonly 'errors-expected': Rollout & { readonly comment: string };
   readonly 'rollout-paused': Rollout & { readonly reason: string };
   readonly 'rollout-resumed': Rollout;
   readonly 'rollout-promoted': Rollout;

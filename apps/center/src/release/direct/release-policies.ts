@@ -2,18 +2,17 @@ import {
   CenterError,
   defaultVerdictTimeoutMs,
   type EffectivePolicy,
-  type EnvPolicy,
   type ReleaseOutcome,
   type ReleasePolicy,
 } from '@conclave/center-api';
 import { op } from '@conclave/client';
 import { formatRef } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
+import { decodeEnvPolicy, policyKey } from '../../catalogue/env-policy-row.js';
 import { Instances } from '../../fleet/instance/instances.js';
 import {
   encodeVerdictRow,
   openVerdictRoot,
-  policyKey,
   verdictPath,
   type VerdictRow,
 } from '../../fleet/verdict/verdict-row.js';
@@ -35,16 +34,6 @@ export interface PlannedPolicy {
 const defaultTimeoutMaxMs = 24 * 60 * 60_000;
 
 type Replaced = readonly { readonly stored: StoredNamespace }[];
-
-/** Keeps the fields that a later version has added. An unreadable row has no defaults, and blocks no release. */
-export function decodeEnvPolicy(text = '{}'): EnvPolicy {
-  try {
-    const row = JSON.parse(text) as Partial<EnvPolicy>;
-    return { ...row, rollbackOnFailure: row.rollbackOnFailure === true };
-  } catch {
-    return { rollbackOnFailure: false };
-  }
-}
 
 /** Stores a release's policy in the release's transaction. `release/verdict` takes it from there. */
 @Injectable()

@@ -2,6 +2,8 @@ import { type RolloutReasonCode } from '@conclave/center-api';
 import { isFailing } from '@conclave/config-model';
 import { nameOf, processOf, stateOf } from './cohort.js';
 import { type Reader } from './readers.js';
+import { type StoredFinding } from './requests/evidence.js';
+import { type Outstanding } from './requests/request-watch.js';
 import { type Canary, type StoredReason } from './rollout-row.js';
 
 /** How long a canary may be absent, and how long a rollout waits before it assesses its cohort again. */
@@ -23,6 +25,10 @@ export interface Observation {
   readonly surroundings: string;
   /** True once every canary has shown a sign of life after the end of the bake. */
   readonly isConfirmed: boolean;
+  /** The findings about requests that stop the rollout. */
+  readonly findings: readonly StoredFinding[];
+  /** Set while the end of the bake would have to wait for request counts. */
+  readonly outstanding: Outstanding | undefined;
 }
 
 /** What a driver remembers of the fleet between decisions. */

@@ -1,4 +1,10 @@
-import { type RolloutHold, type RolloutPlan, type RolloutReason } from '@conclave/center-api';
+import {
+  isRequestSignal,
+  requestComparisonText,
+  type RolloutHold,
+  type RolloutPlan,
+  type RolloutReason,
+} from '@conclave/center-api';
 import {
   assess,
   type AssessedCanary,
@@ -10,6 +16,7 @@ import {
 } from './assessment.js';
 import { ableToTest, additions, isEligible, isOwnLeader, nameOf, vacancies } from './cohort.js';
 import { type Selections, selectionsOf, withSuccessors } from './predecessors.js';
+import { type StoredFinding } from './requests/evidence.js';
 import { type RolloutProgress, type RolloutRow, type StoredReason } from './rollout-row.js';
 
 /** A deployment stops each canary once, but not its replacement. A liveness probe's kills stop those too. */
@@ -27,6 +34,8 @@ export interface DriverMemory {
   readonly wasHealthy: boolean;
   /** The time for which the step has not been baking. */
   readonly stalledMs: number;
+  /** The time for which requests have paused the rollout. */
+  readonly undecidedMs?: number;
   readonly hold?: { readonly reason: RolloutHold; readonly leftMs: number } | undefined;
 }
 
@@ -73,6 +82,9 @@ export function decide(
   // No outage explains a rejection, so it does not wait for a hold.
   const rejected = assessment.canaries.find(({ state }) => state === 'rejected');
   if (rejected !== undefined) return { kind: 'abort', reason: reasonOf('rejected', rejected) };
+  // Nor does a finding, because it was compared with other instances in the same period.
+  const failing = observation.findings.find(({ signal }) => signal === 'server-errors');
+  if (failing !== undefined) return { kind: 'abort', reason: reasonOfFinding(failing) };
   if (!isLive) return held(progress, memory, 'store-outage', patienceMs);
   const { hold } = before;
   if (hold !== undefined && hold.leftMs > elapsedMs)
@@ -96,9 +108,34 @@ export function decide(
     canaries,
   );
   if (next.kind !== 'continue') return next;
-  if (next.progress.pause !== undefined)
-    return { ...next, memory: { ...next.memory, wasHealthy: false, stalledMs: 0 } };
-  return withoutAwaiting(next, observation) ?? advanced(plan, next, canaries, observation);
+  return (
+    paused(plan, next, observation) ??
+    withoutAwaiting(next, observation) ??
+    advanced(plan, next, canaries, observation)
+  );
+}
+
+/** Undefined unless the rollout is paused, or a finding pauses it. The canaries keep the change, so that pause has a deadline. */
+function paused(
+  plan: Plan,
+  { progress, memory: before }: Continue,
+  observation: Observation,
+): Decision | undefined {
+  const memory = { ...before, wasHealthy: false, stalledMs: 0, undecidedMs: 0 };
+  const { pause } = progress;
+  const [finding] = observation.findings;
+  if (finding !== undefined && (pause === undefined || pause.code === 'user'))
+    return { kind: 'continue', progress: { ...progress, pause: reasonOfFinding(finding) }, memory };
+  if (pause === undefined) return undefined;
+  if (!isRequestSignal(pause.code)) return { kind: 'continue', progress, memory };
+  const undecidedMs = (before.undecidedMs ?? 0) + observation.elapsedMs;
+  if (undecidedMs >= plan.deadlineMs) return { kind: 'abort', reason: { ...pause, code: 'undecided' } };
+  return { kind: 'continue', progress, memory: { ...memory, undecidedMs } };
+}
+
+function reasonOfFinding(finding: StoredFinding): RolloutReason {
+  const { signal, app, instance } = finding;
+  return { code: signal, app, instance, detail: requestComparisonText(signal, finding) };
 }
 
 /** Drops the canaries that await a restart, which preflight has not foreseen. Undefined if there are none. */
@@ -264,7 +301,7 @@ function baking(
   plan: Plan,
   before: RolloutProgress,
   previous: DriverMemory,
-  { elapsedMs, surroundings, isConfirmed, now }: Observation,
+  { elapsedMs, surroundings, isConfirmed, outstanding, now }: Observation,
 ): Decision {
   const isRestarted = (before.surroundings ?? surroundings) !== surroundings;
   const progress = { ...before, surroundings, bakedMs: isRestarted ? 0 : before.bakedMs };
@@ -278,9 +315,18 @@ function baking(
     return { kind: 'continue', progress: isCheckpoint ? { ...progress, bakedMs } : progress, memory };
   }
   // A report outlives a crash until its lease expires, so it proves nothing about the end of the bake.
-  if (!isConfirmed && progress.bakedMs < plan.bakeMs)
-    return { kind: 'continue', progress: { ...progress, isConfirming: true }, memory };
-  return baked(plan, progress, memory, now);
+  if ((isConfirmed && outstanding === undefined) || progress.bakedMs >= plan.bakeMs)
+    return baked(plan, progress, memory, now);
+  const { silent } = outstanding ?? {};
+  const stalledMs = silent === undefined ? 0 : previous.stalledMs + elapsedMs;
+  if (silent === undefined || stalledMs < plan.deadlineMs)
+    return {
+      kind: 'continue',
+      progress: { ...progress, isConfirming: true },
+      memory: { ...memory, stalledMs },
+    };
+  const pause = { code: 'no-counts', app: silent.app, instance: silent.instance } as const;
+  return { kind: 'continue', progress: { ...progress, pause }, memory };
 }
 
 function baked(plan: Plan, before: RolloutProgress, memory: DriverMemory, now: number): Decision {

@@ -2,6 +2,7 @@ import { type StateView } from '@conclave/client';
 import { currentKey } from '@conclave/config-model';
 import { type Instances } from '../../fleet/instance/instances.js';
 import { type Report } from '../../fleet/instance/taken-releases.js';
+import { type Promotion } from '../../pipeline/publishing/candidate.js';
 import { type Term } from '../../platform/jobs/job.js';
 import { type CenterClock } from '../../platform/runtime/runtime.js';
 import { type LiveRow } from '../../platform/store/live-rows.js';
@@ -11,6 +12,9 @@ import { ableToTest, candidatesToProbe, nameOf, processOf } from './cohort.js';
 import { decide, type Decision, type DriverMemory, initialMemory } from './decision.js';
 import { type FleetWatch, gapMaxMs } from './fleet-watch.js';
 import { type Reader, Readers } from './readers.js';
+import { effectOf } from './requests/evidence.js';
+import { type RequestProbes } from './requests/request-probes.js';
+import { RequestWatch } from './requests/request-watch.js';
 import {
   grayKeysOf,
   namespacesOf,
@@ -28,6 +32,7 @@ export interface DrivingContext {
   readonly instances: Instances;
   readonly readership: Readership;
   readonly signs: SignsOfLife;
+  readonly probes: RequestProbes;
   readonly clock: CenterClock;
   readonly term: Term;
 }
@@ -45,6 +50,7 @@ interface Confirmation {
  */
 export class DrivenRollout {
   private readonly readers: Readers;
+  private readonly requests: RequestWatch;
   private memory: DriverMemory;
   private decidedAt: number;
   /** It is dropped by any decision that does not wait for it. */
@@ -57,6 +63,7 @@ export class DrivenRollout {
     row: RolloutRow,
   ) {
     this.readers = new Readers(row);
+    this.requests = new RequestWatch(context.probes, context.clock);
     this.decidedAt = context.clock.wall();
     this.memory = initialMemory(row, Math.abs(this.decidedAt - row.startedAt) > gapMaxMs);
   }
@@ -64,33 +71,60 @@ export class DrivenRollout {
   /** Makes one decision and writes it. Calls must not overlap. */
   async advance(stored: StoredRollout, config: StateView<LiveRow>): Promise<void> {
     if (stored.revision <= this.replaced) return;
-    const { steps, fleet, instances, readership, clock, term } = this.context;
-    const { row } = stored;
+    const { steps, fleet, instances, readership, clock } = this.context;
+    const { env, documents, progress } = stored.row;
     // The view can lag behind the rollout's row, so only the store can confirm that a release has ended it.
-    const isSuperseded = !looksIntact(row, config) && (await steps.intactGray(row)) === undefined;
+    const isSuperseded =
+      !looksIntact(stored.row, config) && (await steps.intactGray(stored.row)) === undefined;
     // It must precede the reports, which are part of the proof.
     const isConfirmed = await this.isConfirmed();
-    const reports = fleet.reports(row.env);
-    const readers = this.readers.of(await instances.readers(row.env, row.documents, reports));
-    const { digest, revisions } = surroundingsOf(row, readers, await readership.graph(row.env), config);
+    const reports = fleet.reports(env);
+    const readers = this.readers.of(await instances.readers(env, documents, reports));
+    const { digest, revisions } = surroundingsOf(stored.row, readers, await readership.graph(env), config);
     const now = clock.wall();
+    const row = {
+      ...stored.row,
+      progress: { ...progress, requests: this.requests.evidence(progress.requests) },
+    };
     const decision: Decision = isSuperseded
       ? { kind: 'abort', reason: { code: 'superseded' } }
       : this.decide(row, { now, readers, surroundings: digest, isConfirmed }, unlinked(reports, readers));
-    // The confirmation lasts until the end of the bake is written, so that a rejected write is repeated at once.
-    if (decision.kind === 'continue' && !(isConfirmed && endsBake(row, decision.progress)))
-      this.confirm(row, decision.progress, readers);
-    const isSame =
-      decision.kind === 'continue' &&
-      JSON.stringify(decision.progress) === JSON.stringify(stored.row.progress);
-    if (!isSame) {
+    if (decision.kind === 'continue') {
+      // The confirmation lasts until the end of the bake is written, so that a rejected write is repeated at once.
+      if (!(isConfirmed && endsBake(row, decision.progress))) this.observe(row, decision.progress, readers);
+      if (this.isStored(progress, decision.progress)) return this.keep(decision.memory, now);
       // A hold applies even if it cannot be written, which is likely during an outage.
-      if (decision.kind === 'continue' && decision.memory.hold !== undefined) this.keep(decision.memory, now);
-      if (!(await steps.apply(stored, decision, term.fence, revisions))) return;
-      this.replaced = stored.revision;
-      if (isConfirmed) this.confirmation = undefined;
+      if (decision.memory.hold !== undefined) this.keep(decision.memory, now);
     }
-    if (decision.kind === 'continue') this.keep(decision.memory, now);
+    if (!(await this.write({ ...stored, row }, decision, readers, revisions))) return;
+    this.replaced = stored.revision;
+    if (decision.kind !== 'continue') return;
+    this.keep(decision.memory, now);
+    if (decision.progress.isConfirming !== true) this.observe(row, decision.progress, readers);
+  }
+
+  private observe(row: RolloutRow, progress: RolloutProgress, readers: readonly Reader[]): void {
+    this.confirm(row, progress, readers);
+    this.requests.follow(row, progress, readers);
+  }
+
+  /** New request counts wait for the next write, unless they are due. */
+  private isStored(stored: RolloutProgress, next: RolloutProgress): boolean {
+    const isSame = JSON.stringify({ ...next, requests: stored.requests }) === JSON.stringify(stored);
+    return isSame && !this.requests.isDue(stored.requests, next.requests);
+  }
+
+  private async write(
+    stored: StoredRollout,
+    decision: Decision,
+    readers: readonly Reader[],
+    bakedWith: Promotion['bakedWith'],
+  ): Promise<boolean> {
+    const { steps, probes, term } = this.context;
+    if (decision.kind !== 'continue') return steps.apply(stored, decision, term.fence, bakedWith);
+    const { env, progress: before } = stored.row;
+    const progress = await probes.withPasts(env, before.cohort, decision.progress, readers);
+    return steps.apply(stored, { ...decision, progress }, term.fence, bakedWith);
   }
 
   private keep(memory: DriverMemory, at: number): void {
@@ -130,10 +164,11 @@ export class DrivenRollout {
   }
 
   private decide(
-    { plan, progress, startedAt }: RolloutRow,
+    row: RolloutRow,
     seen: Pick<Observation, 'now' | 'readers' | 'surroundings' | 'isConfirmed'>,
     others: ReadonlySet<string>,
   ): Decision {
+    const { plan, progress, startedAt } = row;
     const { fleet } = this.context;
     const gapMs = seen.now - this.decidedAt;
     const isContinuous = gapMs >= 0 && gapMs <= gapMaxMs;
@@ -141,6 +176,8 @@ export class DrivenRollout {
       elapsedMs: isContinuous ? gapMs : 0,
       isLive: isContinuous && fleet.isLive,
       ...seen,
+      findings: progress.requests?.findings?.filter((each) => effectOf(row, each) === 'stops') ?? [],
+      outstanding: this.requests.outstanding(progress, seen.readers),
       stepBeganAt: progress.stepBeganAt ?? startedAt,
       stopped: { has: (process) => fleet.stopped.has(process) || others.has(process) },
     });

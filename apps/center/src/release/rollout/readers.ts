@@ -4,6 +4,7 @@ import {
   type InstanceHealth,
   matches,
   probeCapability,
+  requestsCapability,
   restartCapability,
   rolloutRulePrefix,
   shardsCapability,
@@ -33,6 +34,7 @@ export interface Reader {
   /** True when its SDK reports `stopping`. */
   readonly isNewSdk: boolean;
   readonly takesProbes: boolean;
+  readonly countsRequests?: boolean;
   /** False under an alias, because an instance looks up only its id. */
   readonly readsShards: boolean;
   /** True when it restarts its application for a release. */
@@ -113,6 +115,7 @@ export class Readers {
       build: row.build,
       isOwnApp,
       takesProbes: row.capabilities?.includes(probeCapability) === true,
+      countsRequests: row.capabilities?.includes(requestsCapability) === true,
       readsShards:
         row.capabilities?.includes(shardsCapability) === true &&
         (row.sharedId?.instanceId ?? instance) === instance,

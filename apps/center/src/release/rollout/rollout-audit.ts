@@ -5,6 +5,7 @@ import { type RolloutRow } from './rollout-row.js';
 
 type RolloutChange =
   | { readonly action: 'rollout-started' | 'rollout-resumed' | 'rollout-promoted' }
+  | { readonly action: 'errors-expected'; readonly comment: string }
   | { readonly action: 'rollout-paused' | 'rollout-aborted'; readonly reason: RolloutReasonCode };
 
 /** The entry names no instance, because the readers of a shared namespace's entries cannot view all of them. */

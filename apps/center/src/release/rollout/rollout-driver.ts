@@ -10,6 +10,7 @@ import { Readership } from '../../platform/store/readership.js';
 import { CohortWrites, endedShards } from './cohort-writes.js';
 import { DrivenRollout } from './driven-rollout.js';
 import { FleetWatch } from './fleet-watch.js';
+import { RequestProbes } from './requests/request-probes.js';
 import { RolloutRows } from './rollout-rows.js';
 import { RolloutSteps } from './rollout-steps.js';
 import { SignsOfLife } from './signs-of-life.js';
@@ -34,6 +35,7 @@ export class RolloutDriver implements OnModuleInit {
     private readonly instances: Instances,
     private readonly readership: Readership,
     private readonly signs: SignsOfLife,
+    private readonly probes: RequestProbes,
     private readonly clock: CenterClock,
     private readonly cohorts: CohortWrites,
   ) {}
@@ -63,9 +65,9 @@ export class RolloutDriver implements OnModuleInit {
 
   /** Every rollout is due once a second, and after each change of the rollouts, the releases or the reports. */
   private decisions$(term: Term): Observable<readonly Task[]> {
-    const { clock, steps, instances, readership, signs } = this;
+    const { clock, steps, instances, readership, signs, probes } = this;
     const fleet = new FleetWatch(this.client, clock);
-    const context = { fleet, steps, instances, readership, signs, clock, term };
+    const context = { fleet, steps, instances, readership, signs, probes, clock, term };
     const driven = new Map<string, DrivenRollout>();
     return combineLatest([
       this.rollouts.active$,

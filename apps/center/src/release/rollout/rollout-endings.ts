@@ -127,9 +127,10 @@ export class RolloutEndings {
   ): readonly Operation[] {
     const { env, progress, startedAt } = row;
     const at = this.clock.wall();
+    const requests = progress.requests && { ...progress.requests, pasts: undefined };
     const result = {
       ...row,
-      progress: { ...progress, cohort: [], pause: undefined, hold: undefined },
+      progress: { ...progress, cohort: [], pause: undefined, hold: undefined, requests },
       end: { ...end, at, selected: progress.cohort.length },
     };
     // A transaction must not delete a key that it writes.

@@ -14,6 +14,7 @@ import {
   rolloutRulePrefix,
 } from '@conclave/config-model';
 import { frozenPrefixOf } from '../../platform/namespace/frozen-keys.js';
+import { type StoredRequests } from './requests/evidence.js';
 
 /** Only active rollouts are stored here, because any key under this prefix starts every member's center. */
 export const activeRoot = '/conclave/rollouts/';
@@ -61,6 +62,7 @@ export interface RolloutProgress {
   readonly unaffectedBuilds?: readonly string[] | undefined;
   /** Set once the last step has selected the leaders. Earlier centers ignore it. */
   readonly hasLeaders?: true | undefined;
+  readonly requests?: StoredRequests | undefined;
   readonly pause?: RolloutReason | undefined;
   readonly hold?: RolloutHold | undefined;
 }
@@ -86,6 +88,10 @@ export interface RolloutRow {
   readonly approval?: ReleaseApproval;
   /** Those of the start. They also apply to the promotion. */
   readonly overrides?: PromoteRollout;
+  /** The author's reason why requests may fail. Earlier centers ignore it. */
+  readonly expectErrors?: string | undefined;
+  /** The environment's `pauseOnWorseRequests` at the start. Earlier centers ignore it. */
+  readonly pausesOnRequests?: true | undefined;
   readonly startedAt: number;
   readonly progress: RolloutProgress;
   /** Set in the result, whose cohort is empty. */

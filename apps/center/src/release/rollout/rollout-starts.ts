@@ -21,10 +21,12 @@ import {
   formatRef,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
+import { decodeEnvPolicy, policyKey } from '../../catalogue/env-policy-row.js';
 import { DeclaredUse } from '../../fleet/declared/declared-use.js';
 import { Instances } from '../../fleet/instance/instances.js';
 import { readInForce } from '../../pipeline/publishing/in-force.js';
 import { type Admission, type DocumentToRelease } from '../../pipeline/publishing/release-request.js';
+import { type AuditWrite } from '../../platform/audit-log/audit-entry.js';
 import { changedValues } from '../../platform/namespace/changed-values.js';
 import { type StoredNamespace } from '../../platform/namespace/stored-namespace.js';
 import { CenterRandom } from '../../platform/runtime/random.js';
@@ -35,12 +37,13 @@ import { unaffectedBuilds } from './unaffected-builds.js';
 import { CohortWrites } from './cohort-writes.js';
 import { fitsTransaction, rowsOf, transactionBytesMax } from './gray-rows.js';
 import { type Reader, Readers } from './readers.js';
+import { RequestProbes } from './requests/request-probes.js';
 import { auditOfRollout } from './rollout-audit.js';
 import {
-  type Canary,
   frozenPrefix,
   idPrefixAt,
   type RolloutDocument,
+  type RolloutProgress,
   type RolloutRow,
 } from './rollout-row.js';
 import { SignsOfLife } from './signs-of-life.js';
@@ -59,6 +62,7 @@ export interface RolloutRequest {
   readonly comment: string;
   readonly by: Actor;
   readonly overrides: PromoteRollout;
+  readonly expectErrors: string | undefined;
 }
 
 /** Starts rollouts. One transaction moves the drafts out, so that a hotfix does not release them. */
@@ -73,6 +77,7 @@ export class RolloutStarts {
     private readonly cohorts: CohortWrites,
     private readonly signs: SignsOfLife,
     private readonly use: DeclaredUse,
+    private readonly probes: RequestProbes,
   ) {}
 
   /** @throws CenterError `conflict` (rejects) when one of the namespaces is in a rollout. */
@@ -114,18 +119,19 @@ export class RolloutStarts {
       restartApps: restartAppsOf(groups),
       unaffectedBuilds: await this.unaffected(request, empty, readers),
     };
-    const cohort = await this.firstCohort({ ...empty, progress }, readers);
-    const row = {
+    const policy = decodeEnvPolicy((await this.client.kv.get(policyKey(request.env)))?.text);
+    const row: RolloutRow = {
       ...empty,
       approval,
+      pausesOnRequests: policy.pauseOnWorseRequests || undefined,
+      progress: await this.withFirstCohort({ ...empty, progress }, readers),
       startedAt: this.clock.wall(),
-      progress: { ...progress, cohort },
     };
     const compared = [...conditions, ...documents.flatMap(conditionsOf)];
     const writes = [
       ...documents.map(({ id }) => op.delete(draftKey(id))),
       ...operations,
-      auditOfRollout(row, { action: 'rollout-started' }, row.by, row.startedAt),
+      ...auditsOfStart(row),
     ];
     const others = { rows: frozen, conditions: compared.length, operations: writes.length };
     const revision = await this.writer.commit(compared, [
@@ -156,15 +162,17 @@ export class RolloutStarts {
   }
 
   /** A crashed process would abort the rollout, so its report has to expire before the selection. */
-  private async firstCohort(
+  private async withFirstCohort(
     { env, documents, plan, progress }: RolloutRow,
     readers: Readers,
-  ): Promise<readonly Canary[]> {
+  ): Promise<RolloutProgress> {
     const current = async (): Promise<readonly Reader[]> =>
       ableToTest(readers.of(await this.instances.readers(env, documents)), progress);
     const [step, withLeaders] = [plan.steps[0]!, plan.steps.length === 1];
     await this.signs.outwaitCrashed(env, candidatesToProbe(step, [], await current(), withLeaders));
-    return additions(step, [], await current(), { withLeaders });
+    const alive = await current();
+    const cohort = additions(step, [], alive, { withLeaders });
+    return this.probes.withPasts(env, [], { ...progress, cohort }, alive);
   }
 
   private async headsOf(documents: readonly DocumentToRelease[]): Promise<readonly DocumentHead[]> {
@@ -197,6 +205,13 @@ export class RolloutStarts {
       progress: { step: 0, cohort: [], bakedMs: 0, replacements: 0 },
     };
   }
+}
+
+function auditsOfStart(row: RolloutRow): readonly AuditWrite[] {
+  const { by, startedAt, expectErrors: comment } = row;
+  const started = auditOfRollout(row, { action: 'rollout-started' }, by, startedAt);
+  if (comment === undefined) return [started];
+  return [started, auditOfRollout(row, { action: 'errors-expected', comment }, by, startedAt)];
 }
 
 function restartAppsOf(groups: readonly PreflightGroup[]): readonly string[] | undefined {

@@ -120,7 +120,7 @@ export class RolloutSteps {
         ...this.cohorts.operations(row, heads, { rows: [], conditions: conditions.length, operations: 1 }),
       ];
     }
-    if (progress.pause !== undefined && before.pause === undefined) {
+    if (progress.pause !== undefined && progress.pause.code !== before.pause?.code) {
       const change = { action: 'rollout-paused', reason: progress.pause.code } as const;
       operations.push(auditOfRollout(row, change, centerActor));
     }

@@ -54,6 +54,7 @@ export function rolloutView(
     selected: end?.selected ?? canaries.length,
     healthy: healthy.length,
     ...(jobs.length > 0 && { jobs }),
+    ...(row.expectErrors !== undefined && { expectErrors: row.expectErrors }),
     canaries: named(principal, env, [...canaries.filter(({ state }) => state !== 'healthy'), ...healthy]),
   };
 }

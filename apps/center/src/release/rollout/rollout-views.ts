@@ -10,6 +10,7 @@ import { currentVersion, readNamespace } from '../../platform/namespace/stored-n
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { FrozenDrafts } from './frozen-drafts.js';
 import { Readers } from './readers.js';
+import { requestsView } from './requests/requests-view.js';
 import { type RolloutRow } from './rollout-row.js';
 import { rolloutView } from './rollout-view.js';
 
@@ -33,7 +34,8 @@ export class RolloutViews {
 
   /** An active rollout also shows its values, because no draft and no release has them. */
   async detail(principal: Principal, row: RolloutRow): Promise<Rollout> {
-    const summary = await this.summary(principal, row);
+    const requests = requestsView(principal, row);
+    const summary = { ...(await this.summary(principal, row)), ...(requests && { requests }) };
     if (summary.state === 'aborted') {
       const documents = summary.documents.map((each) => this.afterAbort(row.env, each));
       return { ...summary, documents: await Promise.all(documents) };

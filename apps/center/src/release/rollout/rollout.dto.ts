@@ -9,10 +9,15 @@ import {
   IsOptional,
   IsString,
   Matches,
+  MaxLength,
   ValidateNested,
 } from 'class-validator';
-import { IsPreflightOptions, PreflightOptionsDto } from '../../pipeline/preflight/preflight.dto.js';
-import { DraftsDto, ProposalDto } from '../direct/release.dto.js';
+import {
+  IsAbsentOr,
+  IsPreflightOptions,
+  PreflightOptionsDto,
+} from '../../pipeline/preflight/preflight.dto.js';
+import { commentMax, DraftsDto, ProposalDto } from '../direct/release.dto.js';
 
 export class RolloutPlanDto implements RolloutPlan {
   @ApiProperty({ description: 'The size of the cohort at each step.', example: ['1', '10%', '100%'] })
@@ -47,6 +52,15 @@ export class CreateRolloutDto extends ProposalDto implements CreateRollout {
   @ValidateNested()
   @Type(() => RolloutPlanDto)
   readonly plan!: RolloutPlanDto;
+
+  @ApiPropertyOptional({
+    description: 'The reason why the change may fail requests, which then only cause warnings.',
+  })
+  @IsAbsentOr()
+  @IsString()
+  @Matches(/\S/, { message: 'expectErrors needs a reason' })
+  @MaxLength(commentMax)
+  readonly expectErrors?: string;
 }
 
 export class PreviewRolloutDto extends DraftsDto implements PreviewRollout {

@@ -9,6 +9,7 @@ import { PipelineModule } from '../direct/pipeline.module.js';
 import { CohortWrites } from './cohort-writes.js';
 import { DraftRestorer } from './draft-restorer.js';
 import { FrozenDrafts } from './frozen-drafts.js';
+import { RequestProbes } from './requests/request-probes.js';
 import { RolloutDriver } from './rollout-driver.js';
 import { RolloutEndings } from './rollout-endings.js';
 import { RolloutRows } from './rollout-rows.js';
@@ -34,6 +35,7 @@ import { SignsOfLife } from './signs-of-life.js';
     CohortWrites,
     DraftRestorer,
     FrozenDrafts,
+    RequestProbes,
     RolloutDriver,
     RolloutEndings,
     RolloutRows,

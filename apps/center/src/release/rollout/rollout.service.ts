@@ -2,6 +2,7 @@ import {
   CenterError,
   completePlan,
   type CreateRollout,
+  isRequestSignal,
   type PreviewRollout,
   type PromoteRollout,
   type Rollout,
@@ -29,6 +30,7 @@ import {
   activeKey,
   encodeRollout,
   namespacesOf,
+  type RolloutProgress,
   type RolloutRow,
   type StoredRollout,
 } from './rollout-row.js';
@@ -102,7 +104,7 @@ export class RolloutService {
    * looked; `invalid` for a bad or oversized plan; the errors of the pipeline's checks.
    */
   async start(principal: Principal, create: CreateRollout): Promise<Rollout> {
-    const { env, allowMissingKeys } = create;
+    const { env, allowMissingKeys, expectErrors } = create;
     await this.pipeline.authorizeRequest(principal, env, create.documents);
     const plan = completePlan(create.plan);
     const {
@@ -125,6 +127,7 @@ export class RolloutService {
         comment: create.comment ?? '',
         by: principal.actor,
         overrides: { preflight: create.preflight, allowMissingKeys },
+        expectErrors,
       };
       const proposal = {
         kind: 'rollout',
@@ -134,6 +137,7 @@ export class RolloutService {
         plan,
         preflight,
         allowMissingKeys,
+        expectErrors,
         comment: request.comment,
       } as const;
       const row = await this.starts
@@ -204,7 +208,12 @@ export class RolloutService {
     if ((progress.pause !== undefined) === isPaused) return true;
     const change = isPaused
       ? ({ pause: { code: 'user', by: actor.name } } as const)
-      : { pause: undefined, replacements: 0, stoppedReplacements: undefined };
+      : {
+          pause: undefined,
+          replacements: 0,
+          stoppedReplacements: undefined,
+          requests: acceptingPause(progress),
+        };
     const row = { ...stored.row, progress: { ...progress, ...change } };
     const event = isPaused
       ? ({ action: 'rollout-paused', reason: 'user' } as const)
@@ -255,6 +264,12 @@ export class RolloutService {
   private isRecent({ end }: RolloutRow): boolean {
     return this.clock.wall() - (end?.at ?? Infinity) < resultRetentionMs;
   }
+}
+
+/** Resuming accepts the signal that caused the pause, for the rest of the rollout. */
+function acceptingPause({ pause, requests }: RolloutProgress): RolloutProgress['requests'] {
+  if (pause === undefined || !(isRequestSignal(pause.code) || pause.code === 'no-counts')) return requests;
+  return { ...requests, accepted: [...(requests?.accepted ?? []), pause.code] };
 }
 
 function checkReleaser(principal: Principal, row: RolloutRow): void {

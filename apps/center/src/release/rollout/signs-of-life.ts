@@ -1,6 +1,6 @@
 import { Injectable } from '@nestjs/common';
 import { firstValueFrom, fromEvent, merge, type Observable } from 'rxjs';
-import { CheckExchange } from '../../pipeline/preflight/check-exchange.js';
+import { CheckExchange, type CheckTarget } from '../../pipeline/preflight/check-exchange.js';
 import { append } from '../../platform/namespace/link-graph.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { after } from '../../platform/runtime/timing.js';
@@ -51,15 +51,11 @@ export class SignsOfLife {
     const byApp = new Map<string, Probed[]>();
     for (const canary of canaries) append(byApp, canary.app, canary);
     const results = [...byApp].map(async ([app, readers]) => {
-      const targets = readers.map(({ instance, sharedId }) => ({
-        name: instance,
-        instanceId: sharedId ?? instance,
-      }));
       const verdicts = await this.exchange.ask({
         env,
         app,
         candidates: [],
-        first: { targets, waitMs: probeMs },
+        first: { targets: readers.map(targetOf), waitMs: probeMs },
       });
       if (verdicts === undefined) return undefined;
       // A process that has replaced a crashed canary can respond under the same name.
@@ -73,4 +69,8 @@ export class SignsOfLife {
   private async raftTerm(): Promise<bigint | undefined> {
     return (await this.client.kv.range(activeRoot, { countOnly: true })).raftTerm;
   }
+}
+
+export function targetOf({ instance, sharedId }: Probed): CheckTarget {
+  return { name: instance, instanceId: sharedId ?? instance };
 }

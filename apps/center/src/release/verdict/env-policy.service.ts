@@ -2,13 +2,20 @@ import { type EnvPolicy } from '@conclave/center-api';
 import { compare, op } from '@conclave/client';
 import { Injectable } from '@nestjs/common';
 import { Catalogue } from '../../catalogue/catalogue.js';
-import { policyKey } from '../../fleet/verdict/verdict-row.js';
+import { decodeEnvPolicy, encodeEnvPolicy, policyKey } from '../../catalogue/env-policy-row.js';
 import { type Principal } from '../../platform/access/principal.js';
 import { audited } from '../../platform/audit-log/audit-entry.js';
 import { checkNotDeleted, notDeleted } from '../../platform/namespace/deleted.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
-import { decodeEnvPolicy } from '../direct/release-policies.js';
+
+/** The audit actions that turn each setting off and on. */
+const actions = {
+  rollbackOnFailure: ['env-rollback-disabled', 'env-rollback-enabled'],
+  pauseOnWorseRequests: ['env-pause-disabled', 'env-pause-enabled'],
+} as const satisfies Record<keyof EnvPolicy, unknown>;
+
+const settings = Object.keys(actions) as readonly (keyof EnvPolicy)[];
 
 /** Reads and changes the defaults of an environment's releases. */
 @Injectable()
@@ -21,28 +28,35 @@ export class EnvPolicyService {
 
   async read(principal: Principal, env: string): Promise<EnvPolicy> {
     principal.check('viewer', [{ env }]);
-    const { rollbackOnFailure } = decodeEnvPolicy((await this.client.kv.get(policyKey(env)))?.text);
-    return { rollbackOnFailure };
+    return shown(decodeEnvPolicy((await this.client.kv.get(policyKey(env)))?.text));
   }
 
-  async change(principal: Principal, env: string, { rollbackOnFailure }: EnvPolicy): Promise<EnvPolicy> {
+  /** A setting that is not given stays as it is. */
+  async change(principal: Principal, env: string, change: Partial<EnvPolicy>): Promise<EnvPolicy> {
     principal.check('admin', [{ env, app: '*', namespace: '*' }]);
     await this.catalogue.require({ kind: 'env', env }, principal);
     const key = policyKey(env);
-    const action = rollbackOnFailure ? 'env-rollback-enabled' : 'env-rollback-disabled';
-    await this.writer.retry('the policy', async () => {
+    return this.writer.retry('the policy', async () => {
       await checkNotDeleted(this.client, [{ env }]);
       const entry = await this.client.kv.get(key);
       const before = decodeEnvPolicy(entry?.text);
-      if (before.rollbackOnFailure === rollbackOnFailure) return 0n;
-      return this.writer.commit(
+      const changed = settings.filter((name) => (change[name] ?? before[name]) !== before[name]);
+      if (changed.length === 0) return shown(before);
+      const after = { ...before, ...Object.fromEntries(changed.map((name) => [name, !before[name]])) };
+      const revision = await this.writer.commit(
         [compare.modRevision(key).equals(entry?.modRevision ?? 0n), ...notDeleted({ env })],
         [
-          op.put(key, JSON.stringify({ version: 1, ...before, rollbackOnFailure })),
-          audited(principal.actor, { action, env }),
+          op.put(key, encodeEnvPolicy(after)),
+          ...changed.map((name) =>
+            audited(principal.actor, { action: actions[name][after[name] ? 1 : 0], env }),
+          ),
         ],
       );
+      return revision === undefined ? undefined : shown(after);
     });
-    return { rollbackOnFailure };
   }
+}
+
+function shown({ rollbackOnFailure, pauseOnWorseRequests }: EnvPolicy): EnvPolicy {
+  return { rollbackOnFailure, pauseOnWorseRequests };
 }

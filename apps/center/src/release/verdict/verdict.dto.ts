@@ -1,6 +1,7 @@
 import { type EnvPolicy, type Int64 } from '@conclave/center-api';
-import { ApiProperty } from '@nestjs/swagger';
+import { ApiPropertyOptional } from '@nestjs/swagger';
 import { IsBoolean } from 'class-validator';
+import { IsAbsentOr } from '../../pipeline/preflight/preflight.dto.js';
 import { IsOptionalInt64 } from '../../platform/dto/int64.js';
 
 export class VerdictQuery {
@@ -8,8 +9,19 @@ export class VerdictQuery {
   readonly release?: Int64;
 }
 
-export class EnvPolicyDto implements EnvPolicy {
-  @ApiProperty({ description: 'Roll back releases that fail or time out, unless they give a reason not to.' })
+export class EnvPolicyDto implements Partial<EnvPolicy> {
+  @ApiPropertyOptional({
+    description: 'Roll back releases that fail or time out, unless they give a reason not to.',
+  })
+  @IsAbsentOr()
   @IsBoolean()
-  readonly rollbackOnFailure!: boolean;
+  readonly rollbackOnFailure?: boolean;
+
+  @ApiPropertyOptional({
+    description:
+      'Pause a rollout whose canary has more 4xx or 503 responses, overdue requests or much higher latency.',
+  })
+  @IsAbsentOr()
+  @IsBoolean()
+  readonly pauseOnWorseRequests?: boolean;
 }

@@ -89,6 +89,11 @@ function addChanges(kind: Kind, group: Command, make: Make): void {
       .option('--no-enforce-preflight', 'block only releases from the console or with --check')
       .option('--rollback-on-failure', 'roll back every release that fails or times out')
       .option('--no-rollback-on-failure', 'roll back only the releases that request it')
+      .option(
+        '--pause-on-worse-requests',
+        'pause a rollout for more 4xx or 503 responses, overdue requests or latency',
+      )
+      .option('--no-pause-on-worse-requests', 'only warn of those; server errors still abort a rollout')
       .option('--position <number>', 'place in the list of environments, from 1');
   }
   if (kind !== 'namespace') return;

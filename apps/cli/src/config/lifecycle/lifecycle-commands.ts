@@ -24,6 +24,7 @@ interface Settings {
   readonly production?: boolean;
   readonly enforcePreflight?: boolean;
   readonly rollbackOnFailure?: boolean;
+  readonly pauseOnWorseRequests?: boolean;
   readonly position?: string;
   readonly public?: boolean;
   readonly format?: DocumentFormat;
@@ -42,13 +43,19 @@ export async function listEnvs(session: ConfigSession): Promise<void> {
     (await center.envs()).map(async (env): Promise<Env & Partial<EnvPolicy>> => {
       // The list also works with an older center, and without a quorum.
       const policy = await center.envPolicy(env.name).catch(() => undefined);
-      return policy?.rollbackOnFailure === true ? { ...env, ...policy } : env;
+      return { ...env, ...Object.fromEntries(Object.entries(policy ?? {}).filter(([, isOn]) => isOn)) };
     }),
   );
-  const rows = envs.map(({ name, isProduction, description, rollbackOnFailure }) => [
+  const rows = envs.map(({ name, isProduction, description, rollbackOnFailure, pauseOnWorseRequests }) => [
     name,
     isProduction ? 'yes' : 'no',
-    [description, rollbackOnFailure && '(rolls back on failure)'].filter(Boolean).join(' '),
+    [
+      description,
+      rollbackOnFailure && '(rolls back on failure)',
+      pauseOnWorseRequests && '(pauses rollouts on worse requests)',
+    ]
+      .filter(Boolean)
+      .join(' '),
   ]);
   session.show(envs, () => tableLines(['ENVIRONMENT', 'PRODUCTION', 'DESCRIPTION'], rows));
 }
@@ -114,15 +121,14 @@ export const create =
 
 export const edit =
   (kind: Kind) =>
-  async (
-    session: ConfigSession,
-    name: string,
-    { description, production, position, enforcePreflight, rollbackOnFailure, public: isPublic }: Settings,
-  ): Promise<void> => {
+  async (session: ConfigSession, name: string, settings: Settings): Promise<void> => {
+    const { description, production, position, enforcePreflight, public: isPublic } = settings;
+    const { rollbackOnFailure, pauseOnWorseRequests } = settings;
+    const changesPolicy = (rollbackOnFailure ?? pauseOnWorseRequests) !== undefined;
     const changesRow = [description, production, position, enforcePreflight, isPublic].some(
       (value) => value !== undefined,
     );
-    if (!changesRow && rollbackOnFailure === undefined) {
+    if (!changesRow && !changesPolicy) {
       throw new UsageError(
         `no setting was given; nothing was changed; see: conclave config ${kind} edit --help`,
       );
@@ -130,10 +136,16 @@ export const edit =
     const { center } = session;
     const object = objectOf(kind, name);
     const place = position === undefined ? undefined : Number(positiveInteger('--position', position));
-    const policy =
-      rollbackOnFailure === undefined
-        ? {}
-        : await center.changeEnvPolicy(name, { rollbackOnFailure }).catch(tooOldFor('automatic rollbacks'));
+    const policy = changesPolicy
+      ? await center
+          .changeEnvPolicy(name, { rollbackOnFailure, pauseOnWorseRequests })
+          .catch(
+            tooOldFor(
+              pauseOnWorseRequests === undefined ? 'automatic rollbacks' : 'pauses on worse requests',
+              'pauseOnWorseRequests',
+            ),
+          )
+      : {};
     if (!changesRow) return session.show({ name, ...policy }, () => [`updated ${kind} ${name}`]);
     const changed =
       object.kind === 'namespace'

@@ -275,6 +275,7 @@ function termLines({
   allowMissingKeys,
   includeAborted,
   skipRollback,
+  expectErrors,
   policy,
 }: ApprovalRequest): readonly string[] {
   const labels = Object.entries(plan?.labels ?? {}).map(([name, values]) => `; ${name}=${values.join('|')}`);
@@ -290,6 +291,7 @@ function termLines({
     preflight?.acknowledge?.join(', ').replace(/^(?=.)/, 'accepts rejections by '),
     policy?.rollBack === true && 'rolls back on failure',
     skipRollback && `skips the automatic rollback: ${skipRollback}`,
+    expectErrors && `expects errors, so failed requests do not stop it: ${expectErrors}`,
     includeAborted && 'includes changes from an aborted rollout',
     allowMissingKeys && `allows missing secret keys: ${allowMissingKeys}`,
   ].filter((line): line is string => Boolean(line));

@@ -37,7 +37,8 @@ export function rolloutArguments(release: Command): Command {
     .option(
       '--step-deadline <duration>',
       'abort a step that has no healthy cohort for this long (default: 5m)',
-    );
+    )
+    .option('--expect-errors <reason>', 'only warn when a canary fails more requests, or is slower');
 }
 
 /** `conclave config rollout`. */

@@ -65,3 +65,35 @@ it.each([
   const { text } = await run(follow, { ...aborted(), documents });
   expect(text).toMatch(expected);
 });
+
+it('prints what requests have shown, once, and how to decide a pause', async () => {
+  const summary = { requests: 42, serverErrors: 0, otherFailures: 41 };
+  const [canary, others] = [41, 0].map((affected) => ({ affected, total: 42 }));
+  const comparison = { app: 'shop', instance: 'pod-1', route: 'POST /pay', canary: canary!, others };
+  const detail = 'POST /pay: 41 of 42 got a 4xx response on the canary, 0 of 42 elsewhere';
+  const idle = { requests: 0, serverErrors: 0, otherFailures: 0 };
+  const { text } = await run((session) => rolloutStatus(session, 'r1', {}), {
+    ...aborted(),
+    state: 'paused',
+    plan: { ...aborted().plan, deadlineMs: 300_000 },
+    reason: { code: 'client-errors', instance: 'pod-1', detail },
+    requests: {
+      apps: [
+        { app: 'shop', isExercised: true, canaries: summary, others: { ...idle, requests: 42 }, points: [] },
+        { app: 'mail', isExercised: false, canaries: idle, others: idle, points: [] },
+      ],
+      findings: [
+        { signal: 'client-errors', effect: 'stops', comparison },
+        { signal: 'slow', effect: 'accepted' },
+      ],
+    },
+  });
+  expect(text.split('\n').slice(2)).toEqual([
+    `paused at step 1 of 1 (1): pod-1 rejects more requests with the change: ${detail}`,
+    'requests of shop: 0 of 42 failed (and 41 rejected or overdue) on the canaries, 0 of 42 failed elsewhere',
+    'requests of mail: not exercised; the canaries served 0 requests',
+    "warning: the requests of another app's canary are worse (slow); accepted by resuming",
+    'if this is intended: conclave config rollout resume r1 --env prod',
+    'otherwise: conclave config rollout abort r1 --env prod; without a decision, it aborts after 5m',
+  ]);
+});

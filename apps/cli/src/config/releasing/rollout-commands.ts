@@ -2,6 +2,7 @@ import {
   CenterError,
   completePlan,
   type CreateRelease,
+  isRequestSignal,
   parseLabels,
   type PromoteRollout,
   type Rollout,
@@ -11,10 +12,19 @@ import { type NamespaceRef, refText } from '@conclave/config-model';
 import { exitCodes, UsageError } from '../../exit-codes.js';
 import { warnOfRelease, warnOfSet } from '../reading/declared-command.js';
 import { changeLines, effectiveLines } from '../base/changes.js';
+import { tooOldFor } from '../base/older-center.js';
 import { warnOfDependentRequests } from '../base/open-requests.js';
 import { type PreflightFlags, preflightOptions, reportPreflight } from './preflight-flags.js';
 import { awaitRotations, pollIntervalMs, rotationsOf } from './release-progress.js';
-import { nextLines, previewLines, stateLine, statusLines, summaryLine } from './rollout-lines.js';
+import { requestWarnings } from './request-lines.js';
+import {
+  adviceLines,
+  nextLines,
+  previewLines,
+  stateLine,
+  statusLines,
+  summaryLine,
+} from './rollout-lines.js';
 import { rotationLines } from './rotation-lines.js';
 import { type ConfigSession } from '../base/session.js';
 import { namespaceOf, timeOf } from '../base/words.js';
@@ -30,6 +40,7 @@ export interface RolloutOptions extends WaitOptions {
   readonly label?: readonly string[];
   readonly bake?: string;
   readonly stepDeadline?: string;
+  readonly expectErrors?: string;
 }
 
 /** Without any response for this long, `--wait` gives up. The rollout continues. */
@@ -49,10 +60,15 @@ export function planOf({
   label,
   bake,
   stepDeadline,
+  expectErrors,
   wait,
 }: RolloutOptions): RolloutPlan | undefined {
   const steps = rollout ?? gray;
+  if (expectErrors?.trim() === '')
+    throw new UsageError('--expect-errors needs a reason; nothing was released');
   if (steps === undefined) {
+    if (expectErrors !== undefined)
+      throw new UsageError('--expect-errors requires --rollout or --gray; nothing was released');
     if ((label ?? bake ?? stepDeadline) === undefined) return undefined;
     throw new UsageError(
       '--label, --bake and --step-deadline require --rollout or --gray; nothing was released',
@@ -76,7 +92,7 @@ export async function startRollout(
   session: ConfigSession,
   { dryRun, ...request }: CreateRelease,
   plan: RolloutPlan,
-  options: WaitOptions & PreflightFlags,
+  options: RolloutOptions & PreflightFlags,
 ): Promise<number> {
   const { center, env } = session;
   const timeoutMs = durationOf('--timeout', options.timeout);
@@ -104,7 +120,9 @@ export async function startRollout(
   const changes = await draftLines(session, release.documents);
   let rollout: Rollout;
   try {
-    rollout = await center.rollouts.start({ ...release, plan });
+    rollout = await center.rollouts
+      .start({ ...release, plan, expectErrors: options.expectErrors })
+      .catch(tooOldFor('--expect-errors', 'expectErrors'));
   } catch (error) {
     // A pipeline that runs twice succeeds twice, as with an ordinary release.
     if (!(error instanceof CenterError) || error.reason !== 'nothing-to-release') throw error;
@@ -215,9 +233,16 @@ async function follow(session: ConfigSession, first: Rollout, timeoutMs = Infini
   let rollout = first;
   let respondedAt = terminal.now();
   let line = stateLine(rollout);
+  const noted = new Set<string>();
   for (let printed = ''; rollout.state === 'running' || rollout.state === 'paused';) {
     if (terminal.now() >= Math.min(deadline, respondedAt + silenceMaxMs)) break;
     if (line !== printed) terminal.tell((printed = line));
+    const notes = [
+      ...requestWarnings(rollout),
+      ...(isRequestSignal(rollout.reason?.code) ? adviceLines(rollout) : []),
+    ];
+    for (const note of notes) if (!noted.has(note)) terminal.tell(note);
+    for (const note of notes) noted.add(note);
     await terminal.wait(pollIntervalMs);
     try {
       rollout = await center.rollouts.get(rollout);

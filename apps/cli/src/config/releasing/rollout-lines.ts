@@ -1,6 +1,7 @@
 import {
   type FrozenDraft,
   hasLeftDrafts,
+  isRequestSignal,
   type Rollout,
   type RolloutHold,
   type RolloutPreview,
@@ -9,6 +10,7 @@ import {
 import { refText } from '@conclave/config-model';
 import { visible } from '../../table.js';
 import { changedSettingLines, changeLines, counted, effectiveLines, pathName } from '../base/changes.js';
+import { requestLines } from './request-lines.js';
 
 const namedMax = 10;
 
@@ -58,6 +60,7 @@ export function statusLines(rollout: Rollout): readonly string[] {
   const others = rollout.endedAt === undefined ? selected - listed.length : 0;
   return [
     `rollout ${id} in '${env}' by ${by.name}: steps ${plan.steps.join(',')}, bake ${durationText(plan.bakeMs)}${labels.join('')}`,
+    ...(rollout.expectErrors === undefined ? [] : [`expects errors: ${visible(rollout.expectErrors)}`]),
     ...documents.flatMap(documentLines),
     ...effectiveLines(rollout, Infinity),
     stateLine(rollout),
@@ -91,10 +94,10 @@ function jobLines({ jobs = [] }: Rollout): readonly string[] {
 
 /** What the rollout has left untested, and what the user can do now. */
 export function nextLines(rollout: Rollout): readonly string[] {
-  return [...jobLines(rollout), ...adviceLines(rollout)];
+  return [...requestLines(rollout), ...jobLines(rollout), ...adviceLines(rollout)];
 }
 
-function adviceLines({ id, env, state, reason, documents, plan }: Rollout): readonly string[] {
+export function adviceLines({ id, env, state, reason, documents, plan }: Rollout): readonly string[] {
   const command = (name: string): string => `conclave config rollout ${name} ${id} --env ${env}`;
   if (state === 'promoted')
     return documents.map((each) => `released  ${refText(each)} in '${env}' as release ${each.release}`);
@@ -109,6 +112,11 @@ function adviceLines({ id, env, state, reason, documents, plan }: Rollout): read
   }
   if (reason?.code === 'preflight-failed' || reason?.code === 'missing-keys')
     return [`to see the result, and to override it: ${command('promote')}`];
+  if (isRequestSignal(reason?.code))
+    return [
+      `if this is intended: ${command('resume')}`,
+      `otherwise: ${command('abort')}; without a decision, it aborts after ${durationText(plan.deadlineMs)}`,
+    ];
   if (state === 'paused') return [`to continue: ${command('resume')}`];
   return [
     plan.manual

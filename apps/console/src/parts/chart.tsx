@@ -1,4 +1,4 @@
-import { type ClusterMetrics, type MetricsSample } from '@conclave/center-api';
+import './chart.css';
 import { type PointerEvent, useState } from 'react';
 import { useTexts } from '../texts/texts.js';
 import { ago, clock } from '../texts/time.js';
@@ -6,27 +6,39 @@ import { linePath, positionOf, roundAxis, type Scale } from './chart-geometry.js
 
 const minSpanMs = 300_000;
 
-export interface Series {
-  readonly field: Exclude<keyof MetricsSample, 'at'>;
-  readonly label: string;
-}
+type Sample<Field extends string> = { readonly at: number } & {
+  readonly [Name in Field]?: number | undefined;
+};
 
-interface ChartProps {
+interface ChartProps<Field extends string> {
   readonly title: string;
-  readonly metrics: ClusterMetrics;
+  readonly metrics: {
+    readonly from: number;
+    readonly to: number;
+    readonly samples: readonly Sample<Field>[];
+  };
   /** One or two series. The second is dashed, so that color is not their only difference. */
-  readonly series: readonly Series[];
+  readonly series: readonly { readonly field: Field; readonly label: string }[];
   readonly format: (value: number, language: string) => string;
   readonly axis?: (highest: number) => number;
+  /** True when the period may have ended, so that its ends are shown as times. */
+  readonly isPast?: boolean;
 }
 
 /** A line chart. Its legend shows the latest values, or those under the pointer. */
-export function Chart({ title, metrics, series, format, axis = roundAxis }: ChartProps) {
+export function Chart<Field extends string>({
+  title,
+  metrics,
+  series,
+  format,
+  axis = roundAxis,
+  isPast,
+}: ChartProps<Field>) {
   const { say, language } = useTexts();
   const { to, samples } = metrics;
   // After a restart there is less than an hour of samples. They fill the width instead of its right edge.
   const from = Math.max(metrics.from, Math.min(samples[0]?.at ?? to, to - minSpanMs));
-  const [pointed, setPointed] = useState<MetricsSample>();
+  const [pointed, setPointed] = useState<Sample<Field>>();
   const values = samples.flatMap((sample) => series.map(({ field }) => sample[field] ?? 0));
   const scale: Scale = { from, to, max: axis(Math.max(0, ...values)) };
   const point = ({ clientX, currentTarget }: PointerEvent<SVGSVGElement>): void => {
@@ -63,8 +75,8 @@ export function Chart({ title, metrics, series, format, axis = roundAxis }: Char
         })}
       </svg>
       <div className="row small faint">
-        <span className="grow">{ago(from, language, to)}</span>
-        <span>{pointed === undefined ? say('chartNow') : clock(pointed.at, language)}</span>
+        <span className="grow">{isPast ? clock(from, language) : ago(from, language, to)}</span>
+        <span>{pointed === undefined && !isPast ? say('chartNow') : clock(pointed?.at ?? to, language)}</span>
       </div>
     </section>
   );

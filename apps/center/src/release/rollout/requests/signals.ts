@@ -1,0 +1,55 @@
+import { type RequestSignal } from '@conclave/center-api';
+import {
+  firstLatencyBucket,
+  latencyBoundsMs,
+  type RequestCounts,
+  requestOutcomes,
+} from '@conclave/config-model';
+import { sumBetween } from './tally.js';
+
+/** How one signal is read from counts. */
+export interface Measure {
+  readonly signal: RequestSignal;
+  readonly onCanary: (counts: RequestCounts) => number;
+  readonly onBaseline: (counts: RequestCounts) => number;
+  /** The fraction of requests by which the canary must be worse. */
+  readonly minEffect: number;
+  /** The canary's worst time, which does not count. */
+  readonly ignoredMs: number;
+  readonly slowerThanMs?: number;
+}
+
+/** A burst of six seconds can touch four periods of two. */
+const burstMs = 8_000;
+/** A change often empties caches and pools. */
+const warmUpMs = 16_000;
+
+export function serverErrorsIn(counts: RequestCounts): number {
+  return counts[requestOutcomes.serverError]! + counts[requestOutcomes.reset]!;
+}
+
+function outcome(signal: RequestSignal, minEffect: number, count: Measure['onCanary']): Measure {
+  return { signal, onCanary: count, onBaseline: count, minEffect, ignoredMs: burstMs };
+}
+
+/** A baseline is read one bucket lower, so a small shift across a bound is no signal. */
+function slowerThan(bucket: number): Measure {
+  return {
+    signal: 'slow',
+    onCanary: (counts) => sumBetween(counts, firstLatencyBucket + bucket),
+    onBaseline: (counts) =>
+      sumBetween(counts, firstLatencyBucket + bucket - 1) + counts[requestOutcomes.overdue]!,
+    minEffect: 0.2,
+    ignoredMs: warmUpMs,
+    slowerThanMs: latencyBoundsMs[bucket]!,
+  };
+}
+
+/** Of several measures of one signal, the first describes a finding best. */
+export const measures: readonly Measure[] = [
+  outcome('server-errors', 0.02, serverErrorsIn),
+  outcome('client-errors', 0.03, (counts) => counts[requestOutcomes.clientError]!),
+  outcome('unavailable', 0.02, (counts) => counts[requestOutcomes.unavailable]!),
+  outcome('overdue', 0.03, (counts) => counts[requestOutcomes.overdue]!),
+  ...[4, 3, 2, 1].map(slowerThan),
+];
