@@ -63,6 +63,7 @@ const sdkDirections: readonly Direction[] = [
     packages: [protocol, grpc, 'rxjs', 'node:fs/promises', 'node:tls', 'node:util', buffer],
   },
   { folder: `${sdk}/process`, mayImport: sdkFolders('base'), packages: [model, 'node:'] },
+  { folder: `${sdk}/requests`, mayImport: sdkFolders('base'), packages: [model, 'node:'] },
   { folder: `${sdk}/memory`, mayImport: sdkFolders('base'), packages: [protocol, 'rxjs', buffer] },
   { folder: `${sdk}/cache`, mayImport: sdkFolders('base'), packages: [model, 'node:'] },
   { folder: `${sdk}/kv`, mayImport: sdkFolders('base'), packages: [protocol, buffer] },
@@ -82,6 +83,11 @@ const sdkDirections: readonly Direction[] = [
   { folder: `${sdk}/config`, mayImport: configBase, packages: configPackages },
   ...configDirections,
   {
+    folder: `${sdk}/pools`,
+    mayImport: sdkFolders('base', 'config'),
+    packages: ['node:events', 'node:util', buffer],
+  },
+  {
     folder: `${sdk}/preload`,
     mayImport: sdkFolders('base', 'process', 'cache', 'config', 'client.ts', 'url-options.ts'),
     packages: [model, 'rxjs', 'node:'],
@@ -96,6 +102,7 @@ const sdkDirections: readonly Direction[] = [
       'memory',
       'lease',
       'config',
+      'pools',
       'concurrency',
       'services',
       'client.ts',

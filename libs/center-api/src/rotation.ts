@@ -4,7 +4,8 @@ import { type Int64 } from './namespace.js';
  * Why an instance may still use a replaced value. `open`: it has not applied the release, or still has a resource with
  * that value. The others are unconfirmed, and waiting does not change them. `no-resource`: it reads the secret in
  * another way. `unclosed`: closing a resource has failed. `interrupted`: one was closed while in use.
- * Later versions may add states.
+ * `abandoned`: a build with that value has timed out and not ended. `unverified`: the new login may lack permissions of
+ * the old one. `copied`: the instance also reads that value at another path. Later versions may add states.
  */
 export type RotationUse =
   | 'open'
@@ -14,7 +15,10 @@ export type RotationUse =
   | 'overridden'
   | 'no-resource'
   | 'unclosed'
-  | 'interrupted';
+  | 'interrupted'
+  | 'abandoned'
+  | 'unverified'
+  | 'copied';
 
 /** Whether instances still use the earlier values of a path. They do not once `open` and `unconfirmed` are 0. */
 export interface Rotation {
@@ -33,6 +37,10 @@ export interface Rotation {
     readonly app?: string;
     readonly instance: string;
     readonly state: RotationUse;
+    /** For `copied`: up to 5 paths, in namespaces (`app/namespace`) that you can view. */
+    readonly copies?: readonly { readonly namespace: string; readonly path: string }[];
+    /** For `unverified`: up to 5 permissions that are known to be missing, if you can view the resource's namespace. */
+    readonly missing?: readonly string[];
   }[];
 }
 

@@ -207,6 +207,10 @@ export {
   type Resource,
   type ResourceOptions,
 } from './config/resources/resource.js';
+export { type DatabaseLogin } from './pools/database-login.js';
+export { liveMysqlPool, livePgPool, type LivePoolOptions } from './pools/live-pool.js';
+export { type Query } from './pools/pool-driver.js';
+export { type LoginCheck, type LoginOptions } from './pools/pool-resource.js';
 export { type HealthCheck } from './config/reporting/health-checks.js';
 export {
   /** @deprecated Internal to Conclave. The SDK decrypts secrets with the `appKey` option. */

@@ -35,12 +35,14 @@ export class TransfersController {
 `;
 
 const ledger = `
+import { EntitySchema } from 'typeorm';
+const Entry = new EntitySchema<{ amount: number }>({ name: 'entry', columns: { amount: { type: 'int', primary: true } } });
 @ConfigClass({ namespace: 'env' })
 class Ledger {
   @ConfigKey('LEDGER_URL') @Secret() url!: string;
 }
 const ledger = TypeOrmModule.forRootAsync(
-  liveDataSource(Ledger, { name: 'ledger', useFactory: () => ({ type: 'mariadb' }) }),
+  liveDataSource(Ledger, { name: 'ledger', useFactory: () => ({ type: 'mariadb', entities: [Entry] }) }),
 );
 `;
 

@@ -1,3 +1,4 @@
+import { type EventEmitter } from 'node:events';
 import { ConfigClass, ConfigKey, liveDataSource } from '@conclave/client/nest';
 import { TestConclave, TestConclaveModule } from '@conclave/client/testing/nest';
 import { Injectable } from '@nestjs/common';
@@ -8,6 +9,8 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { postgresPrograms } from './postgres-server.js';
 import { hasMariaDb } from './mariadb-server.js';
 import { type LoginServer, mariaDbLogins, postgresLogins } from './login-servers.js';
+import { permissionTests } from './live-data-source/permission-tests.js';
+import { parityTests } from './live-data-source/parity-tests.js';
 
 const Note = new EntitySchema<{ id: number }>({
   name: 'note',
@@ -88,11 +91,22 @@ describe.for([
       const { dataSource, userOf, conclave } = await application(first);
       const runners = [dataSource.createQueryRunner(), dataSource.createQueryRunner()];
       await Promise.all(runners.map((runner) => runner.connect()));
+      const errors: unknown[] = [];
+      const listener = (await runners[1].connect()) as EventEmitter;
+      listener.on('error', (error) => errors.push(error));
+      if (type === 'postgres') await runners[1].query('LISTEN notes');
+      const lock = type === 'postgres' ? 'SELECT pg_advisory_lock(1)' : "SELECT get_lock('a', 600)";
+      await runners[1].query(lock);
+      const blocked = runners[0].query(lock).catch(String);
       const queued = userOf();
       await conclave.publish('db', second);
-      await expect.poll(() => server.connections(first.user)).toBe(2);
-      await expect.poll(() => conclave.fake.advance('1s').then(() => server.connections(first.user))).toBe(0);
+      await expect.poll(() => conclave.fake.advance('1s').then(() => errors.length), { interval: 5 }).toBe(1);
+      await expect.poll(() => server.connections(first.user)).toBe(0);
       expect(await queued).toBe(second.user);
+      expect([await blocked, ...errors.map(String)]).toEqual([
+        expect.stringMatching(/terminated|drain time has passed/),
+        expect.stringContaining('drain time has passed'),
+      ]);
       await expect(userOf(runners[0])).rejects.toThrow();
       await Promise.all(runners.map((runner) => runner.release()));
     },
@@ -118,4 +132,7 @@ describe.for([
       await expect(application({}, { type: 'sqlite' })).rejects.toThrow("not 'sqlite'");
     },
   );
+
+  describe.runIf(isInstalled)('compared with plain TypeORM', () => parityTests(type, () => server));
+  describe.runIf(isInstalled)('with another user', () => permissionTests(type, () => server));
 });

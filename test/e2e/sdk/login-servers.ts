@@ -6,6 +6,8 @@ import { PostgresServer } from './postgres-server.js';
 /** A database server on 127.0.0.1 that checks passwords. Every user can use all tables of its database. */
 export interface LoginServer {
   readonly port: number;
+  /** The folder of PostgreSQL's socket, or the socket of MariaDB. */
+  readonly socket: string;
   /** Runs a statement as the administrator, in that database. */
   execute(sql: string): string;
   addUser(user: string, password: string): void;
@@ -29,6 +31,7 @@ export function loginsOf(server: PostgresServer, port: number, database: string)
     `FROM pg_stat_activity WHERE usename ${user === undefined ? "<> 'postgres'" : `= '${user}'`}`;
   return {
     port,
+    socket: server.folder,
     execute,
     addUser: (user, password) =>
       execute(`CREATE USER ${user} PASSWORD '${password}' IN ROLE pg_read_all_data, pg_write_all_data`),
@@ -72,6 +75,7 @@ export async function mariaDbLogins(): Promise<LoginServer> {
     `FROM information_schema.processlist WHERE ${user === undefined ? "db = 'test' AND user <> 'root'" : `user = '${user}'`}`;
   return {
     port,
+    socket,
     execute: (sql) => run(`USE test; ${sql}`),
     addUser: (user, password) => run(`GRANT ALL ON test.* TO ${user} IDENTIFIED BY '${password}'`),
     removeUser: (user) => run(`DROP USER ${user}; KILL USER ${user}`),

@@ -1,4 +1,4 @@
-import { configClass, type ConfigOptions, type Resource } from '@conclave/client';
+import { configClass, type ConfigOptions, type Configs, type Resource } from '@conclave/client';
 import { type FakeConclave } from '@conclave/client/testing';
 import { ProcessClock } from './rollout-world.js';
 
@@ -12,6 +12,7 @@ export interface PooledOptions extends Partial<ConfigOptions> {
 
 export interface PooledInstance {
   readonly pool: Resource<string> | undefined;
+  readonly config: Configs;
   readonly clock: ProcessClock;
   /** The passwords that it has tried in preflight. */
   readonly tried: readonly string[];
@@ -46,5 +47,5 @@ export async function startPooled(
         },
       });
   await conclave.advance('2s');
-  return { pool, clock, tried, crash: () => config.close({ crashed: true }) };
+  return { pool, config, clock, tried, crash: () => config.close({ crashed: true }) };
 }

@@ -65,7 +65,14 @@ function Row({
             </Link>
             <span className="dim">
               {' · '}
-              {[each.app, say(`rotationUse_${each.state}`)].filter(Boolean).join(' · ')}
+              {[
+                each.app,
+                say(`rotationUse_${each.state}`),
+                each.copies?.map(({ namespace, path }) => `${namespace}: ${path}`).join(say('listSeparator')),
+                each.missing && say('rotationMissing', { permissions: each.missing.join('; ') }),
+              ]
+                .filter(Boolean)
+                .join(' · ')}
             </span>
           </span>
         ))}

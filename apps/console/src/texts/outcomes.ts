@@ -49,6 +49,11 @@ export const outcomesEn = {
   rotationUse_interrupted:
     'It cut off operations after its drain time. Check the server for statements that still run.',
   rotationUse_unclosed: 'Closing a resource has failed. Restart it.',
+  rotationUse_abandoned: 'A build with that value has timed out and still runs. Restart it.',
+  rotationUse_unverified: 'Its new login may lack permissions of the old one. Compare them.',
+  rotationUse_copied:
+    'It also reads that value at another key. Change that too, and restart it unless a resource follows the key.',
+  rotationMissing: 'Missing: {{permissions}}',
   'outcomeCause_older-sdk': 'Its SDK does not report whether the application works.',
   outcomeHealthFailed:
     'Three health checks in a row failed after the release, which can be a coincidence: {{reason}}',
@@ -102,6 +107,10 @@ export const outcomesZh: Readonly<Record<keyof typeof outcomesEn, string>> = {
   'rotationUse_no-resource': '未通过资源读取该值。若它保持着连接，请重启它。',
   rotationUse_interrupted: '等待超时后中断了仍在进行的操作。请检查服务器上是否还有语句在执行。',
   rotationUse_unclosed: '关闭资源失败。请重启它。',
+  rotationUse_abandoned: '使用该值的一次构建已超时但仍在运行。请重启它。',
+  rotationUse_unverified: '新账号可能缺少旧账号的权限。请对比两者的权限。',
+  rotationUse_copied: '它还通过另一个键读取该值。请一并修改；若没有资源跟随该键，还需重启它。',
+  rotationMissing: '缺少：{{permissions}}',
   'outcomeCause_older-sdk': '其 SDK 不上报应用是否运行正常。',
   outcomeHealthFailed: '发布后连续三次健康检查失败，也可能是巧合：{{reason}}',
   outcomeFailing_one: '{{count, number}} 个实例使用 {{name}} 时失败',

@@ -27,6 +27,7 @@ import { ConfigForJobs } from './job-configuration.js';
 import { type Resource, type ResourceOptions } from './resources/resource.js';
 import { Resources } from './resources/resources.js';
 import { Rotations } from './resources/rotations.js';
+import { type ReadValues, SecretCopies } from './resources/secret-copies.js';
 import { type ConfigChangeHandler } from './serving/change-handler.js';
 import { ChangeHandlers, type OnChangeOptions } from './serving/change-handlers.js';
 import { isTouched } from './serving/environment-layer.js';
@@ -108,9 +109,9 @@ export class ClientConfigs implements Configs {
         if (context.phase.current === 'starting') await this.reading?.reader.noteFailedStart(name, differs);
       },
     }));
-    const rotations = new Rotations(resources);
+    const rotations = new Rotations(resources, new SecretCopies(() => this.readValues()));
     attachInternals(this, {
-      ...{ startup, outcomes, resources, rotations, handlers: this.handlers },
+      ...{ startup, outcomes, resources, rotations, handlers: this.handlers, clock: context.clock },
       cacheCandidate: () => this.reading?.reader.cacheCandidate(),
       peek: (name) => this.peek(name),
     });
@@ -268,6 +269,14 @@ export class ClientConfigs implements Configs {
     let overridden: readonly string[] | undefined;
     return (path) =>
       isUsed(path) && !isTouched((overridden ??= this.delivery.variablePaths(name, view)), path);
+  }
+
+  private readValues(): readonly ReadValues[] {
+    return this.outcomes.requested.flatMap(({ name, accepted }) => {
+      if (accepted === undefined) return [];
+      const view = this.startup.effective(name, accepted);
+      return { name, view, isUsed: this.useOf(name, accepted), refs: this.classes.of(name) };
+    });
   }
 
   private isRestartOnly(name: string, path: string): boolean {

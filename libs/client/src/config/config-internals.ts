@@ -1,3 +1,4 @@
+import { type Clock } from '../base/runtime.js';
 import { type DocumentView } from './model/document-view.js';
 import { type Resources } from './resources/resources.js';
 import { type Rotations } from './resources/rotations.js';
@@ -7,6 +8,7 @@ import { type StartupValues } from './serving/startup-values.js';
 
 /** The parts of `client.config` that the NestJS integration and `conclave run` need, and that are not in its API. */
 export interface ConfigInternals {
+  readonly clock: Clock;
   readonly startup: StartupValues;
   readonly outcomes: Outcomes;
   readonly handlers: ChangeHandlers;

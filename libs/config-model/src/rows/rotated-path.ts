@@ -1,14 +1,32 @@
-import { type ConfigValue, isList, isTree } from '../value.js';
+import { type ConfigTree, type ConfigValue, isList, isTree } from '../value.js';
 
 /** The capability of an SDK that reports {@link RotatedPath}s. */
 export const rotationsCapability = 'rotations';
 
 /** For each requested namespace. A report that has this many may have dropped older ones. */
 export const rotatedPathsMax = 50;
-const pathLengthMax = 200;
+/** For the `copies` and the `missing` of one path. */
+export const rotatedDetailsMax = 5;
+const textMax = 200;
 
 /** The least reassuring comes first. */
-export const rotatedStates = ['open', 'unclosed', 'interrupted', 'no-resource', 'closed'] as const;
+export const rotatedStates = [
+  'open',
+  'unclosed',
+  'interrupted',
+  'abandoned',
+  'unverified',
+  'no-resource',
+  'copied',
+  'closed',
+] as const;
+
+/** Another place at which a process reads a replaced secret. */
+export interface SecretCopy {
+  /** `app/namespace`. */
+  readonly namespace: string;
+  readonly path: string;
+}
 
 /** A secret, or a key of a resource, whose value has changed while the process was running. */
 export interface RotatedPath {
@@ -19,21 +37,53 @@ export interface RotatedPath {
   /**
    * Whether resources with an earlier value are `open` or `closed`. `unclosed`: closing one has failed. `interrupted`:
    * one was closed while in use, so a server may still run its statement. `no-resource`: the application reads the path in
-   * another way, so nothing shows when it stops using a value.
+   * another way, so nothing shows when it stops using a value. `abandoned`: a build with the replaced value has
+   * timed out and not ended. `unverified`: the new login may lack permissions of the old one. `copied`: another path has
+   * the replaced value.
    */
   readonly state: (typeof rotatedStates)[number];
   readonly isSecret?: true;
+  /** For `copied`. */
+  readonly copies?: readonly SecretCopy[];
+  /** For `unverified`: the permissions that are known to be missing, such as `DELETE on orders`. */
+  readonly missing?: readonly string[];
+}
+
+export function leastReassuring<T extends Pick<RotatedPath, 'state'>>(uses: readonly T[]): T | undefined {
+  return rotatedStates.flatMap((state) => uses.filter((use) => use.state === state)).at(0);
 }
 
 /** A state from a later version must not count as closed. */
 export function rotatedOf(value: ConfigValue | undefined): { readonly rotated?: readonly RotatedPath[] } {
   const items = value !== undefined && isList(value) ? value.slice(0, rotatedPathsMax).filter(isTree) : [];
-  const rotated = items.flatMap(({ path, release, state, isSecret }): readonly RotatedPath[] => {
+  const rotated = items.flatMap(({ path, release, state, isSecret, ...details }): readonly RotatedPath[] => {
     if (typeof path !== 'string' || typeof release !== 'string' || !/^\d{1,20}$/.test(release)) return [];
     const known = rotatedStates.find((each) => each === state) ?? 'no-resource';
     return [
-      { path: path.slice(0, pathLengthMax), release, state: known, ...(isSecret === true && { isSecret }) },
+      {
+        path: path.slice(0, textMax),
+        release,
+        state: known,
+        ...(isSecret === true && { isSecret }),
+        ...detailsOf(details),
+      },
     ];
   });
   return rotated.length === 0 ? {} : { rotated };
+}
+
+function detailsOf(details: ConfigTree): Pick<RotatedPath, 'copies' | 'missing'> {
+  const itemsOf = (value: ConfigValue | undefined): readonly ConfigValue[] =>
+    value !== undefined && isList(value) ? value.slice(0, rotatedDetailsMax) : [];
+  const copies = itemsOf(details['copies'])
+    .filter(isTree)
+    .flatMap(({ namespace, path }) =>
+      typeof namespace === 'string' && typeof path === 'string' && namespace.length <= textMax
+        ? { namespace, path: path.slice(0, textMax) }
+        : [],
+    );
+  const missing = itemsOf(details['missing']).flatMap((each) =>
+    typeof each === 'string' ? each.slice(0, textMax) : [],
+  );
+  return { ...(copies.length > 0 && { copies }), ...(missing.length > 0 && { missing }) };
 }

@@ -6,6 +6,8 @@ import {
   createClient,
   fencingMigration,
   fileCache,
+  liveMysqlPool,
+  livePgPool,
   op,
   sqlFencingGate,
   typeOrmFencingGate,
@@ -216,6 +218,11 @@ export const optionCalls: Readonly<Record<string, OptionCall>> = {
     'drain',
     (typo) =>
       nest.ConclaveModule.forResource(Billing, { name: 'a', create: unused, dispose: unused, ...typo }),
+  ],
+  livePgPool: ['drain', (typo, { client }) => livePgPool(client, Billing, { driver: {} as never, ...typo })],
+  liveMysqlPool: [
+    'drain',
+    (typo, { client }) => liveMysqlPool(client, Billing, { driver: {} as never, ...typo }),
   ],
   liveDataSource: ['drain', (typo) => nest.liveDataSource(Billing, { useFactory: unused }, typo)],
   InjectResource: ['connection', (typo) => nest.InjectResource('a', typo)],

@@ -246,7 +246,7 @@ export class Instances {
     const paths = rotatedPaths(name, inForce, readers);
     if (paths.length === 0) return progress;
     const { readers: missing } = await this.readersOf(id, await this.vanished(id.env), inForce);
-    const inputs = { name, inForce, readers, missing, isNamed: scope.isNamed };
+    const inputs = { name, inForce, readers, missing, ...scope };
     return { ...progress, rotations: paths.map((path) => rotationOf(path, inputs)) };
   }
 

@@ -78,6 +78,31 @@ it('names the instances that it cannot vouch for', async () => {
   );
 });
 
+it('is open while an instance has rejected the release', async () => {
+  await start('accepts');
+  const { config } = await start('rejects');
+  config.addValidator((views) => (views.get('billing')?.values.get('db.password') === 'two' ? ['no'] : []));
+  await rotate('two');
+  expect(await rotations()).toMatchObject([
+    { closed: 1, open: 1, instances: [{ instance: 'rejects', state: 'open' }] },
+  ]);
+});
+
+it('names the copy of a replaced secret only to those who can view it', async () => {
+  await world.set(shared, 'queue', 'amqp://shop:one@queue');
+  await release(shared);
+  const { config } = await start('pooled');
+  const subscription = config.current$('shared').subscribe();
+  await rotate('two');
+  const instance = { instance: 'pooled', state: 'copied' };
+  const copies = [{ namespace: 'shop/shared', path: 'queue' }];
+  expect(await rotations()).toMatchObject([
+    { open: 0, unconfirmed: 1, instances: [{ ...instance, copies }] },
+  ]);
+  expect((await rotations(billing, false))?.[0].instances).toEqual([instance]);
+  subscription.unsubscribe();
+});
+
 it('never counts as closed while a frozen instance goes missing', async () => {
   await start('awake');
   (await start('frozen')).clock.suspend();

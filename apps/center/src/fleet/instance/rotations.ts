@@ -1,12 +1,13 @@
 import { type Rotation, type RotationUse } from '@conclave/center-api';
 import {
   type InstanceRow,
+  leastReassuring,
   restartLimits,
   type RotatedPath,
   rotatedPathsMax,
-  rotatedStates,
   rotationsCapability,
 } from '@conclave/config-model';
+import { type NamespaceFilter } from './report-messages.js';
 import { stateOfReport } from './report-states.js';
 import { type InForceByName, type Report } from './taken-releases.js';
 
@@ -22,8 +23,10 @@ export interface RotationInputs {
   readonly missing: readonly Report[];
   /** True for the apps whose instances the caller may know. */
   readonly isNamed: (app: string) => boolean;
+  readonly canView: NamespaceFilter;
 }
 
+type Use = Pick<RotatedPath, 'copies' | 'missing'> & { readonly state: RotationUse | 'closed' };
 type Subject = Pick<Rotation, 'path' | 'release' | 'isSecret'>;
 
 /** The paths of a namespace that a resource has followed, newest first. Without a resource, nothing could confirm anything. */
@@ -51,42 +54,54 @@ export function rotatedPaths(
 export function rotationOf(subject: Subject, inputs: RotationInputs): Rotation {
   const { name, readers, missing, isNamed } = inputs;
   const uses = [
-    ...readers.map((report) => ({ id: report.id, state: useOf(report, subject.path, inputs) })),
+    ...readers.map((report) => ({ id: report.id, ...useOf(report, subject.path, inputs) })),
     ...missing.map(({ id }) => ({ id, state: 'missing' as const })),
   ];
-  const others = uses.flatMap(({ id, state }) => (state === 'closed' ? [] : { id, state }));
+  const others = uses.flatMap(({ state, ...rest }) => (state === 'closed' ? [] : { state, ...rest }));
   const open = others.filter(({ state }) => state === 'open');
   const unconfirmed = others.filter(({ state }) => state !== 'open');
   const isOwn = (app: string): boolean => name.startsWith(`${app}/`);
   const instances = [unconfirmed, open]
     .flatMap((all) => all.filter(({ id }) => isOwn(id.app) || isNamed(id.app)).slice(0, namedMax))
-    .map(({ id: { app, instance }, state }) => ({ ...(!isOwn(app) && { app }), instance, state }));
+    .map(({ id: { app, instance }, ...use }) => ({ ...(!isOwn(app) && { app }), instance, ...use }));
   const counts = { closed: uses.length - others.length, open: open.length, unconfirmed: unconfirmed.length };
   return { ...subject, ...counts, instances };
 }
 
-function useOf(report: Report, path: string, { name, inForce }: RotationInputs): RotationUse | 'closed' {
+function useOf(report: Report, path: string, { name, inForce, canView }: RotationInputs): Use {
   const { row } = report;
   const taken = stateOfReport(report, inForce).taken.get(name);
-  if (row.capabilities?.includes(rotationsCapability) !== true) return 'older-sdk';
-  if (taken?.state !== 'applied' || taken.outcome?.cause === 'held-back') return 'open';
+  if (row.capabilities?.includes(rotationsCapability) !== true) return { state: 'older-sdk' };
+  if (taken?.state !== 'applied' || taken.outcome?.cause === 'held-back') return { state: 'open' };
   const users = [...row.namespaces].flatMap(([asked, each]) =>
-    asked === name || each.extends?.has(name) ? each : [],
+    asked === name || each.extends?.has(name) ? { asked, ...each } : [],
   );
   const mayHave = (paths: readonly string[] = []): boolean =>
     paths.length >= restartLimits.paths || paths.some((each) => overlaps(each, path));
   if (users.some((each) => mayHave(each.awaitsRestart) || mayHave(each.changedSinceStartup)))
-    return 'restart-needed';
-  if (users.some(({ overridden }) => mayHave(overridden))) return 'overridden';
-  // Another document of the same view can have changed the path since.
-  const all = users.map((each) =>
-    [each, ...(each.extends?.values() ?? [])].flatMap(({ rotated = [] }) => rotated),
-  );
-  const states = all.flatMap((rotated) => {
-    const own = rotated.filter((each) => overlaps(each.path, path)).map(({ state }) => state);
-    return own.length === 0 && rotated.length >= rotatedPathsMax ? 'no-resource' : own;
+    return { state: 'restart-needed' };
+  if (users.some(({ overridden }) => mayHave(overridden))) return { state: 'overridden' };
+  const uses = users.flatMap((user) => {
+    // Another document of the same view can have changed the path since.
+    const all = [user, ...(user.extends?.values() ?? [])].flatMap(({ rotated = [] }) => rotated);
+    const own = all.filter((each) => overlaps(each.path, path));
+    if (own.length === 0 && all.length >= rotatedPathsMax) return [{ state: 'no-resource' as const }];
+    return own.map((each) => visibleUse(each, user.asked, canView));
   });
-  return rotatedStates.find((state) => states.includes(state)) ?? 'closed';
+  return leastReassuring(uses) ?? { state: 'closed' };
+}
+
+function visibleUse(
+  { state, copies = [], missing }: RotatedPath,
+  requested: string,
+  canView: NamespaceFilter,
+): Pick<RotatedPath, 'state' | 'copies' | 'missing'> {
+  const visible = copies.filter(({ namespace }) => canView(namespace));
+  return {
+    state,
+    ...(visible.length > 0 && { copies: visible }),
+    ...(missing && canView(requested) && { missing }),
+  };
 }
 
 function reportedPaths({ namespaces }: InstanceRow, name: string): readonly RotatedPath[] {

@@ -145,6 +145,17 @@ it('waits until the resources of its own release have closed, and for no earlier
   expect(await wait(earlier, rotated({}))).toEqual([earlier]);
 });
 
+it('names the copy of a secret, and the permissions that a new login lacks', () => {
+  const instances = [
+    { instance: 'pod-1', state: 'copied', copies: [{ namespace: 'shop/env', path: 'QUEUE_URL' }] },
+    { instance: 'pod-2', state: 'unverified', missing: ['DELETE on orders'] },
+  ] as const;
+  expect(rotationLines([{ ...rotation, unconfirmed: 2, instances }]).slice(1)).toEqual([
+    expect.stringContaining('pod-1: it also reads that value at QUEUE_URL in shop/env; change that too'),
+    '    pod-2: its new login lacks DELETE on orders; grant that, or roll back',
+  ]);
+});
+
 it('permits a revocation only for a secret that every instance has confirmed', () => {
   const user = { ...rotation, path: 'db.user', isSecret: undefined };
   const missing = { unconfirmed: 2, instances: [{ instance: 'pod-1', state: 'missing' }] } as const;

@@ -13,6 +13,10 @@ const uses: Readonly<Record<RotationUse, string>> = {
   'no-resource': 'it reads the value without a resource; restart it, unless it keeps no connection',
   interrupted: 'it cut off operations after its drain time; check the server for statements that still run',
   unclosed: 'closing a resource has failed; restart it',
+  abandoned: 'a build with that value has timed out and still runs; restart it',
+  unverified: "its new login may lack permissions of the old one; compare them, or give the pool a 'verify'",
+  copied:
+    'it also reads that value at another key; change that too, and restart it unless a resource follows the key',
 };
 
 /** The rotations that this release, or a later one, has caused. Release 0 means the current one. */
@@ -25,10 +29,9 @@ export function rotationsSince(
 
 export function rotationLines(rotations: readonly Rotation[]): readonly string[] {
   return sameRotations(rotations).flatMap(({ paths, rotation }) => {
-    const listed = rotation.instances.slice(0, listedMax).map(({ app, instance, state }) => {
-      const use = Object.hasOwn(uses, state) ? uses[state] : state;
-      return `    ${instance}${app === undefined ? '' : ` (${app})`}: ${use}`;
-    });
+    const listed = rotation.instances
+      .slice(0, listedMax)
+      .map((each) => `    ${each.instance}${each.app === undefined ? '' : ` (${each.app})`}: ${useOf(each)}`);
     const unlisted = rotation.open + rotation.unconfirmed - listed.length;
     const more =
       unlisted > 0
@@ -36,6 +39,14 @@ export function rotationLines(rotations: readonly Rotation[]): readonly string[]
         : [];
     return [`  ${summaryOf(visible(paths.join(', ')), rotation)}`, ...listed, ...more];
   });
+}
+
+function useOf({ state, copies, missing }: Rotation['instances'][number]): string {
+  if (missing !== undefined)
+    return `its new login lacks ${visible(missing.join('; '))}; grant that, or roll back`;
+  const use = Object.hasOwn(uses, state) ? uses[state] : state;
+  const places = copies?.map(({ namespace, path }) => `${path} in ${namespace}`).join(', ');
+  return places === undefined ? use : use.replace('another key', () => visible(places));
 }
 
 function summaryOf(paths: string, { closed, open, unconfirmed, isSecret, release }: Rotation): string {

@@ -13,7 +13,7 @@ import { type BuildContext, type HeldResource, type Resource, type ResourceOptio
 import { changedInputs, keysThatDiffer, valuesDiffer } from '../values/converted-values.js';
 import { snapshotOf } from '../../base/snapshot-of.js';
 
-export interface ResourceContext {
+export interface ResourceContext<T> {
   readonly clock: Clock;
   readonly random: () => number;
   readonly record: HandlerRecord;
@@ -21,10 +21,22 @@ export interface ResourceContext {
   /** Called when the objects that are open have changed. */
   readonly changed: () => void;
   readonly onClosed: () => void;
+  readonly onSwitch: OnSwitch<T> | undefined;
 }
+
+/**
+ * Called when an object replaces another. It returns undefined if the new one can do the work of the old one, and
+ * otherwise the permissions that it is known to lack, if any.
+ */
+export type OnSwitch<T> = (value: T) => readonly string[] | undefined;
+
+export const defaultTimeout = '20s';
 
 /** The database may be down only briefly, but each attempt with a wrong password can count towards a lockout. */
 const retries = { baseMs: 1_000, maxMs: 60_000, jitter: 'decorrelated' } as const;
+
+/** Each abandoned build can keep a connection, so the retries of the same values must end somewhere. */
+const abandonedMax = 3;
 
 /**
  * Replaces an object when its keys change.
@@ -42,6 +54,9 @@ export class LiveResource<C extends object, T> implements Resource<T> {
   private tickets: readonly Ticket[] = [];
   /** The builds that have no result yet. */
   private readonly builds = new Map<AbortController, BuildContext['purpose']>();
+  /** By property: the values before its last change. */
+  private readonly replaced = new Map<PropertyKey, Readonly<C>>();
+  private readonly doubts = new Map<PropertyKey, readonly string[]>();
   private retry: Timer | undefined;
   private closing: Promise<void> | undefined;
 
@@ -49,14 +64,14 @@ export class LiveResource<C extends object, T> implements Resource<T> {
   constructor(
     readonly ref: ConfigRef<C>,
     readonly options: ResourceOptions<C, T>,
-    private readonly context: ResourceContext,
+    private readonly context: ResourceContext<T>,
   ) {
-    const { name, drain = '30s', timeout = '20s' } = options;
+    const { name, drain = '30s', timeout = defaultTimeout } = options;
     const { clock, warn, changed: onDisposed } = context;
     const drainMs = (this.drainMs = durationMs(drain, `${name} drain`));
     const timeoutMs = (this.timeoutMs = durationMs(timeout, `${name} timeout`));
     if (timeoutMs === 0) throw new InvalidArgumentError(`${name} timeout: must be greater than 0`);
-    this.builder = new ResourceBuilder(options, { clock, warn, onDisposed, drainMs, timeoutMs });
+    this.builder = new ResourceBuilder(options, { clock, warn, onDisposed, drainMs });
     this.backoff = new Backoff(retries, context.random);
   }
 
@@ -71,6 +86,11 @@ export class LiveResource<C extends object, T> implements Resource<T> {
   /** The objects that may have connections, including one that is being built. */
   get open(): readonly OpenObject<C>[] {
     return this.builder.open;
+  }
+
+  /** The properties whose last change brought an object that may lack permissions, with those that it does lack. */
+  get unverified(): ReadonlyMap<PropertyKey, readonly string[]> {
+    return this.doubts;
   }
 
   hold(): HeldResource<T> {
@@ -91,6 +111,7 @@ export class LiveResource<C extends object, T> implements Resource<T> {
     const onChange = this.ref.changes$.subscribe(({ previous, current }) => {
       if (!this.differs(previous, current)) return;
       this.tickets = [...this.tickets, this.context.record.open(false)];
+      for (const key of this.changedKeys(previous, current)) this.replaced.set(key, previous);
       this.backoff.reset();
       this.builder.forgetInterrupted();
       if (this.active !== undefined) this.follow();
@@ -110,8 +131,18 @@ export class LiveResource<C extends object, T> implements Resource<T> {
     return valuesDiffer(one, other, this.options.keys);
   }
 
+  /** An abandoned build may never end, so it counts only for the values that were replaced last. */
+  outdatedKeys({ config, state }: OpenObject<C>): readonly PropertyKey[] {
+    const keys = this.changedKeys(config, snapshotOf(this.ref));
+    if (state !== 'abandoned') return keys;
+    return keys.filter((key) => {
+      const replaced = this.replaced.get(key);
+      return replaced !== undefined && !this.changedKeys(config, replaced).includes(key);
+    });
+  }
+
   /** A property can be derived from others, and is then as outdated as any input that has changed. */
-  changedKeys(one: Readonly<C>, other: Readonly<C>): readonly PropertyKey[] {
+  private changedKeys(one: Readonly<C>, other: Readonly<C>): readonly PropertyKey[] {
     if (!this.differs(one, other)) return [];
     const inputs: readonly PropertyKey[] = changedInputs(one, other);
     const keys =
@@ -145,14 +176,23 @@ export class LiveResource<C extends object, T> implements Resource<T> {
     const config = snapshotOf(this.ref);
     // A rollback returns to the values of the object that is still in use.
     if (!this.differs(this.active.config, config)) return this.succeed();
-    const replace = (built: Generation<C, T>): void => {
-      void this.builder.retire(this.generation());
-      this.active = built;
-      this.succeed();
-    };
-    this.build(config, 'release', this.timeoutMs, replace).catch((error: unknown) => {
+    this.build(config, 'release', this.timeoutMs, (built) => this.replace(built)).catch((error: unknown) => {
       if (this.active !== undefined && error !== superseded) this.fail(error);
     });
+  }
+
+  private replace(built: Generation<C, T>): void {
+    const previous = this.generation();
+    const missing = this.context.onSwitch?.(built.value);
+    for (const key of this.changedKeys(previous.config, built.config)) {
+      if (missing === undefined) this.doubts.delete(key);
+      else this.doubts.set(key, missing);
+    }
+    void this.builder.retire(previous);
+    this.active = built;
+    this.succeed();
+    if (missing !== undefined && missing.length > 0)
+      this.context.warn(`has switched to a login that lacks ${missing.join('; ')}; grant that, or roll back`);
   }
 
   private succeed(): void {
@@ -180,26 +220,40 @@ export class LiveResource<C extends object, T> implements Resource<T> {
     limitMs: number,
     adopt: (built: Generation<C, T>) => void,
   ): Promise<void> {
+    this.checkAbandoned(config);
     const build = new AbortController();
     const { signal } = build;
-    const expire = (): void => build.abort(new BuildTimeoutError(this.options.name, limitMs));
-    const timer = this.context.clock.setTimer(limitMs, expire);
+    const expire = (): void =>
+      build.abort(new BuildTimeoutError(`${this.options.name} was not ready within ${limitMs} ms`));
+    let timer: Timer | undefined;
+    const onBegin = (): void => void (timer ??= this.context.clock.setTimer(limitMs, expire));
+    // The center waits only so long for preflight. A release must not fail because an earlier build took its time.
+    if (purpose === 'preflight') onBegin();
     const end = (): void => {
-      timer.cancel();
+      timer?.cancel();
       this.builds.delete(build);
     };
     this.builds.set(build, purpose);
     if (this.closing !== undefined) build.abort(new ClosedError());
     try {
-      await this.builder.build(config, { purpose, signal }, (built) => {
+      const finish = (built: Generation<C, T>): void => {
         end();
         adopt(built);
-      });
+      };
+      await this.builder.build({ config, context: { purpose, signal }, limitMs, onBegin, adopt: finish });
     } catch (error) {
       throw signal.aborted ? signal.reason : error;
     } finally {
       end();
     }
+  }
+
+  private checkAbandoned(config: Readonly<C>): void {
+    const same = this.open.filter((each) => each.state === 'abandoned' && !this.differs(each.config, config));
+    if (same.length < abandonedMax) return;
+    throw new BuildTimeoutError(
+      `${this.options.name} has ${same.length} builds with these values that never ended; change the values, or restart the process`,
+    );
   }
 
   private async shutDown(): Promise<void> {
@@ -218,8 +272,4 @@ export class LiveResource<C extends object, T> implements Resource<T> {
 
 const superseded = new ClosedError('a newer release has replaced these values');
 
-export class BuildTimeoutError extends UnavailableError {
-  constructor(name: string, limitMs: number) {
-    super(`${name} was not ready within ${limitMs} ms`);
-  }
-}
+export class BuildTimeoutError extends UnavailableError {}

@@ -14,7 +14,7 @@ export interface ResourceOptions<C extends object, T> {
   readonly keys?: readonly (keyof C & string)[];
   /**
    * Builds an object from its own copy of the values, which a driver may change. If it throws, it must leave nothing
-   * open. No other build begins until it and `verify` have ended.
+   * open. No other build begins until it and `verify` have ended, or the `timeout` has passed. A later result is disposed of.
    */
   readonly create: (config: Readonly<C>, context: BuildContext) => T | Promise<T>;
   /** Tests a new object, such as by a query. It fails by throwing or by returning false. Default: no test. */

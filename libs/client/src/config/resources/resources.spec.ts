@@ -4,7 +4,7 @@ import { internalsOf } from '../config-internals.js';
 import { configClass } from '../model/config-class.js';
 import { type ConfigOptions } from '../model/config-options.js';
 import { FakeCenter } from '../testing/fake-center.js';
-import { type ResourceOptions } from './resource.js';
+import { type BuildContext, type ResourceOptions } from './resource.js';
 
 interface Login {
   readonly password: string;
@@ -100,7 +100,49 @@ describe('a resource', () => {
     await center.clock.advance(20_000);
     expect(outcome()).toMatchObject({ state: 'failed', reason: 'database was not ready within 20000 ms' });
     await release('one');
-    expect([outcome().state, previous()]).toEqual(['working', ['db.password open']]);
+    expect([outcome().state, previous()]).toEqual(['working', ['db.password abandoned']]);
+  });
+
+  it.each([0, 19_000, 25_000])(
+    'builds corrected values %i ms after a build that never ends',
+    async (delayMs) => {
+      const verify = (password: string) =>
+        password === 'hangs' ? new Promise(() => undefined) : sleep(5_000);
+      const starting = start({ verify });
+      await center.clock.advance(100);
+      await center.clock.advance(6_000);
+      const { resource, outcome, previous } = await starting;
+      await release('hangs');
+      await center.clock.advance(delayMs);
+      await release('two');
+      const states = new Set<string>();
+      for (let second = 0; second < 26; second += 1)
+        states.add(await center.clock.advance(1_000).then(() => outcome().state));
+      expect([resource.current, [...states]]).toEqual(['two', ['in-progress', 'working']]);
+      expect(previous()).toEqual(['db.password abandoned']);
+      await release('three');
+      await center.clock.advance(6_000);
+      expect(previous()).toEqual(['db.password closed']);
+    },
+  );
+
+  it('stops retrying the same values after three abandoned builds, and disposes of their late results', async () => {
+    const late: (() => void)[] = [];
+    const create = ({ password }: Login) =>
+      password === 'slow' ? new Promise<string>((resolve) => late.push(() => resolve(password))) : password;
+    const { resource, outcome, previous } = await start({ create });
+    await release('slow');
+    await center.clock.advance(600_000);
+    expect([late.length, outcome().reason]).toEqual([
+      3,
+      expect.stringContaining('3 builds with these values'),
+    ]);
+    await release('two');
+    expect([resource.current, previous()]).toEqual(['two', ['db.password abandoned']]);
+    for (const finish of late) finish();
+    await center.clock.advance(1);
+    expect(log).toEqual(['dispose one', 'dispose slow', 'dispose slow', 'dispose slow']);
+    expect([resource.current, previous()]).toEqual(['two', ['db.password closed']]);
   });
 
   it('does not count an object as closed when its disposal has failed', async () => {
@@ -151,21 +193,25 @@ it.each(Array.from({ length: 40 }, (_, at) => at + 1))(
     const pick = <T>(...items: T[]) => items[below(items.length)]!;
     const now = () => center.clock.monotonic();
     const [made, faults, drainMs] = [[] as Made[], [] as string[], 4_000];
-    let [building, isCalm] = [0, true];
-    const step = async (chance: number) => {
+    const [beginnings, building] = [new Map<AbortSignal, number>(), new Set<AbortSignal>()];
+    let isCalm = true;
+    const step = async (chance: number, { signal }: BuildContext) => {
       if (isCalm) return;
-      if ((building += 1) > 1) faults.push('two builds at once');
+      if (!beginnings.has(signal)) beginnings.set(signal, now());
+      if ([...building].some((other) => now() < beginnings.get(other)! + 3_000))
+        faults.push('two builds at once');
+      building.add(signal);
       await sleep(pick(0, 20, 700, 3_500));
-      building -= 1;
+      building.delete(signal);
       if (below(100) < chance) throw denied;
     };
     const { client, resource, outcome } = await start({
       ...{ drain: drainMs, timeout: '3s' },
-      create: async ({ password }: Login) => {
-        await step(15);
+      create: async ({ password }: Login, context: BuildContext) => {
+        await step(15, context);
         return made[made.push({ password, holds: new Set(), disposals: 0, currentAt: -Infinity }) - 1];
       },
-      verify: () => step(25),
+      verify: (_: Made, context: BuildContext) => step(25, context),
       dispose: async (object: Made) => {
         object.disposals += 1;
         if (object.holds.size > 0 && now() < object.currentAt + drainMs)

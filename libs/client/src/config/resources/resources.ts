@@ -9,7 +9,9 @@ import { redactReason } from '../model/redaction.js';
 import { type ChangeHandlers } from '../serving/change-handlers.js';
 import { type ConfigRef, LiveConfigRef } from '../serving/config-ref.js';
 import { isTouched } from '../serving/environment-layer.js';
-import { BuildTimeoutError, LiveResource } from './live-resource.js';
+import { holdsAny } from './credentials.js';
+import { BuildTimeoutError, LiveResource, type OnSwitch } from './live-resource.js';
+import { VerificationError } from './resource-builder.js';
 import { type Resource, type ResourceOptions } from './resource.js';
 import { snapshotOf } from '../../base/snapshot-of.js';
 
@@ -25,6 +27,13 @@ export interface ResourceDependencies {
   readonly changed: () => void;
   /** Never rejects. @param differs whether the resource would get other values from a view. */
   readonly failedToStart: (name: string, differs: (view: DocumentView) => boolean) => Promise<void>;
+}
+
+/** What the SDK's own pools need in addition to the public options. */
+export interface ResourceWiring<T> {
+  /** True when its owner closes it, possibly after the client. */
+  readonly outlivesClient?: boolean;
+  readonly onSwitch?: OnSwitch<T>;
 }
 
 interface Entry {
@@ -43,11 +52,10 @@ export class Resources {
 
   constructor(private readonly context: ResourceDependencies) {}
 
-  /** @param outlivesClient true when its owner closes it, possibly after the client. */
   async add<C extends object, T>(
     ref: ConfigRef<C>,
     options: ResourceOptions<C, T>,
-    outlivesClient = false,
+    { outlivesClient = false, onSwitch }: ResourceWiring<T> = {},
   ): Promise<Resource<T>> {
     checkOptions(ref, options);
     const { handlers, namespaceOf } = this.context;
@@ -55,6 +63,7 @@ export class Resources {
     const resource = new LiveResource(ref, options, {
       ...this.context,
       record,
+      onSwitch,
       warn: (problem, error) => this.warn(options.name, problem, error),
       onClosed: () => void this.entries.delete(entry),
     });
@@ -78,14 +87,43 @@ export class Resources {
   /** Whether objects with an earlier value of a path are open. Undefined when no resource is built from the path. */
   stateOf(namespace: string, path: string): RotatedPath['state'] | undefined {
     const users = this.of(namespace).filter((entry) => isTouched(pathsOf(entry), path));
-    const stale = this.of(namespace).flatMap((entry) => {
-      const { resource } = entry;
-      const isStale = (config: object): boolean =>
-        isTouched(pathsOf(entry, resource.changedKeys(config, snapshotOf(resource.ref))), path);
-      return resource.open.filter(({ config }) => isStale(config));
-    });
     if (users.length === 0) return undefined;
-    return rotatedStates.find((state) => stale.some((each) => each.state === state)) ?? 'closed';
+    const states = this.of(namespace).flatMap((entry): RotatedPath['state'][] => {
+      const { resource } = entry;
+      const stale = resource.open.filter((each) =>
+        isTouched(pathsOf(entry, resource.outdatedKeys(each)), path),
+      );
+      const isUnverified = isTouched(pathsOf(entry, [...resource.unverified.keys()]), path);
+      return [...stale.map(({ state }) => state), isUnverified ? 'unverified' : 'closed'];
+    });
+    return rotatedStates.find((state) => states.includes(state));
+  }
+
+  /** The permissions that were lost with the last change of a path. */
+  missingOf(namespace: string, path: string): readonly string[] {
+    const all = this.of(namespace).flatMap((entry) =>
+      [...entry.resource.unverified].flatMap(([key, missing]) =>
+        isTouched(pathsOf(entry, [key]), path) ? missing : [],
+      ),
+    );
+    return [...new Set(all)].map((each) => redactReason(each, this.context.secrets.all));
+  }
+
+  /** The states of the objects, in any namespace, that have one of these credentials and should no longer have it. */
+  statesWith(credentials: readonly string[]): readonly RotatedPath['state'][] {
+    if (credentials.length === 0) return [];
+    return [...this.entries].flatMap(({ resource }) => {
+      const { keys } = resource.options;
+      const holds = (config: object): boolean =>
+        holdsAny(keys?.map((key): unknown => config[key]) ?? config, credentials);
+      if (holds(snapshotOf(resource.ref))) return [];
+      return resource.open.filter(({ config }) => holds(config)).map(({ state }) => state);
+    });
+  }
+
+  /** True when one resource is built from both paths. */
+  areTogether(namespace: string, ...paths: readonly [string, string]): boolean {
+    return this.of(namespace).some((entry) => paths.every((path) => isTouched(pathsOf(entry), path)));
   }
 
   /** The resources that have opted in to preflight, and that this view would rebuild. */
@@ -151,6 +189,7 @@ async function tryEntry({ resource, reasonOf }: Entry, config: object): ReturnTy
 
 /** Drivers share no code for it, and `pg` has none at all. */
 function isTimeout(error: unknown): boolean {
+  if (error instanceof VerificationError) return false;
   return error instanceof BuildTimeoutError || /time(d ?)?out/i.test(describe(error));
 }
 

@@ -55,7 +55,7 @@ export class NamespaceOutcomes {
   /** The documents that have caused the last delivery. */
   private causes: readonly string[] = [];
 
-  constructor(private readonly name: string) {}
+  constructor(readonly name: string) {}
 
   of(document: string): Evidence {
     const evidence = this.evidence.get(document) ?? {

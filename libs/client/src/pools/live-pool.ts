@@ -1,0 +1,95 @@
+import { InvalidArgumentError } from '../base/errors.js';
+import { namesOf, processOptionWarnings } from '../base/unknown-options.js';
+import { internalsOf } from '../config/config-internals.js';
+import { type Configs } from '../config/configs.js';
+import { type ConfigClassRef } from '../config/model/config-class.js';
+import { type DatabaseLogin, loginKeysOf } from './database-login.js';
+import { type Mysql, mysqlDriver } from './mysql-driver.js';
+import { type Pg, pgDriver } from './pg-driver.js';
+import { type PoolDriver } from './pool-driver.js';
+import { checkVerify, type LoginOptions, loginOptionNames } from './pool-resource.js';
+import { SwitchingPool } from './switching-pool.js';
+
+/** The options of `livePgPool` and `liveMysqlPool`. Only with `verify` is the rotation to another user confirmed. */
+export interface LivePoolOptions<Driver, PoolOptions> extends LoginOptions {
+  /** The package `pg` or `mysql2`. */
+  readonly driver: Driver;
+  /** The driver's options for each pool. The properties of the config class take precedence. */
+  readonly pool?: PoolOptions;
+  /** Names the pool in outcomes and logs; default `database`. */
+  readonly name?: string;
+}
+
+const optionNames = namesOf<LivePoolOptions<unknown, unknown>>()({
+  ...loginOptionNames,
+  driver: true,
+  pool: true,
+  name: true,
+});
+
+/**
+ * Opens a `pg` pool that switches to a new login when its config class changes. A transaction stays on its
+ * connection. Close it with `end()`.
+ *
+ * @throws InvalidArgumentError (rejects), or the driver's error if the first login fails.
+ */
+export async function livePgPool<Driver extends { readonly Pool: new (options: never) => object }>(
+  client: { readonly config: Configs },
+  configClass: ConfigClassRef<DatabaseLogin>,
+  options: LivePoolOptions<Driver, ConstructorParameters<Driver['Pool']>[0]>,
+): Promise<InstanceType<Driver['Pool']>> {
+  const feature = 'livePgPool()';
+  processOptionWarnings.check(feature, options, optionNames);
+  const pg = options.driver as unknown as Partial<Pg> | undefined;
+  if (typeof pg?.Pool !== 'function')
+    throw new InvalidArgumentError(`${feature}: pass the package as driver, after import pg from 'pg'`);
+  const driver = pgDriver(pg as Pg, options.pool ?? {});
+  return open(feature, client.config, configClass, { ...options, driver });
+}
+
+/**
+ * Opens a `mysql2` pool that switches to a new login when its config class changes. A transaction stays on its
+ * connection. Its `promise()` returns the same pool with promises. Close it with `end()`.
+ *
+ * @throws InvalidArgumentError (rejects), or the driver's error if the first login fails.
+ */
+export async function liveMysqlPool<Driver extends { readonly createPool: (options: never) => object }>(
+  client: { readonly config: Configs },
+  configClass: ConfigClassRef<DatabaseLogin>,
+  options: LivePoolOptions<Driver, Parameters<Driver['createPool']>[0]>,
+): Promise<ReturnType<Driver['createPool']>> {
+  const feature = 'liveMysqlPool()';
+  processOptionWarnings.check(feature, options, optionNames);
+  const mysql = options.driver as unknown as Mysql | undefined;
+  if (!('promise' in (mysql?.Pool?.prototype ?? {})))
+    throw new InvalidArgumentError(
+      `${feature}: pass the package as driver, after import mysql from 'mysql2'; for promises, call promise() on the result`,
+    );
+  const driver = mysqlDriver(mysql!, options.pool ?? {});
+  return open(feature, client.config, configClass, { ...options, driver });
+}
+
+async function open<Connection, Pool>(
+  feature: string,
+  config: Configs,
+  configClass: ConfigClassRef<DatabaseLogin>,
+  {
+    driver,
+    name = 'database',
+    drain,
+    timeout,
+    preflight,
+    verify,
+  }: LivePoolOptions<PoolDriver<Connection>, unknown>,
+): Promise<Pool> {
+  checkVerify(feature, verify);
+  // Such a client would confirm a rotation without knowing that the new user is unverified.
+  if (internalsOf(config) === undefined)
+    throw new InvalidArgumentError(
+      `${feature}: the client is from another copy of @conclave/client; load both with import, or both with require`,
+    );
+  const options = { name, drain, timeout, preflight, verify, keys: loginKeysOf(configClass, feature) };
+  const pool = new SwitchingPool({ config, ref: await config.ref(configClass), options, driver });
+  await pool.open();
+  return pool.facade as Pool;
+}

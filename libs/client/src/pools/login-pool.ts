@@ -1,0 +1,61 @@
+import { type EventEmitter } from 'node:events';
+import { abortable, cancellationOf } from '../base/cancellation.js';
+import { type DatabaseLogin } from './database-login.js';
+import { type DriverPool, type PoolDriver, type Query } from './pool-driver.js';
+
+export interface Identity {
+  /** As the server names it, wherever the driver has found it. */
+  readonly login: string;
+  readonly db: string | null;
+}
+
+/** The real pool of one login. */
+export class LoginPool<Connection> {
+  readonly pool: DriverPool<Connection>;
+  /** Known once it is verified. */
+  identity: Identity | undefined;
+  /** Set when it may be unable to do the work of the pool before it: the permissions that it is known to lack. */
+  missing: readonly string[] | undefined;
+
+  /** @param listeners gets the events of the pool. */
+  constructor(
+    private readonly driver: PoolDriver<Connection>,
+    private readonly login: DatabaseLogin,
+    private readonly listeners: EventEmitter,
+  ) {
+    this.pool = this.forwarding(driver.createPool(login), driver.events);
+  }
+
+  /** Runs statements on a connection of their own, because those of the pool can all be in use. */
+  async probe<T>(signal: AbortSignal, run: (query: Query) => Promise<T>): Promise<T> {
+    const { driver } = this;
+    const probe = this.forwarding(driver.createProbe(this.login), [driver.events[0]]);
+    // The statement in progress gets the same error.
+    probe.native.on(driver.events[0], (connection: EventEmitter) => connection.on('error', ignore));
+    probe.native.on('error', ignore);
+    try {
+      const { connection, release, cut } = await probe.borrow();
+      try {
+        signal.throwIfAborted();
+        return await abortable(run(driver.queryOn(connection)), signal);
+      } finally {
+        if (signal.aborted) cut(cancellationOf(signal));
+        else release();
+      }
+    } finally {
+      await probe.end();
+    }
+  }
+
+  private forwarding(pool: DriverPool<Connection>, events: readonly string[]): DriverPool<Connection> {
+    for (const event of events) {
+      pool.native.on(event, (...args: unknown[]) => {
+        // Without a listener, the error of an idle connection would end the process.
+        if (this.listeners.listenerCount(event) > 0) this.listeners.emit(event, ...args);
+      });
+    }
+    return pool;
+  }
+}
+
+function ignore(): void {}

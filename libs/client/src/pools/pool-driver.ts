@@ -1,0 +1,62 @@
+import { type EventEmitter } from 'node:events';
+import { type DatabaseLogin } from './database-login.js';
+
+/** Runs a statement, and resolves to its rows. */
+export type Query = <Row = Record<string, unknown>>(
+  sql: string,
+  parameters?: readonly unknown[],
+) => Promise<readonly Row[]>;
+
+/** A connection that a pool has lent. Only the first call of either function counts. */
+export interface Loan<Connection> {
+  readonly connection: Connection;
+  readonly release: (error?: unknown) => void;
+  /** Closes the connection. Its statements and listeners get the error, which is never an uncaught one. */
+  readonly cut: (error: unknown) => void;
+}
+
+/** One pool of a database driver. */
+export interface DriverPool<Connection> {
+  readonly native: EventEmitter;
+  borrow(): Promise<Loan<Connection>>;
+  end(): Promise<void>;
+}
+
+/** What differs between `pg` and `mysql2`. */
+export interface PoolDriver<Connection> {
+  /** That of the driver's pools. */
+  readonly prototype: object;
+  /** The events of a pool. The first is that of a new connection, with which applications set up their sessions. */
+  readonly events: readonly [string, ...string[]];
+  /** True when the end of a pool also closes the connections that it has lent. */
+  readonly endsLoans: boolean;
+  /** Returns the columns `login` and `db`. */
+  readonly identitySql: string;
+  createPool(login: DatabaseLogin): DriverPool<Connection>;
+  /** A pool with time limits. In the application's pool, they would also end the wait for a free connection. */
+  createProbe(login: DatabaseLogin): DriverPool<Connection>;
+  queryOn(connection: Connection): Query;
+  /** The methods of the switching pool that lend connections and end it. */
+  members(pool: Lender<Connection>): object;
+}
+
+export interface Lender<Connection> {
+  borrow(): Promise<Loan<Connection>>;
+  end(): Promise<void>;
+}
+
+/** The limit of a probe for its login, and for each statement. */
+export const probeMs = 10_000;
+
+/** Calls a callback outside the promise chain, so that its own error is not taken for that of the promise. */
+export function withCallback<T>(
+  promise: Promise<T>,
+  callback: ((error: unknown, value?: T) => void) | undefined,
+): Promise<T> | undefined {
+  if (callback === undefined) return promise;
+  promise.then(
+    (value) => queueMicrotask(() => callback(undefined, value)),
+    (error: unknown) => queueMicrotask(() => callback(error)),
+  );
+  return undefined;
+}

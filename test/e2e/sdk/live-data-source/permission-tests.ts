@@ -1,0 +1,128 @@
+import { type LiveDataSourceOptions } from '@conclave/client/nest';
+import { EntitySchema } from 'typeorm';
+import { beforeAll, expect, it } from 'vitest';
+import { type LoginServer } from '../login-servers.js';
+import { application, type DatabaseType, userOf } from './application.js';
+
+const columns = { id: { type: 'int', primary: true, generated: true }, total: { type: 'int' } } as const;
+const Order = new EntitySchema<{ id: number; total: number }>({ name: 'orders', columns });
+const Odd = new EntitySchema({
+  name: 'odd',
+  tableName: "it's? odd",
+  columns: { id: { type: 'int', primary: true } },
+});
+const password = 'secret';
+
+export function permissionTests(type: DatabaseType, server: () => LoginServer): void {
+  const isPostgres = type === 'postgres';
+  const odd = isPostgres ? `"it's? odd"` : "`it's? odd`";
+  const [orders, sequence, others] = [
+    'ALL ON orders',
+    `${isPostgres ? 'USAGE' : 'SELECT, INSERT'} ON ids`,
+    `ALL ON ${odd}`,
+  ];
+  const all = [orders, sequence, others];
+  let users = 0;
+  beforeAll(() => {
+    server().execute(
+      `CREATE SEQUENCE ids; CREATE TABLE ${odd} (id int PRIMARY KEY);
+       CREATE TABLE orders (id int PRIMARY KEY DEFAULT ${isPostgres ? "nextval('ids')" : 'nextval(ids)'}, total int NOT NULL);
+       INSERT INTO orders (total) VALUES (5)`,
+    );
+  });
+
+  function userWith(...grants: readonly string[]): string {
+    const user = `limited${(users += 1)}`;
+    const create = `CREATE USER ${user} ${isPostgres ? 'PASSWORD' : 'IDENTIFIED BY'} '${password}'`;
+    server().execute([create, ...grants.map((grant) => `GRANT ${grant} TO ${user}`)].join('; '));
+    return user;
+  }
+
+  async function start(options: LiveDataSourceOptions = {}, entities: readonly object[] = [Order, Odd]) {
+    const username = userWith(...all);
+    const address = { type, host: '127.0.0.1', port: server().port, database: 'test', entities };
+    const app = await application(address, { login: { username, password }, ...options });
+    const switchTo = async (user: string) => {
+      const reason = await app.release({ username: user });
+      expect(await userOf(app.source)).toBe(reason === undefined ? user : username);
+      if (reason !== undefined) return reason;
+      await expect.poll(() => app.rotation()?.state, { interval: 5 }).not.toBe('open');
+      return app.rotation();
+    };
+    return { ...app, username, switchTo };
+  }
+
+  it('confirms equal permissions, also from a role, and changes no row or sequence', async () => {
+    const { switchTo, source } = await start();
+    const state = () => server().execute(`SELECT * FROM orders; SELECT * FROM ids`);
+    const before = state();
+    server().execute(['CREATE ROLE app', ...all.map((grant) => `GRANT ${grant} TO app`)].join('; '));
+    const user = userWith('app');
+    if (!isPostgres) server().execute(`SET DEFAULT ROLE app FOR ${user}`);
+    // The comparison must not wait for a connection of the pool.
+    const runners = [1, 2, 3].map(() => source.createQueryRunner());
+    await Promise.all(runners.map((runner) => runner.connect()));
+    const switching = switchTo(user);
+    await expect.poll(() => server().connections(user)).toBeGreaterThan(0);
+    await Promise.all(runners.map((runner) => runner.release()));
+    expect([await switching, state()]).toEqual([{ state: 'closed' }, before]);
+  });
+
+  it('rejects a login that has lost a table', async () => {
+    const { switchTo } = await start();
+    expect(await switchTo(userWith(sequence, others))).toBe(
+      'database threw MissingPermissionsError (any access to orders)',
+    );
+  });
+
+  it('rejects a read-only login only after a write', async () => {
+    const reader = () => userWith('SELECT ON orders', `SELECT ON ${odd}`, sequence);
+    const { switchTo, source, username } = await start();
+    await source.manager.find(Order);
+    expect(await switchTo(reader())).toEqual({
+      state: 'unverified',
+      missing: expect.arrayContaining(['INSERT, UPDATE, DELETE on orders']) as unknown,
+    });
+    expect(await switchTo(username)).toEqual({ state: 'closed' });
+    await source.manager.update(Order, { total: 0 }, { total: 1 });
+    expect(await switchTo(reader())).toBe('database threw MissingPermissionsError (any write access)');
+  });
+
+  it.each([
+    ['DELETE on orders', ['SELECT, INSERT, UPDATE ON orders', sequence, others]],
+    ['UPDATE on orders', ['SELECT, INSERT, DELETE, UPDATE (id) ON orders', sequence, others]],
+    // MariaDB needs the sequence even for a row that brings its ID.
+    [`${isPostgres ? '' : 'INSERT, '}sequence usage on orders`, [orders, others]],
+  ])('switches, but does not confirm, without %s', async (missing, grants) => {
+    const { switchTo, source } = await start();
+    await source.manager.delete(Order, { total: 0 });
+    expect(await switchTo(userWith(...grants))).toEqual({ state: 'unverified', missing: [missing] });
+  });
+
+  if (isPostgres) {
+    it('does not confirm a user from whom row security hides the rows', async () => {
+      const { switchTo, username } = await start();
+      server().execute(
+        `ALTER TABLE ${odd} ENABLE ROW LEVEL SECURITY; CREATE POLICY own ON ${odd} TO ${username} USING (true)`,
+      );
+      expect(await switchTo(userWith(...all))).toEqual({
+        state: 'unverified',
+        missing: ["row access on it's? odd"],
+      });
+    });
+  }
+
+  it('switches, but does not confirm, when the old login has expired or no entity names a table', async () => {
+    const expired = await start();
+    server().removeUser(expired.username);
+    expect(await expired.switchTo(userWith(...all))).toEqual({ state: 'unverified' });
+    await expired.close();
+    expect(await (await start({}, [])).switchTo(userWith(...all))).toEqual({ state: 'unverified' });
+  });
+
+  it("uses the application's verify instead", async () => {
+    const { switchTo } = await start({ verify: ({ query }) => query('SELECT total FROM orders') });
+    expect(await switchTo(userWith(others))).toMatch(/42501|ER_TABLEACCESS_DENIED_ERROR/);
+    expect(await switchTo(userWith('SELECT ON orders'))).toEqual({ state: 'closed' });
+  });
+}

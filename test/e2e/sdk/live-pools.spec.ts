@@ -1,0 +1,236 @@
+import { setTimeout } from 'node:timers/promises';
+import { configClass, type DatabaseLogin, liveMysqlPool, livePgPool, type Resource } from '@conclave/client';
+import { internalsOf } from '@conclave/client/internal';
+import { fakeConclave } from '@conclave/client/testing';
+import { TestConclave } from '@conclave/client/testing/nest';
+import { type Job, type Queue } from 'bullmq';
+import { sql } from 'drizzle-orm';
+import { drizzle } from 'drizzle-orm/mysql2';
+import { type NodePgDatabase } from 'drizzle-orm/node-postgres';
+import { Redis } from 'ioredis';
+import { Kysely, MysqlDialect, PostgresDialect } from 'kysely';
+import mysql from 'mysql2';
+import mysqlPromises from 'mysql2/promise';
+import pg from 'pg';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { RedisServers } from '../../benchmark/latency/redis-servers.js';
+import { hasProgram } from '../../members/member-process.js';
+import { type LoginServer, mariaDbLogins, postgresLogins } from './login-servers.js';
+import { hasMariaDb } from './mariadb-server.js';
+import { PageFiles } from './page-files.js';
+import { postgresPrograms } from './postgres-server.js';
+
+interface Tables {
+  orders: { total: number };
+}
+
+const Database = configClass<DatabaseLogin>({
+  name: 'Database',
+  namespace: 'env',
+  properties: { url: { path: 'DATABASE_URL' } },
+  validate: (value) => ({ value }),
+});
+
+/** One instance with a single key. Its clock stands still, so nothing ends by a drain time. */
+async function instance(path: string, first: string) {
+  const fake = fakeConclave();
+  const center = new TestConclave(fake, 'shop', 'dev');
+  await center.publish('env', { [path]: first });
+  const client = fake.client({ config: { app: 'shop', env: 'dev' } });
+  onTestFinished(() => client.close());
+  const internals = internalsOf(client.config)!;
+  const state = () => internals.rotations.of('shop/env', 'shop/env').at(0)?.state;
+  const failure = () => internals.outcomes.failure();
+  const release = (value: string) => center.publish('env', { [path]: value });
+  /** Resolves to the state of the previous value, once that is no longer in use. */
+  const rotate = async (value: string) => {
+    await release(value);
+    await expect.poll(state, { interval: 5 }).not.toBe('open');
+    return state();
+  };
+  return { client, internals, release, rotate, failure };
+}
+
+/** Runs a sample of the guide. @param imports replaces the sample's imports of the application's own files. */
+function sample<T>(name: string, imports: object): Promise<T> {
+  const files = new PageFiles('docs/guides/resources.md', name);
+  const slot = `the imports of ${name}`;
+  Reflect.set(globalThis, slot, imports);
+  files.place((code) =>
+    code.replace(/^import (\{.*\}) from '\.\/.*$/gm, `const $1 = globalThis['${slot}'];`),
+  );
+  return files.load<T>(name).finally(() => {
+    files.remove();
+    Reflect.deleteProperty(globalThis, slot);
+  });
+}
+
+/** Runs each operation in three loops during ten rotations, and returns how many have succeeded. None may fail. */
+async function underLoad(
+  operations: readonly (() => Promise<unknown>)[],
+  rotate: (round: number) => Promise<void>,
+) {
+  const failures: unknown[] = [];
+  let [count, isDone] = [0, false];
+  const loops = [...operations, ...operations, ...operations].map(async (operation) => {
+    while (!isDone && failures.length < 10)
+      await operation().then(
+        () => (count += 1),
+        (error) => failures.push(error),
+      );
+  });
+  try {
+    for (let round = 1; round <= 10; round += 1) {
+      const before = count;
+      await rotate(round);
+      await expect.poll(() => count >= before + 20 || failures, { interval: 5 }).toBe(true);
+    }
+  } finally {
+    isDone = true;
+    await Promise.all(loops);
+  }
+  expect(failures).toEqual([]);
+  return count;
+}
+
+describe.for([
+  { type: 'postgres', start: postgresLogins, isInstalled: postgresPrograms !== undefined },
+  { type: 'mysql', start: mariaDbLogins, isInstalled: hasMariaDb },
+] as const)('a live pool for $type', ({ type, start, isInstalled }) => {
+  let server: LoginServer;
+  beforeAll(async () => {
+    if (!isInstalled) return;
+    server = await start();
+    server.execute('CREATE TABLE orders (total int)');
+  });
+  afterAll(() => server?.end());
+
+  const urlOf = (user: string, password = 'secret') =>
+    `${type}://${user}:${password}@127.0.0.1:${server.port}/test`;
+  const newLogin = (user: string) => (server.addUser(user, 'secret'), urlOf(user));
+  const insert = sql`INSERT INTO orders VALUES (1)`;
+
+  /** Each operation inserts one row. */
+  async function orms({ client }: Awaited<ReturnType<typeof instance>>) {
+    if (type === 'postgres') {
+      const { db, pool } = await sample<{ db: NodePgDatabase; pool: pg.Pool }>('db.ts', { client });
+      const transaction = () =>
+        db.transaction(async (tx) => {
+          const [first, , last] = [
+            await tx.execute(sql`SELECT txid_current()`),
+            await tx.execute(insert),
+            await tx.execute(sql`SELECT txid_current()`),
+          ];
+          expect(last.rows).toEqual(first.rows);
+        });
+      return {
+        dialect: new PostgresDialect({ pool }),
+        operations: [transaction, () => db.execute(insert).execute()],
+      };
+    }
+    const pool = await liveMysqlPool(client, Database, {
+      driver: mysql,
+      pool: { connectionLimit: 4 },
+      verify: ({ query }) => query('SELECT total FROM orders LIMIT ?', [0]),
+    });
+    const db = drizzle(pool);
+    const operations = [() => db.transaction((tx) => tx.execute(insert)), () => db.execute(insert)];
+    return { dialect: new MysqlDialect({ pool }), operations };
+  }
+
+  it.runIf(isInstalled)('fails no query of Drizzle and Kysely in ten rotations and revocations', async () => {
+    const app = await instance('DATABASE_URL', newLogin('user0'));
+    const { dialect, operations } = await orms(app);
+    const kysely = new Kysely<Tables>({ dialect });
+    const transaction = () =>
+      kysely.transaction().execute((tx) => tx.insertInto('orders').values({ total: 1 }).execute());
+    const count = await underLoad([...operations, transaction], async (round) => {
+      expect(await app.rotate(newLogin(`user${round}`))).toBe('closed');
+      server.removeUser(`user${round - 1}`);
+    });
+    expect(Number(server.execute('SELECT count(*) FROM orders'))).toBe(count);
+    await kysely.destroy();
+    await expect.poll(() => server.connections()).toBe(0);
+  });
+
+  async function plainPool(url: string) {
+    const app = await instance('DATABASE_URL', url);
+    const pool =
+      type === 'postgres'
+        ? await livePgPool(app.client, Database, { driver: pg })
+        : (await liveMysqlPool(app.client, Database, { driver: mysql })).promise();
+    onTestFinished(() => pool.end());
+    return { ...app, pool, query: (text: string): Promise<unknown> => (pool as pg.Pool).query(text) };
+  }
+
+  it.runIf(isInstalled)('confirms a new password without verify, but not a new user', async () => {
+    const { rotate, query } = await plainPool(newLogin('first'));
+    server.execute(`ALTER USER first ${type === 'postgres' ? 'PASSWORD' : 'IDENTIFIED BY'} 'changed'`);
+    expect(await rotate(urlOf('first', 'changed'))).toBe('closed');
+    expect(await rotate(newLogin('second'))).toBe('unverified');
+    expect(JSON.stringify(await query('SELECT current_user'))).toContain('second');
+  });
+
+  it.runIf(isInstalled)('survives the loss of its connections, and does not wait for them', async () => {
+    const { rotate, query, pool } = await plainPool(newLogin('killed'));
+    if (pool instanceof pg.Pool) (await pool.connect()).release(true);
+    else (await pool.getConnection()).destroy();
+    await query('SELECT 1');
+    server.removeUser('killed');
+    await expect.poll(() => query('SELECT 1').catch(String)).toMatch(/not permitted to log in|Access denied/);
+    expect(await rotate(newLogin('alive'))).toBe('unverified');
+    await query('SELECT 1');
+  });
+});
+
+it('names the driver that a pool needs', async () => {
+  const { client } = await instance('DATABASE_URL', '');
+  await expect(liveMysqlPool(client, Database, { driver: mysqlPromises })).rejects.toThrow('call promise()');
+  await expect(livePgPool(client, Database, { driver: pg.Pool as never })).rejects.toThrow("from 'pg'");
+});
+
+describe.runIf(hasProgram('redis-server'))('the BullMQ recipe', () => {
+  const servers = new RedisServers();
+  beforeAll(() => servers.start(false, 1));
+  afterAll(() => servers.remove());
+
+  it('loses and repeats no job in ten rotations, and takes none in preflight', async () => {
+    const admin = new Redis(`redis://${servers.firstAddress}`);
+    onTestFinished(() => admin.disconnect());
+    const urlOf = (user: string, password = 'secret') =>
+      `redis://${user}:${password}@${servers.firstAddress}`;
+    const newLogin = (user: string, keys = '~*') =>
+      admin.acl('SETUSER', user, 'on', '>secret', keys, '+@all').then(() => urlOf(user));
+    const app = await instance('REDIS_URL', await newLogin('user0'));
+    const sent: string[] = [];
+    const sendMail = ({ data }: Job<{ to: string }>) => setTimeout(2).then(() => sent.push(data.to));
+    const { addMail, worker, queue } = await sample<{
+      addMail(this: void, to: string): Promise<unknown>;
+      worker: Resource<{ pause(): Promise<void>; resume(): unknown }>;
+      queue: Resource<Queue>;
+    }>('mail.ts', { client: app.client, sendMail });
+    let added = 0;
+
+    await worker.current.pause();
+    await addMail(String((added += 1)));
+    const attempt = (url: string) => {
+      const view = app.client.config.current('env')!;
+      const draft = { ...view, values: new Map([['REDIS_URL', url]]), tree: { REDIS_URL: url } };
+      return app.internals.resources.candidates('shop/env', draft)[0].try();
+    };
+    expect(await attempt(await newLogin('draft'))).toEqual({ state: 'passed' });
+    for (const url of [urlOf('draft', 'wrong'), await newLogin('limited', '~other:*')])
+      expect(await attempt(url)).toEqual({ state: 'rejected', reason: 'mail worker threw ReplyError' });
+    expect([sent, await queue.current.getWaitingCount()]).toEqual([[], 1]);
+    await worker.current.resume();
+
+    await app.release(urlOf('user0', 'wrong'));
+    await expect.poll(app.failure).toContain('ReplyError');
+    await underLoad([() => addMail(String((added += 1))).then(() => setTimeout(10))], async (round) => {
+      expect(await app.rotate(await newLogin(`user${round}`))).toBe('closed');
+      await admin.acl('DELUSER', `user${round - 1}`);
+    });
+    await expect.poll(() => queue.current.getCompletedCount()).toBe(added);
+    expect([sent.length, new Set(sent).size]).toEqual([added, added]);
+  });
+});
