@@ -1,6 +1,6 @@
 import { parseArgs } from 'node:util';
 import { describe } from './operations/operation.js';
-import { deploymentPlanOf, planOf, restartPlanOf, verdictPlanOf } from './operations/plan.js';
+import { deploymentPlanOf, planOf, restartPlanOf, rotationPlanOf, verdictPlanOf } from './operations/plan.js';
 import { plantedBugs } from './planted-bugs.js';
 import { run, type RunOptions, type RunResult, type Violation } from './run.js';
 import { shrink } from './shrink.js';
@@ -12,6 +12,7 @@ const flags = {
   restarts: { type: 'string', default: '24' },
   deployments: { type: 'string', default: '24' },
   verdicts: { type: 'string', default: '24' },
+  rotations: { type: 'string', default: '24' },
   find: { type: 'string' },
   planted: { type: 'string' },
   'keep-going': { type: 'boolean' },
@@ -29,7 +30,13 @@ const print = (line: string): void => void process.stdout.write(`${line}\n`);
 export async function main(args: string[]): Promise<number> {
   const { values } = parseArgs({ args, options: flags });
   const [first, last = first] = (values.seeds ?? values.seed).split('..').map(Number);
-  const counts = [values.operations, values.restarts, values.deployments, values.verdicts].map(Number);
+  const counts = [
+    values.operations,
+    values.restarts,
+    values.deployments,
+    values.verdicts,
+    values.rotations,
+  ].map(Number);
   if (![first, last, ...counts].every(Number.isInteger) || last < first)
     throw new Error('expected integers, as in --seeds=1..1000 --operations=200');
   const results = new Map<number, readonly RunResult[]>();
@@ -75,7 +82,7 @@ async function runChecked(
 
 function runsOf(
   seed: number,
-  { operations, restarts, deployments, verdicts, planted }: Flags,
+  { operations, restarts, deployments, verdicts, rotations, planted }: Flags,
 ): readonly RunOptions[] {
   const plant = plantedBugs.find(({ name }) => name === planted);
   if (planted !== undefined && plant === undefined)
@@ -85,6 +92,7 @@ function runsOf(
     ...(Number(restarts) > 0 ? [restartPlanOf(seed, Number(restarts))] : []),
     ...(Number(deployments) > 0 ? [deploymentPlanOf(seed, Number(deployments))] : []),
     ...(Number(verdicts) > 0 ? [verdictPlanOf(seed, Number(verdicts))] : []),
+    ...(Number(rotations) > 0 ? [rotationPlanOf(seed, Number(rotations))] : []),
   ];
   return plans.map((plan) => ({ seed, operations: plan, plant }));
 }

@@ -1,6 +1,6 @@
 import { type Invariant } from './checks/invariants.js';
 import { type Operation } from './operations/operation.js';
-import { deploymentPlanOf, planOf, restartPlanOf, verdictPlanOf } from './operations/plan.js';
+import { deploymentPlanOf, planOf, restartPlanOf, rotationPlanOf, verdictPlanOf } from './operations/plan.js';
 import { type Plant } from './world/world.js';
 
 export interface PlantedBug extends Plant {
@@ -12,7 +12,7 @@ export interface PlantedBug extends Plant {
   readonly operations: number;
 }
 
-/** A bug in `conclave run` needs the seed's second run, one in a pod its third, and one in verdicts its fourth. */
+/** A bug in `conclave run` needs the seed's second run, one in a pod its third, one in verdicts its fourth, and one in rotations its fifth. */
 export function operationsFor({
   seed,
   operations,
@@ -21,6 +21,7 @@ export function operationsFor({
   pod,
 }: PlantedBug): readonly Operation[] {
   if (signature.startsWith('verdicts/')) return verdictPlanOf(seed, operations);
+  if (signature === 'outcomes/revoked-while-in-use') return rotationPlanOf(seed, operations);
   if (pod !== undefined) return deploymentPlanOf(seed, operations);
   return (wrapper === undefined ? planOf : restartPlanOf)(seed, operations);
 }

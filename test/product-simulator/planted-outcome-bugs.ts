@@ -1,4 +1,5 @@
 import { internalsOf } from '@conclave/client/internal';
+import { Instances } from '../../apps/center/src/fleet/instance/instances.js';
 import { type Decision } from '../../apps/center/src/release/verdict/decision.js';
 import { VerdictWrites } from '../../apps/center/src/release/verdict/verdict-writes.js';
 import { type TestCenter } from '../../apps/center/src/testing/test-center.js';
@@ -12,6 +13,19 @@ function decides(change: (decision: Decision) => Decision | false): (center: Tes
     wrap(app.get(VerdictWrites), 'conclude', (conclude, stored, decision, ...rest) =>
       conclude(stored, change(decision) || decision, ...rest),
     );
+}
+
+function countRejectionsAsClosed({ app }: TestCenter): void {
+  wrap(app.get(Instances), 'progress', async (progressOf, ...args) => {
+    const progress = await progressOf(...args);
+    const count = progress.rejected;
+    const rotations = progress.rotations?.map((each) => ({
+      ...each,
+      closed: each.closed + count,
+      open: each.open - count,
+    }));
+    return { ...progress, ...(rotations && { rotations }) };
+  });
 }
 
 /** Bugs in what instances report about a release, and in what the center concludes from that. */
@@ -45,11 +59,29 @@ export const outcomeBugs: readonly PlantedBug[] = [
   },
   {
     name: 'draining-pools-ignored',
-    signature: 'outcomes/closed-while-in-use',
-    seed: 15,
-    operations: 14,
+    signature: 'outcomes/revoked-while-in-use',
+    seed: 20,
+    operations: 2,
+    client: ({ config }) => {
+      const { resources } = internalsOf(config)!;
+      wrap(resources, 'stateOf', (stateOf, ...args) => stateOf(...args) && 'closed');
+      wrap(resources, 'statesWith', () => []);
+    },
+  },
+  {
+    name: 'rejection-counts-as-closed',
+    signature: 'outcomes/revoked-while-in-use',
+    seed: 8,
+    operations: 3,
+    center: countRejectionsAsClosed,
+  },
+  {
+    name: 'copies-ignored',
+    signature: 'outcomes/revoked-while-in-use',
+    seed: 10,
+    operations: 5,
     client: ({ config }) =>
-      wrap(internalsOf(config)!.resources, 'stateOf', (stateOf, ...args) => stateOf(...args) && 'closed'),
+      wrap(Reflect.get(internalsOf(config)!.rotations, 'copies') as { find(): unknown[] }, 'find', () => []),
   },
   {
     name: 'up-at-once',

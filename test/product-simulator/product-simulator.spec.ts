@@ -4,7 +4,14 @@ import { openTestCenter } from '../../apps/center/src/testing/test-center.js';
 import { Contract } from '../isolation/contract.js';
 import { invariants, verdictInvariants } from './checks/invariants.js';
 import { exemptRoutes } from './operations/exempt-routes.js';
-import { deploymentPlanOf, planOf, restartPlanOf, routineOf, verdictPlanOf } from './operations/plan.js';
+import {
+  deploymentPlanOf,
+  planOf,
+  restartPlanOf,
+  rotationPlanOf,
+  routineOf,
+  verdictPlanOf,
+} from './operations/plan.js';
 import { variableKinds } from './operations/variables.js';
 import { operationsFor } from './planted-bug.js';
 import { plantedBugs } from './planted-bugs.js';
@@ -109,6 +116,11 @@ it.each([9, 17, 43, 76103])('the restarts of seed %i violate no invariant', asyn
 // 1035: the default rolled a release back for a handler that was already hanging.
 it.each([1, 2, 3, 1035])('the verdicts of seed %i are true', async (seed) => {
   const { violations } = await run({ seed, operations: verdictPlanOf(seed, 24) });
+  expect(violations, `npm run sim:product -- --seed=${seed} --operations=0 --shrink`).toEqual([]);
+});
+
+it.each([3])('no instance uses a password that seed %i has revoked', async (seed) => {
+  const { violations } = await run({ seed, operations: rotationPlanOf(seed, 24) });
   expect(violations, `npm run sim:product -- --seed=${seed} --operations=0 --shrink`).toEqual([]);
 });
 

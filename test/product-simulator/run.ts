@@ -3,6 +3,7 @@ import {
   deploymentInvariants,
   invariants,
   restartInvariants,
+  rotationInvariants,
   verdictInvariants,
 } from './checks/invariants.js';
 import { describe, type Operation } from './operations/operation.js';
@@ -48,7 +49,8 @@ export async function run(options: RunOptions): Promise<RunResult> {
   // Starting a center is a large part of a short run, so the second one runs only where the first can fail.
   const centers = options.operations.some(({ kind }) => kind.endsWith('-center')) ? 2 : 1;
   const members = options.operations.some(({ kind }) => kind === 'change-leader') ? 3 : 1;
-  const world = await World.open({ ...options, centers, members });
+  const hasResources = options.operations.some(({ kind }) => kind === 'start-pooled') || undefined;
+  const world = await World.open({ ...options, centers, members, hasResources });
   const violations = new Map<string, Violation>();
   const routes = new Map<string, boolean>();
   const progress = { step: 0, isStopped: false };
@@ -91,6 +93,7 @@ export async function run(options: RunOptions): Promise<RunResult> {
 function invariantsOf(operations: readonly Operation[]): typeof restartInvariants {
   if (operations.some(({ kind }) => kind in verdictKinds)) return verdictInvariants;
   if (operations.some(({ kind }) => kind === 'start-pods')) return deploymentInvariants;
+  if (operations.some(({ kind }) => kind === 'start-pooled')) return rotationInvariants;
   return operations.some(({ kind }) => kind === 'start-wrappers') ? restartInvariants : invariants;
 }
 

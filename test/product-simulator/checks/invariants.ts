@@ -54,6 +54,8 @@ export const restartInvariants: Checkers = {
 
 export const deploymentInvariants: Checkers = { ...restartInvariants, outcomes: [PhasesAreTrue] };
 
+export const rotationInvariants: Checkers = { ...restartInvariants, outcomes: [RotationsAreTrue] };
+
 export const verdictInvariants = { verdicts: [VerdictsAreTrue], work: [WorkEnds] } satisfies Checkers;
 
 export type Invariant = keyof typeof invariants | keyof typeof verdictInvariants;

@@ -10,6 +10,7 @@ import { keyKinds } from './keys.js';
 import { type Kinds, type Operation, type Target } from './operation.js';
 import { releaseKinds } from './releases.js';
 import { wrapperKinds } from './restarts.js';
+import { rotationKinds } from './rotations.js';
 import { leaderKinds, scenarioKinds } from './scenarios.js';
 import { variableKinds } from './variables.js';
 import { verdictKinds } from './verdicts.js';
@@ -34,6 +35,7 @@ export const kinds: Kinds = {
   ...podKinds,
   ...verdictKinds,
   ...jobKinds,
+  ...rotationKinds,
 };
 
 /** Before this many operations there is little to restore. */
@@ -136,6 +138,26 @@ export function verdictPlanOf(seed: number, count: number): readonly Operation[]
     rate: 0.4,
   };
   return fleetPlanOf(new Fate(seed).draw('verdicts'), count, fleet);
+}
+
+const rotationChains: ReadonlyMap<readonly string[], number> = new Map([
+  [['rotate-password', 'await-drain'], 4],
+  [['rotate-password'], 1],
+  [['rotate-with-size', 'await-drain', 'reset-size', 'await-drain'], 2],
+  [['copy-password', 'await-drain', 'rotate-password', 'await-drain'], 2],
+  [['rotate-password', 'rollback', 'await-drain'], 1],
+]);
+
+/** Draws the operations of a seed's fifth run, in which passwords are rotated and revoked. */
+export function rotationPlanOf(seed: number, count: number): readonly Operation[] {
+  const fleet = {
+    first: ['start-pooled'],
+    chains: rotationChains,
+    events: ['stop', 'crash', 'freeze', 'change-leader', 'lose-response'],
+    always: ['start'],
+    rate: 0.15,
+  };
+  return fleetPlanOf(new Fate(seed).draw('rotations'), count, fleet);
 }
 
 interface FleetEvents {

@@ -16,6 +16,9 @@ export class Pools {
   /** Those that are not closed, except for the attempts of preflight. */
   readonly open = new Set<Pool>();
 
+  /** Those that it has closed. */
+  readonly closed: Pool[] = [];
+
   constructor(
     private readonly client: ConclaveClient,
     private readonly process: Process,
@@ -33,7 +36,7 @@ export class Pools {
         return pool;
       },
       verify: () => this.sleep(buildMs),
-      dispose: (pool) => this.open.delete(pool),
+      dispose: (pool) => this.open.delete(pool) && this.closed.push(pool),
     });
   }
 

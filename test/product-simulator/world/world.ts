@@ -34,6 +34,8 @@ export interface WorldOptions {
   readonly centers?: number;
   /** Default 1. */
   readonly members?: number;
+  /** Default: in a third of the seeds. */
+  readonly hasResources?: boolean | undefined;
   /** Receives each line of the trace. */
   readonly print?: ((line: string) => void) | undefined;
 }
@@ -73,7 +75,7 @@ export class World {
   private constructor(private readonly options: WorldOptions) {
     this.fate = new Fate(options.seed);
     this.hasHandlers = options.seed % 5 >= 3;
-    this.hasResources = options.seed % 3 === 0;
+    this.hasResources = options.hasResources ?? options.seed % 3 === 0;
     this.trace = new Trace(options.print);
     this.plant = options.plant;
   }
