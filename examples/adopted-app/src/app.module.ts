@@ -12,6 +12,7 @@ import jwtConfig from './config/jwt.config';
 import { Note } from './notes/note.entity';
 import { NotesController } from './notes/notes.controller';
 import { NotesService } from './notes/notes.service';
+import { TranslatorService } from './notes/translator.service';
 
 @Module({
   imports: [
@@ -34,6 +35,6 @@ import { NotesService } from './notes/notes.service';
     TypeOrmModule.forFeature([Note]),
   ],
   controllers: [TokensController, NotesController],
-  providers: [CacheService, NotesService],
+  providers: [CacheService, NotesService, TranslatorService],
 })
 export class AppModule {}

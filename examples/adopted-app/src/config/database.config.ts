@@ -8,6 +8,7 @@ class DatabaseVariables {
   @IsNotEmpty() DB_USER!: string;
   @IsNotEmpty() DB_PASSWORD!: string;
   @IsNotEmpty() DB_NAME!: string;
+  @IsInt() @Min(1) DB_POOL_SIZE: number = 10;
 }
 
 export default registerAs('database', () => {
@@ -18,5 +19,6 @@ export default registerAs('database', () => {
     username: variables.DB_USER,
     password: variables.DB_PASSWORD,
     database: variables.DB_NAME,
+    poolSize: variables.DB_POOL_SIZE,
   };
 });
