@@ -1,7 +1,9 @@
 import { CenterClient } from '@conclave/center-api';
+import { createClient } from '@conclave/client';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { conclaveProgram, MemberProcess } from '../../members/member-process.js';
 import { hasRelease, releasedProgram } from '../../members/released-program.js';
+import { servingRequests } from '../center/served-requests.js';
 import {
   author,
   billing,
@@ -124,5 +126,31 @@ describe.runIf(hasRelease(previousCommit))(`verdicts next to ${previousCommit}`,
     });
     const { rows } = await root.incidents.timeline(billing, { only: 'releases' });
     expect(rows[0]).toMatchObject({ approval: { id, by: 'bob' } });
+  });
+});
+
+describe.runIf(hasRelease(previousCommit))(`requests next to ${previousCommit}`, { timeout: 600_000 }, () => {
+  it('abort a rollout that its center has started, which can read the result after a downgrade', async () => {
+    const member = await startOlderMember();
+    const center = clientOf(member);
+    for (const instanceId of ['pod-1', 'pod-2']) {
+      let mode: unknown;
+      const served = servingRequests(() => (mode === 'other' ? 500 : 200));
+      const config = { app: 'shop', env, instanceId, cache: false, environment: {}, ...served } as const;
+      const client = createClient({ endpoints: [member.address], config, onWarning: () => undefined });
+      onTestFinished(() => client.close({ drain: '1s' }));
+      client.config.document$('billing').subscribe(({ tree }) => (mode = tree['mode']));
+    }
+    await expect.poll(() => center.instances(env), patience).toHaveLength(2);
+    await center.editDraft(billing, { set: { mode: 'other' } });
+    const rollout = await center.rollouts.start({ env, documents, plan: { steps: ['1'] } });
+    for (const program of [conclaveProgram, releasedProgram(previousCommit)]) {
+      await member.stop();
+      member.program = program;
+      await member.startWithCenter();
+      await expect
+        .poll(() => center.rollouts.get(rollout), patience)
+        .toMatchObject({ state: 'aborted', reason: { detail: expect.stringContaining('POST /pay') } });
+    }
   });
 });

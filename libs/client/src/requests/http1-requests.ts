@@ -32,7 +32,7 @@ export class Http1Requests {
   /** Subscribes to `http.server.request.start`. */
   readonly onStart = (message: unknown): void => {
     const { request, response, socket } = message as Exchange;
-    if (isProbe(request.headers)) return;
+    if (isProbe(request.headers, request.url)) return;
     const open = this.connections.get(socket) ?? this.follow(socket);
     open?.push({ request, response, startedAt: this.clock.monotonic() });
   };

@@ -56,7 +56,7 @@ export class Http2Requests {
   private follow(stream: Stream, headers: IncomingHttpHeaders): void {
     // gRPC responds with 200 whatever happens, so its calls would all look successful.
     const isRpc = headers['content-type']?.startsWith('application/grpc') === true;
-    if (isRpc || headers[':method'] === 'CONNECT' || isProbe(headers)) return;
+    if (isRpc || headers[':method'] === 'CONNECT' || isProbe(headers, headers[':path'])) return;
     this.streams.set(stream, { headers, startedAt: this.clock.monotonic() });
     stream.on('close', () => this.onClose(stream));
   }

@@ -57,13 +57,14 @@ describe('HTTP/1 requests', () => {
   it('are counted by status class and latency, without their URLs and without probes', async () => {
     const port = await listen(
       createServer((request, response) => {
-        const [, status, ms] = request.url!.split('/');
+        const [status = 200, ms = 0] = request.url!.match(/\d+/g) ?? [];
         now += Number(ms);
         response.writeHead(Number(status)).end();
       }),
     );
     for (const path of ['/200/30', '/302/31', '/404/0', '/503/101', '/500/3001', '/502/0', '/200/10000'])
       await send(port, path);
+    await send(port, '/health?ready');
     await send(port, '/200/0', { headers: { 'user-agent': 'kube-probe/1.33' } });
     const expected = { ok: 2, '4xx': 1, 503: 1, '5xx': 2, overdue: 1, '>30': 1, '>100': 1, '>3000': 1 };
     await expect.poll(counted).toEqual({ '': expected });

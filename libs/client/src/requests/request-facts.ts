@@ -4,6 +4,7 @@ import { type RequestCounter, type Route } from './request-counter.js';
 const fastifyTemplate = Symbol('route template');
 /** Probes succeed whatever the application does with its users' requests, so they must not look like a test. */
 const probeAgent = /^(?:kube-probe|Prometheus|ELB-HealthChecker|GoogleHC|Envoy\/HC|Consul Health)/;
+const probePath = /^\/(?:health(?:z|check|\/live|\/ready)?|livez|readyz|metrics)(?:\?|$)/;
 
 /** A request of HTTP/1, or a stream of HTTP/2. */
 export interface RouteHolder {
@@ -38,9 +39,9 @@ export function routeOf(
   return url === undefined ? undefined : counter.routeFor(method, url);
 }
 
-export function isProbe(headers: IncomingHttpHeaders): boolean {
+export function isProbe(headers: IncomingHttpHeaders, url = ''): boolean {
   const agent = headers['user-agent'];
-  return agent !== undefined && probeAgent.test(agent);
+  return (agent !== undefined && probeAgent.test(agent)) || probePath.test(url);
 }
 
 /** True for a request that is meant to stay open, even before its response begins. */

@@ -7,6 +7,7 @@ import { approvalStories } from './approval-stories.js';
 import { addBilling, type Billing } from './billing.js';
 import { outageStories } from './outage-stories.js';
 import { ProductionConsole } from './production-console.js';
+import { requestStories } from './request-stories.js';
 import { rollbackStories } from './rollback-stories.js';
 import { verdictStories } from './verdict-stories.js';
 
@@ -150,6 +151,8 @@ describe.skipIf(browserPath === undefined)('releasing in the console', () => {
   });
 
   describe('a verdict', () => verdictStories(ui));
+
+  describe("a rollout's requests", () => requestStories(ui));
 
   describe('a trial', () => {
     const trialPath = /^\/envs\/dev\/trials\/[^/]+$/;

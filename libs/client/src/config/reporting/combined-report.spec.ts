@@ -1,11 +1,13 @@
 import {
   type AppliedRelease,
   encodeInstance,
+  encodeVerdict,
   type InstanceRow,
   preflightCapability,
+  requestsCapability,
 } from '@conclave/config-model';
 import { expect, it } from 'vitest';
-import { combinedRow, sharedRow } from './combined-report.js';
+import { combinedRow, combinedVerdict, sharedRow } from './combined-report.js';
 
 function rowWith(base: { release: bigint; gray?: string }): InstanceRow {
   const bases = new Map([['shop/common', { sha256: 'b', ...base }]]);
@@ -47,4 +49,16 @@ it('keeps the paths that any client of a process may have outdated, in either or
   const module = { ...plain, namespaces: new Map([['shop/env', applied]]) };
   for (const { namespaces } of [sharedRow(module, [plain]), sharedRow(plain, [module, module])])
     expect(namespaces.get('shop/env')).toEqual(applied);
+});
+
+it("has the request counts of each of the wrapper's processes once", () => {
+  const own = rowWith({ release: 1n });
+  const row = encodeInstance({ ...own, capabilities: [preflightCapability, requestsCapability] });
+  const member = { row, earlierRow: undefined, request: async () => undefined };
+  expect(combinedRow(own, [member]).capabilities).toContain(requestsCapability);
+  const passed = { validators: 0, violations: [] };
+  const responses = ['a', 'b', 'a'].map((counter) =>
+    encodeVerdict({ hash: '', ...passed, requests: [{ counter, routes: [] }] }),
+  );
+  expect(combinedVerdict(passed, responses)?.requests?.map(({ counter }) => counter)).toEqual(['a', 'b']);
 });
