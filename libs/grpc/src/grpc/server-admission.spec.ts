@@ -82,6 +82,25 @@ describe('the memory of a server', () => {
     expect(memory.used).toBe(0);
   });
 
+  it.each([
+    ['is taken from the only connection if its incomplete requests exceed it', [1, 3, 5], true],
+    ['may be exceeded by the only request', [1], false],
+  ])('%s', async (_, streams, isEnded) => {
+    const length = 120_000 / streams.length;
+    const time = new VirtualRuntime();
+    const memory = new ClientMemory(100_000, time);
+    const pair = await GrpcPair.create({ memory, maxReceiveBytes: length });
+    const client = attach(pair);
+    for (const stream of streams) client.send(call(stream, '/t.T/Echo'), beginning(stream, length));
+    await pair.runtime.settle();
+    expect(memory.used).toBe(120_000);
+    await time.settle();
+    await pair.runtime.settle();
+    expect([client.goaway?.code, memory.used]).toEqual(
+      isEnded ? [ErrorCode.ENHANCE_YOUR_CALM, 0] : [undefined, 120_000],
+    );
+  });
+
   it('is released when answers are read', async () => {
     const memory = new ClientMemory(1 << 20, new VirtualRuntime());
     const pair = await GrpcPair.create({ memory });

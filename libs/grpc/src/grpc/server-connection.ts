@@ -50,6 +50,8 @@ export class ServerConnection extends DrivenConnection implements IncomingCallOw
   readonly onHandled: ((method: MethodStats, code: GrpcStatus, durationMs: number) => void) | undefined;
   readonly remote: Endpoint;
   private readonly memory: HeldMemory;
+  /** The part of `memory` that incomplete requests take. */
+  private requestBytes = 0;
   private tlsState: TlsPeer | undefined;
   private isTlsKnown = false;
 
@@ -63,11 +65,14 @@ export class ServerConnection extends DrivenConnection implements IncomingCallOw
     this.gzipMinBytes = core.settings.gzipMinBytes;
     this.onHandled = core.onHandled;
     this.remote = pipe.remote;
-    this.memory = core.memory.holder(() =>
-      this.close(
-        ErrorCode.ENHANCE_YOUR_CALM,
-        'responses are not read or requests not finished, and memory is short',
-      ),
+    this.memory = core.memory.holder(
+      () =>
+        this.close(
+          ErrorCode.ENHANCE_YOUR_CALM,
+          'responses are not read or requests not finished, and memory is short',
+        ),
+      // `maxQueuedBytes` bounds the responses of a connection, but it can have an incomplete request on every stream.
+      () => this.requestBytes <= Math.max(core.memory.maxBytes, core.settings.maxReceiveBytes),
     );
     pipe.shareReads();
   }
@@ -109,13 +114,14 @@ export class ServerConnection extends DrivenConnection implements IncomingCallOw
   }
 
   queued(change: number): void {
-    this.keeps(change);
-  }
-
-  keeps(change: number): void {
     if (change > 0) this.memory.hold(change);
     else if (change < 0) this.memory.release(-change);
     else this.memory.goesOn();
+  }
+
+  keeps(change: number): void {
+    this.requestBytes += change;
+    this.queued(change);
   }
 
   defect(error: unknown, where = 'connection'): void {

@@ -15,6 +15,8 @@ export class HeldMemory {
     private readonly memory: ClientMemory,
     /** Ends whatever holds the memory. It must release everything before it returns. */
     readonly end: () => void,
+    /** Whether it may exceed the limit while it is the only holder. */
+    readonly mayExceed: () => boolean,
   ) {}
 
   hold(bytes: number): void {
@@ -59,8 +61,8 @@ export class ClientMemory {
     return this.usedBytes;
   }
 
-  holder(end: () => void): HeldMemory {
-    return new HeldMemory(this, end);
+  holder(end: () => void, mayExceed: () => boolean = () => true): HeldMemory {
+    return new HeldMemory(this, end, mayExceed);
   }
 
   begins(holder: HeldMemory): void {
@@ -87,13 +89,13 @@ export class ClientMemory {
     });
   }
 
-  /** A single answer may be larger than everything. So the last holder stays. */
+  /** A single message may be larger than the limit, so the last holder can stay. */
   private makeRoom(): void {
-    while (this.usedBytes > this.maxBytes && this.holders.size > 1) {
+    while (this.usedBytes > this.maxBytes) {
       let stuck: HeldMemory | undefined;
       for (const each of this.holders)
         if (stuck === undefined || each.stuckSince < stuck.stuckSince) stuck = each;
-      if (stuck === undefined) return;
+      if (stuck === undefined || (this.holders.size === 1 && stuck.mayExceed())) return;
       this.ended++;
       this.holders.delete(stuck);
       stuck.end();
