@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer';
-import { etcdserverpb, v3lockpb } from '@conclave/protocol';
+import { etcdserverpb, type ProtocolError, v3lockpb } from '@conclave/protocol';
 import { describe, expect, it } from 'vitest';
-import { type UnaryMethod } from '../requests/method.js';
+import { type StreamMethod, type UnaryMethod } from '../requests/method.js';
 import { type ServiceCause } from './service-cause.js';
 import { TestCluster } from './testing/test-cluster.js';
 import { type TestMember } from './testing/test-member.js';
@@ -101,6 +101,35 @@ describe('a member with a stalled disk', () => {
       (error) => outcomes.push(error?.reason),
     );
     expect(outcomes).toEqual([expected]);
+  });
+
+  it('keeps its own center from renewing a lease and from campaigning, so that another takes its jobs', async () => {
+    const cluster = await TestCluster.found(3);
+    const { leader, followers } = cluster;
+    const { LeaseGrantRequest, LeaseGrantResponse, PutRequest, TxnRequest } = etcdserverpb;
+    const grant = { ID: 1n, TTL: 10n };
+    await cluster.answered(leader.call('Lease/LeaseGrant', LeaseGrantRequest, grant, LeaseGrantResponse));
+    await cluster.answered(cluster.put(leader, 'elected', 'v', grant.ID));
+    await stallUntilOut(cluster, followers[0]);
+    const method = (name: string): unknown => followers[0].engine!.methods.get(`/etcdserverpb.${name}`);
+    const center = { token: undefined, isOwn: true, requireLeader: false, onCancel: undefined };
+    const outcomes: (string | undefined)[] = [];
+    const end = (error: ProtocolError | undefined): void => void outcomes.push(error?.reason);
+    const value = PutRequest.fromPartial({ key: Buffer.from('candidate'), lease: grant.ID });
+    const campaign = TxnRequest.fromPartial({ success: [{ request: { $case: 'request_put', value } }] });
+    const session = LeaseGrantRequest.encode({ ID: 2n, TTL: 10n }).finish();
+    (method('Lease/LeaseGrant') as UnaryMethod).call(session, center, end);
+    (method('KV/Txn') as UnaryMethod).call(TxnRequest.encode(campaign).finish(), center, end);
+    (method('Lease/LeaseKeepAlive') as StreamMethod).open(center, {
+      send: () => true,
+      end,
+      onDrain: undefined,
+    });
+    await cluster.run(100);
+    expect(outcomes).toEqual(['NoLeader', 'NoLeader', 'NoLeader']);
+    expect(await cluster.read(leader, 'candidate')).toBeUndefined();
+    await cluster.run(10_000);
+    expect(await cluster.read(leader, 'elected')).toBeUndefined();
   });
 
   it('returns by itself, and later after each relapse', async () => {
