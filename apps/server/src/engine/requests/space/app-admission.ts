@@ -16,6 +16,8 @@ const allowanceBytesMin = 32 << 10;
 /** Larger rows can take twice their size in the file, which is known only after the flush. */
 const smallWriteBytes = 1_024;
 const warnEveryMs = 10 * 60_000;
+const deleteSeparately =
+  'deleted keys take space until a compaction, and the rest is reserved for rollbacks, so delete without a put, or wait for a compaction';
 
 /** Decides whether an app token may write. It never raises the alarm, because that would stop every app. */
 export class AppAdmission {
@@ -82,16 +84,19 @@ export class AppAdmission {
   }
 
   private admitExempt(account: AppAccount, write: Write, cost: number, used: number): void {
+    if (freesSpace(write, this.parts.store)) {
+      // Deleted keys stay until they are compacted, so a chain of such transactions could fill the disk.
+      if (used + this.pendingBytes + cost <= this.quotaBytes) return;
+      throw this.reject(account, cost, used, deleteSeparately);
+    }
     const fits = used + account.pendingBytes + cost <= spaceLimits.allowance * this.quotaBytes;
-    // Deleted keys stay until they are compacted, so large puts next to them could still take the last reserve.
-    if ((fits || cost <= smallWriteBytes) && freesSpace(write, this.parts.store)) return;
     const left = Math.max(allowanceBytesMin, allowance * this.quotaBytes) - account.allowanceBytes;
     if (!fits || cost > left || !isStatusWrite(write)) throw this.reject(account, cost, used);
     // More than the row's size would not be credited back by its compaction.
     account.allowanceBytes += costOf(write, rowOverheadBytes);
   }
 
-  private reject(account: AppAccount, cost: number, usedBytes: number): ProtocolError {
+  private reject(account: AppAccount, cost: number, usedBytes: number, advice?: string): ProtocolError {
     const { quotaBytes } = this;
     const { app, env, bytes } = account;
     const percent = (part: number): string => `${Math.round((100 * part) / quotaBytes)}%`;
@@ -100,7 +105,7 @@ export class AppAdmission {
       bytes < heavyFrom * quotaBytes
         ? 'the remaining space is reserved, so an operator must free space or raise --quota-backend-bytes'
         : 'delete keys and wait for a compaction, write less, or raise --quota-backend-bytes';
-    const remedy = `${action}; see \`conclave config usage\``;
+    const remedy = `${advice ?? action}; see \`conclave config usage\``;
     account.rejectedBytes = cost;
     account.rejectedAt = this.parts.clock.now();
     if (account.rejectedAt - account.warnedAt >= warnEveryMs) {

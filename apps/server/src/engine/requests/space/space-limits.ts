@@ -4,3 +4,5 @@ export const spaceLimits = { heavyApps: 0.9, lightApps: 0.95, allowance: 0.96 } 
 /** The approximate size of a log row without its KeyValue, including its entry in the file's tree. */
 export const rowOverheadBytes = 32;
 export const leaseBytes = 64;
+/** The overhead that etcd adds to key and value when it estimates the cost of a put. */
+export const putOverheadBytes = 256;

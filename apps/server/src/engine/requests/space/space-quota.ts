@@ -64,6 +64,12 @@ export class SpaceQuota {
     const account = caller && this.usage.accounts.ofUser(caller.name);
     if (account !== undefined) return this.apps.admit(account, write, cost, reply);
     if (backend.spaceInUse + cost <= limits.quotaBackendBytes) return reply;
+    const { hasApps, lastReserve } = this.usage;
+    if (hasApps && lastReserve.hasRoomFor(cost)) {
+      // A lease has no revision that would be recorded.
+      if (write === 'lease') lastReserve.spend(cost);
+      return reply;
+    }
     this.alarm.raise();
     throw ProtocolError.of('NoSpace');
   }

@@ -4,6 +4,7 @@ import { keyOfKeyValue } from '../../mvcc/key-value.js';
 import { type ChangeSet, type MvccStore } from '../../mvcc/mvcc-store.js';
 import { type AppAccount, AppAccounts } from './app-accounts.js';
 import { KeyOwners } from './key-owners.js';
+import { LastReserve } from './last-reserve.js';
 import { LogCursor } from './log-cursor.js';
 import { rowOverheadBytes, spaceLimits } from './space-limits.js';
 
@@ -34,6 +35,7 @@ interface Scan {
  */
 export class StoreUsage {
   readonly accounts = new AppAccounts();
+  readonly lastReserve: LastReserve;
   /** True once the store has had an app token. Other stores are never scanned. */
   hasApps = false;
   /** The bytes of the largest app at the last tick. */
@@ -55,6 +57,7 @@ export class StoreUsage {
     quotaBytes: number,
   ) {
     this.loadedRevision = store.currentRevision;
+    this.lastReserve = new LastReserve(store.backend, quotaBytes);
     this.reserveFrom = quotaBytes > 0 ? spaceLimits.heavyApps * quotaBytes : Infinity;
     this.segmentBytes = quotaBytes > 0 ? quotaBytes / segmentsPerQuota : segmentBytesWithoutQuota;
   }
@@ -65,9 +68,10 @@ export class StoreUsage {
   }
 
   /** Runs for every applied revision. */
-  record(caller: Caller, { changes, count }: ChangeSet): void {
+  record(caller: Caller, changeSet: ChangeSet): void {
     const account = this.accounts.ofUser(caller.name);
-    if (account === undefined) return;
+    if (account === undefined) return this.hasApps ? this.lastReserve.record(changeSet) : undefined;
+    const { changes, count } = changeSet;
     let bytes = count * rowOverheadBytes + (count - changes.length) * unlistedKeyBytes;
     for (const { keyValueStart, keyValueEnd, created, lease } of changes) {
       bytes += keyValueEnd - keyValueStart;
@@ -98,6 +102,7 @@ export class StoreUsage {
       this.hasApps = [...auth.users].some(({ name }) => accounts.ofUser(name) !== undefined);
     }
     if (!this.hasApps) return;
+    this.lastReserve.tick();
     const isReserveFree = store.backend.spaceInUse <= this.reserveFrom;
     this.advanceScan(isReserveFree);
     let openBytes = 0;

@@ -1,13 +1,11 @@
 import { type KvOperation, type PutOperation, type TxnOperation } from '@conclave/protocol';
 import { type MvccStore } from '../../mvcc/mvcc-store.js';
 import { rangeBounds } from '../../mvcc/range-bounds.js';
-import { leaseBytes, rowOverheadBytes } from './space-limits.js';
+import { leaseBytes, putOverheadBytes, rowOverheadBytes } from './space-limits.js';
 
 /** A request that can make the store larger. */
 export type Write = PutOperation | TxnOperation | 'lease';
 
-/** The overhead that etcd adds to key and value when it estimates the cost of a put. */
-const putOverheadBytes = 256;
 /** Bounds the work of deciding whether a transaction frees space. */
 const examinedKeysMax = 1_024;
 

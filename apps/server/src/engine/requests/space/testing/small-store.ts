@@ -132,7 +132,7 @@ export class SmallStore {
     await this.logIn([...this.tokens.keys()]);
   }
 
-  private async flush(): Promise<void> {
+  async flush(): Promise<void> {
     await this.call('root', 'Maintenance/Defragment', pb.DefragmentRequest, {});
   }
 
