@@ -109,6 +109,21 @@ describe('one damaged member', () => {
   });
 
   it('is repaired after a read has met the damage', async () => {
+  it('gets one snapshot, although the installation takes several seconds', async () => {
+    const cluster = await clusterOf(3, often);
+    const [member] = cluster.followers;
+    const { backend } = member.engine!.snapshotSource;
+    const install = backend.install.bind(backend);
+    backend.install = async (...args) => {
+      await new Promise<void>((resolve) => cluster.clock.after(3_000, resolve));
+      return install(...args);
+    };
+    await member.flipBit(inValue);
+    await expectRepair(cluster, member);
+    await cluster.run(5_000);
+    expect(cluster.leader.infos.filter((line) => line.includes('sent the snapshot'))).toHaveLength(1);
+  });
+
     const cluster = await clusterOf(3, onlyAtStart);
     const [member] = cluster.followers;
     await member.flipBit(inValue);

@@ -33,6 +33,8 @@ export interface IntegrityDependencies {
    * time.
    */
   readonly askForSnapshot: (done: () => void) => void;
+  /** True while a snapshot is being installed. Its transfer has ended, so the leader would send another. */
+  readonly isInstalling: () => boolean;
   /**
    * Called when this member's state is in doubt. It must then serve nobody and apply nothing, until a
    * snapshot from the leader has replaced its state.
@@ -218,7 +220,7 @@ export class IntegrityCheck {
   }
 
   private ask(): void {
-    if (this.isAsking || this.host.leader() === 0n) return;
+    if (this.isAsking || this.host.isInstalling() || this.host.leader() === 0n) return;
     this.isAsking = true;
     this.host.askForSnapshot(() => (this.isAsking = false));
   }

@@ -113,6 +113,7 @@ export class Replica {
       proposeAsLeader: (kind, payload, done) => this.proposeAsLeader(kind, payload, done),
       askForSnapshot: (done) =>
         this.link.ask({ caller: ownMember, method: 'member-state', payload: encodeMemberId(memberId) }, done),
+      isInstalling: () => this.installation.isBusy,
       doubted: () => this.doubted(),
     });
     const common = { raft, backend, disk, logger, logCut: this.logCut, checks: listener.checks };
