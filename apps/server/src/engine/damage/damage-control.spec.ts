@@ -3,6 +3,7 @@ import { etcdserverpb as pb } from '@conclave/protocol';
 import { describe, expect, it } from 'vitest';
 import { TestCluster } from '../replica/testing/test-cluster.js';
 import { type Call, type TestMember, type TestStream } from '../replica/testing/test-member.js';
+import { type CheckedCopy } from './damage-control.js';
 import { type Flip } from './testing/flip-bit.js';
 
 const often = 2_000;
@@ -108,7 +109,6 @@ describe('one damaged member', () => {
     expect(followers.filter(isReplaced)).toEqual([]);
   });
 
-  it('is repaired after a read has met the damage', async () => {
   it('gets one snapshot, although the installation takes several seconds', async () => {
     const cluster = await clusterOf(3, often);
     const [member] = cluster.followers;
@@ -124,6 +124,7 @@ describe('one damaged member', () => {
     expect(cluster.leader.infos.filter((line) => line.includes('sent the snapshot'))).toHaveLength(1);
   });
 
+  it('is repaired after a read has met the damage', async () => {
     const cluster = await clusterOf(3, onlyAtStart);
     const [member] = cluster.followers;
     await member.flipBit(inValue);
@@ -312,6 +313,29 @@ describe('damage without a sound source', () => {
     );
     expect((await cluster.answered(defragment)).error).toMatch(namesRemedy);
     expect(await cluster.read(cluster.leader, 'other')).toBe('v@1');
+  });
+
+  it('marks backups while a recent value stops the compaction, and ends with the remedy in its error', async () => {
+    const cluster = await allDamaged(3, inValue);
+    const { leader, members } = cluster;
+    const damageInBackup = async (): Promise<string | undefined> => {
+      let copy: CheckedCopy | undefined;
+      const { disk, damage, spoolDirectory } = leader.engine!.snapshotSource;
+      void disk
+        .makeDirectory(spoolDirectory)
+        .then(() => damage.copyTo(`${spoolDirectory}/backup-${cluster.clock.now()}`))
+        .then((each) => (copy = each));
+      await cluster.until(() => copy !== undefined);
+      return copy!.damage;
+    };
+    const { error } = await cluster.answered(compact(leader, 3n, true));
+    expect(error).toContain('overwrite or delete the keys that its log lists, and compact');
+    expect(await damageInBackup()).toMatch(namesRemedy);
+    await cluster.answered(cluster.put(leader, 'paid', 'w'));
+    expect((await cluster.answered(compact(leader, 4n, true))).error).toBeUndefined();
+    await cluster.until(() => [...members.values()].every((member) => damageOf(member) === undefined));
+    expect(await damageInBackup()).toBeUndefined();
+    for (const member of members.values()) expect(await cluster.read(member, 'paid')).toBe('w@2');
   });
 
   it('ends when a value from before the last compaction is overwritten and compacted', async () => {

@@ -226,7 +226,8 @@ export class DamageControl implements DataChecks {
   private explain(problem: string): string {
     return (
       `member ${this.options.name} has damaged data in ${this.parts.backend.path} (${problem}). ` +
-      'It repairs itself once a sound member leads. If there is none, restore a backup'
+      'It repairs itself once a sound member leads. If there is none, overwrite or delete the keys that its log lists, ' +
+      'and compact to the current revision. If the damage remains, restore a backup'
     );
   }
 }

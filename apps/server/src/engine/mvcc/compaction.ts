@@ -3,7 +3,9 @@ import { assert } from '../platform/assert.js';
 import { decodeHead, Head } from './head-row.js';
 import { keyOfKeyValue } from './key-value.js';
 import { decodeLogRow, LogRow } from './log-row.js';
+import { ReplacedRowSearch } from './replaced-row-search.js';
 import { saveState, type StoreState } from './state-row.js';
+import { CorruptionError, UnknownFormatError } from './storage-errors.js';
 
 /** A tombstone to remove, and its key. */
 interface DeadTombstone {
@@ -38,10 +40,14 @@ export class Compaction {
   /** The positions of replaced rows, as main and sub revisions in turn. */
   private readonly replaced: number[] = [];
   private readonly tombstones: DeadTombstone[] = [];
+  /** The position of the row that was read last. */
+  private readonly last = { main: 0, sub: 0 };
+  private search: ReplacedRowSearch | undefined;
 
   constructor(
     private readonly backend: Backend,
     private readonly state: StoreState,
+    private readonly onDamage: (error: Error) => void,
   ) {}
 
   get pending(): boolean {
@@ -55,7 +61,15 @@ export class Compaction {
   slice(rows: number): boolean {
     assert(rows > 0, 'a slice has at least one row');
     if (!this.pending) return false;
-    const isLast = this.collect(rows);
+    let isLast: boolean;
+    try {
+      isLast = this.collect(rows);
+    } catch (error) {
+      if (!(error instanceof CorruptionError || error instanceof UnknownFormatError)) throw error;
+      this.removeIfReplaced(error, rows);
+      return true;
+    }
+    this.search = undefined;
     const { replaced, tombstones, backend, state } = this;
     this.removedRows += replaced.length / 2 + tombstones.length;
     for (let at = 0; at < replaced.length; at += 2) backend.deleteLog(replaced[at], replaced[at + 1]);
@@ -67,6 +81,22 @@ export class Compaction {
     }
     saveState(backend, state);
     return !isLast;
+  }
+
+  /**
+   * Does one slice of the search for the damaged row that was read last. Skipping that row would leave the version
+   * before it for ever, so the compaction makes no other progress until both are removed.
+   */
+  private removeIfReplaced(damage: Error, rows: number): void {
+    const { backend, last } = this;
+    if (this.search?.damaged.main !== last.main || this.search.damaged.sub !== last.sub) {
+      this.search = new ReplacedRowSearch(backend, { ...last });
+      this.onDamage(damage);
+    }
+    const result = this.search.slice(this.state.compactRevision, rows);
+    if (result === 'current') throw damage;
+    if (result === 'searching') return;
+    for (const { main, sub } of result) backend.deleteLog(main, sub);
   }
 
   /** Reads the next rows and notes what to remove. @returns true when the end was reached. */
@@ -84,6 +114,8 @@ export class Compaction {
         visited++;
         return false;
       }
+      this.last.main = main;
+      this.last.sub = sub;
       visited++;
       decodeLogRow(bytes, main, sub, row);
       if (row.prevMain > 0 && row.prevMain < target) replaced.push(row.prevMain, row.prevSub);

@@ -47,7 +47,7 @@ export class MvccStore implements RangeSource, WriteTxnStore {
     this.reader = new PageReader(backend, this.view);
     this.pages = new KeyPages(this.reader);
     this.txn = new WriteTxn(this);
-    this.compaction = new Compaction(backend, state);
+    this.compaction = new Compaction(backend, state, (error) => void this.view.damage.report(error));
   }
 
   /**

@@ -64,7 +64,7 @@ export class Compactor {
       try {
         this.machine.compactSlice(this.rowsPerSlice);
       } catch (error) {
-        // The work waits for a repair. Skipping a damaged row would leave the version before it for ever.
+        // The work waits for a repair, or for a compaction past a write that has replaced the damaged row.
         const damage = this.store.view.damage.report(error);
         for (const callback of this.waiting.splice(0)) callback(damage);
         return;
