@@ -8,7 +8,7 @@ import { tiers } from './test-tiers.mjs';
 
 /** Each tier reports one test and five files, and the tier in FAILING fails. Later tiers have slower files. */
 const npm = `
-tier=\${4#--tier=}
+tier=\${5#--tier=}
 echo "$tier" >>tiers
 for file in 1 2 3 4 5; do echo "   $(wc -l <tiers)$file.0 s  $tier  test/$file.spec.ts"; done
 [ "$(wc -l <tiers)" -gt "$FLAKY_TIERS" ] || echo "FLAKY $tier.spec.ts: Test timed out"
@@ -25,7 +25,6 @@ const commands = {
   oxfmt: '[ "$FAILING" != format ]',
   oxlint: `"${process.execPath}" "${oxlint}" --deny no-debugger`,
   tsc: '[ "$FAILING" != types ]',
-  vitest: '[ "$FAILING" != architecture ]',
 };
 
 /** Runs a copy of the script, on a clock that starts a day late and with commands that return at once. */
@@ -60,14 +59,11 @@ it.each(['quick', 'extended'])('fails if the %s tier fails, and still runs the o
   expect([status, lines.at(-1)]).toEqual([1, `${tiers.length - 1} passed, 1 failed`]);
 });
 
-it.each(['build', 'types', 'lint', 'format', 'architecture', 'patches'])(
-  'ends before the tiers if %s fails',
-  (stage) => {
-    const { status, lines } = runCi(stage);
-    expect(lines.findLast((line) => /^== \w+$/.test(line))).toBe(`== ${stage}`);
-    expect([status, lines.at(-1)]).toEqual([1, '0 passed, 1 failed']);
-  },
-);
+it.each(['build', 'types', 'lint', 'format', 'patches'])('ends before the tiers if %s fails', (stage) => {
+  const { status, lines } = runCi(stage);
+  expect(lines.findLast((line) => /^== \w+$/.test(line))).toBe(`== ${stage}`);
+  expect([status, lines.at(-1)]).toEqual([1, '0 passed, 1 failed']);
+});
 
 it.each([
   [flakyFilesMax, 0],
