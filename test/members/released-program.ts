@@ -2,6 +2,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { withLinkedPackages } from './locked-packages.js';
 import { repositoryRoot } from './member-process.js';
 
 /** Change this after you publish a version. */
@@ -47,7 +48,8 @@ function builtRelease(commit: string): string {
   // Tests need neither the console nor the packages of a release, which its `prepare` script would build.
   const options = { cwd: folder, env: { ...process.env, ...releaseEnvironment, CONCLAVE_SKIP_PREPARE: '1' } };
   execFileSync('tar', ['x'], { ...options, input: sources });
-  execFileSync('npm', ['ci', '--no-audit', '--no-fund', '--prefer-offline'], options);
+  const install = ['install', '--no-save', '--no-audit', '--no-fund', '--prefer-offline'];
+  withLinkedPackages(folder, () => void execFileSync('npm', install, options));
   const projects = ['apps/server', 'apps/cli', 'libs/client'].filter((path) =>
     existsSync(join(folder, path)),
   );

@@ -7,6 +7,7 @@ import { Client } from 'pg';
 import { expect, onTestFinished } from 'vitest';
 import { RedisServers } from '../../benchmark/latency/redis-servers.js';
 import { codeBlocks } from '../../docs/markdown.js';
+import { withLinkedPackages } from '../../members/locked-packages.js';
 import { freePorts, repositoryRoot } from '../../members/member-process.js';
 import { releaseEnvironment } from '../../members/released-program.js';
 import { type LoginServer, loginsOf } from '../sdk/login-servers.js';
@@ -179,12 +180,6 @@ function installWithNpm(packed: PackedPackages, node: string): void {
   const flags = ['--no-audit', '--no-fund', '--loglevel=error'];
   const env = { ...process.env, ...releaseEnvironment, PATH: `${dirname(node)}:${process.env['PATH']}` };
   // The story adds a MariaDB data source.
-  execFileSync(
-    'npm',
-    ['install', ...flags, `mysql2@${mysqlVersion}`, ...packageNames.map((name) => packed.tarball(name))],
-    {
-      cwd,
-      env,
-    },
-  );
+  const added = [`mysql2@${mysqlVersion}`, ...packageNames.map((name) => packed.tarball(name))];
+  withLinkedPackages(cwd, () => void execFileSync('npm', ['install', ...flags, ...added], { cwd, env }));
 }
