@@ -17,6 +17,7 @@ const fullRunOnly = [
   ['test/e2e/docker/runbooks.spec.ts'],
   ['test/e2e/packages/adoption.spec.ts', 'in other setups'],
   ['test/e2e/packages/examples.spec.ts', 'the examples'],
+  ['test/e2e/packages/guide.spec.ts', 'the samples of all pages'],
   ['test/e2e/packages/installations.spec.ts', 'with npm'],
   ['test/e2e/packages/nest-cli.spec.ts'],
   ['test/e2e/server/etcdctl.spec.ts', 'passes the performance check'],

@@ -8,6 +8,8 @@ import { conclaveProgram, MemberProcess, type MemberProcessOptions } from '../..
 import { Operator } from './operator.js';
 
 const quotaBytes = 2 * 1024 * 1024;
+/** Each round of lock traffic writes half of the quota. Eight include a kill and a clean stop. */
+const rounds = process.env['CONCLAVE_FULL'] === '1' ? 20 : 8;
 
 async function startMember(
   flags: readonly string[],
@@ -78,7 +80,7 @@ it('keeps the alarm when live keys fill the store, until some are deleted', asyn
 });
 
 it(
-  'raises no alarm under lock traffic of ten times the quota, with restarts',
+  `raises no alarm under lock traffic of ${rounds / 2} times the quota, with restarts`,
   { timeout: 300_000 },
   async () => {
     const member = await startMember([`--quota-backend-bytes=${quotaBytes}`], {
@@ -88,7 +90,7 @@ it(
     // Long names reach the volume with few requests. Each lock writes its name twice: in a put and in a delete.
     const name = 'n'.repeat(4_000);
     const locksPerRound = Math.ceil(quotaBytes / 2 / (2 * name.length));
-    for (let round = 0; round < 20; round++) {
+    for (let round = 0; round < rounds; round++) {
       const client = createClient({ endpoints: [member.address], requestTimeout: '30s' });
       onTestFinished(() => client.close());
       const locks = Array.from({ length: locksPerRound }, (_, at) =>

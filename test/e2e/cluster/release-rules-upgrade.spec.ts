@@ -18,7 +18,7 @@ const patience = { timeout: 90_000 };
 const nameOf = (namespace: string) => ({ env, app: 'shop', namespace });
 const selection = (namespace: string) => ({ env, documents: [{ app: 'shop', namespace }] });
 
-const commits = [...(process.env['CONCLAVE_FULL'] === '1' ? ['63fc425'] : []), release020, latestRelease];
+const commits = [...(process.env['CONCLAVE_FULL'] === '1' ? ['63fc425', release020] : []), latestRelease];
 
 describe.runIf(commits.every(hasRelease)).each(commits)('after an upgrade from %s', (previousCommit) => {
   it(

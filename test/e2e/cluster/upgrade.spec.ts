@@ -2,7 +2,7 @@ import { ClosedError, type ConclaveClient } from '@conclave/client';
 import { afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { ok, QueueSubject, statusOf } from '../../compat/queue-subject.js';
 import { conclaveProgram, hasProgram, type MemberProcess } from '../../members/member-process.js';
-import { hasRelease, releasedProgram, releasesInCi } from '../../members/released-program.js';
+import { hasRelease, latestRelease, releasedProgram, releasesInCi } from '../../members/released-program.js';
 import { runEtcdctl } from '../server/command.js';
 import { listClients } from '../server/list-clients.js';
 import { ClusterFixture } from './cluster-fixture.js';
@@ -83,7 +83,9 @@ async function join(name: string, program: string): Promise<MemberProcess> {
 
 const canRun = (commit: string): boolean => hasRelease(commit) && hasProgram('etcdctl');
 
-it.runIf(releasesInCi.every(canRun)).each(releasesInCi)(
+const loadedReleases: readonly string[] = isFull ? releasesInCi : [latestRelease];
+
+it.runIf(loadedReleases.every(canRun)).each(loadedReleases)(
   'a cluster of %s is upgraded and rolled back member by member under load, and loses no write',
   async (commit) => {
     const previous = releasedProgram(commit);

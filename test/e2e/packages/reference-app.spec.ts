@@ -11,6 +11,7 @@ import { addResources, Logins, traffic } from './rotation-story.js';
 const nodeOptions = { NODE_OPTIONS: preload.join(' ') };
 const schema = { CONCLAVE_SCHEMA: 'dist/config/env.schema.js,dist/**/*.config.js' };
 const serving = { secret: firstSecret, status: 200 };
+const rotations = process.env['CONCLAVE_FULL'] === '1' ? 10 : 3;
 const hasServers = postgresPrograms !== undefined && hasProgram('redis-server') && hasMariaDb;
 
 let app: ReferenceApp;
@@ -192,7 +193,7 @@ describe.runIf(hasServers)(
       expect(fewest).toBe(2);
     }, 400_000);
 
-    it('rotates three logins ten times under load, and stops a wrong password, without a failed request', async () => {
+    it('rotates three logins repeatedly under load, and stops a wrong password, without a failed request', async () => {
       const logins = await Logins.start(app);
       await Promise.all([addResources(app), logins.add('user0')]);
       await app.release({});
@@ -204,7 +205,7 @@ describe.runIf(hasServers)(
       await expect.poll(() => logins.connections()).toEqual(connections);
 
       const release = (flags: string) => app.conclave(`config release shop/env ${flags}`);
-      for (let round = 1; round <= 10; round += 1) {
+      for (let round = 1; round <= rotations; round += 1) {
         await logins.add(`user${round}`);
         const { stdout } = await release('--wait 100% --rollback-on-failure').exits(0);
         expect(stdout).toMatch(
@@ -216,13 +217,15 @@ describe.runIf(hasServers)(
 
       await logins.draft({
         DB_PASSWORD: 'wrong',
-        REDIS_URL: app.variables['REDIS_URL'].replace('//', '//user10:wrong@'),
+        REDIS_URL: app.variables['REDIS_URL'].replace('//', `//user${rotations}:wrong@`),
       });
       const { output } = await release('--check').exits(5);
       for (const reason of ['database threw error (28P01)', 'cache threw ReplyError'])
         expect(output).toContain(reason);
       await app.conclave('config discard shop/env').exits(0);
-      await logins.draft({ LEDGER_URL: `mariadb://user10:wrong@127.0.0.1:${logins.mariaDb.port}/test` });
+      await logins.draft({
+        LEDGER_URL: `mariadb://user${rotations}:wrong@127.0.0.1:${logins.mariaDb.port}/test`,
+      });
       const rollout = await release('--rollout 1,100% --bake 10s --wait').exits(5);
       expect(rollout.output).toMatch(
         /aborted at step 1 of 2 \(1\): .*ledger threw Error \(ER_ACCESS_DENIED_ERROR\)/,

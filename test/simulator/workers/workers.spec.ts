@@ -32,7 +32,7 @@ describe('locks and elections of the production client in the simulator', () => 
     'keep them with two keys in deployment %i of a migration',
     async (deployment) => {
       const workers = { ...profile.workers, deployment };
-      const seeds = process.env.CONCLAVE_FULL === '1' ? 40 : 3;
+      const seeds = process.env.CONCLAVE_FULL === '1' ? 40 : 1;
       for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
         const result = await runSeed(seed, { members: 3, profile: { workers } });
         if (result.violation !== undefined) expect.fail(reportOf(result));
@@ -46,7 +46,7 @@ describe('locks and elections of the production client in the simulator', () => 
     'keep them with several names, a semaphore and overlapping callers (deployment: %s)',
     async (deployment) => {
       const workers = { ...profile.workers, workers: 3, callers: 3, deployment };
-      const seeds = process.env.CONCLAVE_FULL === '1' ? 40 : 2;
+      const seeds = process.env.CONCLAVE_FULL === '1' ? 40 : 1;
       for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
         const result = await runSeed(seed, { members: 3, profile: { workers } });
         if (result.violation !== undefined) expect.fail(reportOf(result));
