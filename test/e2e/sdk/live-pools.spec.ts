@@ -14,7 +14,7 @@ import mysqlPromises from 'mysql2/promise';
 import pg from 'pg';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { RedisServers } from '../../benchmark/latency/redis-servers.js';
-import { hasProgram } from '../../members/member-process.js';
+import { freePorts, hasProgram } from '../../members/member-process.js';
 import { type LoginServer, mariaDbLogins, postgresLogins } from './login-servers.js';
 import { hasMariaDb } from './mariadb-server.js';
 import { PageFiles } from './page-files.js';
@@ -221,6 +221,10 @@ describe.runIf(hasProgram('redis-server'))('the BullMQ recipe', () => {
     expect(await attempt(await newLogin('draft'))).toEqual({ state: 'passed' });
     for (const url of [urlOf('draft', 'wrong'), await newLogin('limited', '~other:*')])
       expect(await attempt(url)).toEqual({ state: 'rejected', reason: 'mail worker threw ReplyError' });
+    const [closedPort] = await freePorts(1);
+    expect(await attempt(`redis://127.0.0.1:${closedPort}`)).toMatchObject({
+      reason: 'mail worker threw Error (ECONNREFUSED)',
+    });
     expect([sent, await queue.current.getWaitingCount()]).toEqual([[], 1]);
     await worker.current.resume();
 
