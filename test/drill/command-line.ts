@@ -5,12 +5,14 @@ import { parseArgs } from 'node:util';
 import { repositoryRoot } from '../members/member-process.js';
 import { hasRelease, packedRelease } from '../members/released-program.js';
 import { type StepKind, stepKinds } from './plan.js';
+import { rolloutKinds } from './rollout-values.js';
 
 export const usage = `Usage: npm run drill -- [options]
 
   --seed=N           chooses the steps (default: 1)
-  --steps=N          number of steps (default: ${stepKinds.length}, one of each kind)
-  --only=KINDS       comma-separated kinds of steps: ${stepKinds.join(', ')}
+  --steps=N          number of steps (default: one of each kind)
+  --only=KINDS       comma-separated kinds of steps (default: ${stepKinds.join(', ')});
+                     also rollouts, for all of these: ${rolloutKinds.join(', ')}
   --commit=COMMIT    build and use the packages of this commit
   --packages=FOLDER  use this output of \`npm run pack\` (default: dist/packages)
   --help             print this help`;
@@ -30,7 +32,7 @@ export function parseCommandLine(args: string[]): CommandLine {
     args,
     options: {
       seed: { type: 'string', default: '1' },
-      steps: { type: 'string', default: String(stepKinds.length) },
+      steps: { type: 'string' },
       only: { type: 'string', default: stepKinds.join() },
       commit: { type: 'string' },
       packages: { type: 'string' },
@@ -39,10 +41,13 @@ export function parseCommandLine(args: string[]): CommandLine {
   });
   const { commit, packages } = values;
   if (commit !== undefined && packages !== undefined) throw new Error('pass either --commit or --packages');
+  const kinds = values.only
+    .split(',')
+    .flatMap((text) => (text === 'rollouts' ? rolloutKinds : parseKind(text)));
   return {
     seed: parseInteger('--seed', values.seed, 2 ** 32 - 1),
-    steps: parseInteger('--steps', values.steps, 1_000),
-    kinds: values.only.split(',').map(parseKind),
+    steps: parseInteger('--steps', values.steps ?? String(kinds.length), 1_000),
+    kinds,
     packages: commit === undefined ? packagesIn(packages) : packagesOf(commit),
     wantsHelp: values.help,
   };
@@ -55,7 +60,7 @@ function parseInteger(flag: string, text: string, max: number): number {
 }
 
 function parseKind(text: string): StepKind {
-  const kind = stepKinds.find((each) => each === text);
+  const kind = [...stepKinds, ...rolloutKinds].find((each) => each === text);
   if (kind === undefined) throw new Error(`--only: unknown kind of step '${text}'`);
   return kind;
 }

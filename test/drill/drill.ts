@@ -5,7 +5,9 @@ import { checkHistory } from './checks/check-history.js';
 import { type Finding } from './checks/finding.js';
 import { type History } from './history.js';
 import { describeStep, firstLauncher, planSteps, type StepKind } from './plan.js';
-import { actions, initialPods, settle } from './steps.js';
+import { describeRollout } from './rollout-step.js';
+import { isRolloutKind } from './rollout-values.js';
+import { act, initialPods, settle } from './steps.js';
 import { startTraffic } from './world/traffic.js';
 import { startWorld, type World } from './world/world.js';
 
@@ -72,12 +74,14 @@ async function exercise(
     await stage(`starting the pods (${launcher})`, () =>
       Promise.all(initialPods.map((spec) => fleet.add({ ...spec, launcher }))),
     );
-    stopTraffic = await startTraffic(world.proxyUrl, history.exchanges);
+    stopTraffic = await startTraffic(world.proxyUrl, history.exchanges, kinds.some(isRolloutKind));
     await stage('starting the traffic', () => settle(world));
-    for (const step of planSteps(seed, steps, kinds))
+    for (const step of planSteps(seed, steps, kinds)) {
       await stage(`step ${step.number} of ${steps}: ${describeStep(step)}`, () =>
-        actions[step.kind](world, step).then(() => settle(world)),
+        act(world, step).then(() => settle(world)),
       );
+      if (isRolloutKind(step.kind)) options.onProgress?.(describeRollout(history, history.rollouts.at(-1)!));
+    }
     await stopTraffic();
     await stage('stopping the pods', () => Promise.all(fleet.desired.map((pod) => pod.stop())));
     return [];

@@ -1,4 +1,6 @@
 // What the drill observes. Times are milliseconds of the machine's clock, and a process is named `POD/PID`.
+import { type Rollout } from '@conclave/center-api';
+import { type RolloutValue } from './rollout-values.js';
 
 /** A `web` pod only serves HTTP. */
 export type Role = 'worker' | 'web';
@@ -28,12 +30,15 @@ export interface Row {
 }
 
 export interface Exchange {
+  readonly method: string;
   readonly path: string;
+  readonly startedAt: number;
   readonly endedAt: number;
   /** The process that accepted the request, if any did. */
   readonly process: string | undefined;
   /** The proxy responds with 502 if that process closed the connection, and with 503 if there is none. */
   readonly status: number;
+  /** Empty for a success, except with the values that a process runs. */
   readonly body: string;
 }
 
@@ -76,7 +81,21 @@ export interface Release extends Change {
   readonly readings: Readonly<Record<string, Readings>>;
 }
 
-/** From a release that crashes the processes until every pod serves again. */
+/** One `conclave config release --rollout`. The drill aborts a paused rollout, as its operator would. */
+export interface RolloutAttempt extends RolloutValue {
+  readonly isHarmless: boolean;
+  readonly previous: string;
+  readonly startedAt: number;
+  /** When the drill saw that it no longer ran. */
+  readonly endedAt: number;
+  /** When every pod had responded with the current release again. */
+  readonly settledAt: number;
+  /** What the center reported at `endedAt`. The checks trust only its state. */
+  readonly reported: Rollout;
+  /** The key's value after the rollout. */
+  readonly current: string;
+}
+
 export interface Outage {
   readonly from: number;
   to: number;
@@ -92,9 +111,22 @@ export interface History {
   readonly crashes: Death[];
   readonly exits: Exit[];
   readonly releases: Release[];
+  readonly rollouts: RolloutAttempt[];
+  /** From a release that crashes the processes until every pod serves again. */
   readonly outages: Outage[];
+  readonly databaseOutages: Outage[];
 }
 
 export function emptyHistory(): History {
-  return { rows: [], exchanges: [], kills: [], crashes: [], exits: [], releases: [], outages: [] };
+  return {
+    rows: [],
+    exchanges: [],
+    kills: [],
+    crashes: [],
+    exits: [],
+    releases: [],
+    rollouts: [],
+    outages: [],
+    databaseOutages: [],
+  };
 }

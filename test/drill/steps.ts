@@ -2,6 +2,8 @@ import { isDeepStrictEqual } from 'node:util';
 import { until } from '../production/until.js';
 import { type Change, type Readings } from './history.js';
 import { type Step, type StepKind } from './plan.js';
+import { rollOut } from './rollout-step.js';
+import { isRolloutKind, type RolloutKind } from './rollout-values.js';
 import { type ReleaseOptions } from './world/operator.js';
 import { type Pod, type PodSpec } from './world/pod.js';
 import { type World } from './world/world.js';
@@ -12,18 +14,24 @@ export const initialPods: readonly Omit<PodSpec, 'launcher'>[] = [
   { role: 'web', warmsUp: false },
 ];
 
-export const actions: Readonly<Record<StepKind, (world: World, step: Step) => Promise<void>>> = {
-  deploy,
-  scale,
-  kill,
-  'good-topic': (world, step) => release(world, topic('good', step), step),
-  'wrong-topic': (world, step) => release(world, topic('wrong', step), step),
-  'hanging-topic': (world, step) => releaseHanging(world, topic('wrong', step), step),
-  'crashing-topic': releaseCrashing,
-  'good-address': (world, step) => release(world, address(world, 'good', step), step),
-  'wrong-address': releaseWrongAddress,
-  'hanging-address': (world, step) => releaseHanging(world, address(world, 'wrong', step), step),
-};
+const actions: Readonly<Record<Exclude<StepKind, RolloutKind>, (world: World, step: Step) => Promise<void>>> =
+  {
+    deploy,
+    scale,
+    kill,
+    'good-topic': (world, step) => release(world, topic('good', step), step),
+    'wrong-topic': (world, step) => release(world, topic('wrong', step), step),
+    'hanging-topic': (world, step) => releaseHanging(world, topic('wrong', step), step),
+    'crashing-topic': releaseCrashing,
+    'good-address': (world, step) => release(world, address(world, 'good', step), step),
+    'wrong-address': releaseWrongAddress,
+    'hanging-address': (world, step) => releaseHanging(world, address(world, 'wrong', step), step),
+  };
+
+export function act(world: World, step: Step): Promise<void> {
+  const { kind, launcher } = step;
+  return isRolloutKind(kind) ? rollOut(world, kind, launcher) : actions[kind](world, step);
+}
 
 /** Waits until the fleet has recovered, so that the effects of one step are not attributed to the next. */
 export async function settle(world: World): Promise<void> {

@@ -1,5 +1,5 @@
 import { ConclaveModule, getConclaveToken } from '@conclave/client/nest';
-import { type DynamicModule, type Type } from '@nestjs/common';
+import { type DynamicModule, type INestApplication, type Type } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import { TerminusModule } from '@nestjs/terminus';
 import { BrokerClient } from './broker.module.js';
@@ -7,15 +7,17 @@ import { role, warmsUp } from './pod.js';
 import { record } from './record.js';
 import { SettingsModule } from './settings.module.js';
 import { drain, leaseTtl } from './timing.js';
+import { liveVariables } from './variables.js';
 import { WorkModule } from './work.module.js';
 
-/** It exists only in the installed copy. */
+/** They exist only in the installed copy. */
 const referenceModule = '../app.module.js';
+const referenceHttp = '../configure-http.js';
 
 async function rootModule(): Promise<DynamicModule> {
   const { AppModule } = (await import(referenceModule)) as { AppModule: Type };
   const conclave = ConclaveModule.forRoot({
-    liveVariables: ['TOPIC'],
+    liveVariables: ['TOPIC', ...liveVariables],
     requestTimeout: '60s',
     elections: { ttl: leaseTtl },
     shutdown: { drain },
@@ -28,6 +30,8 @@ async function rootModule(): Promise<DynamicModule> {
 
 async function bootstrap(): Promise<void> {
   const app = await NestFactory.create(await rootModule());
+  const http = (await import(referenceHttp)) as { configureHttp: (app: INestApplication) => void };
+  http.configureHttp(app);
   await app.enableShutdownHooks().init();
   if (warmsUp) {
     await app.get(BrokerClient).send('replay');

@@ -2,6 +2,7 @@ import { Controller, Get, Module } from '@nestjs/common';
 import { ConfigService } from '@nestjs/config';
 import { type Readings } from '../history.js';
 import { BrokerClient, BrokerModule } from './broker.module.js';
+import { rolloutVariables } from './variables.js';
 
 @Controller('settings')
 class SettingsController {
@@ -19,6 +20,11 @@ class SettingsController {
         BROKER_URL: this.config.getOrThrow('BROKER_URL'),
       },
     };
+  }
+
+  @Get('variables')
+  variables(): Record<string, string> {
+    return Object.fromEntries(rolloutVariables.map((name) => [name, String(this.config.getOrThrow(name))]));
   }
 }
 

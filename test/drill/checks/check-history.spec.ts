@@ -1,4 +1,6 @@
+import { type Rollout } from '@conclave/center-api';
 import { describe, expect, it } from 'vitest';
+import { variablesPath } from '../app/variables.js';
 import {
   emptyHistory,
   type Exchange,
@@ -35,7 +37,18 @@ function check(cases: readonly Case[]): void {
 
 describe('requests', () => {
   const response = (status: number, fields: Partial<Exchange> = {}): Partial<History> => ({
-    exchanges: [{ path: '/payments/1', endedAt: 100, process: 'a', status, body: '', ...fields }],
+    exchanges: [
+      {
+        method: 'POST',
+        path: '/payments/1',
+        startedAt: 90,
+        endedAt: 100,
+        process: 'a',
+        status,
+        body: '',
+        ...fields,
+      },
+    ],
   });
   const unserved = response(503, { process: undefined });
   const failed = 'a request failed';
@@ -181,6 +194,74 @@ describe('releases', () => {
     ['a bad one that succeeds', release(false, 0, 'new'), 'a bad release exited with 0'],
     ['a bad one that stays', release(false, 4, 'new'), kept],
     ['a command that fails for another reason', release(false, 1, 'old'), kept],
+  ]);
+});
+
+describe('rollouts', () => {
+  const request = (pod: string, status: number, startedAt = 150, durationMs = 10): Exchange => ({
+    method: 'GET',
+    path: '/notes',
+    process: `${pod}/1`,
+    status,
+    body: '',
+    startedAt,
+    endedAt: startedAt + durationMs,
+  });
+  const sighting = (pod: string, JWT_AUDIENCE = 'new'): Exchange => ({
+    ...request(pod, 200, 110),
+    path: variablesPath,
+    body: JSON.stringify({ JWT_AUDIENCE }),
+  });
+  /** The pod `a` is the canary. */
+  const rollout =
+    (isHarmless: boolean, state: Rollout['state'], current: string) =>
+    (...exchanges: Exchange[]): Partial<History> => ({
+      exchanges: [sighting('b', 'old'), sighting('a'), ...exchanges],
+      rollouts: [
+        {
+          key: 'JWT_AUDIENCE',
+          value: 'new',
+          previous: 'old',
+          startedAt: 100,
+          endedAt: 200,
+          settledAt: 300,
+          reported: { state } as Rollout,
+          isHarmless,
+          current,
+        },
+      ],
+    });
+  const [stopped, promoted] = [rollout(false, 'paused', 'old'), rollout(true, 'promoted', 'new')];
+  const inOutage = (...exchanges: Exchange[]): Partial<History> => ({
+    ...promoted(request('a', 500), ...exchanges),
+    databaseOutages: [{ from: 140, to: 200 }],
+  });
+  const denied = request('a', 401);
+  const failed = 'a request failed';
+  const released = 'a wrong value was released';
+  const unreleased = 'a harmless value was not promoted';
+  check([
+    ['a wrong value that fails requests on its canary', stopped(denied, request('a', 401, 295))],
+    ['a wrong value that slows its canary', stopped(request('a', 200, 150, 31), request('b', 200))],
+    [
+      'a wrong value without an effect',
+      stopped(request('a', 200, 150, 30), request('b', 200)),
+      'a wrong value was not tested, because it harmed no request',
+    ],
+    ['a wrong value on a second pod', stopped(denied, sighting('b')), 'a wrong value went beyond its canary'],
+    ['a failure on another pod', stopped(denied, request('b', 401)), failed],
+    ['a failure on the canary before the rollout', stopped(denied, request('a', 401, 80)), failed],
+    ['a failure on the canary after its recovery', stopped(denied, request('a', 401, 301)), failed],
+    ['a wrong value that is promoted', rollout(false, 'promoted', 'new')(denied), released],
+    ['a wrong value that is current after an abort', rollout(false, 'aborted', 'new')(denied), released],
+    ['a harmless value that is promoted', promoted(sighting('b'))],
+    ['a harmless value that is paused', rollout(true, 'paused', 'old')(), unreleased],
+    ['a promotion without a release', rollout(true, 'promoted', 'old')(), unreleased],
+    ["a failure on a harmless value's canary", promoted(denied), failed],
+    ['a database outage on two pods', inOutage(request('b', 500))],
+    ['a database outage on one pod', inOutage(), 'a database outage was not shared'],
+    ['a 401 during a database outage', inOutage(request('b', 500), denied), failed],
+    ['a 500 after a database outage', inOutage(request('b', 500), request('b', 500, 201)), failed],
   ]);
 });
 

@@ -5,10 +5,13 @@ import { type Finding } from './finding.js';
 import { checkMissedRuns, checkRoles, checkRuns } from './jobs.js';
 import { checkReleases } from './releases.js';
 import { checkRequests } from './requests.js';
+import { checkDatabaseOutages, checkRollouts } from './rollouts.js';
 
 const checks = [
   checkRequests,
   checkReleases,
+  checkRollouts,
+  checkDatabaseOutages,
   checkExits,
   checkExclusion,
   checkRuns,

@@ -1,10 +1,12 @@
-import { CenterClient, CenterError, type Instance } from '@conclave/center-api';
+import { CenterClient, CenterError, type Instance, type Rollout } from '@conclave/center-api';
 import { execFile } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { type MemberProcess } from '../../members/member-process.js';
 import { password } from '../../production/team.js';
 import { until } from '../../production/until.js';
+import { type RolloutVariable } from '../app/variables.js';
 import { type Settings } from '../history.js';
 
 export interface CliResult {
@@ -22,6 +24,8 @@ const namespace = { env: 'dev', app: 'shop', namespace: 'env' } as const;
 const author = { kind: 'program', name: 'drill' } as const;
 /** It only detects hangs. */
 const releaseTimeoutSeconds = 300;
+/** Wrong and harmless values get the same plan. */
+const rolloutPlan = '--rollout 1,100% --bake 10s';
 const attachHint = /run: conclave (config verdict .*)\n/;
 
 /** Administers the application's configuration. Everything that is checked goes through the packed CLI. */
@@ -65,11 +69,43 @@ export class Operator {
     return isCancelled && attach !== undefined ? this.cli(attach) : result;
   }
 
+  /** Uses the policy of a production environment, and returns the rollout's ID. */
+  async startRollout(key: RolloutVariable, value: string): Promise<string> {
+    const { center } = this;
+    await center.changeEnvPolicy(namespace.env, { rollbackOnFailure: false, pauseOnWorseRequests: true });
+    await center.editDraft(namespace, { set: { [key]: value } });
+    await this.succeed(`config release shop/env ${rolloutPlan}`);
+    return (await center.rollouts.list(namespace.env))[0].id;
+  }
+
+  /** Waits until the rollout is promoted, aborted or paused. */
+  async rolloutResult(id: string): Promise<Rollout> {
+    let rollout: Rollout | undefined;
+    await until('the rollout to end or pause', async () => {
+      // Frequent reads would take CPU from the pods whose latency is compared.
+      await delay(400);
+      rollout = await ifAvailable(this.center.rollouts.get({ env: namespace.env, id }));
+      return rollout !== undefined && rollout.state !== 'running';
+    });
+    return rollout!;
+  }
+
+  /** Aborts a paused rollout, and discards the change once it is back in the draft. */
+  async withdrawRollout(rollout: Rollout): Promise<void> {
+    const { center } = this;
+    if (rollout.state === 'paused') await center.rollouts.abort(rollout);
+    await until('the change to return to the draft', async () => {
+      const { draft } = await center.namespace(namespace);
+      if (draft !== null) await center.discardDraft(namespace, draft.revision);
+      return draft !== null;
+    });
+  }
+
   async rollBack(): Promise<void> {
     await this.succeed('config rollback shop/env');
   }
 
-  current(key: keyof Settings): Promise<string> {
+  current(key: keyof Settings | RolloutVariable): Promise<string> {
     return this.succeed(`config get shop/env ${key}`);
   }
 

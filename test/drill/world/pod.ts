@@ -1,12 +1,11 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { appendFileSync } from 'node:fs';
-import { type RequestOptions } from 'node:http';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { until } from '../../production/until.js';
 import { type Exit, type History, type Readings, type Role } from '../history.js';
 import { type Launcher } from '../plan.js';
-import { type Backend, type Reply, send } from './proxy.js';
+import { type Backend, type Reply, send, type SendOptions } from './proxy.js';
 
 export interface PodSpec {
   readonly role: Role;
@@ -68,7 +67,7 @@ export class Pod implements Backend {
     });
   }
 
-  async send(path: string, options?: RequestOptions): Promise<Reply | undefined> {
+  async send(path: string, options?: SendOptions): Promise<Reply | undefined> {
     const { listener } = this;
     if (listener === undefined) return undefined;
     const reply = await send(listener.url + path, options);

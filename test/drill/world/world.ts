@@ -10,18 +10,23 @@ import { PostgresServer } from '../../e2e/sdk/postgres-server.js';
 import { freePorts, MemberProcess } from '../../members/member-process.js';
 import { emptyHistory, type History, type Row, type Settings } from '../history.js';
 import { Broker } from './broker.js';
+import { DatabaseLink } from './database-link.js';
 import { Fleet } from './fleet.js';
 import { installApplication } from './installation.js';
 import { serve } from './local-server.js';
 import { Operator } from './operator.js';
 import { startProxy } from './proxy.js';
+import { translate } from './translator.js';
 
 export interface World {
   readonly history: History;
   readonly fleet: Fleet;
   readonly operator: Operator;
   readonly broker: Broker;
+  readonly database: DatabaseLink;
   readonly proxyUrl: string;
+  /** The reference application's variables in the first release. */
+  readonly firstVariables: Variables;
   /** The latest harmless values that were not rolled back. */
   settings: Settings;
   readonly rows: () => Promise<Row[]>;
@@ -50,7 +55,8 @@ export async function startWorld(logFolder: string, defer: Defer): Promise<World
   const brokerServer = await serve((request, response) => broker.handle(request, response));
   defer(() => brokerServer.close());
   const settings = { TOPIC: 'good-0', BROKER_URL: `${brokerServer.url}/good-0` };
-  const CONCLAVE_URL = await operator.adopt({ ...variables, ...settings });
+  const { database, firstVariables } = await startUpstreams(variables, defer);
+  const CONCLAVE_URL = await operator.adopt({ ...firstVariables, ...settings });
 
   const history = emptyHistory();
   const podVariables = {
@@ -65,7 +71,17 @@ export async function startWorld(logFolder: string, defer: Defer): Promise<World
   defer(() => fleet.remove());
   const proxy = await startProxy(() => fleet.running);
   defer(() => proxy.close());
-  return { history, fleet, operator, broker, proxyUrl: proxy.url, settings, ...evidence };
+  return {
+    history,
+    fleet,
+    operator,
+    broker,
+    database,
+    proxyUrl: proxy.url,
+    firstVariables,
+    settings,
+    ...evidence,
+  };
 }
 
 /** Returns the reference application's variables. */
@@ -89,6 +105,19 @@ async function startDatabases(folder: string, defer: Defer): Promise<Variables> 
   const migrate = ['node_modules/typeorm/cli.js', 'migration:run', '-d', 'dist/data-source.js'];
   execFileSync(process.execPath, migrate, { cwd: folder, env });
   return env;
+}
+
+/** Starts the translator and the link to the database, and points the variables at them. */
+async function startUpstreams(
+  variables: Variables,
+  defer: Defer,
+): Promise<Pick<World, 'database' | 'firstVariables'>> {
+  const translator = await serve(translate);
+  defer(() => translator.close());
+  const database = await DatabaseLink.start(Number(variables['DB_PORT']));
+  defer(() => database.close());
+  const addresses = { DB_PORT: String(database.port), TRANSLATOR_URL: `${translator.url}/v2` };
+  return { database, firstVariables: { ...variables, ...addresses } };
 }
 
 async function openEvidence(url: string, defer: Defer): Promise<Pick<World, 'rows' | 'leader'>> {
