@@ -3,7 +3,7 @@
  * is the same in all processes.
  */
 export type Report =
-  | { readonly kind: 'ready' }
+  | { readonly kind: 'ready'; readonly url?: string }
   | { readonly kind: 'config'; readonly release: string; readonly values: Readonly<Record<string, string>> }
   | { readonly kind: 'lock'; readonly state: 'waiting' }
   | {

@@ -4,15 +4,18 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { CenterClient } from '@conclave/client/admin';
 import { executable } from '../stage/member.js';
 import { Troupe } from '../stage/troupe.js';
+import { payDuring, Provider } from './payments.js';
 
 const pods = ['pod-1', 'pod-2', 'pod-3'];
 const billing = { env: 'dev', app: 'shop', namespace: 'billing' };
 const patienceMs = 60_000;
 
-/** Tries three bad changes with the CLI, and prints what the instances themselves reported. */
+/** Tries four bad changes with the CLI, and prints what the instances themselves reported. */
 export class BadChanges {
   private readonly center: CenterClient;
   private readonly troupe: Troupe;
+  private readonly provider = new Provider();
+  private readonly urls: string[] = [];
   /** Every configuration that each instance has run, oldest first. */
   private readonly applied = new Map(pods.map((pod) => [pod, [] as Readonly<Record<string, string>>[]]));
 
@@ -20,6 +23,7 @@ export class BadChanges {
     this.center = new CenterClient({ url, author: { kind: 'program', name: 'demo' } });
     this.troupe = new Troupe(url, new URL('./billing-service.js', import.meta.url), (pod, report) => {
       if (report.kind === 'config') this.applied.get(pod)?.push(report.values);
+      if (report.kind === 'ready' && report.url !== undefined) this.urls.push(report.url);
     });
   }
 
@@ -29,8 +33,10 @@ export class BadChanges {
       await this.wrongType();
       await this.typo();
       await this.brokenHealth();
+      await this.failedRequests();
     } finally {
       await this.troupe.stop();
+      this.provider.stop();
     }
   }
 
@@ -38,13 +44,16 @@ export class BadChanges {
     const { center } = this;
     await center.createApp({ name: billing.app });
     await center.createNamespace(billing.app, { name: billing.namespace });
-    await center.editDraft(billing, { set: { 'retry.max': 3, timeout: 500 } });
+    await this.provider.start();
+    const set = { 'retry.max': 3, timeout: 500, 'provider.url': this.provider.url('v2') };
+    await center.editDraft(billing, { set });
     await center.release({
       env: billing.env,
       documents: [{ app: billing.app, namespace: billing.namespace }],
     });
     await Promise.all(pods.map((pod) => this.troupe.start(pod)));
     await until(async () => (await center.progress(billing)).applied === pods.length);
+    await until(() => this.urls.length === pods.length);
   }
 
   private async wrongType(): Promise<void> {
@@ -65,11 +74,28 @@ export class BadChanges {
     print('\n3. A valid value that breaks the health check');
     await this.config('set shop/billing timeout=1');
     await this.config('release shop/billing --rollout 1,100% --bake 30s --wait');
-    await until(() => [...this.applied.values()].every((all) => all.at(-1)?.['timeout'] === '500'));
+    await this.untilAllRun('timeout', '500');
     print(
-      `=> It reached ${this.reached('timeout', '500')} of ${pods.length} instances, and all run the good value again.\n`,
+      `=> It reached ${this.reached('timeout', '500')} of ${pods.length} instances, and all run the good value again.`,
     );
     await this.discardDraft();
+  }
+
+  private async failedRequests(): Promise<void> {
+    print('\n4. A valid URL that passes the health check and fails requests');
+    const good = this.provider.url('v2');
+    const failing = await payDuring(this.urls, async () => {
+      await this.config(`set shop/billing provider.url=${this.provider.url('v1')}`);
+      await this.config('release shop/billing --rollout 1,100% --bake 30s --wait');
+      await this.untilAllRun('provider.url', good);
+    });
+    const reached = this.reached('provider.url', good);
+    print(`=> It reached ${reached} of ${pods.length} instances, and payments failed on ${failing}.\n`);
+    await this.discardDraft();
+  }
+
+  private untilAllRun(path: string, value: string): Promise<void> {
+    return until(() => [...this.applied.values()].every((all) => all.at(-1)?.[path] === value));
   }
 
   /** The number of instances that ever ran anything but the good value. */

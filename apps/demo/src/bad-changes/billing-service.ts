@@ -8,9 +8,17 @@ import {
   InjectConfig,
   RolloutHealthCheck,
 } from '@conclave/client/nest';
-import { Injectable, Module, type OnApplicationBootstrap } from '@nestjs/common';
+import {
+  BadGatewayException,
+  Controller,
+  Injectable,
+  Module,
+  type OnApplicationBootstrap,
+  Post,
+} from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
-import { IsInt, Min } from 'class-validator';
+import { FastifyAdapter } from '@nestjs/platform-fastify';
+import { IsInt, IsString, Min } from 'class-validator';
 import { type Report } from '../report.js';
 
 /** How long the payment provider takes. No validator knows this. */
@@ -20,6 +28,7 @@ const providerLatencyMs = 50;
 class BillingConfig {
   @ConfigKey('retry.max') @IsInt() retryMax: number = 3;
   @ConfigKey('timeout') @IsInt() @Min(1) timeoutMs: number = 500;
+  @ConfigKey('provider.url') @IsString() providerUrl: string = '';
 }
 
 @Injectable()
@@ -29,8 +38,12 @@ class Billing implements OnApplicationBootstrap {
   onApplicationBootstrap(): void {
     this.config
       .select((value) => value)
-      .subscribe(({ retryMax, timeoutMs }) => {
-        const values = { 'retry.max': String(retryMax), timeout: String(timeoutMs) };
+      .subscribe(({ retryMax, timeoutMs, providerUrl }) => {
+        const values = {
+          'retry.max': String(retryMax),
+          timeout: String(timeoutMs),
+          'provider.url': providerUrl,
+        };
         process.send?.({ kind: 'config', release: '', values } satisfies Report);
       });
   }
@@ -38,6 +51,19 @@ class Billing implements OnApplicationBootstrap {
   @RolloutHealthCheck()
   canPay(): { readonly healthy: boolean; readonly reason: string } {
     return { healthy: this.config.value.timeoutMs >= providerLatencyMs, reason: 'payments time out' };
+  }
+}
+
+@Controller('pay')
+class PayController {
+  constructor(@InjectConfig(BillingConfig) private readonly config: ConfigRef<BillingConfig>) {}
+
+  @Post()
+  async pay(): Promise<string> {
+    const response = await fetch(`${this.config.value.providerUrl}/charges`, { method: 'POST' });
+    const receipt = await response.text();
+    if (!response.ok) throw new BadGatewayException();
+    return receipt;
   }
 }
 
@@ -53,10 +79,13 @@ class Billing implements OnApplicationBootstrap {
     }),
     ConclaveModule.forFeature([BillingConfig]),
   ],
+  controllers: [PayController],
   providers: [Billing],
 })
 class BillingModule {}
 
-const application = await NestFactory.createApplicationContext(BillingModule, { logger: ['error'] });
+const application = await NestFactory.create(BillingModule, new FastifyAdapter(), { logger: ['error'] });
 process.on('message', () => void application.close().then(() => process.exit(0)));
 process.on('disconnect', () => process.exit(1));
+await application.listen(0, '127.0.0.1');
+process.send?.({ kind: 'ready', url: await application.getUrl() } satisfies Report);
