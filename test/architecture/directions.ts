@@ -89,7 +89,7 @@ const sdkDirections: readonly Direction[] = [
   },
   {
     folder: `${sdk}/preload`,
-    mayImport: sdkFolders('base', 'process', 'cache', 'config', 'client.ts', 'url-options.ts'),
+    mayImport: sdkFolders('base', 'process', 'requests', 'cache', 'config', 'client.ts', 'url-options.ts'),
     packages: [model, 'rxjs', 'node:'],
   },
   { folder: `${sdk}/admin`, mayImport: [], packages: ['@conclave/center-api', model] },

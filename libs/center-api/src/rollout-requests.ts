@@ -19,6 +19,8 @@ export interface RequestComparison {
   readonly route?: string | undefined;
   /** For `slow`: the affected requests took longer than this. */
   readonly slowerThanMs?: number | undefined;
+  /** For `client-errors`: 404 responses do not count as affected. */
+  readonly ignoresNotFound?: true | undefined;
   readonly canary: RequestRatio;
   /** Other instances of the same app and build, in the same period. */
   readonly others?: RequestRatio | undefined;
@@ -87,9 +89,9 @@ const outcomes: Readonly<Record<RequestSignal, string>> = {
 
 /** Describes a comparison in English, such as `POST /pay: 41 of 42 failed on the canary, 0 of 85 elsewhere`. */
 export function requestComparisonText(signal: RequestSignal, comparison: RequestComparison): string {
-  const { route = 'all routes', slowerThanMs, canary, others, past } = comparison;
+  const { route = 'all routes', slowerThanMs, ignoresNotFound, canary, others, past } = comparison;
   const text = ({ affected, total }: RequestRatio): string => `${affected} of ${total}`;
   const outcome = slowerThanMs === undefined ? outcomes[signal] : `took over ${slowerThanMs} ms`;
   const baseline = others ? `, ${text(others)} elsewhere` : past ? `, ${text(past)} before the change` : '';
-  return `${route}: ${text(canary)} ${outcome} on the canary${baseline}`;
+  return `${route}: ${text(canary)} ${outcome}${ignoresNotFound ? ' other than 404' : ''} on the canary${baseline}`;
 }

@@ -61,7 +61,7 @@ describe.each(quickTargets)('rollout commands on %s', (kind) => {
     expect(await run('release shop/billing --rollout 50%,10%', 2)).toContain('ascending order');
     const output = await run('release shop/billing --rollout 1,100% --bake 1s --wait');
     expect(output).toMatch(
-      /step 2 \(100%\): 3 instances, adds pod-2, pod-3\npromoted\nreleased .* as release 2/,
+      /step 2 \(100%\): 3 instances, adds pod-2, pod-3\npromoted\nrequests of shop: not exercised.*\nreleased .* as release 2/,
     );
     expect(output).toContain('preflight: passed');
 

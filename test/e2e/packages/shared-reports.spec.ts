@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { AdoptionFixture } from './adoption-fixture.js';
+import { AdoptionFixture, preload } from './adoption-fixture.js';
 
 /** Opens two clients, of which the second rejects a value. Each line of its input closes one. */
 const program = `
@@ -17,12 +17,22 @@ for await (const _ of createInterface({ input: process.stdin })) {
   console.log('{}');
 }`;
 
+/** Sends itself requests, which fail with the wrong value. */
+const server = `
+import { createServer, get } from 'node:http';
+const server = createServer((_, response) => response.writeHead(process.env.DB_FILE === 'wrong' ? 500 : 200).end());
+server.listen(0, '127.0.0.1', () => {
+  setInterval(() => get({ host: '127.0.0.1', port: server.address().port }, (response) => response.resume()), 50);
+  console.log('{}');
+});`;
+
 let fixture: AdoptionFixture;
 
 beforeAll(async () => {
   fixture = await AdoptionFixture.start(({ project }) => {
     mkdirSync(join(project, 'example'));
     writeFileSync(join(project, 'example/main.mjs'), program);
+    writeFileSync(join(project, 'example/server.mjs'), server);
     writeFileSync(join(project, 'example/.env.example'), 'PORT=\nDB_FILE=\nJWT_SECRET=\n');
   });
 });
@@ -68,4 +78,24 @@ it('a preloaded process with clients announces its stop', async () => {
   await expect
     .poll(async () => (await phases()).filter((phase) => phase !== 'stopping'), { timeout: 8_000 })
     .toEqual([]);
+});
+
+it('the requests of a preloaded command abort a rollout that restarts it under conclave run', async () => {
+  const app = await fixture.adopt('site');
+  const line = `run --restart --pass-credentials --settle 100ms -- node ${preload.join(' ')} server.mjs`;
+  await Promise.all([1, 2].map(() => app.start(['node', fixture.member.program, ...line.split(' ')]).json()));
+  const preview = () =>
+    fixture.center.rollouts.preview({
+      env: 'dev',
+      documents: [{ app: 'site', namespace: 'env' }],
+      plan: { steps: ['1'] },
+    });
+  await expect.poll(preview).toMatchObject({ eligible: 2, uncounted: 0 });
+  await app.set({ DB_FILE: 'wrong' });
+  const { output } = await app
+    .conclave('config release site/env --rollout 1,100% --bake 30s --wait')
+    .exits(5);
+  expect(output).toMatch(
+    /aborted at step 1 of 2 .* all routes: (\d+) of \1 failed on the canary, 0 of \d+ elsewhere/,
+  );
 });

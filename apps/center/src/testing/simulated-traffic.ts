@@ -29,6 +29,7 @@ export interface SimulatedRoute {
   readonly weight: number;
   readonly serverErrors: number;
   readonly clientErrors: number;
+  readonly clientStatus: number;
   readonly medianMs: number;
 }
 
@@ -49,6 +50,7 @@ export function drawRoutes(draws: Draws): readonly SimulatedRoute[] {
     weight: 1 / (at + 1),
     serverErrors: draws.next() < 0.04 ? draws.between(0.05, 0.5) : Math.min(0.05, draws.around(0.002, 1.2)),
     clientErrors: Math.min(0.6, draws.around(0.02, 1.2)),
+    clientStatus: at % 2 === 0 ? 404 : 401,
     medianMs: draws.around(25, 1),
   }));
 }
@@ -82,7 +84,7 @@ export class SimulatedTraffic {
   private serve(route: SimulatedRoute, at: number): void {
     const { draws } = this;
     const luck = draws.next();
-    let status = luck < route.serverErrors ? 500 : luck > 1 - route.clientErrors ? 404 : 200;
+    let status = luck < route.serverErrors ? 500 : luck > 1 - route.clientErrors ? route.clientStatus : 200;
     let ms = draws.around(route.medianMs, 0.7);
     for (const trouble of this.troubles) {
       if (at < trouble.from || at >= trouble.to) continue;

@@ -77,7 +77,7 @@ export class ConfiguredRun {
       environment,
       start: { timeout },
       report: true,
-      // The SDK in the command counts them.
+      // A module or the preload in the command counts them.
       countRequests: false,
       restartsApplication: this.plan.restarts,
       [internal]: {
@@ -135,6 +135,7 @@ export class ConfiguredRun {
       namespaces: plan.namespaces,
       variables: this.onlyVariables(),
       socket: channel.socket,
+      counterSocket: channel.counterSocket,
       cacheDir: this.flags.cacheDir && resolve(this.flags.cacheDir),
       // A candidate is checked after the change before it has settled.
       decisionMs: plan.graceMs + plan.presumedUpMs + plan.checkTimeoutMs + marginMs,

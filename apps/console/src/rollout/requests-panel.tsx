@@ -52,7 +52,11 @@ function findingText({ signal, comparison }: RequestFinding, say: Say): string {
   if (comparison === undefined) return say('requestsOtherApp');
   const { route = say('requestsAllRoutes'), slowerThanMs: ms = 0, canary, others, past } = comparison;
   const ratio = ({ affected, total }: RequestRatio): string => say('requestsRatio', { affected, total });
-  const text = say(`requestsFinding_${signal}`, { route, canary: ratio(canary), ms });
+  const text = say(`requestsFinding_${comparison.ignoresNotFound ? 'rejected' : signal}`, {
+    route,
+    canary: ratio(canary),
+    ms,
+  });
   if (others !== undefined) return say('requestsElsewhere', { text, baseline: ratio(others) });
   return past === undefined ? text : say('requestsBefore', { text, baseline: ratio(past) });
 }

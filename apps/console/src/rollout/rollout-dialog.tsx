@@ -258,7 +258,11 @@ function Fields({
   );
 }
 
-function Preview({ preview: { readers, eligible, unchecked, steps } }: { readonly preview: RolloutPreview }) {
+function Preview({
+  preview: { readers, eligible, unchecked, uncounted = 0, steps },
+}: {
+  readonly preview: RolloutPreview;
+}) {
   const { say } = useTexts();
   return (
     <div className="panel">
@@ -280,6 +284,7 @@ function Preview({ preview: { readers, eligible, unchecked, steps } }: { readonl
             );
           })}
         {unchecked > 0 && <div className="small dim">{say('rolloutUnchecked', { unchecked })}</div>}
+        {uncounted > 0 && <div className="small dim">{say('requestsUncounted', { uncounted })}</div>}
       </div>
     </div>
   );

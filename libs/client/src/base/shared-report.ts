@@ -15,6 +15,8 @@ export interface ReportMember {
 export interface ReportMembers {
   /** Includes those that are missing and expected back. */
   readonly all: readonly ReportMember[];
+  /** The preloads in the command, which respond only to checks for request counts. */
+  readonly counters?: readonly Pick<ReportMember, 'request'>[];
   onChange(listener: () => void): void;
 }
 

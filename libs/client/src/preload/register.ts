@@ -24,6 +24,9 @@ if (isMainThread) {
     const loading = import('./preload.js');
     if (!hasPreloadFlag()) warnOfEarlyReads();
     await (await loading).preload({ role, isInline, pm2 });
+  } else if (process.env['CONCLAVE_RUN_INSTANCE'] !== undefined) {
+    const environment = { ...process.env, CONCLAVE_PRELOAD: undefined };
+    if (roleOf({ ...facts, environment }) === 'instance') (await import('./run-requests.js')).countForRun();
   }
   pm2?.leave();
 } else if ((workerData as Partial<ThreadData> | null | undefined)?.conclaveTask !== undefined) {

@@ -28,6 +28,8 @@ export interface SharedInstance {
   readonly namespaces: readonly string[];
   readonly variables?: VariableOptions | undefined;
   readonly socket: string;
+  /** For preloads, which an earlier wrapper would take for members that never start. */
+  readonly counterSocket?: string;
   readonly cacheDir?: string | undefined;
   readonly decisionMs: number;
 }
@@ -66,18 +68,31 @@ export interface ChannelContext {
  */
 export class InstanceChannel implements ReportMembers {
   readonly socket: string;
+  readonly counterSocket: string;
   /** The variables that the command applies without a restart. They are kept while it restarts. */
   liveVariables: readonly string[] = [];
   private readonly folder = mkdtempSync(join(tmpdir(), 'conclave-run-'));
   private readonly connected = new Set<Member>();
   private readonly missing = new Map<ReportMember, Timer>();
   private readonly server: Server = createServer((socket) => this.add(socket));
+  private readonly counting = new Set<Member>();
+  private readonly counterServer: Server = createServer((socket) => this.addCounter(socket));
   private changed: () => void = () => undefined;
   private decisions: Decisions = {};
 
   constructor(private readonly context: ChannelContext) {
     this.socket = join(this.folder, 'socket');
     this.server.on('error', context.failed).listen(this.socket).unref();
+    this.counterSocket = join(this.folder, 'counts');
+    // The other socket fails for the same reason, and reports it.
+    this.counterServer
+      .on('error', () => undefined)
+      .listen(this.counterSocket)
+      .unref();
+  }
+
+  get counters(): readonly ReportMember[] {
+    return [...this.counting];
   }
 
   get all(): readonly ReportMember[] {
@@ -91,11 +106,12 @@ export class InstanceChannel implements ReportMembers {
   /** Updates these decisions, for the members of now and later. */
   announce(changes: Decisions): void {
     const decisions = (this.decisions = { ...this.decisions, ...changes });
-    for (const { socket } of this.connected) send(socket, { decisions });
+    for (const { socket } of [...this.connected, ...this.counting]) send(socket, { decisions });
   }
 
   close(): void {
     this.server.close();
+    this.counterServer.close();
     rmSync(this.folder, { recursive: true, force: true });
   }
 
@@ -113,6 +129,17 @@ export class InstanceChannel implements ReportMembers {
       this.connected.delete(member);
       const isDone = member.isFinished && this.connected.size > 0 && !this.context.isRestarting();
       if (!isDone) this.expectBack(member);
+      this.changed();
+    });
+  }
+
+  private addCounter(socket: Socket): void {
+    const counter = new Member(socket, undefined, () => undefined);
+    this.counting.add(counter);
+    send(socket, { decisions: this.decisions });
+    this.changed();
+    socket.once('close', () => {
+      this.counting.delete(counter);
       this.changed();
     });
   }
@@ -211,6 +238,23 @@ export async function joinInstance(
       socket.destroySoon();
     },
   };
+}
+
+/** The side of a preload in the command. Without a connection, its requests are not counted. */
+export function joinAsCounter(
+  path: string,
+  {
+    respond,
+    valuesChanged,
+  }: { readonly respond: (check: string) => string; readonly valuesChanged: () => void },
+): void {
+  const socket = connect(path);
+  let current: string | undefined;
+  onMessages(socket, ({ id, value = '', decisions }) => {
+    if (id !== undefined) return send(socket, { id, verdict: respond(value) });
+    if (decisions?.current?.join() !== current) valuesChanged();
+    current = decisions?.current?.join();
+  });
 }
 
 /** The socket keeps neither process running. An error closes it, which both sides handle. */

@@ -8,7 +8,7 @@ import { isEventStream, isLongLived, isProbe, type RouteHolder, routeOf } from '
 
 /** What Node publishes when a request starts and when its response has finished. */
 interface Exchange {
-  readonly request: IncomingMessage & RouteHolder & { readonly originalUrl?: string };
+  readonly request: IncomingMessage & RouteHolder;
   readonly response: ServerResponse;
   readonly socket: Socket;
 }

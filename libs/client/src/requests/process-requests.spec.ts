@@ -10,7 +10,7 @@ import { redactRoute } from '../config/model/redaction.js';
 import { observeRequests, processRequests } from './process-requests.js';
 import { RequestCounter } from './request-counter.js';
 
-const names = 'ok 4xx 503 5xx reset overdue >30 >100 >300 >1000 >3000'.split(' ');
+const names = 'ok 404 4xx 503 5xx reset overdue >30 >100 >300 >1000 >3000'.split(' ');
 let now: number;
 let source: RequestSource;
 const clock = { monotonic: () => now };
@@ -66,7 +66,7 @@ describe('HTTP/1 requests', () => {
       await send(port, path);
     await send(port, '/health?ready');
     await send(port, '/200/0', { headers: { 'user-agent': 'kube-probe/1.33' } });
-    const expected = { ok: 2, '4xx': 1, 503: 1, '5xx': 2, overdue: 1, '>30': 1, '>100': 1, '>3000': 1 };
+    const expected = { ok: 2, 404: 1, 503: 1, '5xx': 2, overdue: 1, '>30': 1, '>100': 1, '>3000': 1 };
     await expect.poll(counted).toEqual({ '': expected });
   });
 
@@ -111,6 +111,21 @@ describe('HTTP/1 requests', () => {
     for (const response of responses) response.end();
     await once(hanging.socket, 'data');
     expect(counted()).toEqual({ '': { overdue: 1, ok: 1 } });
+  });
+
+  it("have Express's template, with a placeholder for the mount path of a router", async () => {
+    const paths: Record<string, string> = { '/': '/', '/users/ann': '/', '/users/ann/notes/?id=1': '/notes' };
+    const port = await listen(
+      createServer((request, response) => {
+        const path = paths[request.url!];
+        Object.assign(request, { originalUrl: request.url, route: path && { path } });
+        response.writeHead(path === undefined ? 413 : 200).end();
+      }),
+    );
+    for (const path of [...Object.keys(paths), '/users/bob/notes']) await send(port, path);
+    await expect
+      .poll(counted)
+      .toEqual({ 'GET /': { ok: 1 }, 'GET /*/*': { ok: 1 }, 'GET /*/*/notes': { ok: 1, '4xx': 1 } });
   });
 
   it('add one listener to a connection, however many requests it serves', async () => {
@@ -165,7 +180,7 @@ describe.each([false, true])('Fastify with http2: %s', (http2) => {
           'close',
         );
     }
-    await expect.poll(counted).toEqual({ 'POST /users/:id/login': { ok: 1, '4xx': 1 }, '': { '4xx': 1 } });
+    await expect.poll(counted).toEqual({ 'POST /users/:id/login': { ok: 1, '4xx': 1 }, '': { 404: 1 } });
   });
 });
 
@@ -226,7 +241,7 @@ describe('a request counter', () => {
     counter.restartPast();
     expect(past(600_000)).toEqual([]);
     counter.responded(pay, 404, 600_000, 600_000);
-    expect(past(600_001)).toEqual([{ '4xx': 1 }]);
+    expect(past(600_001)).toEqual([{ 404: 1 }]);
   });
 });
 

@@ -56,7 +56,7 @@ export class RequestCounter {
   routeFor(method: string, url: string): Route | undefined {
     if (this.byTemplate.size === 0) return undefined;
     const segments = url.split('?', 1)[0]!.split('/');
-    const parametersOf = ({ template }: Route): number => template.split('/:').length;
+    const parametersOf = ({ template }: Route): number => template.split(/\/[:*]/).length;
     return this.routes
       .filter((route) => route.method === method && matches(route.template.split('/'), segments))
       .sort((a, b) => parametersOf(a) - parametersOf(b))[0];
@@ -100,7 +100,7 @@ export class RequestCounter {
 
 export function outcomeOf(status: number): RequestOutcome {
   if (status < 400) return requestOutcomes.ok;
-  if (status < 500) return requestOutcomes.clientError;
+  if (status < 500) return status === 404 ? requestOutcomes.notFound : requestOutcomes.clientError;
   return status === 503 ? requestOutcomes.unavailable : requestOutcomes.serverError;
 }
 
@@ -111,6 +111,8 @@ function newRoute(method: string, template: string): CountedRoute {
 function matches(template: readonly string[], segments: readonly string[]): boolean {
   return (
     template.length === segments.length &&
-    template.every((part, at) => part === segments[at] || (part.startsWith(':') && segments[at] !== ''))
+    template.every(
+      (part, at) => part === segments[at] || ((part === '*' || part.startsWith(':')) && segments[at] !== ''),
+    )
   );
 }

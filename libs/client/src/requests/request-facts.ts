@@ -9,7 +9,8 @@ const probePath = /^\/(?:health(?:z|check|\/live|\/ready)?|livez|readyz|metrics)
 /** A request of HTTP/1, or a stream of HTTP/2. */
 export interface RouteHolder {
   [fastifyTemplate]?: unknown;
-  /** Express sets it. */
+  /** Express sets these. */
+  readonly originalUrl?: string;
   readonly route?: { readonly path?: unknown } | null;
 }
 
@@ -34,9 +35,23 @@ export function routeOf(
   method: string,
   url: string | undefined,
 ): Route | undefined {
-  const template = holder[fastifyTemplate] ?? holder.route?.path;
+  const template = holder[fastifyTemplate];
   if (typeof template === 'string') return { method, template };
+  const path = holder.route?.path;
+  if (typeof path === 'string') return { method, template: withMountPath(path, holder.originalUrl ?? '') };
   return url === undefined ? undefined : counter.routeFor(method, url);
+}
+
+/** Express has a router's mount path only as a part of the URL, so each of its segments becomes `*`. */
+function withMountPath(template: string, url: string): string {
+  // Such a template has no fixed number of segments.
+  if (/[*?({]/.test(template)) return template;
+  const depth = segmentsIn(url.split('?', 1)[0]!) - segmentsIn(template);
+  return depth <= 0 ? template : '/*'.repeat(Math.min(depth, 10)) + (template === '/' ? '' : template);
+}
+
+function segmentsIn(path: string): number {
+  return path.split('/').filter(Boolean).length;
 }
 
 export function isProbe(headers: IncomingHttpHeaders, url = ''): boolean {

@@ -3,21 +3,23 @@ import { type ConfigValue, isTree } from '../value.js';
 /** The capability of an instance that responds to a check with the counts of its HTTP requests. */
 export const requestsCapability = 'requests';
 
-/** How a request has ended, as its position in {@link RequestCounts}. The first four have a response. */
+/** How a request has ended, as its position in {@link RequestCounts}. The first five have a response. */
 export const requestOutcomes = {
   ok: 0,
-  clientError: 1,
-  unavailable: 2,
-  serverError: 3,
-  reset: 4,
-  overdue: 5,
+  notFound: 1,
+  /** Any other 4xx. */
+  clientError: 2,
+  unavailable: 3,
+  serverError: 4,
+  reset: 5,
+  overdue: 6,
 } as const;
 
 export type RequestOutcome = (typeof requestOutcomes)[keyof typeof requestOutcomes];
 
 /** The lower bounds of the latency buckets, which follow the outcomes. Faster responses are in no bucket. */
 export const latencyBoundsMs: readonly number[] = [30, 100, 300, 1_000, 3_000];
-export const firstLatencyBucket = 6;
+export const firstLatencyBucket = 7;
 export const requestCountsLength = firstLatencyBucket + latencyBoundsMs.length;
 /** A request without a response is overdue after this time. */
 export const overdueMs = 10_000;

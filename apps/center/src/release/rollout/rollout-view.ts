@@ -73,7 +73,8 @@ export function previewOf(
     return { target, size: cohort.length, added: named(principal, env, names) };
   });
   const unchecked = eligible.filter(({ health }) => health === undefined).length;
-  return { readers: readers.length, eligible: eligible.length, unchecked, steps };
+  const uncounted = eligible.filter(({ countsRequests }) => !countsRequests).length;
+  return { readers: readers.length, eligible: eligible.length, unchecked, uncounted, steps };
 }
 
 function stateOfRollout({ plan, progress, end }: RolloutRow): Rollout['state'] {

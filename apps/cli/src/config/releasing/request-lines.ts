@@ -39,11 +39,11 @@ function appLine({ app, isExercised, canaries, others }: AppRequests): string {
   if (!isExercised)
     return `requests of ${app}: not exercised; the canaries served ${counted(canaries.requests, 'request')}`;
   const elsewhere =
-    others.requests === 0 ? 'none elsewhere to compare with' : `${summaryText(others)} elsewhere`;
-  return `requests of ${app}: ${summaryText(canaries)} on the canaries, ${elsewhere}`;
+    others.requests === 0 ? 'none elsewhere to compare with' : summaryText(others, 'elsewhere');
+  return `requests of ${app}: ${summaryText(canaries, 'on the canaries')}, ${elsewhere}`;
 }
 
-function summaryText({ requests, serverErrors, otherFailures }: RequestSummary): string {
-  const others = otherFailures === 0 ? '' : ` (and ${otherFailures} rejected or overdue)`;
-  return `${serverErrors} of ${requests} failed${others}`;
+function summaryText({ requests, serverErrors, otherFailures }: RequestSummary, place: string): string {
+  const others = otherFailures === 0 ? '' : `, ${otherFailures} with 4xx, 503 or no response`;
+  return `${requests} ${place} (${counted(serverErrors, 'server error')}${others})`;
 }

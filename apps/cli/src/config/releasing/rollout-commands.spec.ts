@@ -90,7 +90,7 @@ it('prints what requests have shown, once, and how to decide a pause', async () 
   });
   expect(text.split('\n').slice(2)).toEqual([
     `paused at step 1 of 1 (1): pod-1 rejects more requests with the change: ${detail}`,
-    'requests of shop: 0 of 42 failed (and 41 rejected or overdue) on the canaries, 0 of 42 failed elsewhere',
+    'requests of shop: 42 on the canaries (0 server errors, 41 with 4xx, 503 or no response), 42 elsewhere (0 server errors)',
     'requests of mail: not exercised; the canaries served 0 requests',
     "warning: the requests of another app's canary are worse (slow); accepted by resuming",
     'if this is intended: conclave config rollout resume r1 --env prod',

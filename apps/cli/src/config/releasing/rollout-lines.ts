@@ -36,6 +36,7 @@ export function stateLine({
   selected,
   healthy,
   isConfirming,
+  requests,
 }: Rollout): string {
   const place = `step ${step + 1} of ${plan.steps.length} (${plan.steps[step]})`;
   const why = reason === undefined ? '' : `: ${rolloutReasonText(reason)}`;
@@ -45,7 +46,10 @@ export function stateLine({
   if (state === 'waiting') return `waiting for promotion: ${cohort}`;
   if (hold !== undefined) return `${place}: waiting 30s ${holds[hold]}`;
   if (selected === 0) return `${place}: waiting for a matching instance that is healthy`;
-  if (isConfirming === true) return `${place}: ${cohort}, baked; waiting for a sign of life from each`;
+  const awaited = requests?.apps.some(({ isExercised }) => isExercised)
+    ? 'conclusive request counts and a sign of life'
+    : 'a sign of life';
+  if (isConfirming === true) return `${place}: ${cohort}, baked; waiting for ${awaited} from each`;
   return `${place}: ${cohort}, baked ${durationText(bakedMs)} of ${durationText(plan.bakeMs)}`;
 }
 
@@ -159,9 +163,20 @@ function frozenLines(ref: string, { format, content, problem }: FrozenDraft): re
   ];
 }
 
-export function previewLines({ readers, eligible, unchecked, steps }: RolloutPreview): readonly string[] {
+export function previewLines({
+  readers,
+  eligible,
+  unchecked,
+  uncounted = 0,
+  steps,
+}: RolloutPreview): readonly string[] {
   return [
     `${eligible} of ${counted(readers, 'instance')} can be selected${unchecked === 0 ? '' : `; ${unchecked} without a health check`}`,
+    ...(uncounted > 0
+      ? [
+          `requests cannot test ${counted(uncounted, 'instance')}; that needs a current SDK, and under conclave run also --pass-credentials`,
+        ]
+      : []),
     ...(eligible === 0 && readers > 0
       ? ['a canary must be healthy and match the labels; to repair unhealthy instances, release directly']
       : []),

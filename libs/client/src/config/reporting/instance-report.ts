@@ -40,7 +40,7 @@ export interface ReportDependencies extends PlacementDependencies {
   readonly coordination: () => Coordination | undefined;
   /** Undefined without the permission to watch checks, so that the center does not wait for this instance. */
   readonly responder: () => ReportPeer['respond'];
-  readonly countsRequests: boolean;
+  readonly countsRequests: () => boolean;
   readonly jobs: () => InstanceRow['jobs'];
   readonly build: () => string;
   readonly declarations: Declarations;
@@ -322,7 +322,7 @@ export class InstanceReport implements ReportPeer {
       ...capabilities,
       // Checks and shards need the same permission.
       ...(this.respond ? [preflightCapability, probeCapability, shardsCapability] : []),
-      ...(this.respond && this.context.countsRequests ? [requestsCapability] : []),
+      ...(this.respond && this.context.countsRequests() ? [requestsCapability] : []),
       ...(settings.restartsApplication ? [restartCapability] : []),
       ...(settings.wiring.isPreload ? [preloadCapability] : []),
     ];

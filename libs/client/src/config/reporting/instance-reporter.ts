@@ -1,10 +1,4 @@
-import {
-  type Coordination,
-  type InstanceHealth,
-  plainPath,
-  type RequestPeriod,
-  type RequestSample,
-} from '@conclave/config-model';
+import { type Coordination, type InstanceHealth, plainPath } from '@conclave/config-model';
 import { filter, Subscription, take } from 'rxjs';
 import { type OnConfigWarning } from '../../base/config-warning.js';
 import { type Host } from '../../base/host.js';
@@ -146,13 +140,6 @@ export class InstanceReporter {
     this.subscriptions.add(this.parts.delivery().changes$.subscribe(() => requests.restartPast()));
   }
 
-  private requestSamples(period: RequestPeriod): readonly RequestSample[] {
-    if (this.requests === undefined) return [];
-    const { counter, routes } = this.requests.sample(period);
-    const secrets = this.parts.secrets.all;
-    return [{ counter, routes: routes.map(([route, counts]) => [redactRoute(route, secrets), counts]) }];
-  }
-
   private onOutcome(reader: ConfigReader): void {
     if (this.parts.outcomes.awaitsHealth) this.healthChecks.valuesChanged();
     reader.lastRun?.update();
@@ -248,7 +235,8 @@ export class InstanceReporter {
       declarations,
       build: () => build.current(),
       responder: () => (this.responder?.isWatching === true ? this.responder.respondAsMember : undefined),
-      countsRequests: this.requests !== undefined,
+      countsRequests: () =>
+        this.requests !== undefined || (settings.wiring.members?.counters?.length ?? 0) > 0,
       collect: () => this.running.collect(),
       delayMs: () => pacing.delayMs(context.random),
       jobs: () => this.parts.jobs.onCanary(),
@@ -291,7 +279,8 @@ export class InstanceReporter {
       resources: (name, view) => resources.candidates(name, view),
       report,
       passesHealthCheck: () => this.healthChecks.passesNow(),
-      requestSamples: (period) => this.requestSamples(period),
+      requestSamples: (period) => (this.requests === undefined ? [] : [this.requests.sample(period)]),
+      redactRoute: (route) => redactRoute(route, this.parts.secrets.all),
       failed: () => report.due(),
     });
   }

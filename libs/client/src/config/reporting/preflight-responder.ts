@@ -39,6 +39,7 @@ export interface ResponderDependencies extends PlacementDependencies, CheckConte
   readonly passesHealthCheck: () => Promise<boolean>;
   /** Empty if this client does not count requests. */
   readonly requestSamples: (period: RequestPeriod) => readonly RequestSample[];
+  readonly redactRoute: (route: string) => string;
   /** Called when the checks cannot be watched, for example without the permission. */
   readonly failed: () => void;
 }
@@ -104,13 +105,15 @@ export class PreflightResponder {
     if (!row.targets.includes(instance) || first?.respond !== this.respondAsMember) return;
     const id = { env: settings.env, app: settings.app, check };
     const send = async (verdict: Verdict): Promise<void> => {
-      const text = encodeVerdict({ hash: row.hash, ...verdict });
+      const text = encodeVerdict({ hash: row.hash, ...this.redacted(verdict) });
       await kv.put(verdictKey(id, instance), text, { lease: row.verdictLease, signal });
     };
     const members = (): readonly ReportMember[] => settings.wiring.members?.all ?? [];
     const asked = members().filter(isReady);
+    const counters = (row.requests && settings.wiring.members?.counters) ?? [];
     const requests = [
       ...asked.map((member) => member.request(check, textOf(value))),
+      ...counters.map((counter) => counter.request(check, textOf(value))),
       ...peers.flatMap((peer) => peer.respond?.(check, textOf(value)) ?? []),
     ];
     const own = await this.verdictOn(id, row, signal, row.revisions && send);
@@ -129,7 +132,7 @@ export class PreflightResponder {
     try {
       const row = decodeCheck(value);
       const verdict = await this.verdictOn({ env, app, check }, row, stop.signal);
-      return verdict && encodeVerdict({ hash: row.hash, ...verdict });
+      return verdict && encodeVerdict({ hash: row.hash, ...this.redacted(verdict) });
     } catch (error) {
       if (!stop.signal.aborted)
         warn({
@@ -141,6 +144,15 @@ export class PreflightResponder {
       this.running.delete(check);
     }
   };
+
+  /** It includes the routes of other processes, because a preload under `conclave run` knows no secrets. */
+  private redacted(verdict: Verdict): Verdict {
+    const requests = verdict.requests?.map(({ counter, routes }): RequestSample => ({
+      counter,
+      routes: routes.map(([route, counts]) => [this.context.redactRoute(route), counts]),
+    }));
+    return { ...verdict, ...(requests && { requests }) };
+  }
 
   /** Undefined for a failed probe, and for a check that has ended. */
   private async verdictOn(

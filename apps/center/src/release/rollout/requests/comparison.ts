@@ -19,7 +19,7 @@ export interface Difference extends Omit<RequestComparison, 'app' | 'instance'> 
 export interface Verdict {
   /** At most one for each signal. */
   readonly differences: readonly Difference[];
-  /** The signals that would be differences if the worst seconds counted. More time decides them. */
+  /** The signals that look worse, but not yet clearly or for long enough. More time decides them. */
   readonly suspected: readonly RequestSignal[];
 }
 
@@ -28,6 +28,8 @@ export interface Verdict {
  * past's is the smallest, because a short past must not hide more than a missing one.
  */
 const confidence = { canary: 3, others: 2, past: 1.5 };
+/** A suspicion only extends the bake, and a slow canary finishes too few requests for more certainty. */
+const suspicion = 1.5;
 const requestsMin = { affected: 3, others: 5, past: 10, pastOfRoute: 20 };
 const recent = { ms: 30_000, periods: 6 };
 /** Of a long window, this fraction is ignored too, because it can have several bursts. */
@@ -112,7 +114,7 @@ function matchIn(
   latest: RequestRatio,
 ): Match | undefined {
   const canary = ratioOf(cells, 'canary', measure.onCanary);
-  const lowest = canary.affected < requestsMin.affected ? 0 : bound(canary, -confidence.canary);
+  const lowest = canary.affected < requestsMin.affected ? 0 : bound(canary, -suspicion);
   if (lowest < measure.minEffect) return undefined;
   const elsewhere = ratioOf(cells, 'others', measure.onBaseline);
   const hasOthers = elsewhere.total >= requestsMin.others;
@@ -126,6 +128,7 @@ function matchIn(
     signal: measure.signal,
     route: route === allRoutes ? undefined : route,
     slowerThanMs: measure.slowerThanMs,
+    ignoresNotFound: measure.ignoresNotFound,
     canary,
     others: hasOthers ? ratioOf(cells, 'others', measure.onCanary) : undefined,
     past: past?.shown,

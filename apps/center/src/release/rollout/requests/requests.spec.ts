@@ -21,6 +21,7 @@ const templates = ['/cart', '/items', '/search', '/user', '/pay'];
 let world: RolloutWorld;
 /** The status and the latency of a request, or undefined for none. */
 let respond: (request: Served) => readonly [status: number, ms?: number] | undefined;
+let routeOf: (template: string) => { method: string; template: string } | undefined;
 let silent: string | undefined;
 /** Replaces an instance's application process, as `conclave run --restart` does. */
 const restarts = new Map<string, () => void>();
@@ -32,6 +33,7 @@ afterEach(async () => {
 
 async function open(instances: number, responder: typeof respond) {
   [respond, silent] = [responder, undefined];
+  routeOf = (template) => ({ method: 'POST', template });
   world = await RolloutWorld.open(0);
   for (let at = 1; at <= instances; at++) await start(`pod-${at}`);
   await world.conclave.advance('10s');
@@ -53,7 +55,7 @@ async function start(name: string, options: object = {}, perTick = 4) {
     const [now, isChanged] = [clock.monotonic(), instance.versions[0] === 2];
     for (const template of Array.from({ length: perTick }, () => templates).flat()) {
       const [status, ms = 5] = respond({ name, template, isChanged }) ?? [];
-      if (status !== undefined) counter.responded({ method: 'POST', template }, status, now - ms, now);
+      if (status !== undefined) counter.responded(routeOf(template), status, now - ms, now);
     }
     instance.clock.setTimer(1_000, serve);
   };
@@ -203,6 +205,25 @@ describe('a signal that can be intended', () => {
     });
   });
 
+  it('pauses for a canary that is so slow that it finishes few requests before the end of the bake', async () => {
+    let served = 0;
+    await open(3, ({ isChanged }) => {
+      served += 1;
+      return isChanged ? (served % 7 === 0 ? [200, 2_000] : undefined) : [200, served % 11 < 4 ? 400 : 50];
+    });
+    const rollout = await (await rollOut({ bakeMs: 6_000 })).after('38s');
+    expect(rollout).toMatchObject({ state: 'paused', reason: { code: 'slow' } });
+  });
+
+  it('pauses for rejected requests without a route, although more get a 404 everywhere', async () => {
+    await open(3, ({ template, isChanged }) => [
+      template === '/pay' ? (isChanged ? 413 : 200) : template === '/cart' ? 200 : 404,
+    ]);
+    routeOf = () => undefined;
+    const { reason } = await (await rollOut()).after('25s');
+    expect(reason?.detail).toMatch(/^all routes: \d+ of \d+ got a 4xx response other than 404 on the canary/);
+  });
+
   it('aborts at the deadline without a decision, also after a user had paused', async () => {
     await open(3, denies);
     const { rollout, after } = await rollOut({ deadlineMs: 20_000 });
@@ -308,7 +329,6 @@ it('writes nothing for requests without a rollout, and as much with one in a sma
     expect(await after('30s')).toMatchObject({ state: 'promoted' });
     writes.push(count);
   }
-  console.log(`writes with request counts: ${writes.join(', ')}`);
   expect(writes[0]).toBeGreaterThan(0);
   expect(Math.abs(writes[1]! / writes[0]! - 1)).toBeLessThan(0.15);
 }, 0);

@@ -17,6 +17,7 @@ export interface Measure {
   /** The canary's worst time, which does not count. */
   readonly ignoredMs: number;
   readonly slowerThanMs?: number;
+  readonly ignoresNotFound?: true;
 }
 
 /** A burst of six seconds can touch four periods of two. */
@@ -48,7 +49,16 @@ function slowerThan(bucket: number): Measure {
 /** Of several measures of one signal, the first describes a finding best. */
 export const measures: readonly Measure[] = [
   outcome('server-errors', 0.02, serverErrorsIn),
-  outcome('client-errors', 0.03, (counts) => counts[requestOutcomes.clientError]!),
+  outcome(
+    'client-errors',
+    0.03,
+    (counts) => counts[requestOutcomes.clientError]! + counts[requestOutcomes.notFound]!,
+  ),
+  // Scanners cause many 404s, which would hide a request that is rejected before it has a route.
+  {
+    ...outcome('client-errors', 0.03, (counts) => counts[requestOutcomes.clientError]!),
+    ignoresNotFound: true,
+  },
   outcome('unavailable', 0.02, (counts) => counts[requestOutcomes.unavailable]!),
   outcome('overdue', 0.03, (counts) => counts[requestOutcomes.overdue]!),
   ...[4, 3, 2, 1].map(slowerThan),

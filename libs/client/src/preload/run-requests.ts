@@ -1,0 +1,18 @@
+import { decodeCheck, encodeVerdict } from '@conclave/config-model';
+import { nodeRuntime } from '../base/runtime.js';
+import { joinAsCounter, sharedInstanceIn } from '../process/instance-channel.js';
+import { processRequests } from '../requests/process-requests.js';
+
+/** `conclave run` sets the variables itself, but cannot see the command's requests. So the preload only counts them. */
+export function countForRun(): void {
+  const { counterSocket } = sharedInstanceIn(process.env) ?? {};
+  if (counterSocket === undefined || process.env['CONCLAVE_COUNT_REQUESTS'] === 'off') return;
+  const source = processRequests(nodeRuntime.clock);
+  joinAsCounter(counterSocket, {
+    respond: (check) => {
+      const { hash, requests: period = 'totals' } = decodeCheck(check);
+      return encodeVerdict({ hash, validators: 0, violations: [], requests: [source.sample(period)] });
+    },
+    valuesChanged: source.restartPast,
+  });
+}
