@@ -46,7 +46,7 @@ export interface RequestSummary {
   readonly serverErrors: number;
   /** 4xx and 503 responses, and overdue requests. */
   readonly otherFailures: number;
-  /** 95% of the responses took at most this long: 30, 100, 300, 1,000, 3,000 or 10,000. Absent without responses. */
+  /** 95% of the responses took at most this long, rounded up to one of ten bounds. Absent without responses. */
   readonly p95Ms?: number | undefined;
 }
 

@@ -10,7 +10,7 @@ import { redactRoute } from '../config/model/redaction.js';
 import { observeRequests, processRequests } from './process-requests.js';
 import { RequestCounter } from './request-counter.js';
 
-const names = 'ok 404 4xx 503 5xx reset overdue >30 >100 >300 >1000 >3000'.split(' ');
+const names = 'ok 404 4xx 503 5xx reset overdue >30 >60 >100 >200 >300 >600 >1000 >2000 >3000'.split(' ');
 let now: number;
 let source: RequestSource;
 const clock = { monotonic: () => now };
@@ -232,16 +232,17 @@ describe('a request counter', () => {
     expect(routes[0]).toEqual(['', [500 - requestLimits.routes, ...names.slice(1).map(() => 0)]]);
   });
 
-  it('keeps up to 5 minutes as its past, since the values last changed', () => {
+  it('keeps up to 5 minutes as its past, after the warm-up that follows a change', () => {
     const counter = new RequestCounter();
     const past = (at: number) => counter.read('recent', at).map(([, counts]) => named(counts));
-    for (let at = 0; at < 600_000; at += 1_000) counter.responded(pay, at < 240_000 ? 500 : 200, at, at);
-    expect(past(600_000)).toEqual([{ ok: 300 }]);
+    for (let at = 0; at < 600_000; at += 1_000) counter.responded(pay, at < 300_000 ? 500 : 200, at, at);
+    expect(past(600_000)).toEqual([{ ok: 285 }]);
     expect(past(900_000)).toEqual([]);
     counter.restartPast();
     expect(past(600_000)).toEqual([]);
-    counter.responded(pay, 404, 600_000, 600_000);
-    expect(past(600_001)).toEqual([{ 404: 1 }]);
+    for (const at of [600_000, 614_000]) counter.responded(pay, 500, at, at);
+    counter.responded(pay, 404, 615_000, 615_000);
+    expect(past(615_001)).toEqual([{ 404: 1 }]);
   });
 });
 

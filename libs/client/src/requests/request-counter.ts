@@ -12,6 +12,8 @@ import {
 
 const snapshotEveryMs = 60_000;
 const pastMs = 5 * 60_000;
+/** The first requests with new values meet cold code and caches. As a baseline, they would hide a slow canary. */
+const warmUpMs = 15_000;
 
 export interface Route {
   readonly method: string;
@@ -34,7 +36,8 @@ export class RequestCounter {
   private readonly routes = [this.unrouted];
   private readonly byTemplate = new Map<string, CountedRoute[]>();
   private snapshots: readonly Snapshot[] = [];
-  private snapshotAt = -Infinity;
+  /** When the next snapshot is due. Undefined until a request begins the warm-up. */
+  private snapshotAt: number | undefined;
 
   /** Counts a request that has begun at `startedAt`, and has a final response. */
   responded(route: Route | undefined, status: number, startedAt: number, now: number): void {
@@ -65,7 +68,7 @@ export class RequestCounter {
   /** Requests that were served with other values are no baseline for the next change. */
   restartPast(): void {
     this.snapshots = [];
-    this.snapshotAt = -Infinity;
+    this.snapshotAt = undefined;
   }
 
   read(period: RequestPeriod, now: number): readonly RouteCounts[] {
@@ -79,7 +82,7 @@ export class RequestCounter {
   }
 
   private countsOf(route: Route | undefined, now: number): number[] {
-    if (now - this.snapshotAt >= snapshotEveryMs) this.takeSnapshot(now);
+    if (now >= (this.snapshotAt ??= now + warmUpMs)) this.takeSnapshot(now);
     if (route === undefined) return this.unrouted.counts;
     const { method, template } = route;
     const known = this.byTemplate.get(template) ?? [];
@@ -94,7 +97,7 @@ export class RequestCounter {
   private takeSnapshot(now: number): void {
     const snapshot = { at: now, counts: this.routes.map(({ counts }) => [...counts]) };
     this.snapshots = [...this.snapshots.filter(({ at }) => now - at <= pastMs), snapshot];
-    this.snapshotAt = now;
+    this.snapshotAt = now + snapshotEveryMs;
   }
 }
 

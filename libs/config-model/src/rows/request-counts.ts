@@ -18,7 +18,7 @@ export const requestOutcomes = {
 export type RequestOutcome = (typeof requestOutcomes)[keyof typeof requestOutcomes];
 
 /** The lower bounds of the latency buckets, which follow the outcomes. Faster responses are in no bucket. */
-export const latencyBoundsMs: readonly number[] = [30, 100, 300, 1_000, 3_000];
+export const latencyBoundsMs: readonly number[] = [30, 60, 100, 200, 300, 600, 1_000, 2_000, 3_000];
 export const firstLatencyBucket = 7;
 export const requestCountsLength = firstLatencyBucket + latencyBoundsMs.length;
 /** A request without a response is overdue after this time. */
@@ -31,7 +31,7 @@ export type RequestCounts = readonly number[];
 /** A method and a template, such as `GET /orders/:id`. The empty name has the requests without a known route. */
 export type RouteCounts = readonly [route: string, counts: RequestCounts];
 
-/** `totals` never fall, so a lost response loses no count. `recent` covers up to 5 minutes with the current values. */
+/** `totals` never fall, so a lost response loses no count. `recent` covers up to 5 minutes with the current values, after a warm-up. */
 export const requestPeriods = ['totals', 'recent'] as const;
 
 export type RequestPeriod = (typeof requestPeriods)[number];

@@ -36,7 +36,7 @@ async function open(instances: number, responder: typeof respond) {
   routeOf = (template) => ({ method: 'POST', template });
   world = await RolloutWorld.open(0);
   for (let at = 1; at <= instances; at++) await start(`pod-${at}`);
-  await world.conclave.advance('10s');
+  await world.conclave.advance('22s');
 }
 
 /** It serves 20 requests a second. */

@@ -33,13 +33,13 @@ function outcome(signal: RequestSignal, minEffect: number, count: Measure['onCan
   return { signal, onCanary: count, onBaseline: count, minEffect, ignoredMs: burstMs };
 }
 
-/** A baseline is read one bucket lower, so a small shift across a bound is no signal. */
+/** A baseline is read two buckets lower, at about a third, so a small shift across a bound is no signal. */
 function slowerThan(bucket: number): Measure {
   return {
     signal: 'slow',
     onCanary: (counts) => sumBetween(counts, firstLatencyBucket + bucket),
     onBaseline: (counts) =>
-      sumBetween(counts, firstLatencyBucket + bucket - 1) + counts[requestOutcomes.overdue]!,
+      sumBetween(counts, firstLatencyBucket + bucket - 2) + counts[requestOutcomes.overdue]!,
     minEffect: 0.2,
     ignoredMs: warmUpMs,
     slowerThanMs: latencyBoundsMs[bucket]!,
@@ -61,5 +61,5 @@ export const measures: readonly Measure[] = [
   },
   outcome('unavailable', 0.02, (counts) => counts[requestOutcomes.unavailable]!),
   outcome('overdue', 0.03, (counts) => counts[requestOutcomes.overdue]!),
-  ...[4, 3, 2, 1].map(slowerThan),
+  ...[8, 7, 6, 5, 4, 3, 2].map(slowerThan),
 ];
