@@ -126,8 +126,8 @@ function packed() {
 const crowded = { workers: 3, niceness: 10 };
 /** A cluster adds three members and their centers. */
 const clustered = { ...crowded, workers: 2 };
-/** Above a niceness of 5, members of 0.2.0 start only as root. */
-const clusteredUpgrade = isRoot ? clustered : { ...clustered, niceness: 5 };
+/** Upgrades mostly wait for elections, leases and restarts. Above a niceness of 5, members of 0.2.0 start only as root. */
+const upgrading = isRoot ? crowded : { ...crowded, niceness: 5 };
 
 /** @param {Tier} tier */
 function runByLoad(tier) {
@@ -152,8 +152,7 @@ const runners = {
   system: runSystemTier,
   faults: () => runVitest(['--project=faults'], { ...packed(), ...offline }),
   mutants: () => runVitest(['--project=mutants'], offline),
-  upgrade: () =>
-    runVitest(['--project=upgrade'], { ...packed(), ...offline, ...cheapMembers }, clusteredUpgrade),
+  upgrade: () => runVitest(['--project=upgrade'], { ...packed(), ...offline, ...cheapMembers }, upgrading),
   extended: () => runByLoad('extended'),
 };
 
