@@ -1,6 +1,6 @@
 import { type EnvPolicy } from '@conclave/center-api';
 import { useMutation, useQuery } from '@tanstack/react-query';
-import { Fragment, type ReactElement } from 'react';
+import { type ReactElement } from 'react';
 import { center, queries, read } from '../center.js';
 import { Failure } from '../parts/failure.js';
 import { useTexts } from '../texts/texts.js';
@@ -25,10 +25,10 @@ export function PolicySettings({ env, isProduction, denial }: Props): ReactEleme
     onSuccess: (changed) => queries.setQueryData(read.envPolicy(env).queryKey, changed),
   });
   return (
-    <div className="lifecycle-part">
+    <>
       <Failure error={error} />
       {settings.map(([name, text]) => (
-        <Fragment key={name}>
+        <div key={name} className="lifecycle-part">
           <label className="row" title={denial}>
             <input
               type="checkbox"
@@ -42,8 +42,8 @@ export function PolicySettings({ env, isProduction, denial }: Props): ReactEleme
             )}
           </label>
           <p className="small dim">{say(`${text}Note`)}</p>
-        </Fragment>
+        </div>
       ))}
-    </div>
+    </>
   );
 }

@@ -45,12 +45,13 @@ function Row({
   const state = open > 0 ? 'open' : unconfirmed > 0 ? 'unconfirmed' : 'closed';
   const unlisted = open + unconfirmed - instances.length;
   const count = { open, unconfirmed, closed }[state];
+  const isLacking = instances.some(({ missing }) => missing !== undefined);
   return (
     <div>
       <div className="grow problem" style={{ overflowWrap: 'anywhere' }}>
         <span className="mono">{paths.join(say('listSeparator'))}</span>
-        <span>
-          {say(`rotationSummary_${state}`, { count, release })}
+        <span className={isLacking ? 'error' : undefined}>
+          {say(isLacking ? 'rotationSummary_lacking' : `rotationSummary_${state}`, { count, release })}
           {state === 'closed' && isSecret === true && say('sentenceGap') + say('rotationRevoke')}
         </span>
         {instances.map((each) => (
@@ -67,7 +68,7 @@ function Row({
               {' · '}
               {[
                 each.app,
-                say(`rotationUse_${each.state}`),
+                each.missing === undefined && say(`rotationUse_${each.state}`),
                 each.copies?.map(({ namespace, path }) => `${namespace}: ${path}`).join(say('listSeparator')),
                 each.missing && say('rotationMissing', { permissions: each.missing.join('; ') }),
               ]

@@ -34,11 +34,13 @@ export function RequestsPanel({ rollout }: { readonly rollout: Rollout }): React
               </span>
             </div>
           ))}
-          {apps.map((each) => (
-            <div key={each.app} className="rollout-wrap">
-              {totalsText(each, say)}
-            </div>
-          ))}
+          {apps.flatMap((each) =>
+            totalsOf(each, say).map((line, at) => (
+              <div key={`${each.app} ${at}`} className="rollout-wrap">
+                {line}
+              </div>
+            )),
+          )}
         </div>
       </div>
       {apps.map(
@@ -61,12 +63,15 @@ function findingText({ signal, comparison }: RequestFinding, say: Say): string {
   return past === undefined ? text : say('requestsBefore', { text, baseline: ratio(past) });
 }
 
-function totalsText({ app, isExercised, canaries, others }: AppRequests, say: Say): string {
-  if (!isExercised) return say('requestsNotExercised', { app, requests: canaries.requests });
+function totalsOf({ app, isExercised, canaries, others }: AppRequests, say: Say): readonly string[] {
+  if (!isExercised) return [say('requestsNotExercised', { app, requests: canaries.requests })];
   const summary = ({ requests, serverErrors, otherFailures }: RequestSummary): string =>
     say('requestsSummary', { requests, serverErrors, otherFailures });
   const elsewhere = others.requests === 0 ? say('requestsNoOthers') : summary(others);
-  return say('requestsTotals', { app, canaries: summary(canaries), others: elsewhere });
+  return [
+    say('requestsOnCanaries', { app, summary: summary(canaries) }),
+    say('requestsOnOthers', { summary: elsewhere }),
+  ];
 }
 
 const percentageOf =

@@ -66,9 +66,7 @@ export function RolloutAdvice({
 }): ReactElement | null {
   const { say } = useTexts();
   const isProduction = useQuery(read.envs()).data?.find(({ name }) => name === env)?.isProduction === true;
-  return isProduction && instances > 1 ? (
-    <p className="small dim rollout-advice">{say('requestsRecommendRollout')}</p>
-  ) : null;
+  return isProduction && instances > 1 ? <p className="notice">{say('requestsRecommendRollout')}</p> : null;
 }
 
 /** The release page's button for a staged rollout or a gray release. */

@@ -1,5 +1,11 @@
 import './rollout.css';
-import { hasLeftDrafts, isRequestSignal, type PromoteRollout, type Rollout } from '@conclave/center-api';
+import {
+  hasLeftDrafts,
+  isRequestSignal,
+  type PromoteRollout,
+  type Rollout,
+  type RolloutCanary,
+} from '@conclave/center-api';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { Link, useParams } from '@tanstack/react-router';
 import { type ReactElement, useState } from 'react';
@@ -238,7 +244,9 @@ function Steps({ rollout: { plan, step, bakedMs, state } }: { readonly rollout: 
             </div>
           );
         })}
-        <div className="dim">{say(plan.manual ? 'rolloutThenWaits' : 'rolloutThenPromotes')}</div>
+        {state !== 'aborted' && (
+          <div className="dim">{say(plan.manual ? 'rolloutThenWaits' : 'rolloutThenPromotes')}</div>
+        )}
         {labels.length > 0 && (
           <div className="dim rollout-wrap">
             {say('rolloutOnlyLabels', { labels: labels.join(say('comma')) })}
@@ -249,8 +257,13 @@ function Steps({ rollout: { plan, step, bakedMs, state } }: { readonly rollout: 
   );
 }
 
-function Canaries({ rollout: { env, canaries, selected, reason } }: { readonly rollout: Rollout }) {
+function Canaries({ rollout: { env, canaries, selected, reason, requests } }: { readonly rollout: Rollout }) {
   const { say } = useTexts();
+  const isWorse = ({ app, instance, state }: RolloutCanary): boolean =>
+    state === 'healthy' &&
+    (requests?.findings ?? []).some(
+      ({ comparison }) => comparison?.app === app && comparison.instance === instance,
+    );
   return (
     <div className="panel">
       <h2>{say('rolloutCanaries')}</h2>
@@ -267,9 +280,11 @@ function Canaries({ rollout: { env, canaries, selected, reason } }: { readonly r
             params={{ env }}
             search={{ open: `${app}/${instance}` }}
           >
-            <span className={`dot ${canaryTones[state]}`} />
+            <span className={`dot ${isWorse({ app, instance, state }) ? 'warn' : canaryTones[state]}`} />
             <span className="grow cut mono">{instance}</span>
-            <span className="small dim">{say(`canary_${state}`)}</span>
+            <span className="small dim">
+              {say(isWorse({ app, instance, state }) ? 'requestsWorse' : `canary_${state}`)}
+            </span>
           </Link>
         ))}
         {selected > canaries.length && (

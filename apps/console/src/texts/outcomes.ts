@@ -52,8 +52,10 @@ export const outcomesEn = {
   rotationUse_abandoned: 'A build with that value has timed out and still runs. Restart it.',
   rotationUse_unverified: 'Its new login may lack permissions of the old one. Compare them.',
   rotationUse_copied:
-    'It also reads that value at another key. Change that too, and restart it unless a resource follows the key.',
-  rotationMissing: 'Missing: {{permissions}}',
+    'It also reads that value at another key. If that is the same credential, change it too, and restart it unless a resource follows the key.',
+  rotationMissing: 'Its new login lacks {{permissions}}.',
+  rotationSummary_lacking:
+    'The new login lacks permissions, so requests may be failing now. Grant them or roll back, and keep the previous login until then.',
   'outcomeCause_older-sdk': 'Its SDK does not report whether the application works.',
   outcomeHealthFailed:
     'Three health checks in a row failed after the release, which can be a coincidence: {{reason}}',
@@ -109,8 +111,9 @@ export const outcomesZh: Readonly<Record<keyof typeof outcomesEn, string>> = {
   rotationUse_unclosed: '关闭资源失败。请重启它。',
   rotationUse_abandoned: '使用该值的一次构建已超时但仍在运行。请重启它。',
   rotationUse_unverified: '新账号可能缺少旧账号的权限。请对比两者的权限。',
-  rotationUse_copied: '它还通过另一个键读取该值。请一并修改；若没有资源跟随该键，还需重启它。',
-  rotationMissing: '缺少：{{permissions}}',
+  rotationUse_copied: '它还通过另一个键读取该值。若是同一凭据，请一并修改；若没有资源跟随该键，还需重启它。',
+  rotationMissing: '它的新账号缺少 {{permissions}}。',
+  rotationSummary_lacking: '新账号缺少权限，请求可能正在失败。请授予权限或回滚，在此之前保留旧账号。',
   'outcomeCause_older-sdk': '其 SDK 不上报应用是否运行正常。',
   outcomeHealthFailed: '发布后连续三次健康检查失败，也可能是巧合：{{reason}}',
   outcomeFailing_one: '{{count, number}} 个实例使用 {{name}} 时失败',

@@ -21,7 +21,9 @@ export const requestsEn = {
     'Instances that do not count their requests: {{uncounted}}. Failed requests on them stop nothing.',
   requestsExpected: 'Expects errors, so failed requests do not stop it: {{reason}}',
   requestsNotExercised: '{{app}}: not exercised. Requests on the canaries: {{requests}}.',
-  requestsTotals: '{{app}}. Canaries: {{canaries}}. Others: {{others}}.',
+  requestsOnCanaries: 'Canaries of {{app}}: {{summary}}',
+  requestsOnOthers: 'Other instances: {{summary}}',
+  requestsWorse: 'Worse requests',
   requestsSummary:
     '{{requests}} requests, {{serverErrors}} server errors, {{otherFailures}} with 4xx, 503 or no response',
   requestsNoOthers: 'no requests to compare with',
@@ -35,7 +37,7 @@ export const requestsEn = {
     'This is production. Roll out gradually to test the change with real requests on one instance first.',
   policyPause: 'Pause rollouts on worse requests',
   policyPauseNote:
-    'Waits for a decision when a canary has more 4xx or 503 responses, overdue requests or much higher latency. Server errors always abort a rollout.',
+    'Waits for a decision when a canary has more 4xx or 503 responses, overdue requests or much higher latency. Server errors abort it without this setting too.',
   'rolloutReason_server-errors': '{{who}} has more server errors with the change',
   'rolloutReason_client-errors': '{{who}} rejects more requests with the change',
   rolloutReason_unavailable: '{{who}} is unavailable for more requests with the change',
@@ -72,7 +74,9 @@ export const requestsZh: Readonly<Record<keyof typeof requestsEn, string>> = {
   requestsUncounted: '{{uncounted}} 个实例不统计请求，它们的请求失败不会停止发布。',
   requestsExpected: '已声明预期错误，请求失败不会停止发布：{{reason}}',
   requestsNotExercised: '{{app}}：未经请求验证。金丝雀实例的请求数：{{requests}}。',
-  requestsTotals: '{{app}}。金丝雀实例：{{canaries}}。其他实例：{{others}}。',
+  requestsOnCanaries: '{{app}} 的金丝雀实例：{{summary}}',
+  requestsOnOthers: '其他实例：{{summary}}',
+  requestsWorse: '请求变差',
   requestsSummary:
     '{{requests}} 个请求，{{serverErrors}} 个服务端错误，{{otherFailures}} 个返回 4xx、503 或未响应',
   requestsNoOthers: '没有可比较的请求',
@@ -84,7 +88,7 @@ export const requestsZh: Readonly<Record<keyof typeof requestsEn, string>> = {
   requestsRecommendRollout: '这是生产环境。建议分批发布，先在一个实例上用真实请求验证变更。',
   policyPause: '请求变差时暂停灰度发布',
   policyPauseNote:
-    '金丝雀实例的 4xx、503 或超时请求增多，或延迟明显升高时，等待人工决定。服务端错误总会中止发布。',
+    '金丝雀实例的 4xx、503 或超时请求增多，或延迟明显升高时，等待人工决定。即使关闭此项，服务端错误也会中止发布。',
   'rolloutReason_server-errors': '{{who}} 在变更后服务端错误增多',
   'rolloutReason_client-errors': '{{who}} 在变更后拒绝了更多请求',
   rolloutReason_unavailable: '{{who}} 在变更后对更多请求不可用',

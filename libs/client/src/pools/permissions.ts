@@ -32,7 +32,7 @@ export class MissingPermissionsError extends VerificationError {
     const text =
       missing.slice(0, 3).join('; ') + (missing.length > 3 ? `; and ${missing.length - 3} more` : '');
     super(`the new login lacks ${text}; grant that, or pass your own verify`);
-    this.code = text;
+    this.code = `lacks ${text}`;
   }
 }
 
@@ -55,7 +55,8 @@ export function lostPermissions(
   const lost = before.filter((each) => !kept.has(keyOf(each)));
   const usable = tablesWith(after, statements);
   const closed = [...tablesWith(before, statements)].filter((table) => !usable.has(table));
-  if (closed.length > 0) throw new MissingPermissionsError(closed.map((table) => `any access to ${table}`));
+  if (closed.length > 0)
+    throw new MissingPermissionsError(closed.map((table) => `any access to table ${table}`));
   if (hasWritten && tablesWith(before, writes).size > 0 && tablesWith(after, writes).size === 0)
     throw new MissingPermissionsError(['any write access']);
   return described(lost);

@@ -71,7 +71,7 @@ export function permissionTests(type: DatabaseType, server: () => LoginServer): 
   it('rejects a login that has lost a table', async () => {
     const { switchTo } = await start();
     expect(await switchTo(userWith(sequence, others))).toBe(
-      'database threw MissingPermissionsError (any access to orders)',
+      'database threw MissingPermissionsError (lacks any access to table orders)',
     );
   });
 
@@ -85,7 +85,7 @@ export function permissionTests(type: DatabaseType, server: () => LoginServer): 
     });
     expect(await switchTo(username)).toEqual({ state: 'closed' });
     await source.manager.update(Order, { total: 0 }, { total: 1 });
-    expect(await switchTo(reader())).toBe('database threw MissingPermissionsError (any write access)');
+    expect(await switchTo(reader())).toBe('database threw MissingPermissionsError (lacks any write access)');
   });
 
   it.each([

@@ -150,8 +150,9 @@ it('names the copy of a secret, and the permissions that a new login lacks', () 
     { instance: 'pod-1', state: 'copied', copies: [{ namespace: 'shop/env', path: 'QUEUE_URL' }] },
     { instance: 'pod-2', state: 'unverified', missing: ['DELETE on orders'] },
   ] as const;
-  expect(rotationLines([{ ...rotation, unconfirmed: 2, instances }]).slice(1)).toEqual([
-    expect.stringContaining('pod-1: it also reads that value at QUEUE_URL in shop/env; change that too'),
+  expect(rotationLines([{ ...rotation, unconfirmed: 2, instances }])).toEqual([
+    expect.stringContaining('not confirmed: the new login lacks permissions'),
+    expect.stringContaining('pod-1: it also reads that value at QUEUE_URL in shop/env; if that is the same'),
     '    pod-2: its new login lacks DELETE on orders; grant that, or roll back',
   ]);
 });

@@ -16,7 +16,7 @@ const uses: Readonly<Record<RotationUse, string>> = {
   abandoned: 'a build with that value has timed out and still runs; restart it',
   unverified: "its new login may lack permissions of the old one; compare them, or give the pool a 'verify'",
   copied:
-    'it also reads that value at another key; change that too, and restart it unless a resource follows the key',
+    'it also reads that value at another key; if that is the same credential, change it too, and restart it unless a resource follows the key',
 };
 
 /** The rotations that this release, or a later one, has caused. Release 0 means the current one. */
@@ -49,9 +49,14 @@ function useOf({ state, copies, missing }: Rotation['instances'][number]): strin
   return places === undefined ? use : use.replace('another key', () => visible(places));
 }
 
-function summaryOf(paths: string, { closed, open, unconfirmed, isSecret, release }: Rotation): string {
+function summaryOf(
+  paths: string,
+  { closed, open, unconfirmed, isSecret, release, instances }: Rotation,
+): string {
   const value = `the value of ${paths} that release ${release} replaced`;
   if (open > 0) return `still in use: ${counted(open, 'instance')} may use ${value}; do not revoke it yet`;
+  if (instances.some(({ missing }) => missing !== undefined))
+    return `not confirmed: the new login lacks permissions, so requests may be failing now; keep ${value} until you have granted them`;
   if (unconfirmed > 0)
     return `not confirmed: ${counted(unconfirmed, 'instance')} may use ${value}; check before you revoke it`;
   return `closed: on ${counted(closed, 'instance')}, no resource uses ${value}${isSecret ? '; you can revoke it' : ''}`;
