@@ -46,7 +46,7 @@ export interface RequestSummary {
   readonly serverErrors: number;
   /** 4xx and 503 responses, and overdue requests. */
   readonly otherFailures: number;
-  /** 95% of the responses took at most this long, rounded up to one of ten bounds. Absent without responses. */
+  /** 95% of the responses took at most this long, rounded up to a bound. 10,000 means over 3 s. Absent without responses. */
   readonly p95Ms?: number | undefined;
 }
 

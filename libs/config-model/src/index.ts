@@ -253,6 +253,7 @@ export {
   type RotatedPath,
   rotatedPathsMax,
   rotatedStates,
+  rotationChecksCapability,
   rotationsCapability,
   type SecretCopy,
 } from './rows/rotated-path.js';

@@ -171,6 +171,19 @@ describe.for([
     expect(JSON.stringify(await query('SELECT current_user'))).toContain('second');
   });
 
+  it.runIf(isInstalled)('survives a session set-up that fails for a login that it tries', async () => {
+    const { rotate, pool } = await plainPool(newLogin('plain'));
+    let sessions = 0;
+    const setUp = (connection: { query(sql: string): unknown }) => {
+      sessions += 1;
+      // Vitest fails the run for an unhandled error.
+      void connection.query('SET ROLE missing');
+    };
+    if (pool instanceof pg.Pool) pool.on('connect', setUp);
+    else pool.pool.on('connection', setUp);
+    expect([await rotate(newLogin('tried')), sessions]).toEqual(['unverified', 1]);
+  });
+
   it.runIf(isInstalled)('survives the loss of its connections, and does not wait for them', async () => {
     const { rotate, query, pool } = await plainPool(newLogin('killed'));
     if (pool instanceof pg.Pool) (await pool.connect()).release(true);

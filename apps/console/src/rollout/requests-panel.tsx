@@ -83,8 +83,11 @@ function formatPercentage(value: number, language: string): string {
   return new Intl.NumberFormat(language, { style: 'percent', maximumFractionDigits: 1 }).format(value / 100);
 }
 
+/** The SDK does not distinguish longer times. */
+const highestBoundMs = 3_000;
+
 function formatLatency(ms: number, language: string): string {
-  return `≤ ${new Intl.NumberFormat(language).format(ms)} ms`;
+  return `${ms > highestBoundMs ? '>' : '≤'} ${new Intl.NumberFormat(language).format(Math.min(ms, highestBoundMs))} ms`;
 }
 
 const charts = [

@@ -41,7 +41,8 @@ export const outcomesEn = {
   rotationRevoke: 'You can revoke it.',
   rotationUse_open: 'It has not switched yet, or is draining an old resource.',
   rotationUse_missing: 'It stopped reporting. Check that its process has ended.',
-  'rotationUse_older-sdk': 'Its SDK does not report resources. Restart it.',
+  'rotationUse_older-sdk':
+    'Its SDK is too old to confirm this. Upgrade it, or restart it and check its logins yourself.',
   'rotationUse_restart-needed': 'It keeps the previous value until you restart it.',
   rotationUse_overridden: 'It has a local value, which may be the previous one.',
   'rotationUse_no-resource':
@@ -103,7 +104,7 @@ export const outcomesZh: Readonly<Record<keyof typeof outcomesEn, string>> = {
   rotationRevoke: '现在可以吊销它。',
   rotationUse_open: '尚未切换，或仍在等待旧资源的操作结束。',
   rotationUse_missing: '已停止上报。请确认其进程已退出。',
-  'rotationUse_older-sdk': '其 SDK 不上报资源。请重启它。',
+  'rotationUse_older-sdk': '其 SDK 版本过旧，无法确认。请升级，或重启后自行检查其账号。',
   'rotationUse_restart-needed': '重启前会一直使用旧值。',
   rotationUse_overridden: '使用本地值，该值可能就是旧值。',
   'rotationUse_no-resource': '未通过资源读取该值。若它保持着连接，请重启它。',

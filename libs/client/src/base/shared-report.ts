@@ -17,6 +17,8 @@ export interface ReportMembers {
   readonly all: readonly ReportMember[];
   /** The preloads in the command, which respond only to checks for request counts. */
   readonly counters?: readonly Pick<ReportMember, 'request'>[];
+  /** Also true for a preload that has served nothing yet. */
+  readonly hasCounters?: boolean;
   onChange(listener: () => void): void;
 }
 

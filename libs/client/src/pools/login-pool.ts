@@ -1,6 +1,7 @@
-import { type EventEmitter } from 'node:events';
+import { EventEmitter } from 'node:events';
 import { abortable, cancellationOf } from '../base/cancellation.js';
 import { type DatabaseLogin } from './database-login.js';
+import { type Permissions } from './permissions.js';
 import { type DriverPool, type PoolDriver, type Query } from './pool-driver.js';
 
 export interface Identity {
@@ -16,6 +17,8 @@ export class LoginPool<Connection> {
   identity: Identity | undefined;
   /** Set when it may be unable to do the work of the pool before it: the permissions that it is known to lack. */
   missing: readonly string[] | undefined;
+  /** Set while it lacks any: the permissions of the last login that had them all. Its successor needs those too. */
+  expected: Permissions | undefined;
 
   /** @param listeners gets the events of the pool. */
   constructor(
@@ -29,7 +32,10 @@ export class LoginPool<Connection> {
   /** Runs statements on a connection of their own, because those of the pool can all be in use. */
   async probe<T>(signal: AbortSignal, run: (query: Query) => Promise<T>): Promise<T> {
     const { driver } = this;
-    const probe = this.forwarding(driver.createProbe(this.login), [driver.events[0]]);
+    const probe = driver.createProbe(this.login);
+    probe.native.on(driver.events[0], (connection: object) =>
+      this.listeners.emit(driver.events[0], harmless(connection)),
+    );
     // The statement in progress gets the same error.
     probe.native.on(driver.events[0], (connection: EventEmitter) => connection.on('error', ignore));
     probe.native.on('error', ignore);
@@ -56,6 +62,21 @@ export class LoginPool<Connection> {
     }
     return pool;
   }
+}
+
+/**
+ * Applications rarely handle the errors of the statements that set up a session. A login that is only being tried
+ * must not end the process with one, so such a statement stays without a result.
+ */
+function harmless(connection: object): object {
+  const query = (...args: unknown[]): unknown => {
+    const result = (connection as { query(...args: unknown[]): unknown }).query(...args);
+    if (result instanceof Promise) return result.catch(() => new Promise(ignore));
+    return result instanceof EventEmitter ? result.on('error', ignore) : result;
+  };
+  return new Proxy(connection, {
+    get: (target, name): unknown => (name === 'query' ? query : Reflect.get(target, name)),
+  });
 }
 
 function ignore(): void {}

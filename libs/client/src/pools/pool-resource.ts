@@ -106,7 +106,7 @@ async function verify<Connection>(
   if (
     options.verify === undefined &&
     previous !== undefined &&
-    previous.identity?.login !== next.identity?.login
+    (previous.identity?.login !== next.identity?.login || previous.expected !== undefined)
   )
     next.missing = await compare({ ...succession, previous }, context.signal);
   return result;
@@ -134,7 +134,10 @@ async function compare<Connection>(
     abortable(reading, signal).then((both) => (found = both)),
   );
   stop.abort();
-  if (found === undefined) return [];
-  const lost = lostPermissions(found[0], found[1], workload.hasWritten());
-  return lost.length === 0 ? undefined : lost;
+  next.expected = previous.expected ?? found?.[0];
+  if (found === undefined || next.expected === undefined) return [];
+  const lost = lostPermissions(next.expected, found[1], workload.hasWritten());
+  if (lost.length > 0) return lost;
+  next.expected = undefined;
+  return undefined;
 }

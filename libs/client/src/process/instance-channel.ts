@@ -1,4 +1,5 @@
 import { type VariableOptions } from '@conclave/config-model';
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { connect, createServer, type Server, type Socket } from 'node:net';
@@ -42,6 +43,8 @@ interface Message {
   readonly live?: readonly string[];
   readonly row?: string;
   readonly isFinished?: true;
+  /** A counter's process has accepted a connection. */
+  readonly isServing?: true;
   readonly decisions?: Decisions;
   readonly id?: number;
   readonly check?: string;
@@ -91,8 +94,13 @@ export class InstanceChannel implements ReportMembers {
       .unref();
   }
 
+  /** A process without a server gets no checks, because a start script can be blocked for as long as its child runs. */
   get counters(): readonly ReportMember[] {
-    return [...this.counting];
+    return [...this.counting].filter(({ isServing }) => isServing);
+  }
+
+  get hasCounters(): boolean {
+    return this.counting.size > 0;
   }
 
   get all(): readonly ReportMember[] {
@@ -168,6 +176,7 @@ export class InstanceChannel implements ReportMembers {
 class Member implements ReportMember {
   row: string | undefined;
   isFinished = false;
+  isServing = false;
   private readonly pending = new Map<number, (verdict: string | undefined) => void>();
   private requests = 0;
 
@@ -180,6 +189,7 @@ class Member implements ReportMember {
       if (message.id !== undefined) return this.pending.get(message.id)?.(message.verdict);
       this.row = message.row ?? this.row;
       this.isFinished ||= message.isFinished === true;
+      this.isServing ||= message.isServing === true;
       changed(message);
     });
     socket.once('close', () => {
@@ -249,6 +259,12 @@ export function joinAsCounter(
   }: { readonly respond: (check: string) => string; readonly valuesChanged: () => void },
 ): void {
   const socket = connect(path);
+  const onConnection = (): void => {
+    // Node 20 skips the next subscriber of a channel if one leaves during a message.
+    queueMicrotask(() => unsubscribe('net.server.socket', onConnection));
+    send(socket, { isServing: true });
+  };
+  subscribe('net.server.socket', onConnection);
   let current: string | undefined;
   onMessages(socket, ({ id, value = '', decisions }) => {
     if (id !== undefined) return send(socket, { id, verdict: respond(value) });

@@ -4,7 +4,14 @@ import { type Socket } from 'node:net';
 import { ChurnMap } from '../base/churn-map.js';
 import { type Clock } from '../base/runtime.js';
 import { outcomeOf, type RequestCounter, type Route } from './request-counter.js';
-import { isEventStream, isLongLived, isProbe, type RouteHolder, routeOf } from './request-facts.js';
+import {
+  isClientFault,
+  isEventStream,
+  isLongLived,
+  isProbe,
+  type RouteHolder,
+  routeOf,
+} from './request-facts.js';
 
 /** What Node publishes when a request starts and when its response has finished. */
 interface Exchange {
@@ -16,9 +23,6 @@ interface Exchange {
 interface OpenRequest extends Omit<Exchange, 'socket'> {
   readonly startedAt: number;
 }
-
-/** The errors of a connection that its client has ended, or has misused. */
-const clientFault = /^(?:ECONNRESET|EPIPE|ETIMEDOUT|ERR_HTTP_REQUEST_TIMEOUT|HPE_|ERR_SSL_)/;
 
 /** Follows HTTP/1 requests. Invariant: a request is counted when it leaves `connections`, so at most once. */
 export class Http1Requests {
@@ -109,7 +113,5 @@ const streamFromMs = 30;
 function wasAbandoned(socket: Socket, response: ServerResponse): boolean {
   // The application can destroy a response with the ECONNRESET of its own upstream.
   if (response.errored) return false;
-  return (
-    socket.readableEnded || clientFault.test((socket.errored as NodeJS.ErrnoException | null)?.code ?? '')
-  );
+  return socket.readableEnded || isClientFault(socket.errored);
 }

@@ -3,12 +3,21 @@ import { type Http2Server, type IncomingHttpHeaders, type ServerHttp2Stream } fr
 import { ChurnMap } from '../base/churn-map.js';
 import { type Clock } from '../base/runtime.js';
 import { outcomeOf, type RequestCounter, type Route } from './request-counter.js';
-import { isEventStream, isLongLived, isProbe, type RouteHolder, routeOf } from './request-facts.js';
+import {
+  isClientFault,
+  isEventStream,
+  isLongLived,
+  isProbe,
+  type RouteHolder,
+  routeOf,
+} from './request-facts.js';
 
 type Stream = ServerHttp2Stream & RouteHolder;
 
 interface OpenStream {
   readonly headers: IncomingHttpHeaders;
+  /** A closed stream no longer has it. */
+  readonly session: Stream['session'];
   readonly startedAt: number;
 }
 
@@ -57,7 +66,7 @@ export class Http2Requests {
     // gRPC responds with 200 whatever happens, so its calls would all look successful.
     const isRpc = headers['content-type']?.startsWith('application/grpc') === true;
     if (isRpc || headers[':method'] === 'CONNECT' || isProbe(headers, headers[':path'])) return;
-    this.streams.set(stream, { headers, startedAt: this.clock.monotonic() });
+    this.streams.set(stream, { headers, session: stream.session, startedAt: this.clock.monotonic() });
     stream.on('close', () => this.onClose(stream));
   }
 
@@ -65,12 +74,13 @@ export class Http2Requests {
     const open = this.streams.get(stream);
     if (open === undefined) return;
     this.streams.delete(stream);
-    const { headers, startedAt } = open;
+    const { headers, session, startedAt } = open;
     const now = this.clock.monotonic();
     const status = statusOf(stream);
     const isStream =
       isLongLived(headers) || (status !== undefined && isEventStream(stream.sentHeaders['content-type']));
-    if (stream.rstCode !== noError && stream.rstCode !== cancel && !isStream)
+    const isLost = session?.destroyed === true && isClientFault(stream.errored);
+    if (stream.rstCode !== noError && stream.rstCode !== cancel && !isStream && !isLost)
       this.count(stream, headers, requestOutcomes.reset, now);
     else if (status === undefined || stream.aborted || isStream) this.countUnfinished(stream, headers, now);
     else this.counter.responded(this.routeOf(stream, headers, status >= 400), status, startedAt, now);

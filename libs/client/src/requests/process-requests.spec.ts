@@ -66,7 +66,7 @@ describe('HTTP/1 requests', () => {
       await send(port, path);
     await send(port, '/health?ready');
     await send(port, '/200/0', { headers: { 'user-agent': 'kube-probe/1.33' } });
-    const expected = { ok: 2, 404: 1, 503: 1, '5xx': 2, overdue: 1, '>30': 1, '>100': 1, '>3000': 1 };
+    const expected = { ok: 3, 404: 1, 503: 1, '5xx': 2, '>30': 1, '>100': 1, '>3000': 2 };
     await expect.poll(counted).toEqual({ '': expected });
   });
 
@@ -205,6 +205,20 @@ it('counts resets, abandoned and overdue streams of HTTP/2, and no gRPC calls', 
   await expect.poll(counted).toEqual({ '': { '5xx': 1, reset: 1, overdue: 1 } });
   now = 10_000;
   expect(counted()).toEqual({ '': { '5xx': 1, reset: 1, overdue: 2 } });
+});
+
+it('counts the streams of an HTTP/2 connection that its client resets as overdue', async () => {
+  const server = createHttp2Server().on('stream', (stream) => stream.on('error', () => undefined));
+  const port = await listen(server);
+  const socket = connect(port, '127.0.0.1');
+  const session = connectHttp2('http://shop', { createConnection: () => socket }).on(
+    'error',
+    () => undefined,
+  );
+  session.request({ ':path': '/hang' }).on('error', () => undefined);
+  await once(server, 'stream');
+  socket.resetAndDestroy();
+  await expect.poll(counted).toEqual({ '': { overdue: 1 } });
 });
 
 it('shares one counter between the clients of a process, until the last has closed', async () => {

@@ -1,7 +1,6 @@
 import {
   firstLatencyBucket,
   latencyBoundsMs,
-  overdueMs,
   requestCountsLength,
   requestLimits,
   type RequestOutcome,
@@ -42,7 +41,6 @@ export class RequestCounter {
   /** Counts a request that has begun at `startedAt`, and has a final response. */
   responded(route: Route | undefined, status: number, startedAt: number, now: number): void {
     const ms = now - startedAt;
-    if (ms >= overdueMs) return this.count(route, requestOutcomes.overdue, now);
     const counts = this.countsOf(route, now);
     counts[outcomeOf(status)]!++;
     let bucket = -1;

@@ -68,3 +68,8 @@ export function isLongLived({ accept, upgrade = '' }: IncomingHttpHeaders): bool
 export function isEventStream(mediaType: unknown): boolean {
   return typeof mediaType === 'string' && mediaType.startsWith('text/event-stream');
 }
+
+/** True for the error of a connection that its client has ended, or has misused. */
+export function isClientFault(error: NodeJS.ErrnoException | null): boolean {
+  return /^(?:ECONNRESET|EPIPE|ETIMEDOUT|ERR_HTTP_REQUEST_TIMEOUT|HPE_|ERR_SSL_)/.test(String(error?.code));
+}

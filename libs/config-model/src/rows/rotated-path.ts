@@ -3,6 +3,9 @@ import { type ConfigTree, type ConfigValue, isList, isTree } from '../value.js';
 /** The capability of an SDK that reports {@link RotatedPath}s. */
 export const rotationsCapability = 'rotations';
 
+/** The capability of an SDK that also looks for copies of a replaced secret, and for permissions that a new login lacks. */
+export const rotationChecksCapability = 'rotation-checks';
+
 /** For each requested namespace. A report that has this many may have dropped older ones. */
 export const rotatedPathsMax = 50;
 /** For the `copies` and the `missing` of one path. */

@@ -99,6 +99,14 @@ export function permissionTests(type: DatabaseType, server: () => LoginServer): 
     expect(await switchTo(userWith(...grants))).toEqual({ state: 'unverified', missing: [missing] });
   });
 
+  it('does not forget a missing permission when the next user lacks it too', async () => {
+    const { switchTo } = await start();
+    const lacking = () => userWith('SELECT, INSERT, UPDATE ON orders', sequence, others);
+    for (const user of [lacking(), lacking()])
+      expect(await switchTo(user)).toEqual({ state: 'unverified', missing: ['DELETE on orders'] });
+    expect(await switchTo(userWith(...all))).toEqual({ state: 'closed' });
+  });
+
   if (isPostgres) {
     it('does not confirm a user from whom row security hides the rows', async () => {
       const { switchTo, username } = await start();

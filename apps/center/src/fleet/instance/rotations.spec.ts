@@ -66,12 +66,14 @@ it('names the instances that it cannot vouch for', async () => {
   const key = (instance: string) => instanceKey({ env: 'prod', app: 'shop', instance });
   const row = decodeInstance((await world.client.kv.get(key('pooled')))!.text);
   await world.client.kv.put(key('older'), encodeInstance({ ...row, capabilities: ['rollouts'] }));
+  await world.client.kv.put(key('unchecked'), encodeInstance({ ...row, capabilities: ['rotations'] }));
   await world.conclave.settle();
   const [{ closed, open, unconfirmed, instances }] = (await rotations())! as [never];
-  expect([closed, open, unconfirmed]).toEqual([1, 0, 3]);
+  expect([closed, open, unconfirmed]).toEqual([1, 0, 4]);
   expect(instances).toEqual(
     expect.arrayContaining([
       { instance: 'older', state: 'older-sdk' },
+      { instance: 'unchecked', state: 'older-sdk' },
       { instance: 'reads', state: 'no-resource' },
       { instance: 'restarts', state: 'restart-needed' },
     ]),

@@ -5,6 +5,7 @@ import {
   restartLimits,
   type RotatedPath,
   rotatedPathsMax,
+  rotationChecksCapability,
   rotationsCapability,
 } from '@conclave/config-model';
 import { type NamespaceFilter } from './report-messages.js';
@@ -54,7 +55,7 @@ export function rotatedPaths(
 export function rotationOf(subject: Subject, inputs: RotationInputs): Rotation {
   const { name, readers, missing, isNamed } = inputs;
   const uses = [
-    ...readers.map((report) => ({ id: report.id, ...useOf(report, subject.path, inputs) })),
+    ...readers.map((report) => ({ id: report.id, ...checkedUseOf(report, subject, inputs) })),
     ...missing.map(({ id }) => ({ id, state: 'missing' as const })),
   ];
   const others = uses.flatMap(({ state, ...rest }) => (state === 'closed' ? [] : { state, ...rest }));
@@ -66,6 +67,13 @@ export function rotationOf(subject: Subject, inputs: RotationInputs): Rotation {
     .map(({ id: { app, instance }, ...use }) => ({ ...(!isOwn(app) && { app }), instance, ...use }));
   const counts = { closed: uses.length - others.length, open: open.length, unconfirmed: unconfirmed.length };
   return { ...subject, ...counts, instances };
+}
+
+/** An SDK that has closed its resources may still read the secret elsewhere, or have a login that cannot work. */
+function checkedUseOf(report: Report, { path, isSecret }: Subject, inputs: RotationInputs): Use {
+  const use = useOf(report, path, inputs);
+  const isChecked = report.row.capabilities?.includes(rotationChecksCapability) === true;
+  return use.state === 'closed' && isSecret === true && !isChecked ? { state: 'older-sdk' } : use;
 }
 
 function useOf(report: Report, path: string, { name, inForce, canView }: RotationInputs): Use {

@@ -1,5 +1,6 @@
 import {
   outcomesCapability,
+  rotationChecksCapability,
   rotationsCapability,
   sourcesCapability,
   stopCapability,
@@ -13,4 +14,5 @@ export const capabilities: readonly string[] = [
   sourcesCapability,
   outcomesCapability,
   rotationsCapability,
+  rotationChecksCapability,
 ];

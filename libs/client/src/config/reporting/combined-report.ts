@@ -9,6 +9,7 @@ import {
   preflightCapability,
   requestsCapability,
   restartLimits,
+  rotationChecksCapability,
 } from '@conclave/config-model';
 import { type ReportLink, type ReportMember } from '../../base/shared-report.js';
 import { type Verdict } from '../admitting/candidate-check.js';
@@ -197,12 +198,19 @@ function withMember(row: InstanceRow, member: InstanceRow): InstanceRow {
       ...(failedElections.length > 0 && { failedElections }),
     },
     jobs: member.jobs === undefined ? row.jobs : [...(row.jobs ?? []), ...member.jobs],
-    ...(member.capabilities?.includes(requestsCapability) && {
-      capabilities: distinct([...(row.capabilities ?? []), requestsCapability]),
-    }),
+    capabilities: capabilitiesWith(row, member),
     // The keys that the member's classes declare are stored under its build.
     ...(member.build === undefined ? {} : { build: member.build }),
   };
+}
+
+/** Any process can provide request counts, but a rotation is checked only if all of them check it. */
+function capabilitiesWith(
+  { capabilities = [] }: InstanceRow,
+  { capabilities: member = [] }: InstanceRow,
+): readonly string[] {
+  const kept = capabilities.filter((each) => each !== rotationChecksCapability || member.includes(each));
+  return distinct([...kept, ...member.filter((each) => each === requestsCapability)]);
 }
 
 /** For the same release, the member's entry has more details, such as the keys that await a restart. */

@@ -235,8 +235,7 @@ export class InstanceReporter {
       declarations,
       build: () => build.current(),
       responder: () => (this.responder?.isWatching === true ? this.responder.respondAsMember : undefined),
-      countsRequests: () =>
-        this.requests !== undefined || (settings.wiring.members?.counters?.length ?? 0) > 0,
+      countsRequests: () => this.requests !== undefined || settings.wiring.members?.hasCounters === true,
       collect: () => this.running.collect(),
       delayMs: () => pacing.delayMs(context.random),
       jobs: () => this.parts.jobs.onCanary(),

@@ -54,5 +54,5 @@ export function passwordsIn(text: string): readonly string[] {
 function readingsOf(value: string): readonly string[] {
   if (/^'.*'$/s.test(value)) return [value.slice(1, -1).replace(/\\(.)/g, '$1')];
   if (/^(".*"|\{.*\})$/s.test(value)) return [value.slice(1, -1)];
-  return [value.trim(), value.split(/\s+\w+\s*=/)[0], value.split(/[&,]\w+=/)[0]];
+  return [value.trim(), value.split(/\s+\w+\s*=/)[0], value.split(/[&,][\w.-]+=/)[0]];
 }

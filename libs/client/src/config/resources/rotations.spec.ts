@@ -56,6 +56,7 @@ describe('a replaced secret', () => {
     'mongodb://shop:p%40ss%20w0rd@a:1,b:2/shop?replicaSet=x',
     'postgres://shop:p%40ss%20w0rd@/shop?host=/run',
     'jdbc:postgresql://db/shop?password=p%40ss%20w0rd&ssl=true',
+    'mysql://db/shop?password=p%40ss%20w0rd&ssl-mode=REQUIRED',
     `host=db password='${old}' user=shop`,
     `Server=db;Password=${old};User Id=shop`,
     `DSN=db;PWD={${old}}`,

@@ -15,7 +15,7 @@ import { allRoutes, plus, tallyOf, totalOf } from './tally.js';
 // These bound what the evidence adds to a rollout's row.
 const pastRoutesMax = 20;
 const pointsMax = 40;
-const appsMax = 6;
+const appsMax = 20;
 
 /** A canary's requests before it got the change, as the entries of a tally. */
 export interface StoredPast {

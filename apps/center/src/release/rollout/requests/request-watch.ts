@@ -119,7 +119,9 @@ export class RequestWatch {
     this.silent = canaries.map(processOf).filter((process) => !samples.has(process));
     for (const group of sample) this.note(group.app, this.history.add(group, samples, this.askedAt, now));
     const suspicions = canaries.map((canary) => this.compare(canary, pasts));
-    this.isSuspicious = suspicions.includes(true);
+    // Without a comparison, this round cannot end a suspicion.
+    const isIncomplete = others.some((other) => !samples.has(processOf(other)));
+    this.isSuspicious = suspicions.includes(true) || (isIncomplete && this.isSuspicious);
   }
 
   /** Of the periods without requests, only an app's first is kept. */

@@ -1,6 +1,6 @@
 import { type CenterError, type CreateRollout, type RolloutPlan } from '@conclave/center-api';
 import { internal, RequestCounter } from '@conclave/client/internal';
-import { type RequestPeriod } from '@conclave/config-model';
+import { requestOutcomes, type RequestPeriod } from '@conclave/config-model';
 import { afterEach, describe, expect, it } from 'vitest';
 import { Principal } from '../../../platform/access/principal.js';
 import { ann, billing, RolloutWorld } from '../../../testing/rollout-world.js';
@@ -55,7 +55,8 @@ async function start(name: string, options: object = {}, perTick = 4) {
     const [now, isChanged] = [clock.monotonic(), instance.versions[0] === 2];
     for (const template of Array.from({ length: perTick }, () => templates).flat()) {
       const [status, ms = 5] = respond({ name, template, isChanged }) ?? [];
-      if (status !== undefined) counter.responded(routeOf(template), status, now - ms, now);
+      if (ms === Infinity) counter.count(routeOf(template), requestOutcomes.overdue, now);
+      else if (status !== undefined) counter.responded(routeOf(template), status, now - ms, now);
     }
     instance.clock.setTimer(1_000, serve);
   };
@@ -106,6 +107,16 @@ describe('server errors', () => {
   it('abort after a bake that is shorter than the ignored seconds', async () => {
     await open(3, failsPay);
     expect(await (await rollOut({ bakeMs: 2_000 })).after('20s')).toMatchObject({ state: 'aborted' });
+  });
+
+  it('abort although the only other instance is silent for a moment after the bake', async () => {
+    await open(2, failsPay);
+    const { after } = await rollOut({ steps: ['1', '100%'], bakeMs: 4_000 });
+    await after('4s');
+    silent = 'pod-2';
+    await after('4s');
+    silent = undefined;
+    expect(await after('20s')).toMatchObject({ state: 'aborted', step: 0 });
   });
 
   it('abort when they begin just before the end of a long bake', async () => {
@@ -187,7 +198,7 @@ describe('a signal that can be intended', () => {
   it.each([
     ['client-errors', [401], /got a 4xx response/],
     ['unavailable', [503], /got a 503 response/],
-    ['overdue', [200, 10_000], /were overdue/],
+    ['overdue', [200, Infinity], /were overdue/],
     ['slow', [200, 1_500], /took over 1000 ms/],
   ] as const)('pauses for %s, until a user accepts it', async (code, response, text) => {
     await open(3, ({ isChanged }) => (isChanged ? response : [200]));

@@ -5,6 +5,8 @@ import { type Canary } from '../rollout-row.js';
 
 /** Of the canaries, and of the other instances. So a rollout's writes do not grow with the fleet. */
 const sampledMax = 6;
+/** Beyond that number, each further app and build still has one instance, up to this many. */
+const buildsMax = 20;
 
 /** The sampled instances of one app and build. */
 export interface Sampled {
@@ -53,7 +55,7 @@ function acrossBuilds(readers: readonly Reader[]): readonly Reader[] {
   const builds = [...byBuild(readers).values()];
   return Array.from({ length: sampledMax }, (_, turn) => builds.flatMap((each) => each[turn] ?? []))
     .flat()
-    .slice(0, sampledMax);
+    .slice(0, Math.max(sampledMax, Math.min(builds.length, buildsMax)));
 }
 
 function byBuild(readers: readonly Reader[]): ReadonlyMap<string, readonly Reader[]> {
