@@ -89,7 +89,12 @@ async function expectSameValues(app: AdoptedApp, words: readonly string[]): Prom
   expect(await running.json(0)).toEqual(first);
   await app.release({ MODE: 'second' });
   expect(await running.json(1)).toEqual({ ...first, token: 'second', service: 'second' });
-  expect((await running.exits(0)).output).not.toMatch(/conclave: warning|type-unknown|cache/);
+  // On a busy machine, loading Nest through tsx blocks the event loop for seconds, and the SDK is right to say so.
+  const output = (await running.exits(0)).output.replace(
+    /^conclave: warning: a keep-alive .* late .*$/gm,
+    '',
+  );
+  expect(output).not.toMatch(/conclave: warning|type-unknown|cache/);
 }
 
 describe.for(nodes)('the packed SDK on %s', (node) => {
