@@ -41,7 +41,7 @@ function startupOf(config: object): StartupValues {
 }
 
 interface CohortSelector {
-  firstCohort(row: RolloutRow, ...others: unknown[]): Promise<unknown>;
+  withFirstCohort(row: RolloutRow, ...others: unknown[]): Promise<unknown>;
 }
 
 interface RequestFinder {
@@ -50,10 +50,10 @@ interface RequestFinder {
 
 /** The first step selects one instance more than its count, and the stored plan does not show that. */
 function selectAnotherCanary({ app }: TestCenter): void {
-  wrap(app.get<unknown, CohortSelector>(RolloutStarts), 'firstCohort', (firstCohort, row, ...others) => {
+  wrap(app.get<unknown, CohortSelector>(RolloutStarts), 'withFirstCohort', (select, row, ...others) => {
     const [first, ...rest] = row.plan.steps;
     const steps = [first.endsWith('%') ? first : String(Number(first) + 1), ...rest];
-    return firstCohort({ ...row, plan: { ...row.plan, steps } }, ...others);
+    return select({ ...row, plan: { ...row.plan, steps } }, ...others);
   });
 }
 
