@@ -341,5 +341,5 @@ it('writes nothing for requests without a rollout, and as much with one in a sma
     writes.push(count);
   }
   expect(writes[0]).toBeGreaterThan(0);
-  expect(Math.abs(writes[1]! / writes[0]! - 1)).toBeLessThan(0.15);
+  expect(writes[1]).toBe(writes[0]);
 }, 0);
