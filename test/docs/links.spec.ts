@@ -47,6 +47,18 @@ async function linksToTests(page: string, text: string): Promise<string[]> {
     .map((url) => `${page}: ${url}`);
 }
 
+/** A link to a folder counts too, because GitHub shows the folder's README. */
+async function linksToSourceReadmes(page: string, text: string): Promise<string[]> {
+  return (await parseMarkdown(text))
+    .flatMap(({ url }) => (url === undefined || /^([a-z]+:|#)/.test(url) ? [] : [url]))
+    .filter((url) => {
+      const target = posix.join(posix.dirname(page), url.split('#')[0]!);
+      const readme = target.endsWith('README.md') ? target : posix.join(target, 'README.md');
+      return !/^(README\.md$|docs\/)/.test(readme) && existsSync(join(repositoryRoot, readme));
+    })
+    .map((url) => `${page}: ${url}`);
+}
+
 it('resolves every relative link and anchor', async () => {
   const broken = await Promise.all(pagesIn('').map((page) => brokenLinks(page, readPage(page))));
   expect(broken.flat()).toEqual([]);
@@ -62,6 +74,20 @@ it('has no link from the manual to a test', async () => {
   const pages = ['README.md', 'README.zh-CN.md', ...pagesIn('docs')];
   const links = await Promise.all(pages.map((page) => linksToTests(page, readPage(page))));
   expect(links.flat()).toEqual([]);
+});
+
+it('has no link from the manual to the README of a source folder', async () => {
+  const links = await Promise.all(pagesIn('docs').map((page) => linksToSourceReadmes(page, readPage(page))));
+  expect(links.flat()).toEqual([]);
+});
+
+it('finds links to the README of a source folder', async () => {
+  const allowed = '[a](README.md) [b](../README.md#limits) [c](../docker/compose.yaml) [d](#e)';
+  const text = `${allowed} [f](../docker/README.md#tests) [g](../libs/client)`;
+  expect(await linksToSourceReadmes('docs/page.md', text)).toEqual([
+    'docs/page.md: ../docker/README.md#tests',
+    'docs/page.md: ../libs/client',
+  ]);
 });
 
 it('finds links to a test folder and a spec', async () => {

@@ -13,7 +13,7 @@ import { LocalContainers } from './local-containers.js';
 import { LocalHelm } from './local-helm.js';
 
 const isFull = process.env['CONCLAVE_FULL'] === '1';
-const commandsOf = (heading: string): string[] => shellLinesOf('docker/README.md', heading);
+const commandsOf = (heading: string): string[] => shellLinesOf('docs/operations/containers.md', heading);
 
 async function prepare(containers: LocalContainers, hosts: readonly string[]): Promise<void> {
   containers.sandbox.installServer(containers.image);
