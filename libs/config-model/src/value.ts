@@ -1,4 +1,4 @@
-/** A value of a document. 64-bit numbers do not fit into `number`, so documents contain them as text. */
+/** A value in a document. 64-bit integers do not fit into `number`, so documents contain them as strings. */
 export type ConfigValue =
   | string
   | number
@@ -7,7 +7,7 @@ export type ConfigValue =
   | readonly ConfigValue[]
   | { readonly [name: string]: ConfigValue };
 
-/** The members of a document that has a tree. */
+/** The nested values of a structured document, by name. */
 export type ConfigTree = { readonly [name: string]: ConfigValue };
 
 export function isTree(value: ConfigValue): value is ConfigTree {

@@ -7,103 +7,105 @@ export interface ProtocolErrorRow {
 }
 
 /**
- * Every error that an etcd v3 server names, by etcd's own name. Clients (etcdctl, clientv3) recognise an
- * error by its message text, so the texts are part of the wire contract and must stay byte-exact.
+ * Every error of an etcd v3 server, by etcd's own name. Clients (etcdctl, clientv3) recognize an error by its message
+ * text, so the texts are part of the wire contract and must stay byte-exact.
  */
 export const protocolErrors = {
-  /** empty key in Range/Put/DeleteRange/Compare/ops (not Watch: "" to \0) */
+  /** A range, put, delete or comparison has an empty key. Watches accept one. */
   EmptyKey: { code: GrpcStatus.InvalidArgument, message: 'etcdserver: key is not provided' },
-  /** ignore_value/ignore_lease on absent key; txn op with no oneof set */
+  /** `ignore_value` or `ignore_lease` is set for a missing key, or a transaction has an empty operation. */
   KeyNotFound: { code: GrpcStatus.InvalidArgument, message: 'etcdserver: key not found' },
-  /** ignore_value with non-empty value */
+  /** A put has both `ignore_value` and a value. */
   ValueProvided: { code: GrpcStatus.InvalidArgument, message: 'etcdserver: value is provided' },
-  /** ignore_lease with lease≠0 */
+  /** A put has both `ignore_lease` and a lease. */
   LeaseProvided: { code: GrpcStatus.InvalidArgument, message: 'etcdserver: lease is provided' },
-  /** max(len compare, success, failure) > max-txn-ops; nested txn gets maxOps−opc of its parent */
+  /**
+   * A transaction's conditions or one of its branches exceed `--max-txn-ops`. A nested one gets what its parent leaves.
+   */
   TooManyOps: { code: GrpcStatus.InvalidArgument, message: 'etcdserver: too many operations in txn request' },
-  /** overlapping put/put or put/delete in one branch (see txn rules) */
+  /** One branch of a transaction puts a key twice, or both puts and deletes it. */
   DuplicateKey: {
     code: GrpcStatus.InvalidArgument,
     message: 'etcdserver: duplicate key given in txn request',
   },
-  /** `client-api-version` metadata not valid UTF-8 */
+  /** The `client-api-version` metadata is not valid UTF-8. */
   InvalidClientAPIVersion: {
     code: GrpcStatus.InvalidArgument,
     message: 'etcdserver: invalid client api version',
   },
-  /** enum value out of range */
+  /** The sort order or target is unknown. */
   InvalidSortOption: { code: GrpcStatus.InvalidArgument, message: 'etcdserver: invalid sort option' },
-  /** read/compact/hash/watch below compact revision */
+  /** A read, compaction, hash or watch requests a compacted revision. */
   Compacted: {
     code: GrpcStatus.OutOfRange,
     message: 'etcdserver: mvcc: required revision has been compacted',
   },
-  /** rev > current */
+  /** The requested revision is newer than the current one. */
   FutureRev: {
     code: GrpcStatus.OutOfRange,
     message: 'etcdserver: mvcc: required revision is a future revision',
   },
-  /** quota exceeded or NOSPACE alarm */
+  /** The storage quota is exceeded, or the NOSPACE alarm is active. */
   NoSpace: { code: GrpcStatus.ResourceExhausted, message: 'etcdserver: mvcc: database space exceeded' },
-  /** put with unknown lease; revoke unknown */
+  /** A put or a revoke names an unknown lease. */
   LeaseNotFound: { code: GrpcStatus.NotFound, message: 'etcdserver: requested lease not found' },
-  /** grant with an existing ID */
+  /** A grant requests an ID that is in use. */
   LeaseExist: { code: GrpcStatus.FailedPrecondition, message: 'etcdserver: lease already exists' },
-  /** TTL > 9,000,000,000 */
+  /** The TTL exceeds 9,000,000,000 seconds. */
   LeaseTTLTooLarge: { code: GrpcStatus.OutOfRange, message: 'etcdserver: too large lease TTL' },
-  /** stream context cancelled */
+  /** The watch stream was cancelled. */
   WatchCanceled: { code: GrpcStatus.Canceled, message: 'etcdserver: watch canceled' },
   MemberExist: { code: GrpcStatus.FailedPrecondition, message: 'etcdserver: member ID already exist' },
   PeerURLExist: { code: GrpcStatus.FailedPrecondition, message: 'etcdserver: Peer URLs already exists' },
-  /** strict-reconfig-check (on the wire as code Unknown, see note) */
+  /** The membership change would leave too few started members. It is sent with the code Unknown. */
   MemberNotEnoughStarted: {
     code: GrpcStatus.FailedPrecondition,
     message: 'etcdserver: re-configuration failed due to not enough started members',
   },
   MemberBadURLs: { code: GrpcStatus.InvalidArgument, message: 'etcdserver: given member URLs are invalid' },
-  /** unknown or removed ID */
+  /** The member ID is unknown or was removed. */
   MemberNotFound: { code: GrpcStatus.NotFound, message: 'etcdserver: member not found' },
   MemberNotLearner: {
     code: GrpcStatus.FailedPrecondition,
     message: 'etcdserver: can only promote a learner member',
   },
-  /** learner match < 90 % of leader */
+  /** The learner has less than 90% of the leader's log. */
   LearnerNotReady: {
     code: GrpcStatus.FailedPrecondition,
     message: 'etcdserver: can only promote a learner member which is in sync with leader',
   },
-  /** > --max-learners (1) */
+  /** The change would exceed `--max-learners` (default 1). */
   TooManyLearners: {
     code: GrpcStatus.FailedPrecondition,
     message: 'etcdserver: too many learner members in cluster',
   },
   ClusterIDMismatch: { code: GrpcStatus.FailedPrecondition, message: 'etcdserver: cluster ID mismatch' },
-  /** marshalled raft request > max-request-bytes (1.5 MiB) */
+  /** The encoded request exceeds `--max-request-bytes` (default 1.5 MiB). */
   RequestTooLarge: { code: GrpcStatus.InvalidArgument, message: 'etcdserver: request is too large' },
-  /** commit−apply gap > 5000 (on the wire as code Unknown, see note) */
+  /** More than 5,000 committed entries are not applied yet. It is sent with the code Unknown. */
   RequestTooManyRequests: { code: GrpcStatus.ResourceExhausted, message: 'etcdserver: too many requests' },
-  /** AuthEnable */
+  /** Enabling authentication requires the user `root`. */
   RootUserNotExist: { code: GrpcStatus.FailedPrecondition, message: 'etcdserver: root user does not exist' },
-  /** AuthEnable */
+  /** Enabling authentication requires that the user `root` has the role `root`. */
   RootRoleNotExist: {
     code: GrpcStatus.FailedPrecondition,
     message: 'etcdserver: root user does not have root role',
   },
   UserAlreadyExist: { code: GrpcStatus.FailedPrecondition, message: 'etcdserver: user name already exists' },
-  /** auth on and no token; UserAdd with empty name */
+  /** Authentication is enabled and the request has no token, or a new user has an empty name. */
   UserEmpty: { code: GrpcStatus.InvalidArgument, message: 'etcdserver: user name is empty' },
   UserNotFound: { code: GrpcStatus.FailedPrecondition, message: 'etcdserver: user name not found' },
   RoleAlreadyExist: { code: GrpcStatus.FailedPrecondition, message: 'etcdserver: role name already exists' },
   RoleNotFound: { code: GrpcStatus.FailedPrecondition, message: 'etcdserver: role name not found' },
   RoleEmpty: { code: GrpcStatus.InvalidArgument, message: 'etcdserver: role name is empty' },
-  /** Authenticate: bad user/password */
+  /** The username or password is invalid. */
   AuthFailed: {
     code: GrpcStatus.InvalidArgument,
     message: 'etcdserver: authentication failed, invalid user ID or password',
   },
-  /** RoleGrantPermission with perm=null */
+  /** A request to grant a permission contains none. */
   PermissionNotGiven: { code: GrpcStatus.InvalidArgument, message: 'etcdserver: permission not given' },
-  /** RBAC */
+  /** The user's roles do not permit the request. */
   PermissionDenied: { code: GrpcStatus.PermissionDenied, message: 'etcdserver: permission denied' },
   RoleNotGranted: {
     code: GrpcStatus.FailedPrecondition,
@@ -113,27 +115,29 @@ export const protocolErrors = {
     code: GrpcStatus.FailedPrecondition,
     message: 'etcdserver: permission is not granted to the role',
   },
-  /** Authenticate while auth off */
+  /** A client tried to authenticate while authentication is disabled. */
   AuthNotEnabled: {
     code: GrpcStatus.FailedPrecondition,
     message: 'etcdserver: authentication is not enabled',
   },
-  /** unknown/expired token */
+  /** The auth token is unknown or has expired. */
   InvalidAuthToken: { code: GrpcStatus.Unauthenticated, message: 'etcdserver: invalid auth token' },
-  /** delete root user/role or revoke root role while on; bad permission range */
+  /**
+   * The request would remove the root user or role while authentication is enabled, or has an invalid permission range.
+   */
   InvalidAuthMgmt: { code: GrpcStatus.InvalidArgument, message: 'etcdserver: invalid auth management' },
-  /** token auth revision < store (re-authenticate) */
+  /** Users or roles have changed since the token was issued. Authenticate again. */
   AuthOldRevision: { code: GrpcStatus.InvalidArgument, message: 'etcdserver: revision of auth store is old' },
-  /** `hasleader: true` metadata and no leader; streams cut after 3 election timeouts */
+  /** The request requires a leader (`hasleader: true`), and there is none. Streams close after 3 election timeouts. */
   NoLeader: { code: GrpcStatus.Unavailable, message: 'etcdserver: no leader' },
-  /** MoveLeader sent to a non-leader */
+  /** MoveLeader was sent to a member that is not the leader. */
   NotLeader: { code: GrpcStatus.FailedPrecondition, message: 'etcdserver: not leader' },
-  /** read index / lease TTL lookup during change */
+  /** The leader changed during a linearizable read or a lease TTL lookup. */
   LeaderChanged: { code: GrpcStatus.Unavailable, message: 'etcdserver: leader changed' },
-  /** ≤3.5: Unavailable */
+  /** The cluster does not support the request. etcd 3.5 and earlier send the code Unavailable. */
   NotCapable: { code: GrpcStatus.FailedPrecondition, message: 'etcdserver: not capable' },
   Stopped: { code: GrpcStatus.Unavailable, message: 'etcdserver: server stopped' },
-  /** ReqTimeout = 5 s + 2×election timeout (7 s default) */
+  /** The request took longer than 5 s plus two election timeouts (7 s by default). */
   Timeout: { code: GrpcStatus.Unavailable, message: 'etcdserver: request timed out' },
   TimeoutDueToLeaderFail: {
     code: GrpcStatus.Unavailable,
@@ -147,16 +151,18 @@ export const protocolErrors = {
     code: GrpcStatus.Unavailable,
     message: 'etcdserver: request timed out, waiting for the applied index took too long',
   },
-  /** member add/remove while peers not connected at least 5 s */
+  /** A membership change needs peers that have been connected for at least 5 s. */
   Unhealthy: { code: GrpcStatus.Unavailable, message: 'etcdserver: unhealthy cluster' },
-  /** CORRUPT alarm: all KV/lease writes and applied reads refused */
+  /** The CORRUPT alarm is active, so key and lease writes, and reads through the log, are rejected. */
   Corrupt: { code: GrpcStatus.DataLoss, message: 'etcdserver: corrupt cluster' },
-  /** learner serves only serializable Range + Status (+Snapshot stream); ≤3.5: Unavailable */
+  /**
+   * A learner serves only serializable ranges, status and snapshots. etcd 3.5 and earlier send the code Unavailable.
+   */
   NotSupportedForLearner: {
     code: GrpcStatus.FailedPrecondition,
     message: 'etcdserver: rpc not supported for learner',
   },
-  /** unknown or learner target */
+  /** The target of a leadership transfer is unknown or a learner. */
   BadLeaderTransferee: { code: GrpcStatus.FailedPrecondition, message: 'etcdserver: bad leader transferee' },
   WrongDowngradeVersionFormat: {
     code: GrpcStatus.InvalidArgument,

@@ -25,7 +25,7 @@ export class ApplicationPhase {
     if (this.current === 'up') this.current = 'starting';
   }
 
-  /** The application's own call of `markUp()`. */
+  /** Handles the application's call of `markUp()`. */
   mark(): void {
     this.onMark();
   }

@@ -6,16 +6,15 @@ export interface BackoffOptions {
   /** Upper bound of every delay, in milliseconds. */
   readonly maxMs: number;
   /**
-   * `full`: uniform in [0, min(max, base·2^n)), which spreads a crowd of clients best. `decorrelated`:
-   * uniform in [base, 3·previous), never shorter than the base. Both from "Exponential Backoff And Jitter"
-   * (AWS, 2015).
+   * `full`: uniform in [0, min(max, base·2^n)), which spreads the retries of many clients best. `decorrelated`: uniform
+   * in [base, 3·previous), never shorter than the base. Both from "Exponential Backoff And Jitter" (AWS, 2015).
    */
   readonly jitter: 'full' | 'decorrelated';
 }
 
 export const defaultBackoff: BackoffOptions = { baseMs: 100, maxMs: 5_000, jitter: 'full' };
 
-/** The delays between attempts. Call `reset` after a success that has lasted. */
+/** Computes the delays between retries. Call `reset` once the operation has been stable for a while. */
 export class Backoff {
   private attempts = 0;
   private previousMs: number;

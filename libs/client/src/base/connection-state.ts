@@ -12,10 +12,10 @@ export type ConnectionState =
       readonly kind: 'connected';
       readonly endpoint: string;
       readonly clusterId: bigint;
-      /** The revision that the member had applied when the connection was made. */
+      /** The revision that the member had applied when the connection was established. */
       readonly revision: bigint;
       readonly raftTerm: bigint;
     }
-  /** In doubt: there was a connection and there is none now. Locks and leases live on until their local deadline. */
+  /** The connection was lost. Locks and leases stay valid until their local deadline. */
   | { readonly kind: 'suspended'; readonly since: number; readonly lastError: Error }
   | { readonly kind: 'closed' };

@@ -8,12 +8,10 @@ import { type KeyNamespace } from './key-range.js';
  */
 export type Revision = bigint & { readonly __brand?: 'Revision' };
 
-/** The 64-bit id of a lease, which the store chose. */
+/** The 64-bit ID of a lease, assigned by the store. */
 export type LeaseId = bigint & { readonly __brand?: 'LeaseId' };
 
-/**
- * A key with its value, revisions and lease, as they were at the revision that the enclosing answer names.
- */
+/** A key with its value, revisions and lease, as of the revision of the response that contains it. */
 export class Entry {
   /**
    * The key without the client's key prefix. Bytes that are not UTF-8 appear as U+FFFD; use `keyBytes` for
@@ -24,13 +22,13 @@ export class Entry {
   constructor(
     readonly keyBytes: Uint8Array,
     readonly value: Uint8Array,
-    /** The revision at which the key was created, or created again after a delete. */
+    /** The revision at which the key was created, or recreated after a delete. */
     readonly createRevision: Revision,
     /** The revision of the last put. */
     readonly modRevision: Revision,
-    /** 1n after the key was created, and one more after every put. */
+    /** The number of puts since the key was created, starting at 1n. */
     readonly version: bigint,
-    /** 0n when the key is bound to no lease. */
+    /** The lease that the key is attached to, or 0n if there is none. */
     readonly lease: LeaseId,
   ) {
     this.key = Buffer.from(keyBytes.buffer, keyBytes.byteOffset, keyBytes.byteLength).toString('utf8');

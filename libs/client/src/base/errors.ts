@@ -1,6 +1,6 @@
 import { type ProtocolErrorName } from '@conclave/protocol';
 
-/** The kinds of errors, as a closed set. Callers switch on the code, never on the message. */
+/** The codes of all SDK errors. Switch on the code, not on the message, which can change. */
 export type ErrorCode =
   | 'invalid-argument'
   | 'cancelled'
@@ -27,7 +27,7 @@ export type ErrorCode =
   | 'config-unavailable'
   | 'server';
 
-/** Why a lease, a lock or a leadership ended without being released. */
+/** Why a lease, a lock or leadership was lost. */
 export type LossReason =
   | 'lease-expired-local'
   | 'lease-expired-server'
@@ -45,13 +45,13 @@ const brand = Symbol.for('@conclave/client/error');
 
 export interface ErrorDetails {
   readonly cause?: unknown;
-  /** The member that answered, when one did. */
+  /** The member that responded, if any. */
   readonly endpoint?: string;
-  /** The name of the error in etcd's table of errors, when the server named one. */
+  /** The etcd name of the error, if the server returned a known one. */
   readonly reason?: ProtocolErrorName;
 }
 
-/** Base of all errors of the SDK. */
+/** The base class of all SDK errors. */
 export class ConclaveError extends Error {
   override readonly name: string;
   readonly endpoint: string | undefined;
@@ -60,7 +60,7 @@ export class ConclaveError extends Error {
   constructor(
     readonly code: ErrorCode,
     message: string,
-    /** True when the same call may succeed if it is made again, and would do nothing twice. */
+    /** True if a retry may succeed, and cannot apply a change twice. */
     readonly retryable: boolean,
     details: ErrorDetails = {},
   ) {
@@ -72,22 +72,19 @@ export class ConclaveError extends Error {
   }
 }
 
-/** True for an error of this SDK, whichever copy of the package made it. */
+/** Checks whether a value is an SDK error, even if another copy of the package created it. */
 export function isConclaveError(error: unknown): error is ConclaveError {
   return typeof error === 'object' && error !== null && brand in error;
 }
 
-/** An option or argument is wrong. The message names it, its value and what is allowed. */
+/** An option or argument is invalid. The message has its name, its value and the allowed values. */
 export class InvalidArgumentError extends ConclaveError {
   constructor(message: string, details?: ErrorDetails) {
     super('invalid-argument', message, false, details);
   }
 }
 
-/**
- * The caller's AbortSignal ended the wait. The name is `AbortError`, like that of the platform's own
- * cancellations.
- */
+/** The caller's AbortSignal cancelled the call. The error's `name` is `AbortError`, as in Node.js APIs. */
 export class CancelledError extends ConclaveError {
   constructor(message = 'the operation was cancelled', details?: ErrorDetails) {
     super('cancelled', message, false, details);
@@ -101,14 +98,14 @@ export class ClosedError extends ConclaveError {
   }
 }
 
-/** No member answered, or the member that answered has no leader. This call changed nothing. */
+/** No member responded, or the member that responded has no leader. The call changed nothing. */
 export class UnavailableError extends ConclaveError {
   constructor(message: string, details?: ErrorDetails) {
     super('unavailable', message, true, details);
   }
 }
 
-/** The request timeout passed. The call changes nothing, or was never sent. */
+/** The request timed out. It was either read-only or never sent, so nothing changed. */
 export class TimeoutError extends ConclaveError {
   constructor(message: string, details?: ErrorDetails) {
     super('timeout', message, true, details);
@@ -116,9 +113,8 @@ export class TimeoutError extends ConclaveError {
 }
 
 /**
- * A write was sent and never acknowledged: it may have been applied, it may still be applied later, or never.
- * It was not tried again. Read the store to find out, or make the write conditional so that it can be
- * repeated.
+ * A write was sent but not acknowledged, so its outcome is unknown. It may have been applied, or may still be applied
+ * later. The SDK did not retry it. Read the store to find out, or use a conditional write, which is safe to retry.
  */
 export class MaybeAppliedError extends ConclaveError {
   constructor(message: string, details?: ErrorDetails) {
@@ -126,29 +122,29 @@ export class MaybeAppliedError extends ConclaveError {
   }
 }
 
-/** The server denied access: wrong or missing credentials, or no permission. */
+/** The server denied access: credentials are missing or invalid, or the user lacks permission. */
 export class UnauthorizedError extends ConclaveError {
   constructor(message: string, details?: ErrorDetails) {
     super('unauthorized', message, false, details);
   }
 }
 
-/** The reason why an encrypted connection could not be made. */
+/** Why a TLS connection failed. */
 export type TlsProblem =
-  /** The member's certificate is out of its time of validity. */
+  /** The member's certificate has expired, or is not valid yet. */
   | 'expired'
-  /** It is for other names than the one that was dialled. */
+  /** The member's certificate does not match the endpoint's host name. */
   | 'wrong-host'
-  /** It was signed by an authority that is not trusted here. */
+  /** The member's certificate was signed by a CA that this client does not trust. */
   | 'unknown-authority'
-  /** The member refused this client's certificate, or wants one. */
+  /** The member rejected the client certificate, or requires one. */
   | 'client-certificate'
-  /** No TLS is spoken there. */
+  /** The endpoint does not use TLS. */
   | 'not-tls'
-  /** The own certificates or keys cannot be used. */
+  /** The client's own certificates or keys are unreadable or invalid. */
   | 'files';
 
-/** No encrypted connection could be made; nothing was sent. The message names the remedy. */
+/** The TLS connection failed, and nothing was sent. The message explains how to fix it. */
 export class TlsError extends ConclaveError {
   constructor(
     readonly problem: TlsProblem,
@@ -163,7 +159,7 @@ export class TlsError extends ConclaveError {
 export class CompactedError extends ConclaveError {
   constructor(
     message: string,
-    /** The oldest revision that can still be read, or 0n when the server did not say. */
+    /** The oldest revision that can still be read, or 0n when the server did not report it. */
     readonly compactRevision: bigint,
     details?: ErrorDetails,
   ) {
@@ -178,7 +174,7 @@ export class StoreReplacedError extends ConclaveError {
   }
 }
 
-/** The lease has expired, was revoked, or is no longer trusted by the clock of this process. */
+/** The lease has expired or was revoked, or its local deadline passed without a confirmed renewal. */
 export class LeaseExpiredError extends ConclaveError {
   constructor(
     message: string,
@@ -202,7 +198,7 @@ export class LockLostError extends ConclaveError {
   }
 }
 
-/** The leadership was lost before it was resigned. */
+/** Leadership was lost before the leader resigned. */
 export class LeadershipLostError extends ConclaveError {
   constructor(
     message: string,
@@ -213,7 +209,7 @@ export class LeadershipLostError extends ConclaveError {
   }
 }
 
-/** The call is for the leader only, and this process does not lead. */
+/** The call requires leadership, and this process is not the leader. */
 export class NotLeaderError extends ConclaveError {
   constructor(
     message: string,
@@ -225,21 +221,21 @@ export class NotLeaderError extends ConclaveError {
   }
 }
 
-/** The lock did not become free within `wait`. */
+/** The lock was not acquired within `wait`. */
 export class LockTimeoutError extends ConclaveError {
   constructor(message: string, details?: ErrorDetails) {
     super('lock-timeout', message, true, details);
   }
 }
 
-/** The calling chain of functions already holds the lock that it asks for, so the wait would never end. */
+/** The current async call chain already holds the lock that it requests, so it would wait forever. */
 export class DeadlockError extends ConclaveError {
   constructor(message: string, details?: ErrorDetails) {
     super('deadlock', message, false, details);
   }
 }
 
-/** The handle was already released, or the leadership resigned. */
+/** The lock was already released, or the leader has resigned. */
 export class NotHeldError extends ConclaveError {
   constructor(message: string, details?: ErrorDetails) {
     super('not-held', message, false, details);
@@ -256,14 +252,14 @@ export class FencedOffError extends ConclaveError {
   }
 }
 
-/** The configuration was rejected: it cannot be read, or the config class does not accept it. */
+/** The configuration was rejected: it cannot be parsed or decrypted, or it fails validation. */
 export class ConfigInvalidError extends ConclaveError {
   constructor(
     /** The namespace, or the key. */
     readonly key: string,
     /** The revision of the release; 0n when the configuration does not come from the store. */
     readonly revision: bigint,
-    /** The problems of the configuration, one sentence each. */
+    /** The validation errors, one sentence each. */
     readonly violations: readonly string[],
     details?: ErrorDetails,
   ) {
@@ -277,8 +273,7 @@ export class ConfigInvalidError extends ConclaveError {
 }
 
 /**
- * No configuration was available in time: the store was not reached, and there is neither a cache nor another
- * source.
+ * No configuration was available in time: the store was unreachable, and there is neither a cache nor another source.
  */
 export class ConfigUnavailableError extends ConclaveError {
   constructor(message: string, details?: ErrorDetails) {

@@ -7,7 +7,7 @@ import { type RequestSource } from './request-source.js';
 import { keepProcess } from './runtime.js';
 import { type Telemetry } from './telemetry.js';
 
-/** A warning for the application. It stops nothing. */
+/** A warning for the application. The client continues to work. */
 export type ClientWarning =
   | KeepAliveWarning
   | ConfigWarning
@@ -30,17 +30,17 @@ export interface KeepAliveWarning {
 
 export interface ConnectionWarning {
   readonly code:
-    /** Credentials were given, and the server asks nobody for them. */
+    /** Credentials were given, but authentication is disabled. */
     | 'auth-not-enabled'
-    /** Passwords or tokens go over an unencrypted connection to another machine. */
+    /** Passwords or tokens are sent over an unencrypted connection to another machine. */
     | 'credentials-in-clear'
-    /** Certificate files cannot be read or do not fit; the last good ones stay in use. */
+    /** Certificate files cannot be read or do not match; the last good ones stay in use. */
     | 'tls-files-unusable'
-    /** No encrypted connection can be made to a member. */
+    /** A TLS connection to a member failed. */
     | 'tls-failed'
-    /** A server, or a proxy, wants fewer HTTP/2 pings than `keepalive.time` gives; from now on it gets half as many. */
+    /** A server or proxy allows fewer HTTP/2 pings than `keepalive.time` sends. The client doubles the interval. */
     | 'too-many-pings'
-    /** No member can be reached; told once, until there is a connection again. */
+    /** No member is reachable. It is reported once per outage. */
     | 'store-away'
     /** `ConclaveModule` has no URL, and uses local values. */
     | 'started-without-url'
@@ -104,16 +104,19 @@ export interface WatchWarning {
   readonly keys: number;
 }
 
-/** What the SDK takes from the process that it runs in. Tests pass their own. */
+/** The SDK's interface to its process. Tests inject their own. */
 export interface Host extends Holder {
-  /** `host:pid`, for people who look at keys. Nothing relies on it as an identity. */
+  /** `host:pid`, to help operators who inspect keys. It need not be unique. */
   readonly identity: string;
   warn(warning: ClientWarning): void;
-  /** The target of spans, metrics and log lines; absent when the application wants none. */
+  /** Receives spans, metrics and log lines. Absent if telemetry is disabled. */
   readonly telemetry?: Telemetry;
-  /** Ends the process. This is the last resort when a leader does not stop. */
+  /** Exits the process. This is the last resort when a leader does not stop. */
   exit(code: number): void;
-  /** Calls the listener when the process is about to exit for lack of work. The result removes it. */
+  /**
+   * Calls the listener when the process is about to exit for lack of work. Returns a function that removes the
+   * listener.
+   */
   readonly onIdle?: ((listener: () => void) => () => void) | undefined;
   /** Begins to count the HTTP requests that the process serves. */
   readonly countRequests?: (() => RequestSource) | undefined;

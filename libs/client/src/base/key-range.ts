@@ -1,10 +1,10 @@
 import { Buffer } from 'node:buffer';
 import { InvalidArgumentError } from './errors.js';
 
-/** A key. Text is encoded as UTF-8, bytes are used as they are. */
+/** A key. A string is encoded as UTF-8, and bytes are used unchanged. */
 export type Key = string | Uint8Array;
 
-/** A value to write. Text is encoded as UTF-8, bytes are used as they are. */
+/** A value to write. A string is encoded as UTF-8, and bytes are used unchanged. */
 export type Value = string | Uint8Array;
 
 /**
@@ -15,11 +15,11 @@ export interface KeyRange {
   readonly end: Buffer;
 }
 
-/** The range of keys that a call is about. By default it is the one key that was given. */
+/** Selects a range of keys. By default, a call applies only to the given key. */
 export interface RangeSelection {
-  /** Every key that starts with the given key. The empty key means every key of the namespace. */
+  /** Selects every key that starts with the given key. An empty key selects all keys under the client's key prefix. */
   readonly prefix?: boolean;
-  /** Every key from the given key up to this one, exclusive. An empty end means no end. */
+  /** Selects every key from the given key up to this one, exclusive. If it is empty, the range has no upper bound. */
   readonly rangeEnd?: Key;
 }
 
@@ -74,9 +74,7 @@ export class KeyNamespace {
     return this.absolute(bytes);
   }
 
-  /**
-   * @throws InvalidArgumentError when both a prefix and a range end are asked for, or an empty single key.
-   */
+  /** @throws InvalidArgumentError when both `prefix` and `rangeEnd` are set, or when a single key is empty. */
   range(key: Key, selection: RangeSelection = {}): KeyRange {
     const bytes = bytesOf(key);
     const { prefix = false, rangeEnd } = selection;
@@ -95,7 +93,7 @@ export class KeyNamespace {
     return { start: from, end: this.prefix.length === 0 ? zero : prefixEnd(this.prefix) };
   }
 
-  /** Removes the key prefix from a key that arrived. */
+  /** Removes the key prefix from a key in a response. */
   strip(key: Buffer): Buffer {
     if (this.prefix.length === 0 || !startsWith(key, this.prefix)) return key;
     return key.subarray(this.prefix.length);

@@ -18,15 +18,12 @@ export interface InternalCallOptions extends CallOptions {
   readonly [repeatable]?: boolean;
 }
 
-/**
- * Receives what a stream of the store delivers. `error` is the last call. After `cancel` nothing is
- * delivered.
- */
+/** Receives the messages of a stream. `error` is the last call. After `cancel`, nothing is delivered. */
 export interface StreamObserver<T> {
   next(message: T): void;
   /**
-   * The stream is over, also when the server ended it without an error. `retryable` says whether to open
-   * another one.
+   * Called when the stream closes, even if the server closed it without an error. If `retryable` is true, open a new
+   * stream.
    */
   error(error: ConclaveError): void;
 }
@@ -37,11 +34,11 @@ export interface StreamObserver<T> {
  */
 export interface RequestStream<T> {
   send(message: T): void;
-  /** `stalled` means that answers are overdue. The connection below is checked then. */
+  /** Closes the stream. `stalled` means that responses are overdue, and triggers a check of the connection. */
   cancel(why?: 'done' | 'stalled'): void;
   /**
-   * Reports that an answer is overdue while the stream goes on waiting for it. The connection below is
-   * checked, and the next stream uses another connection if there is one.
+   * Reports that a response is overdue, without closing the stream. This triggers a check of the connection, and the
+   * next stream uses another connection if there is one.
    */
   doubt?(): void;
 }
@@ -58,28 +55,27 @@ export interface StoreReplacement {
 }
 
 /**
- * The port that everything else in the SDK, and the config center, is built on: the key-value, watch and
- * lease calls of the etcd v3 API on plain messages. Implementations: remote members over gRPC, a member in
- * the same machine, and the in-memory store of the tests.
+ * The low-level interface on which the SDK and the config center are built: the key-value, watch and lease calls of the
+ * etcd v3 API on plain messages. Implementations: remote members over gRPC, a member on the same machine, and the
+ * in-memory store of the tests.
  *
  * Contract of every implementation:
  * - All promises reject with a `ConclaveError`.
- * - Calls that change nothing, and calls that provably never reached a member, are retried inside until the
- *   timeout. A write whose outcome is unknown is never sent twice: it rejects with `MaybeAppliedError`.
- * - Reads never go back in time: a read that starts after an answer at revision R is answered at R or later,
- *   or rejects with `StoreReplacedError` after `replaced$` has emitted. The only exception are serializable
- *   reads of a client with `monotonicReads: false`.
- * - Streams never deliver inside the call that opens them or sends on them.
+ * - Read-only calls, and calls that provably never reached a member, are retried internally until the timeout. A write
+ *   whose outcome is unknown is never sent twice: it rejects with `MaybeAppliedError`.
+ * - Reads never go back in time: a read that starts after a response at revision R returns R or later, or rejects with
+ *   `StoreReplacedError` after `replaced$` has emitted. The only exceptions are serializable reads of a client with
+ *   `monotonicReads: false`.
+ * - Streams never deliver synchronously, during the call that opens them or sends on them.
  * - A watch stream carries what the server sends, unchanged and in order. The caller resumes it.
- * - Leases survive the loss of a stream. Answers of `leaseKeepAlive` come in the order of the requests.
+ * - Leases survive the loss of a stream. Responses of `leaseKeepAlive` arrive in the order of the requests.
  */
 export interface KvStore {
   range(request: etcdserverpb.RangeRequest, options?: CallOptions): Promise<etcdserverpb.RangeResponse>;
   /**
-   * Streams a range in pieces, as fast as the caller takes them. The entries of all pieces together are the
-   * range at one revision. Returns undefined, or is absent, when the store has no such call. It does not
-   * retry: after a retryable error the caller continues behind the last entry, with the revision in the
-   * request.
+   * Streams a range in chunks, with backpressure. Together, the chunks are the range at one revision. Returns
+   * undefined, or is absent, if the store does not support it. It does not retry: after a retryable error, the caller
+   * continues after the last entry, and sets the revision in the request.
    */
   rangeStream?(
     request: etcdserverpb.RangeRequest,
@@ -116,8 +112,8 @@ export interface KvStore {
 
   watch(observer: StreamObserver<etcdserverpb.WatchResponse>): RequestStream<etcdserverpb.WatchRequest>;
   /**
-   * Opens one watch, which may share a stream with others. The observer gets only the answers to this watch,
-   * `created` first. The store chooses the id. Absent when every watch needs a stream of its own.
+   * Opens one watch, which may share a stream with others. The observer receives only the responses for this watch,
+   * `created` first. The store assigns the ID. Absent if every watch needs its own stream.
    */
   watchRange?(
     request: etcdserverpb.WatchCreateRequest,

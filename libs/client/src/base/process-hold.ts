@@ -1,6 +1,6 @@
 import { Observable } from 'rxjs';
 
-/** Gives a hold back. Idempotent. */
+/** Releases a hold on the process. Idempotent. */
 export type Release = () => void;
 
 /**

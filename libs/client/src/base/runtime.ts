@@ -7,12 +7,11 @@ export interface Timer {
 }
 
 /**
- * The only source of time in the SDK. Durations are compared on the monotonic clock. The wall clock is for
- * timestamps, and a second witness for leases: it goes on while the machine sleeps, the monotonic clock of
- * Linux does not.
+ * The SDK's only source of time. Durations use the monotonic clock. The wall clock provides timestamps and a second
+ * check of lease deadlines, because it keeps advancing while the machine sleeps, unlike the monotonic clock of Linux.
  */
 export interface Clock {
-  /** Milliseconds with a fraction. The value never goes back, and its zero has no meaning. */
+  /** Fractional milliseconds since an arbitrary origin. The value never decreases. */
   monotonic(): number;
   /** Milliseconds since the Unix epoch. The value may jump in both directions. */
   wall(): number;
@@ -63,7 +62,7 @@ class NodeTimer implements Timer {
   }
 }
 
-/** The production runtime: Node's clocks, timers and generator of random numbers. */
+/** The production runtime: Node's clocks, timers and random number generator. */
 export const nodeRuntime: Runtime = {
   clock: {
     monotonic: () => performance.now(),

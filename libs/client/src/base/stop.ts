@@ -4,16 +4,16 @@ import { throwUncaught } from './uncaught.js';
 /** Removes a listener. Idempotent. */
 export type Forget = () => void;
 
-/** The signal that ends a wait. */
+/** A signal that cancels a wait. */
 export type StopSignal = AbortSignal | Stop;
 
-/** A wait that is its own listener needs no closure. */
+/** Receives an abort. A waiter can implement it to avoid allocating a closure. */
 export interface AbortListener {
   onAbort(): void;
 }
 
 /**
- * An AbortController and its signal in one, for waits inside the SDK. Node's own signal takes microseconds to make,
+ * An AbortController and its signal in one, for waits inside the SDK. Node's own signal takes microseconds to create,
  * and searches all of its listeners whenever one is added or removed.
  */
 export class Stop {
@@ -24,7 +24,7 @@ export class Stop {
   private others: ChurnSet<AbortListener> | undefined;
   private controller: AbortController | undefined;
 
-  /** A signal that aborts with this. It is made on first use. */
+  /** A standard AbortSignal that aborts with this object. It is created on first use. */
   get signal(): AbortSignal {
     this.controller ??= new AbortController();
     if (this.aborted) this.controller.abort(this.reason);

@@ -17,11 +17,10 @@ const graceMs = 1_000;
 const reconnectGraceMs = 3_000;
 
 /**
- * Tracks whether any member can be reached, and explains it in words for people. It warns of each outage
- * once.
+ * Tracks whether any member can be reached, and describes an outage in a readable message. It warns once per outage.
  *
- * Invariants: `since` is set from the moment at which a connection, or the first round of attempts, fails,
- * until there is a connection again. `isLong` is true when the outage was reported.
+ * Invariants: `since` is set from the moment at which a connection, or the first round of attempts, fails, until there
+ * is a connection again. `isLong` is true when the outage was reported.
  */
 export class StoreOutage {
   private since: number | undefined;
@@ -37,7 +36,7 @@ export class StoreOutage {
   }
 
   /**
-   * The error that a call would meet now; undefined while the store is reached, or before the first attempt.
+   * The error that a call would fail with now. Undefined while the store is reachable, and before the first attempt.
    */
   error(): UnavailableError | undefined {
     if (this.since === undefined) return undefined;
@@ -48,10 +47,7 @@ export class StoreOutage {
     return new UnavailableError(message, { cause });
   }
 
-  /**
-   * Calls back as soon as the outage lasts longer than the time that another member needs to take over. The
-   * returned function unsubscribes.
-   */
+  /** Calls back once the outage has lasted longer than a failover takes. The returned function unsubscribes. */
   whenAway(callback: () => void): () => void {
     if (this.isLong) callback();
     else this.listeners.add(callback);

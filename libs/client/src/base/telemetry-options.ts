@@ -1,4 +1,4 @@
-/** Where a client reports spans, metrics and log lines. Options that are not given cost nothing. */
+/** Where a client reports spans, metrics and log lines. Options that you omit add no overhead. */
 export interface TelemetryOptions {
   /** Creates spans for locks, campaigns, watch resyncs and applied configuration. Default: none. */
   readonly tracer?: TracerLike;
@@ -14,8 +14,8 @@ export interface TelemetryOptions {
 }
 
 /**
- * Receives log lines for people. `console` fits; `pinoLogger` and `nestLogger` adapt other loggers. Fields
- * never contain values of keys, passwords or configuration.
+ * Receives log lines. You can pass `console`, or adapt another logger with `pinoLogger` or `nestLogger`. Fields never
+ * contain stored values, passwords or configuration.
  */
 export interface LoggerLike {
   debug(message: string, fields?: Readonly<Record<string, unknown>>): void;
@@ -24,7 +24,7 @@ export interface LoggerLike {
   error(message: string, fields?: Readonly<Record<string, unknown>>): void;
 }
 
-/** Receives counters and measurements. `prometheusMeter` and `openTelemetry` make one. */
+/** Receives counters and measurements. `prometheusMeter` and `openTelemetry` create one. */
 export interface ClientMeter {
   /** @param by the amount to add, default 1. */
   count(name: ClientMetric, labels: Readonly<Record<string, string>>, by?: number): void;
@@ -42,7 +42,7 @@ export type ClientMetric =
 
 export type SpanAttributes = Record<string, string | number | boolean>;
 
-/** The part of a tracer of @opentelemetry/api that the SDK uses. */
+/** The part of an `@opentelemetry/api` tracer that the SDK uses. */
 export interface TracerLike {
   startActiveSpan<T>(
     name: string,
@@ -51,7 +51,7 @@ export interface TracerLike {
   ): T;
 }
 
-/** The part of a span of @opentelemetry/api that the SDK uses. */
+/** The part of an `@opentelemetry/api` span that the SDK uses. */
 export interface SpanLike {
   setAttribute(name: string, value: string | number | boolean): unknown;
   recordException(error: Error): void;

@@ -1,7 +1,7 @@
 import { type ClientMeter, type LoggerLike, type TelemetryOptions } from './telemetry-options.js';
 import { Tracing } from './tracing.js';
 
-/** The parts of a client report here. Absent when the application wants no telemetry. */
+/** The telemetry interface of a client's components. Absent if telemetry is disabled. */
 export interface Telemetry {
   readonly tracing?: Tracing;
   readonly meter?: ClientMeter;

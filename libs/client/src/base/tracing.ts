@@ -59,7 +59,7 @@ export class Tracing {
     });
   }
 
-  /** Runs a synchronous function in a span that begins a trace of its own. */
+  /** Runs a synchronous function in a root span. */
   apart(name: string, attributes: SpanAttributes, fn: () => void): void {
     this.tracer.startActiveSpan(name, { attributes, root: true }, (span) => {
       const open = new OpenSpan(span);
@@ -73,10 +73,7 @@ export class Tracing {
     });
   }
 
-  /**
-   * Begins a span that no function runs in. With `root` the span begins a trace of its own, instead of
-   * belonging to the code that happens to run.
-   */
+  /** Starts a span without making it active. With `root`, it starts a new trace instead of joining the active one. */
   begin(name: string, attributes: SpanAttributes, root = false): OpenSpan {
     return this.tracer.startActiveSpan(name, { attributes, root }, (span) => new OpenSpan(span));
   }

@@ -1,6 +1,6 @@
 import { type GrpcStatus } from '@conclave/protocol';
 
-/** gRPC metadata: lower-case names, text values. */
+/** gRPC metadata: lowercase names with string values. */
 export type Metadata = Readonly<Record<string, string>>;
 
 /** A call or stream that ended with a status other than OK, or whose connection failed. */
@@ -10,7 +10,9 @@ export class TransportError extends Error {
   constructor(
     readonly code: GrpcStatus,
     message: string,
-    /** False only when the request provably never left this process, or the server refused it unprocessed. */
+    /**
+     * False only when the request provably never left this process, or the server rejected it without processing it.
+     */
     readonly sent: boolean,
     options?: ErrorOptions,
   ) {
@@ -20,11 +22,9 @@ export class TransportError extends Error {
 
 export interface UnaryOptions {
   readonly metadata: Metadata;
-  /**
-   * The call fails with DeadlineExceeded after this many milliseconds. The server is told the limit as well.
-   */
+  /** The call fails with DeadlineExceeded after this many milliseconds. The deadline is also sent to the server. */
   readonly timeoutMs: number;
-  /** Aborting ends the call with Canceled and tells the server. */
+  /** Aborting fails the call with Canceled, and notifies the server. */
   readonly signal?: AbortSignal;
 }
 
@@ -33,8 +33,8 @@ export interface StreamOptions {
 }
 
 /**
- * Receives what a stream delivers. `end` is called exactly once, as the last call, unless the stream was
- * cancelled: then nothing is delivered any more.
+ * Receives the messages of a stream. `end` is called exactly once, as the last call. A cancelled stream delivers
+ * nothing more, not even `end`.
  */
 export interface TransportObserver {
   /** The bytes are valid only during the call. */
@@ -52,11 +52,10 @@ export interface TransportStream {
   cancel(): void;
 }
 
-/** A stream of answers to one request. */
+/** A stream of responses to one request. */
 export interface PausableStream {
   /**
-   * Stops and restarts the delivery. What arrives meanwhile is bounded by the flow-control window of the
-   * connection, which then closes for the server.
+   * Pauses delivery until `resume`. The connection's flow-control window limits how much the server can send meanwhile.
    */
   pause(): void;
   resume(): void;
@@ -71,7 +70,7 @@ export interface Transport {
   /** @throws TransportError (rejects) for every status other than OK. */
   unary(path: string, request: Uint8Array, options: UnaryOptions): Promise<Uint8Array>;
   stream(path: string, options: StreamOptions, observer: TransportObserver): TransportStream;
-  /** Sends one request and receives many answers. Optional: without it large ranges are read in pages. */
+  /** Sends one request and receives a stream of responses. Without this method, large ranges are read in pages. */
   serverStream?(
     path: string,
     request: Uint8Array,
@@ -83,7 +82,7 @@ export interface Transport {
 }
 
 export interface TransportOptions {
-  /** HTTP/2 pings on an idle connection, which find half-open connections. */
+  /** HTTP/2 pings that detect a half-open idle connection. */
   readonly keepalive: {
     readonly timeMs: number;
     readonly timeoutMs: number;
@@ -91,7 +90,7 @@ export interface TransportOptions {
     readonly probeMs?: number;
   };
   readonly tls?: TlsOptions;
-  /** The value of the header `User-Agent`, by which servers tell clients apart. */
+  /** The `User-Agent` header, by which servers distinguish clients. */
   readonly userAgent?: string;
   /**
    * When true, the connection alone does not keep the process running. The client does, as long as the
@@ -103,11 +102,11 @@ export interface TransportOptions {
   /** Called when a response is late. The connection stays open. */
   readonly onOverdue?: () => void;
   /**
-   * Called when the member will stop soon. The connection stays usable. `decline` tells it that the client stays, and
-   * `destination` is a hash of the address that it suggests.
+   * Called when the member is about to stop. The connection stays usable. `decline` notifies the member that the client
+   * stays connected, and `destination` is a hash of the address that the member suggests.
    */
   readonly onAskedToMove?: (decline: () => void, destination?: number) => void;
-  /** Called at most once, when the connection ends by itself. */
+  /** Called at most once, when the connection closes without a call of `close`. */
   readonly onLost: (error: TransportError) => void;
 }
 

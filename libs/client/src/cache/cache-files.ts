@@ -9,8 +9,8 @@ export interface CacheFiles {
   /** Returns undefined when the file does not exist. */
   read(path: string): Promise<Buffer | undefined>;
   /**
-   * Creates the folder with mode 0700, and its missing parents. With `own` it refuses a folder that belongs
-   * to another user.
+   * Creates the folder with mode 0700, and its missing parents. With `own`, it rejects a folder that belongs to another
+   * user.
    */
   makeFolder(path: string, own: boolean): Promise<void>;
   /** Creates or replaces the file with mode 0600. Resolves when the content is on the disk. */

@@ -1,12 +1,8 @@
 import { type Revision } from '../base/entry.js';
 
-/**
- * A cached state: the data to show, and the identity of its store, so that it can be refused for another one.
- */
+/** A cached state: the data, and the ID of the cluster that it came from. */
 export interface CachedState {
-  /**
-   * The cluster that the state was read from. A reader never shows the state of another cluster than its own.
-   */
+  /** The cluster that the state was read from. A client ignores the cached state of another cluster. */
   readonly clusterId: bigint;
   /** The newest revision that the state includes. */
   readonly revision: Revision;
@@ -21,7 +17,7 @@ export interface CachedEntry {
   readonly modRevision: Revision;
 }
 
-/** A state that an operator wrote by hand. */
+/** A state that an operator has pinned in a file. */
 export interface PinnedState {
   /** The location of the file, for messages. */
   readonly source: string;
@@ -30,9 +26,8 @@ export interface PinnedState {
 }
 
 /**
- * Stores states so that they survive a restart. An id is a list of names. The implementations of this package
- * never reject: a failure is a warning. When another implementation rejects, the reader treats that as a
- * warning too.
+ * Stores states so that they survive a restart. An ID is a list of names. The implementations of this package never
+ * reject: a failure is a warning. When another implementation rejects, the reader treats that as a warning too.
  */
 export interface CacheStore {
   /** Returns undefined when there is no state, or when it is damaged. */
@@ -42,8 +37,8 @@ export interface CacheStore {
    * or a newer one, is durable.
    */
   save(id: readonly string[], state: CachedState): Promise<void>;
-  /** The location of the state with this id, for messages. */
+  /** The location of the state with this ID, for messages. */
   location?(id: readonly string[]): string;
-  /** The state that an operator pinned under this id, if any. Readers call this at intervals. */
+  /** The state that an operator pinned under this ID, if any. Readers poll this method. */
   pinned?(id: readonly string[]): Promise<PinnedState | undefined>;
 }

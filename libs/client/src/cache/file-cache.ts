@@ -16,15 +16,13 @@ export interface FileCacheOptions {
    * temporary folder. A default folder is not used if another user owns it or can write to it.
    */
   readonly directory?: string;
-  /** True for keys whose values must not be stored in clear. Default: none. */
+  /** Returns true for keys whose values must not be stored in plaintext. Default: none. */
   readonly secrets?: (key: string) => boolean;
-  /**
-   * The key, 32 bytes, that encrypts the values of secret keys (AES-256-GCM). Without it they are left out.
-   */
+  /** The 32-byte AES-256-GCM key that encrypts secret values. Without it, they are not cached. */
   readonly key?: Uint8Array;
-  /** Receives warnings; default: they become warnings of the process. */
+  /** Receives warnings. Default: they are emitted as process warnings. */
   readonly onWarning?: OnConfigWarning;
-  /** The file operations; default: those of this machine. */
+  /** The file operations. Default: the local file system. */
   readonly files?: CacheFiles;
 }
 
@@ -37,9 +35,9 @@ const optionNames = namesOf<FileCacheOptions>()({
 });
 
 /**
- * Stores states in files of mode 0600. `<id>.cache` is written beside the old file and then renamed, so a
- * crash at any moment leaves either the old or the new state whole. `<id>.pinned.json` is written by an
- * operator. In file names, the parts of an id are joined with `+`.
+ * Creates a cache that stores states in files with mode 0600. `<id>.cache` is written next to the old file and then
+ * renamed, so a crash at any moment leaves either the old or the new state intact. `<id>.pinned.json` is written by an
+ * operator. In file names, the parts of an ID are joined with `+`.
  *
  * @throws InvalidArgumentError when `key` does not have 32 bytes.
  */

@@ -18,7 +18,7 @@ export interface LiveOptions {
 }
 
 /**
- * Reads configuration: `client.config`. Publishing and rolling back belong to the center.
+ * Reads live configuration: `client.config`. To publish or roll back a release, use the config center.
  *
  * All config classes have the values of a release before any subscriber is notified of it.
  */
@@ -31,10 +31,31 @@ export interface Configs {
    */
   readonly status$: Observable<ReadonlyMap<string, NamespaceStatus>>;
   /**
-   * Returns the ref of a config class. All callers share one ref. Resolves when the store has answered, or
-   * when the fallback that `start` allows is there.
+   * Loads a config class, and returns a reference whose `value` follows every valid release. All callers share one ref.
+   * Resolves when the store has responded, or with the fallback that `start.mode` allows.
    *
    * @throws ConfigInvalidError, ConfigUnavailableError, InvalidArgumentError, ClosedError (rejects).
+   *
+   * @example
+   * ```ts
+   * import { configClass, createClient } from '@conclave/client';
+   * import { z } from 'zod';
+   *
+   * const Billing = configClass({
+   *   name: 'Billing',
+   *   namespace: 'billing',
+   *   properties: { timeoutMs: { path: 'http.timeoutMs', default: 2000 } },
+   *   schema: z.object({ timeoutMs: z.coerce.number().int().positive() }),
+   * });
+   * const client = createClient({ config: { app: 'shop', env: 'prod' } });
+   * const billing = await client.config.ref(Billing);
+   *
+   * export function fetchInvoice(id: string): Promise<Response> {
+   *   // Read `value` on each use, so that a new release takes effect without a restart.
+   *   const signal = AbortSignal.timeout(billing.value.timeoutMs);
+   *   return fetch(`https://billing.example/invoices/${id}`, { signal });
+   * }
+   * ```
    */
   ref<C extends object>(configClass: ConfigClassRef<C>): Promise<ConfigRef<C>>;
   /**
@@ -45,9 +66,9 @@ export interface Configs {
    */
   current(namespace: string): DocumentView | undefined;
   /**
-   * The documents of a namespace of the app, or of `app/namespace`, that the application's validators and config
-   * classes have accepted. Emits the newest one on subscription, and nothing while a config class waits for its
-   * first value. Errors only for a malformed name.
+   * Emits the documents of a namespace that the application's validators and config classes have accepted. Use
+   * `app/namespace` for another app's namespace. Emits the current document on subscription, and nothing while a config
+   * class waits for its first value. Errors only for a malformed name.
    */
   current$(namespace: string): Observable<DocumentView>;
   /**
@@ -74,12 +95,35 @@ export interface Configs {
    */
   value$<T = string>(key: string, options: { readonly codec?: Codec<T>; readonly default: T }): Observable<T>;
   /**
-   * Calls a handler when the values of a config class have changed, one call at a time. A release is in progress
-   * until the call has ended. If it throws or hangs, the release has failed on this instance, until a later call
-   * succeeds. The process keeps running while it has a handler.
+   * Calls a handler when the values of a config class change, one call at a time. This instance reports the release as
+   * in progress until the handler finishes. If the handler throws or times out, it reports the release as failed, until
+   * a later call succeeds. A registered handler keeps the process running.
    *
-   * @returns a function that removes the handler, and resolves when a running call has ended.
+   * @returns a function that removes the handler, and resolves when a running call has finished.
    * @throws InvalidArgumentError, ClosedError.
+   *
+   * @example
+   * ```ts
+   * import { createServer } from 'node:http';
+   * import { configClass, createClient } from '@conclave/client';
+   * import { z } from 'zod';
+   *
+   * const Http = configClass({
+   *   name: 'Http',
+   *   namespace: 'http',
+   *   schema: z.object({ maxConnections: z.coerce.number().int().positive().default(1000) }),
+   * });
+   * const client = createClient({ config: { app: 'shop', env: 'prod' } });
+   * const server = createServer((_request, response) => response.end('ok')).listen(3000);
+   *
+   * client.config.onChange(
+   *   await client.config.ref(Http),
+   *   ({ current }) => {
+   *     server.maxConnections = current.maxConnections;
+   *   },
+   *   { initial: true },
+   * );
+   * ```
    */
   onChange<C extends object>(
     ref: ConfigRef<C>,
@@ -88,10 +132,29 @@ export interface Configs {
   ): () => Promise<void>;
   /**
    * Builds an object, such as a connection pool, from a config class. When its keys change, a new one is built and
-   * verified, and the old one is disposed of after its users have finished. A failure keeps the old one, fails the
-   * release on this instance, and is retried. The process keeps running until the resource is closed.
+   * verified, and the old one is disposed of after its users have finished. If that fails, the old object stays in use,
+   * this instance reports the release as failed, and the build is retried. The process keeps running until the resource
+   * is closed.
    *
    * @throws InvalidArgumentError, ClosedError, or the error of the first build (rejects).
+   *
+   * @example
+   * ```ts
+   * import { configClass, createClient } from '@conclave/client';
+   * import { Redis } from 'ioredis';
+   * import { z } from 'zod';
+   *
+   * const Cache = configClass({ name: 'Cache', namespace: 'cache', schema: z.object({ url: z.string() }) });
+   * const client = createClient({ config: { app: 'shop', env: 'prod' } });
+   *
+   * const cache = await client.config.resource(await client.config.ref(Cache), {
+   *   name: 'redis',
+   *   create: ({ url }) => new Redis(url),
+   *   verify: (redis) => redis.ping(), // if a new URL fails here, the old connection stays in use
+   *   dispose: (redis) => redis.disconnect(),
+   * });
+   * await cache.use((redis) => redis.incr('visits'));
+   * ```
    */
   resource<C extends object, T>(ref: ConfigRef<C>, options: ResourceOptions<C, T>): Promise<Resource<T>>;
   /**

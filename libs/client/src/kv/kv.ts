@@ -7,12 +7,12 @@ import { pagedRange, type PageOptions } from './paged-range.js';
 import { TxnBuilder } from './txn.js';
 
 export interface RangeResult {
-  /** The newest revision of the store when it answered, even if the read asked for an older one. */
+  /** The store's revision when it responded, even if the read requested an older one. */
   readonly revision: Revision;
   readonly entries: readonly Entry[];
-  /** True when the limit has left out entries. */
+  /** True if `limit` cut off further entries. */
   readonly more: boolean;
-  /** The number of all keys in the range at that revision, whatever the limit and the filters. */
+  /** The number of keys in the range at that revision, regardless of the limit and filters. */
   readonly count: bigint;
   /** The member's Raft term. A change means a leader election, which gives every lease its full TTL again. */
   readonly raftTerm?: bigint;
@@ -21,7 +21,7 @@ export interface RangeResult {
 export interface PutResult {
   /** The revision of this put. */
   readonly revision: Revision;
-  /** The entry before this put, when `prevKv` asked for it and there was one. */
+  /** The entry before this put, if `prevKv` was set and the key existed. */
   readonly previous: Entry | null;
 }
 
@@ -33,11 +33,11 @@ export interface DeleteResult {
 }
 
 /**
- * The keys and values of the store, under the client's key prefix.
+ * Reads and writes keys under the client's key prefix: `client.kv`.
  *
- * Every method rejects with a ConclaveError. Reads are linearizable unless asked otherwise and are repeated
- * on another member when one fails. Writes are never repeated blindly: when an answer is lost they reject
- * with MaybeAppliedError.
+ * Every method rejects with a ConclaveError. Reads are linearizable by default, and are retried on another member if
+ * one fails. A write is retried only if it is known not to have been applied. If its response is lost, it rejects with
+ * MaybeAppliedError.
  */
 export class Kv {
   constructor(
@@ -64,12 +64,11 @@ export class Kv {
   }
 
   /**
-   * Reads a range of any size in pages, ordered by key. All pages are read at the revision of the first one,
-   * or at the requested revision. The next page is requested when the loop asks for it; `timeoutMs` is the
-   * limit for each page.
+   * Reads a range of any size in pages, ordered by key. All pages are read at the revision of the first one, or at the
+   * requested revision. The next page is requested when the loop needs it; `timeoutMs` is the limit for each page.
    *
-   * @throws InvalidArgumentError at once. During the iteration: CompactedError when the revision was
-   * compacted before the last page, and any other ConclaveError.
+   * @throws InvalidArgumentError at once. During the iteration: CompactedError when the revision was compacted before
+   * the last page, and any other ConclaveError.
    */
   pages(key: Key, options: PageOptions = {}): AsyncIterable<readonly Entry[]> {
     const range = pagedRange(this.store, this.names, key, options);
@@ -77,10 +76,10 @@ export class Kv {
   }
 
   /**
-   * Reads a range of any size entry by entry. Behind the first page the server streams the rest, as fast as
-   * the loop takes it. Servers without RangeStream are read in pages.
+   * Reads a range of any size, entry by entry. After the first page, the server streams the rest as fast as the loop
+   * consumes it. Servers without RangeStream are read in pages.
    *
-   * @throws as {@link pages}
+   * @throws the errors of {@link pages}.
    */
   stream(key: Key, options: PageOptions = {}): AsyncIterable<Entry> {
     const range = pagedRange(this.store, this.names, key, options);
@@ -95,7 +94,7 @@ export class Kv {
     };
   }
 
-  /** Deletes one key or a range. It is no error when there was nothing to delete. */
+  /** Deletes one key or a range. It also succeeds if no key matches. */
   async delete(key: Key, options: DeleteOptions & CallOptions = {}): Promise<DeleteResult> {
     const answer = await this.store.deleteRange(deleteRequest(this.names, key, options), options);
     return {
@@ -106,17 +105,31 @@ export class Kv {
   }
 
   /**
-   * Starts a transaction:
-   * `kv.txn().if(compare.missing('k')).do(op.put('k', 'v')).else(op.get('k')).commit()`.
+   * Starts an atomic transaction. Add conditions with `if` and operations with `do` and `else`, then call `commit`.
+   *
+   * @example
+   * ```ts
+   * import { compare, createClient, op } from '@conclave/client';
+   *
+   * await using client = createClient({ endpoints: ['127.0.0.1:2379'] });
+   *
+   * // Reserve a username, unless it is taken.
+   * const { succeeded } = await client.kv
+   *   .txn()
+   *   .if(compare.missing('usernames/ann'))
+   *   .do(op.put('usernames/ann', '42'), op.put('users/42/name', 'ann'))
+   *   .commit();
+   * console.log(succeeded ? 'reserved' : 'already taken');
+   * ```
    */
   txn(): TxnBuilder {
     return new TxnBuilder(this.store, this.names);
   }
 
   /**
-   * Deletes the history before this revision. With `physical` the answer comes only after the space is free.
+   * Deletes the history before this revision. With `physical`, it resolves only after the space is freed.
    *
-   * @throws CompactedError (rejects) when it is compacted already; code `future-revision` when it does not
+   * @throws CompactedError (rejects) when the revision is already compacted; code `future-revision` when it does not
    * exist yet.
    */
   async compact(

@@ -7,8 +7,8 @@ export interface ReadOptions {
   /** Reads at this revision; default: the newest one. Compacted revisions cannot be read. */
   readonly revision?: Revision;
   /**
-   * False (default): the answer includes every write that was acknowledged before the call. True: the asked
-   * member answers from its own state, which may lag.
+   * If false (the default), the read is linearizable: it includes every write that was acknowledged before the call. If
+   * true, the connected member responds from its local state, which may be stale.
    */
   readonly serializable?: boolean;
 }
@@ -32,9 +32,7 @@ export interface RangeOptions extends ReadOptions, RangeSelection {
 }
 
 export interface PutOptions {
-  /**
-   * Binds the key to this lease. By default the put binds it to no lease, which also removes the one it had.
-   */
+  /** Attaches the key to this lease. By default, a put detaches the key from its lease. */
   readonly lease?: LeaseId;
   /** Keeps the current lease of the key, which must exist. */
   readonly keepLease?: boolean;
@@ -79,14 +77,14 @@ function checked<O>(place: string, options: O, names: Names): O {
   return options;
 }
 
-/** One operation of a transaction, as plain data. {@link op} makes it. */
+/** One operation of a transaction, as plain data. {@link op} creates it. */
 export type Operation =
   | { readonly kind: 'range'; readonly key: Key; readonly options: RangeOptions }
   | { readonly kind: 'put'; readonly key: Key; readonly value: Value; readonly options: PutOptions }
   | { readonly kind: 'delete'; readonly key: Key; readonly options: DeleteOptions }
   | { readonly kind: 'txn'; readonly txn: TxnBuilder };
 
-/** Makes the operations of a transaction. */
+/** Creates the operations of a transaction. */
 export const op = {
   get: (key: Key, options: ReadOptions = {}): Operation => ({
     kind: 'range',
@@ -115,7 +113,7 @@ export const op = {
 
 export type Relation = '=' | '!=' | '<' | '>';
 
-/** One condition of a transaction, as plain data. {@link compare} makes it. */
+/** One condition of a transaction, as plain data. {@link compare} creates it. */
 export type Comparison = {
   readonly key: Key;
   readonly selection: RangeSelection;
@@ -148,9 +146,9 @@ function numeric(target: 'version' | 'create' | 'mod' | 'lease', key: Key, selec
 }
 
 /**
- * Makes the conditions of a transaction. All of them must hold, on the state before the transaction. With a
- * range selection every key in the range must satisfy the condition. For a missing key every number counts as
- * 0n, and a condition on the value never holds.
+ * Creates the conditions of a transaction. All of them must hold for the state before the transaction. With a range
+ * selection, every key in the range must satisfy the condition. For a missing key, the version, revisions and lease
+ * compare as 0n, and a condition on the value never holds.
  */
 export const compare = {
   version: (key: Key, selection: RangeSelection = {}) =>

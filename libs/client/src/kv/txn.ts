@@ -22,16 +22,16 @@ export interface TxnResult {
   /** True when all conditions held and the operations of `do` ran; false when those of `else` ran. */
   readonly succeeded: boolean;
   readonly revision: Revision;
-  /** The cluster that answered. */
+  /** The ID of the cluster that responded. */
   readonly clusterId: bigint;
   readonly results: readonly OperationResult[];
 }
 
 /**
- * A transaction. If all conditions hold, the operations of `do` run, otherwise those of `else`. Everything
- * happens at one revision, or nothing does.
+ * A transaction. If all conditions hold, the operations of `do` run, otherwise those of `else`. Everything happens at
+ * one revision, or nothing does.
  *
- * The branch is called `do`, not `then`, because `await` takes an object with a method `then` for a promise.
+ * The branch is called `do`, not `then`, because `await` treats any object with a `then` method as a promise.
  */
 export class TxnBuilder {
   private readonly conditions: pb.Compare[] = [];
@@ -67,7 +67,9 @@ export class TxnBuilder {
   }
 
   /**
-   * @throws MaybeAppliedError (rejects) when it may write and the answer was lost; any other ConclaveError.
+   * Sends the transaction. Check `succeeded` in the result to see which branch ran.
+   *
+   * @throws MaybeAppliedError (rejects) when it contains a write and the response was lost; any other ConclaveError.
    */
   async commit(options?: CallOptions): Promise<TxnResult> {
     return toTxnResult(await this.store.txn(this.toRequest(), options), this.names);

@@ -26,8 +26,8 @@ function starvation(leaseId: LeaseId, ttlMs: number, delayMs: number): ClientWar
 }
 
 /**
- * Grants leases and keeps them alive. A key that is bound to a lease exists as long as the lease. If the host
- * has a `hold`, a lease keeps the process running.
+ * Grants leases and keeps them alive. A key that is attached to a lease exists as long as the lease. If the host has a
+ * `hold`, a lease keeps the process running.
  */
 export class ClientLeases implements Leases {
   private readonly alive = new Set<LiveLease>();

@@ -18,10 +18,10 @@ export function stampOf(clock: Clock): Stamp {
 }
 
 /**
- * Computes how long this process may rely on a lease: from the sending of the last acknowledged request, for
- * the granted TTL less the margin. The time counts from sending, because the server starts its own count
- * after that. Two clocks are compared, because the monotonic one may stand still while the machine sleeps,
- * and the wall clock may be changed. The term is over as soon as either clock says so.
+ * Computes how long this process may rely on a lease: from the sending of the last acknowledged request, for the
+ * granted TTL less the margin. The time counts from sending, because the server starts its own count after that. Two
+ * clocks are compared, because the monotonic one may stand still while the machine sleeps, and the wall clock may be
+ * changed. The term ends as soon as it has expired on either clock.
  */
 export class LeaseTerm {
   constructor(

@@ -6,8 +6,8 @@ import { type Lease } from './lease.js';
 
 export interface LeaseOptions {
   /**
-   * The time to live; default 15 s. Servers count in whole seconds and raise short TTLs to about two, so less
-   * than 2 s is refused.
+   * The time to live (TTL), at least 2 s, because servers count in seconds and raise shorter TTLs to about 2 s.
+   * Default: 15 s.
    */
   readonly ttl?: Duration;
   /**
@@ -22,10 +22,7 @@ export interface LeaseInfo {
   /** The remaining time in whole seconds; -1n when the lease does not exist. */
   readonly remainingSeconds: bigint;
   readonly grantedSeconds: bigint;
-  /**
-   * The keys that are bound to the lease, without the client's key prefix. Empty unless the call asked for
-   * them.
-   */
+  /** The keys attached to the lease, without the client's key prefix. Empty unless you requested them. */
   readonly keys: readonly string[];
 }
 
@@ -60,18 +57,36 @@ export function leaseTimes(options: LeaseOptions): { readonly ttlMs: number; rea
 
 /** Grants leases and keeps them alive: `client.leases`. A key that is attached to a lease exists as long as the lease. */
 export interface Leases {
-  /** Grants a lease and keeps it alive until it is revoked or lost. */
+  /**
+   * Grants a lease and keeps it alive until it is revoked or lost.
+   *
+   * @example
+   * ```ts
+   * import { hostname } from 'node:os';
+   * import { createClient } from '@conclave/client';
+   *
+   * const client = createClient({ endpoints: ['127.0.0.1:2379'] });
+   *
+   * // If this process crashes, the lease expires and the store deletes the key.
+   * const lease = await client.leases.grant({ ttl: '10s' });
+   * await client.kv.put(`workers/${hostname()}`, 'ready', { lease: lease.id });
+   * lease.signal.addEventListener('abort', () => console.error('lease ended:', lease.lossReason));
+   * ```
+   */
   grant(options?: LeaseOptions & CallOptions): Promise<Lease>;
   /**
-   * Takes over an existing lease, which this or another process was granted earlier, and keeps it alive from
-   * now on.
+   * Takes over an existing lease, which this or another process was granted earlier, and keeps it alive from now on.
    *
-   * @throws ConclaveError (rejects) with code `lease-not-found` when it has ended.
+   * @throws ConclaveError (rejects) with code `lease-not-found` when it has expired or was revoked.
    */
   adopt(id: LeaseId, options?: Pick<LeaseOptions, 'margin'> & CallOptions): Promise<Lease>;
-  /** Grants a lease that is never renewed. The keys that are bound to it are deleted after the TTL. */
+  /** Grants a lease that is never renewed. The keys attached to it are deleted after the TTL. */
   grantOnce(ttl: Duration, options?: CallOptions): Promise<LeaseId>;
-  /** @throws ConclaveError (rejects) with code `lease-not-found`. */
+  /**
+   * Revokes a lease by its ID, which deletes its keys.
+   *
+   * @throws ConclaveError (rejects) with code `lease-not-found`.
+   */
   revoke(id: LeaseId, options?: CallOptions): Promise<void>;
   timeToLive(id: LeaseId, options?: { readonly keys?: boolean } & CallOptions): Promise<LeaseInfo>;
   list(options?: CallOptions): Promise<readonly LeaseId[]>;

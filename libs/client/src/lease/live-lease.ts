@@ -30,13 +30,12 @@ export interface LeaseEvents {
 /**
  * A lease that is kept alive by a request every TTL/3, on a stream of its own.
  *
- * When the next request is due and the last one has no answer, a second stream is opened beside the first,
- * which stays open for TTL/3 more. Some proxies always answer that late, and an answer counts from the
- * sending of its own request.
+ * When the next request is due and the last one has no response, a second stream is opened next to the first, which
+ * stays open for TTL/3 more. Some proxies always respond that late, and a response counts from the sending of its own
+ * request.
  *
- * Invariants: once lost the lease stays lost, whatever the network says later. At most one request is
- * unanswered per stream. `timer` is set exactly while the lease is not lost, and fires before or when the
- * term ends.
+ * Invariants: once lost the lease stays lost, even if a renewal succeeds later. At most one request is pending per
+ * stream. `timer` is set exactly while the lease is not lost, and fires before or when the term ends.
  */
 export class LiveLease implements Lease {
   private readonly states = new ReplaySubject<LeaseState>(1);
@@ -112,7 +111,7 @@ export class LiveLease implements Lease {
     this.holders -= 1;
   }
 
-  /** Called when the answer to another request said that the lease does not exist. */
+  /** Called when another request has reported that the lease does not exist. */
   notFound(): void {
     if (this.isAlive()) this.lose('lease-expired-server');
   }

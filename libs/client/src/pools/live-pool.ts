@@ -10,7 +10,10 @@ import { type PoolDriver } from './pool-driver.js';
 import { checkVerify, type LoginOptions, loginOptionNames } from './pool-resource.js';
 import { SwitchingPool } from './switching-pool.js';
 
-/** The options of `livePgPool` and `liveMysqlPool`. Only with `verify` is the rotation to another user confirmed. */
+/**
+ * The options of `livePgPool` and `liveMysqlPool`. Without `verify`, a rotation to another database user is reported as
+ * unconfirmed.
+ */
 export interface LivePoolOptions<Driver, PoolOptions> extends LoginOptions {
   /** The package `pg` or `mysql2`. */
   readonly driver: Driver;
@@ -28,10 +31,27 @@ const optionNames = namesOf<LivePoolOptions<unknown, unknown>>()({
 });
 
 /**
- * Opens a `pg` pool that switches to a new login when its config class changes. A transaction stays on its
+ * Opens a `pg` pool that switches to new credentials when its config class changes. A transaction stays on its
  * connection. Close it with `end()`.
  *
  * @throws InvalidArgumentError (rejects), or the driver's error if the first login fails.
+ *
+ * @example
+ * ```ts
+ * import { configClass, createClient, livePgPool } from '@conclave/client';
+ * import pg from 'pg';
+ * import { z } from 'zod';
+ *
+ * const Database = configClass({ name: 'Database', namespace: 'database', schema: z.object({ url: z.string() }) });
+ * const client = createClient({ config: { app: 'shop', env: 'prod' } });
+ *
+ * const pool = await livePgPool(client, Database, {
+ *   driver: pg,
+ *   pool: { max: 10 },
+ *   verify: ({ query }) => query('UPDATE orders SET total = total WHERE false'), // tests the permissions
+ * });
+ * await pool.query('UPDATE orders SET total = $1 WHERE id = $2', [120, 7]);
+ * ```
  */
 export async function livePgPool<Driver extends { readonly Pool: new (options: never) => object }>(
   client: { readonly config: Configs },
@@ -48,10 +68,23 @@ export async function livePgPool<Driver extends { readonly Pool: new (options: n
 }
 
 /**
- * Opens a `mysql2` pool that switches to a new login when its config class changes. A transaction stays on its
+ * Opens a `mysql2` pool that switches to new credentials when its config class changes. A transaction stays on its
  * connection. Its `promise()` returns the same pool with promises. Close it with `end()`.
  *
  * @throws InvalidArgumentError (rejects), or the driver's error if the first login fails.
+ *
+ * @example
+ * ```ts
+ * import { configClass, createClient, liveMysqlPool } from '@conclave/client';
+ * import mysql from 'mysql2';
+ * import { z } from 'zod';
+ *
+ * const Database = configClass({ name: 'Database', namespace: 'database', schema: z.object({ url: z.string() }) });
+ * const client = createClient({ config: { app: 'shop', env: 'prod' } });
+ *
+ * const pool = await liveMysqlPool(client, Database, { driver: mysql, pool: { connectionLimit: 10 } });
+ * await pool.promise().query('UPDATE orders SET total = ? WHERE id = ?', [120, 7]);
+ * ```
  */
 export async function liveMysqlPool<Driver extends { readonly createPool: (options: never) => object }>(
   client: { readonly config: Configs },

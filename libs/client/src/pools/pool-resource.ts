@@ -12,18 +12,18 @@ import { type Identity, type LoginPool } from './login-pool.js';
 import { type Permissions, lostPermissions } from './permissions.js';
 import { type PoolDriver, type Query } from './pool-driver.js';
 
-/** What `verify` gets: one connection with the new login, which is closed afterwards. */
+/** The argument of `verify`: one connection with the new credentials, which is closed afterwards. */
 export interface LoginCheck extends BuildContext {
   /** Runs a statement, and resolves to its rows. */
   readonly query: Query;
 }
 
-/** The options that all switching pools have. */
+/** The options of all pools that follow a config class. */
 export interface LoginOptions extends Pick<
   ResourceOptions<object, unknown>,
   'drain' | 'timeout' | 'preflight'
 > {
-  /** Tests whether a login can do the application's work. It fails by throwing or by returning false. */
+  /** Tests whether the credentials can do the application's work. It fails by throwing or by returning false. */
   readonly verify?: (check: LoginCheck) => unknown;
 }
 

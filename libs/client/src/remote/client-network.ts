@@ -8,7 +8,7 @@ export interface ClientNetwork {
   readonly connection$: Observable<ConnectionState>;
   /** The members of the cluster; absent when the store has none. */
   readonly cluster?: ClusterApi;
-  /** The user that the client logs in as; absent for tokens and certificates. */
+  /** The user that the client authenticates as; absent for tokens and certificates. */
   readonly username?: string | undefined;
   /** Requests the members' time; absent when the client must not use it. */
   readonly time?: (() => Promise<ClusterTime>) | undefined;

@@ -25,12 +25,12 @@ const probeTimeoutMs = 500;
 /** Longer than a round of attempts, and no longer than the default keepalive needs to detect a dead connection. */
 const connectTimeoutMs = 13_000;
 
-/** Makes transports over the given sockets and timers: those of the simulator or of this process. */
+/** Creates transports over the given sockets and timers: those of the simulator or of this process. */
 export function grpcTransportOver(runtime: GrpcRuntime): TransportFactory {
   return (endpoint, options) => new GrpcTransport(endpoint, options, runtime);
 }
 
-/** Makes transports over the sockets of this process. */
+/** The default transport factory, which opens gRPC connections over TCP or TLS. */
 export const grpcTransport: TransportFactory = grpcTransportOver(nodeRuntime);
 
 /** A transport over one channel of `libs/grpc`. */

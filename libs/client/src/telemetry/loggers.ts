@@ -13,7 +13,7 @@ export interface NestLoggerLike {
   error(message: string, ...fields: unknown[]): void;
 }
 
-/** Writes log lines through pino: `telemetry: { logger: pinoLogger(pino()) }`. */
+/** Adapts a pino logger: `telemetry: { logger: pinoLogger(pino()) }`. */
 export function pinoLogger(pino: PinoLike): LoggerLike {
   const at =
     (level: Level): LoggerLike[Level] =>
@@ -22,7 +22,7 @@ export function pinoLogger(pino: PinoLike): LoggerLike {
   return { debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') };
 }
 
-/** Writes log lines through a Nest logger: `telemetry: { logger: nestLogger(new Logger('conclave')) }`. */
+/** Adapts a Nest logger: `telemetry: { logger: nestLogger(new Logger('conclave')) }`. */
 export function nestLogger(logger: NestLoggerLike): LoggerLike {
   const at =
     (level: keyof NestLoggerLike): LoggerLike[Level] =>

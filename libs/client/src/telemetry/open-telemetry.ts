@@ -24,7 +24,7 @@ interface MeterLike {
   ): { record(value: number, attributes?: Record<string, string>): void };
 }
 
-/** The part of the package @opentelemetry/api that is used. Pass the package itself. */
+/** The part of the `@opentelemetry/api` package that the SDK uses. Pass the package itself. */
 export interface OpenTelemetryLike {
   readonly trace: {
     getTracer(name: string, version?: string): TracerLike;

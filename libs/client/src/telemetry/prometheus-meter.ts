@@ -32,10 +32,10 @@ interface HistogramLike {
 }
 
 /**
- * Puts the metrics into a registry of prom-client: `prometheusMeter(await import('prom-client'))`. Clients
- * that share a registry share the metrics.
+ * Records metrics in a prom-client registry: `prometheusMeter(await import('prom-client'))`. Clients that share a
+ * registry share the metrics.
  *
- * @param registry default: the package's own, `register`.
+ * @param registry default: prom-client's global `register`.
  */
 export function prometheusMeter<R extends PromRegistryLike>(
   prom: PromClientLike<R>,

@@ -12,41 +12,43 @@ import {
 } from './server-package.js';
 
 export interface EmbeddedOptions {
-  /**
-   * The folder for the data, so that a later member can continue with them. Default: the data are in memory.
-   */
+  /** The data directory, which a later member can reopen. Default: data is kept in memory. */
   readonly directory?: string;
   /** Also listens on 127.0.0.1, for other processes. 0 means any free port. Default: no port at all. */
   readonly port?: number;
-  /** Options of `conclave server`, as text like on the command line: `{ maxTxnOps: '64' }`. */
+  /** Flags of `conclave server`, with string values as on the command line: `{ maxTxnOps: '64' }`. */
   readonly options?: Readonly<Record<string, string>>;
 }
 
 /**
- * A real member in this process: the production server with its log, store and gRPC, which clients reach
- * without a socket. It is a cluster of its own, and several may run in one process. It uses the real time. To
- * control time, drop single answers or change the leader, use `fakeConclave`.
+ * A real single-member cluster in this process: the production server with its log, store and gRPC, which clients reach
+ * without a socket. Several can run in one process. It uses real time. To control time, drop responses or change the
+ * leader, use `fakeConclave`.
  */
 export interface EmbeddedMember extends AsyncDisposable {
   /** `http://127.0.0.1:<port>`, or undefined without a port. */
   readonly address: string | undefined;
   /** Options that connect {@link createClient} or ConclaveModule.forRoot to this member. */
   readonly connection: Pick<ClientOptions, 'endpoints'> & { readonly transport: TransportFactory };
-  /** Makes another client, which is closed together with the member. */
+  /** Creates a client, which is closed together with the member. */
   client(options?: Omit<ClientOptions, 'endpoints' | 'transport'>): ConclaveClient;
-  /** Ends a lease and deletes its keys, as if its TTL were over. @throws ConclaveError `lease-not-found`. */
+  /**
+   * Expires a lease now, which deletes its keys.
+   *
+   * @throws ConclaveError `lease-not-found`.
+   */
   expireLease(id: LeaseId): Promise<void>;
   /**
    * Deletes the history before this revision; default: before the newest. @throws CompactedError,
    * ConclaveError `future-revision`.
    */
   compact(revision?: bigint): Promise<void>;
-  /** Breaks the connections of clients in this process, and refuses new ones until {@link heal}. */
+  /** Closes the connections of clients in this process, and rejects new ones until {@link heal}. */
   cutConnections(): void;
   heal(): void;
   /**
-   * Restarts the member as a new, empty cluster, as if the store had been wiped or restored elsewhere.
-   * Refused for a member with a folder, which must be emptied by hand.
+   * Restarts the member as a new, empty cluster, as if the store had been wiped or restored elsewhere. It rejects for a
+   * member with a `directory`, which you must empty yourself.
    */
   replaceStore(): Promise<void>;
   /** Closes the clients and stops the member. Idempotent. */
@@ -54,15 +56,24 @@ export interface EmbeddedMember extends AsyncDisposable {
 }
 
 /**
- * Starts a member for a test, in a fraction of a second. `@conclave/server` must be installed.
+ * Starts a real member inside the test process, in a fraction of a second. Requires `@conclave/server`.
  *
+ * @throws InvalidArgumentError when `@conclave/server` is not installed; the server's errors for an invalid option, or
+ * an unusable port or directory.
+ *
+ * @example
  * ```ts
+ * import assert from 'node:assert/strict';
+ * import { startEmbedded } from '@conclave/client/testing';
+ *
  * await using member = await startEmbedded();
  * const client = member.client();
- * ```
+ * const lease = await client.leases.grant({ ttl: '10s' });
+ * await client.kv.put('workers/1', 'ready', { lease: lease.id });
  *
- * @throws InvalidArgumentError when `@conclave/server` is not installed; the server's errors when an option
- * is wrong, or the port or the folder cannot be used.
+ * await member.expireLease(lease.id);
+ * assert.equal(await client.kv.get('workers/1'), null);
+ * ```
  */
 export async function startEmbedded(options: EmbeddedOptions = {}): Promise<EmbeddedMember> {
   const server = await loadServerPackage();

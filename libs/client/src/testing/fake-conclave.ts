@@ -18,8 +18,8 @@ export interface FakeClientOptions extends MigrationOptions {
 }
 
 /**
- * A store in memory that answers like a member, on a clock that only the test moves. Nothing waits for real
- * time: a lease of an hour ends when the test has advanced the clock by an hour.
+ * An in-memory store that behaves like a member, with a virtual clock. Nothing waits for real time: a one-hour lease
+ * expires when the test advances the clock by an hour.
  *
  * It has no other members, sockets, disk, quotas or authentication. To test with those, use `startEmbedded`.
  */
@@ -27,7 +27,7 @@ export interface FakeConclave {
   readonly clock: Clock;
   /** The warnings of the clients, oldest first. */
   readonly warnings: readonly ClientWarning[];
-  /** The exit codes with which clients would have ended their process (`onLost: 'exit'`). */
+  /** The exit codes with which clients would have exited their process (`onLost: 'exit'`). */
   readonly exits: readonly number[];
   /** Options that connect ConclaveModule.forRoot to this store. */
   readonly connection: {
@@ -35,41 +35,41 @@ export interface FakeConclave {
     readonly clock: Clock;
     readonly clientFactory: (options: ModuleOptions) => ConclaveClient;
   };
-  /** Makes another client, as if in another process. */
+  /** Creates a client that acts like a separate process. */
   client(options?: FakeClientOptions): ConclaveClient;
   /**
-   * Advances the clock. All due timers fire in order, and everything that one causes is done before the next
-   * one fires.
+   * Advances the clock. Due timers fire in order, and the work that each one triggers finishes before the next one
+   * fires.
    */
   advance(by: Duration): Promise<void>;
-  /** Waits until everything is done that needs no time. */
+  /** Waits for all pending work that does not need the clock to advance. */
   settle(): Promise<void>;
-  /** Ends a lease as the server does after its TTL. @throws ConclaveError `lease-not-found` (rejects). */
+  /**
+   * Expires a lease now, which deletes its keys.
+   *
+   * @throws ConclaveError `lease-not-found` (rejects).
+   */
   expireLease(id: LeaseId): Promise<void>;
   /**
-   * Cuts the clients off until {@link heal}. They notice it only when an answer is overdue. `requests`: what
-   * they send is lost. `answers`: their requests are applied, but the answers are lost. `both` (the default):
-   * no connection can be made either, so calls time out and are known not to be applied.
+   * Simulates a network partition until {@link heal}. Clients notice it only when a response is overdue.
+   *
+   * - `requests`: their requests are lost.
+   * - `answers`: their requests are applied, but the responses are lost.
+   * - `both` (the default): they cannot connect either, so calls time out and are known not to be applied.
    */
   partition(direction?: PartitionDirection): void;
   /** Ends a partition. Streams from before it are lost, and the clients open new ones. */
   heal(): void;
-  /**
-   * Makes another member the leader: a new term begins, every lease gets its full TTL again, and streams are
-   * opened again.
-   */
+  /** Simulates a leader change: a new term begins, every lease gets its full TTL again, and streams are reopened. */
   moveLeader(): void;
   /**
    * Deletes the history before this revision; default: before the newest. @throws ProtocolError when it is
    * compacted or in the future.
    */
   compact(revision?: bigint): void;
-  /** Replaces the store by an empty one with another cluster id. */
+  /** Replaces the store with an empty one that has another cluster ID. */
   replaceStore(): void;
-  /**
-   * Lets time pass while nothing in this process runs. Timers that became due fire with the next
-   * {@link advance}.
-   */
+  /** Simulates a blocked event loop: time passes, but nothing runs. Overdue timers fire at the next {@link advance}. */
   stallEventLoop(by: Duration): void;
 }
 
@@ -77,12 +77,19 @@ export interface FakeConclave {
 type ModuleOptions = { readonly keyPrefix?: string } & MigrationOptions & Partial<ConfigOptions>;
 
 /**
+ * Creates an in-memory store with a virtual clock, for testing locks, leases, elections and network failures.
+ *
+ * @example
  * ```ts
+ * import assert from 'node:assert/strict';
+ * import { fakeConclave } from '@conclave/client/testing';
+ *
  * const conclave = fakeConclave();
- * const handle = await conclave.client().locks.mutex('invoices').acquire();
+ * const lock = await conclave.client().locks.mutex('invoices', { ttl: '10s' }).acquire();
+ *
  * conclave.partition();
- * await conclave.advance('15s');
- * handle.isHeld(); // false
+ * await conclave.advance('10s'); // takes no real time
+ * assert.equal(lock.isHeld(), false);
  * ```
  */
 export function fakeConclave(): FakeConclave {

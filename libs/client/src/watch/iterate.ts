@@ -5,10 +5,9 @@ import { type Backlog, pulled } from './pulled.js';
 import { type BatchCause, type KeyChange, type RevisionBatch } from './revision-batch.js';
 
 /**
- * A batch for a consumer that pulls. The cause `conflated` means that several batches were merged, because
- * the consumer was too slow. The batch then has the newest change of each key, with the oldest `prev`.
- * Revisions in between are lost, but the last state of every key is correct. If the store was replaced
- * meanwhile, the cause is `store-replaced`.
+ * A batch from `watch.iterate`. The cause `conflated` means that several batches were merged, because the consumer was
+ * too slow. The batch then has the newest change of each key, with the oldest `prev`. Revisions in between are lost,
+ * but the last state of every key is correct. If the store was replaced meanwhile, the cause is `store-replaced`.
  */
 export interface IteratedBatch extends Omit<RevisionBatch, 'cause'> {
   readonly cause: BatchCause | 'conflated';

@@ -17,9 +17,9 @@ class Newest<T> implements Backlog<T, T> {
 }
 
 /**
- * Pulls the newest value for consumers that are slower than the changes:
- * `for await (const view of latest(state$))` gets the newest value each time the loop is ready for one.
- * Values in between are dropped; the newest always arrives. `undefined` cannot be a value.
+ * Iterates over the latest values of an observable, for a slow consumer. Each iteration of
+ * `for await (const view of latest(state$))` gets the newest value. Values in between are dropped, but the last one
+ * always arrives. The observable must not emit `undefined`.
  */
 export function latest<T>(source$: Observable<T>): AsyncIterable<T> {
   return pulled(source$, () => new Newest<T>());

@@ -4,10 +4,12 @@ import { type LeaseId, type Revision } from '../base/entry.js';
 import { type KeyNamespace } from '../base/key-range.js';
 
 /**
- * The reason why a batch is delivered. `change`: the store reported changes. `initial`: the state at the
- * start of the subscription. `resync`: the history was compacted before it could be delivered, so the changes
- * were found by comparing lists. `store-replaced`: another store answers now; the changes lead from the old
- * content to the new one.
+ * Why a batch is delivered.
+ *
+ * - `change`: the store reported changes.
+ * - `initial`: the state at the start of the subscription.
+ * - `resync`: the history was compacted before it could be delivered, so the SDK listed the keys to find the changes.
+ * - `store-replaced`: the endpoints now serve another store. The changes lead from the old content to the new.
  */
 export type BatchCause = 'change' | 'initial' | 'resync' | 'store-replaced';
 
@@ -19,7 +21,7 @@ export type KeyChange<T = Uint8Array> =
       readonly key: string;
       readonly keyBytes: Uint8Array;
       readonly value: T;
-      /** The value before the change, when `prevKv` asked for it and the store still had it. */
+      /** The value before the change, if `prevKv` was set and the store still had it. */
       readonly prev?: T;
       /** True when this put created the key. */
       readonly created: boolean;
@@ -34,9 +36,9 @@ export type KeyChange<T = Uint8Array> =
 export interface RevisionBatch<T = Uint8Array> {
   readonly revision: Revision;
   readonly cause: BatchCause;
-  /** The changes. Empty only in the progress reports that `progress` asks for. */
+  /** The changes. Empty only in the progress notifications of the `progress` option. */
   readonly changes: readonly KeyChange<T>[];
-  /** True when the batch names every key that exists at this revision. All other keys do not exist. */
+  /** True if the batch lists every key of the range that exists at this revision. */
   readonly complete: boolean;
 }
 

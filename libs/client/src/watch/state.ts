@@ -6,19 +6,19 @@ import { type WatchSignal } from './resuming-watch.js';
 import { type BatchCause } from './revision-batch.js';
 import { StateFold } from './state-fold.js';
 
-/** Decodes values. @throws any error to refuse a value. */
+/** Decodes stored values. A codec rejects a value by throwing. */
 export interface Codec<T> {
   decode(value: Uint8Array, key: string): T;
 }
 
-/** Says whether the shown data is up to date. Times are milliseconds since the Unix epoch. */
+/** Whether the data is up to date. Times are milliseconds since the Unix epoch. */
 export type Freshness =
   | { readonly kind: 'live' }
-  /** Last known, since a time. */
+  /** The last known data. It may have been out of date since the given time. */
   | { readonly kind: 'stale'; readonly since: number; readonly error: Error }
-  /** From a cache, saved at this time; nothing live was there yet. */
+  /** From the cache, saved at the given time. No live data has arrived yet. */
   | { readonly kind: 'cached'; readonly savedAt: number }
-  /** From a file that an operator wrote; where it stands. */
+  /** From a file that an operator pinned, at the given location. */
   | { readonly kind: 'pinned'; readonly source: string };
 
 /** One decoded entry of a state. The entry is frozen; its value is what the codec returned. */
@@ -32,14 +32,13 @@ export interface StateEntry<T> {
 /** All keys of a prefix at one revision. Frozen. */
 export interface StateView<T> {
   /**
-   * The entries by key, in ascending order. Every view has its own map, which never changes. It shares the
-   * unchanged part with the map before, so a change costs O(log n), and unchanged entries are the same
-   * objects.
+   * The entries by key, in ascending order. Every view has its own map, which never changes. It shares its unchanged
+   * parts with the previous map, so a change costs O(log n), and unchanged entries are the same objects.
    */
   readonly entries: ReadonlyMap<string, StateEntry<T>>;
   readonly revision: Revision;
   readonly freshness: Freshness;
-  /** The keys that differ from the view before. */
+  /** The keys that differ from the previous view. */
   readonly changed: ReadonlySet<string>;
   readonly cause: BatchCause;
 }

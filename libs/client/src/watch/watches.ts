@@ -38,9 +38,8 @@ export interface WatchOptions extends RangeSelection {
   /** Delivers a batch without changes when the server confirms that nothing is missing up to a revision. */
   readonly progress?: boolean;
   /**
-   * Keeps the names of all keys in the range, so that deletes are reported even after a compaction. Default
-   * true; this costs one list of the keys at the start. With false nothing is kept, and after a compaction a
-   * `complete` batch lists everything.
+   * Tracks the names of all keys in the range, so that deletes are reported even after a compaction. This costs one
+   * listing of the keys at the start. If false, a `complete` batch lists all keys after a compaction. Default: true.
    */
   readonly trackKeys?: boolean;
   /** Aborting completes the observable. */
@@ -56,11 +55,9 @@ export interface IterateOptions extends WatchOptions {
 }
 
 export interface StateOptions<T> {
-  /**
-   * Decodes the values; default: the bytes are used. When the codec refuses a value, the last good one stays.
-   */
+  /** Decodes the values. If it rejects a value, the key keeps its last valid one. Default: values are bytes. */
   readonly codec?: Codec<T>;
-  /** How long the watch goes on after the last unsubscription; default 5 s. */
+  /** How long the watch stays open after the last subscriber leaves. Default: 5 s. */
   readonly keepWarm?: Duration;
   /**
    * Compares two values. Equal values are not reported as changed. Default: identity, so every put counts.
@@ -68,29 +65,29 @@ export interface StateOptions<T> {
   readonly equals?: (a: T, b: T) => boolean;
   readonly onInvalid?: (entry: Entry, error: unknown) => void;
   /**
-   * The interval at which the names and revisions of all keys are read again and compared, in case a server
-   * lost a change. Default 10 minutes, varying by a tenth; 0 disables it. A difference causes a view with the
-   * cause `resync`, and a warning.
+   * How often the names and revisions of all keys are reread and compared, in case a server lost a change. A difference
+   * causes a warning, and a view with the cause `resync`. 0 disables it. Default: 10 minutes, with 10% jitter.
    */
   readonly resyncEvery?: Duration;
   /**
-   * A cache for the state; default: none. Until the store answers, the last known state is shown (freshness
-   * `cached`). The cache of another cluster is not shown once the cluster is known, and cached data never
-   * replaces data of the store. A state that an operator has pinned in the cache is shown instead of
-   * everything else (freshness `pinned`), for as long as it exists.
+   * A cache for the state. Until the store responds, subscribers get the cached state (freshness `cached`). Another
+   * cluster's cache is ignored once the cluster is known, and cached data never replaces live data. A state that an
+   * operator has pinned in the cache overrides everything else while it exists (freshness `pinned`). Default: none.
    */
   readonly cache?: CacheStore | false;
 }
 
 type SignalOptions = WatchOptions & { readonly baseline?: readonly Key[]; readonly auditEveryMs?: number };
 
-/** What watches need besides the store. The holder keeps the process running while there are subscribers. */
+/**
+ * The dependencies of watches, other than the store. The holder keeps the process running while there are subscribers.
+ */
 export interface WatchSurroundings extends Holder {
   readonly warn: (warning: ClientWarning) => void;
   readonly telemetry?: Telemetry;
 }
 
-/** Watches on ranges of keys, under the client's key prefix. */
+/** Watches keys and ranges under the client's key prefix: `client.watch`. */
 export class Watches {
   private readonly states: SharedStates;
   private readonly monitorOf: MonitorOf;
@@ -116,11 +113,24 @@ export class Watches {
   }
 
   /**
-   * Watches a range. Cold: every subscription is a watch of its own, from `fromRevision` on (default: from
-   * the moment when the server answers the first request). Each change is delivered once and in order, whole
-   * revisions at a time. That holds over lost connections, compaction (cause `resync`) and a replaced store
-   * (cause `store-replaced`). Completes only on abort or when the client is closed. Errors only when retrying
-   * is pointless, for example with UnauthorizedError or InvalidArgumentError.
+   * Watches a key or a range. Each change is delivered once and in order, with one batch per revision. The watch
+   * resumes after a lost connection, a compaction (cause `resync`) and a replaced store (cause `store-replaced`).
+   *
+   * Each subscription opens its own watch, which starts at `fromRevision`, or by default when the server responds to
+   * the first request. It completes only when the signal aborts or the client closes. It errors only when a retry
+   * cannot help, such as with UnauthorizedError or InvalidArgumentError.
+   *
+   * @example
+   * ```ts
+   * import { createClient } from '@conclave/client';
+   *
+   * const client = createClient({ endpoints: ['127.0.0.1:2379'] });
+   *
+   * client.watch.events('stock/', { prefix: true, initial: true }).subscribe(({ revision, changes }) => {
+   *   for (const change of changes) console.log(revision, change.type, change.key);
+   * });
+   * await client.kv.put('stock/apples', '12');
+   * ```
    */
   events(key: Key, options: WatchOptions = {}): Observable<RevisionBatch> {
     return this.batches(key, options);
@@ -137,9 +147,9 @@ export class Watches {
   }
 
   /**
-   * Delivers the batches of {@link events} to a loop, with back-pressure. Up to `highWaterMark` batches wait
-   * for the loop; after that they are merged by key. Each loop has a watch of its own, which ends when the
-   * loop is left or the signal aborts. An error is thrown after all earlier batches.
+   * Delivers the batches of {@link events} to a loop, with backpressure. Up to `highWaterMark` batches wait for the
+   * loop; after that they are merged by key. Each loop has a watch of its own, which ends when the loop exits or the
+   * signal aborts. An error is thrown after all earlier batches.
    *
    * @throws InvalidArgumentError for a highWaterMark below 1.
    */
@@ -149,11 +159,22 @@ export class Watches {
   }
 
   /**
-   * All keys with this prefix, as one value that stays up to date. Hot: all subscribers with the same prefix
-   * and options share one watch, which goes on for `keepWarm` after the last one has left. New subscribers
-   * get the newest state at once. An error that a subscriber throws reaches neither the others nor the watch.
+   * Emits all keys with this prefix as one view, which stays up to date. Subscribers with the same prefix and options
+   * share one watch, which stays open for `keepWarm` after the last one leaves. New subscribers get the current view
+   * immediately. An error that a subscriber throws affects neither the others nor the watch.
    *
-   * @throws InvalidArgumentError for malformed times.
+   * @throws InvalidArgumentError for a malformed duration.
+   *
+   * @example
+   * ```ts
+   * import { createClient } from '@conclave/client';
+   *
+   * const client = createClient({ endpoints: ['127.0.0.1:2379'] });
+   *
+   * client.watch.state('workers/').subscribe(({ entries, freshness }) => {
+   *   console.log(`${entries.size} workers (${freshness.kind}):`, [...entries.keys()]);
+   * });
+   * ```
    */
   state<T = Uint8Array>(prefix: string, options: StateOptions<T> = {}): Observable<StateView<T>> {
     const keepWarmMs = durationMs(options.keepWarm ?? '5s', 'keepWarm');

@@ -8,7 +8,7 @@ export type DeclaredType = 'string' | 'number' | 'boolean' | 'array' | 'object';
 
 /** A path that a config class reads, including everything below it. */
 export interface DeclaredKey {
-  /** The segment `*` stands for any list index or member. */
+  /** The segment `*` matches any list index or member. */
   readonly path: string;
   /** Absent when it is unknown, or when a parser converts the value. */
   readonly type?: DeclaredType;

@@ -5,10 +5,10 @@ import { type DeclaredKey, type DeclaredNamespace, type DeclaredType } from './d
 import { keyUse } from './key-use.js';
 import { PathPatterns } from './path-patterns.js';
 
-/** A value that does not fit the declared keys. It never blocks a release, and never contains the value. */
+/** A value that does not match the declared keys. It never blocks a release, and never contains the value. */
 export interface KeyWarning {
   readonly path: string;
-  /** `not-permitted`: the readers get their keys as variables, and none permits this one. */
+  /** `not-permitted`: the applications read their keys as environment variables, and none of them permits this one. */
   readonly kind: 'unknown-key' | 'wrong-type' | 'not-permitted';
   /** For an unknown key: a similar declared path. */
   readonly suggestion?: string;

@@ -1,7 +1,7 @@
 import { ConfigModelError } from '../error.js';
 import { decodeSegment, encodeSegment, isImportableName } from './names.js';
 
-/** Refers to a namespace of the same environment. Rows write it as `app/namespace`. */
+/** Refers to a namespace of the same environment. It is stored as `app/namespace`. */
 export interface NamespaceRef {
   readonly app: string;
   readonly namespace: string;

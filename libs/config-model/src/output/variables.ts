@@ -6,13 +6,14 @@ import { type OutputProblem, UnrepresentableError } from './unrepresentable.js';
 
 /** Selects and names environment variables. */
 export interface VariableOptions {
-  /** Begins every name. `APP` and `APP_` both give `APP_RETRY_MAX`. */
+  /** The prefix of every name. `APP` and `APP_` both give `APP_RETRY_MAX`. */
   readonly prefix?: string | undefined;
   /** Only the variables with these names, prefix included. Other values are ignored and cause no error. */
   readonly only?: readonly string[] | undefined;
   /**
-   * A key that is a permitted name already, as after the import of a `.env` file, is neither converted nor prefixed.
-   * Without this option, it has both names, unless another key is converted to its own.
+   * Leaves a key unconverted and unprefixed if it already is a permitted variable name, as after the import of a `.env`
+   * file. Without this option, such a key is exported under both names, unless another key converts to its original
+   * name.
    */
   readonly keepsNames?: boolean;
 }

@@ -5,7 +5,7 @@ import { type RowReader } from './row-reader.js';
 export interface Actor {
   readonly kind: 'person' | 'program';
   readonly name: string;
-  /** False when nobody has checked the name. Rows keep this mark for ever. */
+  /** False if the name was not authenticated. Stored records keep this flag permanently. */
   readonly verified: boolean;
   /** For a pipeline: the run, from the signed token of its CI provider. */
   readonly run?: {

@@ -14,7 +14,7 @@ export interface FailedElection {
   readonly name: string;
   /** `leading`: no other candidate waits, so the work runs nowhere. */
   readonly state: 'leading' | 'yielded';
-  /** It never has the message of an error. */
+  /** Why it failed. It never contains an error message. */
   readonly reason: string;
 }
 

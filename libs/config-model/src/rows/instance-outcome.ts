@@ -23,16 +23,21 @@ export const outcomeReasonMax = 200;
 
 /** Whether the application on one instance works with one release. */
 export interface InstanceOutcome {
-  /** `working`: everything that uses the changed values has succeeded with them, and at least one thing has. */
+  /**
+   * `working`: every handler, resource, job or check that uses the changed values has succeeded with them, and there is at
+   * least one.
+   */
   readonly state: (typeof states)[number];
   /**
-   * What is in progress or has failed: a `handler`, a `resource`, a `job`, a `restart` or a `health-check`. Or why nothing has tested the
-   * release: `restart-needed`, the keys are `unused`, the application is `unchecked`, it was `unhealthy` before, a
-   * `job` has failed once, or the release is `held-back` with another one that the instance rejects. With `start`
-   * and `stop`, the application is not up.
+   * Why the outcome has this state.
+   *
+   * - In progress or failed: a `handler`, a `resource`, a `job`, a `restart` or a `health-check`.
+   * - Not tested: `restart-needed`, the keys are `unused`, the application is `unchecked`, it was already `unhealthy`,
+   *   a `job` has failed once, or the release is `held-back` with another one that the instance rejects.
+   * - `start` and `stop`: the application is starting or stopping.
    */
   readonly cause?: (typeof causes)[number];
-  /** For a failure. It never has the message of an error. */
+  /** Why it failed. It never contains an error message. */
   readonly reason?: string;
 }
 

@@ -1,9 +1,9 @@
-/** What has happened at a scheduled time. */
+/** The possible states of a scheduled run. */
 export const jobStates = ['running', 'succeeded', 'failed', 'lost', 'skipped', 'missed', 'unknown'] as const;
 
 /**
- * `lost`: the instance ended or was cut off during the run. `skipped`: an earlier run was in progress. `missed`: no
- * instance ran it. `unknown`: an earlier SDK claimed it, or a restore of the store has undone its record.
+ * `lost`: the instance exited or lost its connection during the run. `skipped`: an earlier run was in progress.
+ * `missed`: no instance ran it. `unknown`: an earlier SDK claimed it, or a restore of the store has undone its record.
  */
 export type JobState = (typeof jobStates)[number];
 
@@ -15,7 +15,7 @@ export interface JobRelease {
   /** `app/namespace`. */
   readonly name: string;
   readonly release: string;
-  /** The beginning of its SHA-256, which a promotion keeps. */
+  /** A prefix of its SHA-256, which stays the same when a rollout is promoted. */
   readonly hash: string;
   readonly isGray?: true;
 }

@@ -31,7 +31,10 @@ export type RequestCounts = readonly number[];
 /** A method and a template, such as `GET /orders/:id`. The empty name has the requests without a known route. */
 export type RouteCounts = readonly [route: string, counts: RequestCounts];
 
-/** `totals` never fall, so a lost response loses no count. `recent` covers up to 5 minutes with the current values, after a warm-up. */
+/**
+ * `totals` never decrease, so a lost response loses no count. `recent` covers up to 5 minutes with the current values,
+ * after a warm-up.
+ */
 export const requestPeriods = ['totals', 'recent'] as const;
 
 export type RequestPeriod = (typeof requestPeriods)[number];

@@ -1,7 +1,7 @@
 import { ClosedError } from '../../base/errors.js';
 import { manyListenersController } from '../../base/cancellation.js';
 
-/** Ends the acquisitions of one client at a shutdown. Each listens to the signal that was current when it began. */
+/** Cancels a client's pending acquisitions at shutdown. Each listens to the signal that was current when it began. */
 export class AcquisitionGate {
   private current = manyListenersController();
   private readonly detached = new Set<AbortController>();

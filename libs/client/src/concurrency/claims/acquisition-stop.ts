@@ -14,8 +14,8 @@ interface StopContext {
 const sharedStops = new WeakMap<AbortSignal, AcquisitionStop>();
 
 /**
- * Aborts for each reason to give up an acquisition: the caller's signal, the time limit, and `acquiring`. It listens
- * until it aborts, or until its last user has left.
+ * Aborts when an acquisition must be cancelled: by the caller's signal, the timeout, or `acquiring`. It listens until
+ * it aborts, or until its last user has left.
  */
 export class AcquisitionStop extends Stop implements AbortListener {
   private readonly acquiring: AbortSignal;
@@ -52,7 +52,7 @@ export class AcquisitionStop extends Stop implements AbortListener {
     this.timer = this.context.clock.setTimer(waitMs, () => this.abort(this.timedOut(waitMs, what)));
   }
 
-  /** Each user calls this once. After the abort it may be left out. */
+  /** Each user calls this once. It is optional after the abort. */
   leave(): void {
     if (--this.users === 0) this.disconnect();
   }

@@ -16,9 +16,9 @@ const entriesMax = 200;
 const ownSessionAfterMs = 5_000;
 
 /**
- * What the instance report says about locks, elections and schedules.
+ * Collects the locks, elections and schedules for the instance report.
  *
- * Invariant: no acquisition changes it, except for the first one of a shared session, and a leadership.
+ * Invariant: an acquisition changes it only if it is the first one of a shared session, or wins an election.
  */
 export class CoordinationLog {
   readonly changes$ = new Subject<void>();

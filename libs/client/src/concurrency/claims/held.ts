@@ -7,8 +7,8 @@ import { type TxnBuilder, type TxnResult } from '../../kv/txn.js';
 import { type Fence, type FencingToken } from '../fencing/fence.js';
 
 /**
- * `deadline` is a time in milliseconds on the client's monotonic clock. From then on the lock must be treated
- * as lost.
+ * Whether a lock or leadership is still held. `deadline` is in milliseconds on the client's monotonic clock. After it,
+ * you must treat the lock as lost.
  */
 export type Validity =
   | { readonly kind: 'held'; readonly deadline: number }
@@ -16,57 +16,60 @@ export type Validity =
   | { readonly kind: 'lost'; readonly reason: LossReason };
 
 /**
- * A lock or a leadership that is held.
+ * A held lock or leadership.
  *
- * Any amount of time may pass between a check here and the arrival of a write at another system. No client
- * can prevent that. Pass `token` along with the write and let the resource refuse lower ones; for this store
- * use {@link guardTxn}.
+ * A process can pause between checking its lock and writing to another system, and lose the lock meanwhile. No client
+ * can prevent that. Send the fencing `token` with each write, and have the resource reject tokens lower than the
+ * highest one it has seen. For writes to this store, use {@link guardTxn}.
  */
 export interface Held extends AsyncDisposable {
   /**
-   * Aborts on loss, never on release. A timer does this, which may be late after a blocked event loop, so use
-   * {@link assertHeld} as well.
+   * Aborts when the lock or leadership is lost, but not when it is released. A blocked event loop can delay the abort,
+   * so also call {@link assertHeld} before side effects.
    */
   readonly signal: AbortSignal;
-  /** Emits the newest validity on subscription. Completes after `lost` or a release. */
+  /** Emits the current validity on subscription, then each change. Completes after `lost` or a release. */
   readonly validity$: Observable<Validity>;
   readonly token: FencingToken;
-  /** The owner's key in the store, with its scope or key prefix. Of several names, the key of the first. */
+  /**
+   * The holder's key in the store, including its scope or key prefix. For a lock on several names, the key of the first
+   * name.
+   */
   readonly key: string;
   /** The last revision at which the store confirmed the ownership. */
   readonly acquiredAt: Revision;
-  /** The token with the id of its store, for the gate of a protected resource. */
+  /** Returns the fencing token with the ID of its store. Pass it to a fencing gate. */
   fence(): Fence;
   /**
-   * Runs the function as the holder of this lock. `currentLock` finds the lock in all code that the function
-   * calls. Acquiring the same lock again from there is refused as a deadlock.
+   * Runs the function as the holder of this lock. `currentLock` finds the lock in all code that the function calls.
+   * Acquiring the same lock again from there fails with DeadlockError.
    */
   runWithin<T>(fn: () => T): T;
   readonly leaseId: LeaseId;
   /**
-   * The milliseconds for which this is certainly still held; 0 when it is not. The clock decides, not a
-   * timer.
+   * For how many more milliseconds this is guaranteed to be held, or 0. It reads the clock, so a late timer does not
+   * affect it.
    */
   remainingMs(): number;
   isHeld(): boolean;
   /**
-   * Throws unless this is certainly still held. Call it before every side effect.
+   * Throws unless this is guaranteed to be held. Call it before every side effect.
    *
-   * @throws LockLostError or LeadershipLostError when it is not certainly held for `minRemaining` (default 0)
-   * more.
+   * @throws LockLostError or LeadershipLostError when it is not guaranteed to be held for another `minRemaining`
+   * (default 0).
    * @throws NotHeldError when it was released.
    */
   assertHeld(minRemaining?: Duration): void;
   /**
-   * Commits a transaction only if this is still held. The store itself checks that within the same
-   * transaction.
+   * Commits a transaction only if this is still held. The store checks that atomically, in the same transaction.
    *
-   * @throws FencedOffError (rejects) when it is no longer held; nothing was changed then.
+   * @throws FencedOffError (rejects) when it is no longer held. Nothing was changed.
    */
   guardTxn(build: (txn: TxnBuilder) => TxnBuilder, options?: CallOptions): Promise<TxnResult>;
   /**
-   * Asks the store whether this is still held. @throws LockLostError or LeadershipLostError (rejects) when
-   * the key is gone.
+   * Checks with the store that this is still held.
+   *
+   * @throws LockLostError or LeadershipLostError (rejects) when the key no longer exists.
    */
   verify(options?: CallOptions): Promise<void>;
   /** HTTP headers for a downstream service that checks tokens. Several names are separated by commas. */

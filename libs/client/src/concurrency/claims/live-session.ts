@@ -19,7 +19,7 @@ export class LiveSession implements Session {
 
   constructor(
     readonly lease: LiveLease,
-    /** True for the client's shared session, which is used by all locks that got no session. */
+    /** True for the client's shared session, which all locks without a `session` option use. */
     readonly isShared = false,
     private readonly holder: Holder = {},
   ) {}
@@ -44,7 +44,7 @@ export class LiveSession implements Session {
     return this.lease.isAlive();
   }
 
-  /** True for a session that takes no new claims. */
+  /** True for a session that accepts no new claims. */
   get retired(): boolean {
     return this.isRetired;
   }
@@ -66,7 +66,7 @@ export class LiveSession implements Session {
     if (this.isRetired) this.closeIfUnused();
   }
 
-  /** Takes no new claims, and closes after the last one. */
+  /** Stops accepting claims, and closes the session after the last one. */
   retire(): void {
     this.isRetired = true;
     this.closeIfUnused();

@@ -8,7 +8,7 @@ export interface QueueTicket {
   leave(): void;
 }
 
-/** The place of a caller, with the arguments of its wait. So the caller needs no closure to go on. */
+/** A caller's place in the queue. It stores the arguments of the wait, so the caller needs no closure to continue. */
 export interface Turn<S extends Stop> {
   readonly place: QueueTicket;
   readonly stop: S;
@@ -98,13 +98,13 @@ interface Occupancy<S extends Stop> {
 }
 
 /**
- * Queues inside this process, first come, first served. The key of a lock is named after the lease, so two
- * callers with one session would share one key, and both would believe that they hold the lock. Only the
- * first one in this queue may use the key. The queue also saves requests: of all waiters in a process only
- * one asks the store. Claims with unique keys get several places, which only bound the load on the store.
+ * FIFO queues within this process. The key of a lock is named after the lease, so two callers with one session would
+ * share one key, and both would believe that they hold the lock. Only the first one in this queue may use the key. The
+ * queue also saves requests: of all waiters in a process only one sends requests to the store. Claims with unique keys
+ * get several places, which only bound the load on the store.
  *
- * Invariants: a name is in the map exactly while one of its places is taken. It gets a line with its first waiter.
- * All callers of a name pass the same number of places.
+ * Invariants: a name is in the map exactly while one of its places is taken. Its wait list is created with its first
+ * waiter. All callers of a name pass the same number of places.
  */
 export class LocalQueues<S extends Stop> {
   private readonly queues = new ChurnMap<string, Occupancy<S>>();

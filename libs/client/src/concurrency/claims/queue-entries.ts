@@ -23,7 +23,7 @@ export interface QueueEntry {
 }
 
 export interface QueueReading extends CallOptions {
-  /** When true, the default, the answer includes everything that was acknowledged before the call. */
+  /** If true (the default), the response includes every write that was acknowledged before the call. */
   readonly linearizable?: boolean;
   /** The maximum number of entries, counted from the head of the queue; default: all. */
   readonly limit?: number;

@@ -35,7 +35,7 @@ export interface ScopeSettings {
   readonly app: string | undefined;
   /** Undefined unless the application named an environment. */
   readonly env: string | undefined;
-  /** The user that the client logs in as, if it knows. */
+  /** The user that the client authenticates as, if known. */
   readonly username: string | undefined;
 }
 
@@ -74,7 +74,7 @@ export class Scopes {
   private readonly prefixes = new Map<ScopeKind, string>();
   private isWarningDue: boolean;
 
-  /** @throws InvalidArgumentError for options that cannot work. */
+  /** @throws InvalidArgumentError for invalid options. */
   constructor(
     readonly settings: ScopeSettings,
     private readonly host: Pick<Host, 'warn'>,
@@ -121,10 +121,10 @@ export class Scopes {
   }
 
   /**
-   * Locates a topic or service. These cannot be in two scopes at once, and following the client's scope during
-   * a migration would silently cut new instances off from old ones.
+   * Locates a topic or service. These cannot be in two scopes at once, and following the client's scope during a
+   * migration would silently cut new instances off from old ones.
    *
-   * @throws InvalidArgumentError as {@link locate}, and when a migrating client leaves the scope open.
+   * @throws InvalidArgumentError as {@link locate}, and when a migrating client does not specify the scope.
    */
   locateInOneScope(folder: 'topics' | 'services', name: string, { scope }: ScopeOptions): Location {
     const { migrateFrom } = this.settings;

@@ -3,8 +3,8 @@ import { type LeaseId } from '../../base/entry.js';
 import { type Lease, type LeaseState } from '../../lease/lease.js';
 
 /**
- * A lease that locks and leaderships are bound to. When the session is lost, they are all lost at the same
- * moment. When it is closed, the store deletes all its keys.
+ * A lease that locks and leaderships are attached to. If the session is lost, they are all lost together. Closing it
+ * deletes all its keys.
  */
 export interface Session extends AsyncDisposable {
   readonly lease: Lease;
@@ -12,7 +12,7 @@ export interface Session extends AsyncDisposable {
   /** Aborts with a LeaseExpiredError when the session is lost or closed. */
   readonly signal: AbortSignal;
   readonly state$: Observable<LeaseState>;
-  /** The milliseconds for which the session is certainly alive, by the clock. */
+  /** For how many more milliseconds the session is guaranteed to be alive, by the local clock. */
   remainingMs(): number;
   isAlive(): boolean;
   /** Revokes the lease. Idempotent; never rejects. */

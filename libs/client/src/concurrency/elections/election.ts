@@ -43,7 +43,7 @@ export interface ResumeOptions {
   readonly timeoutMs?: number;
 }
 
-/** A leader, or a candidate that stands in the queue. */
+/** The leader of an election, or a waiting candidate. */
 export interface LeaderInfo {
   readonly key: string;
   readonly value: Uint8Array;
@@ -57,8 +57,9 @@ export interface LeaderInfo {
 }
 
 /**
- * An election over all clients of the store. Candidates stand in one queue; the first one leads until it
- * resigns or its session ends. Compatible with `etcdctl elect` and with every client of etcd's recipe.
+ * A leader election among all clients that use the same name and scope. Candidates wait in one queue, and the first one
+ * leads until it resigns or its session ends. With `raw: true`, it is compatible with `etcdctl elect` and etcd's
+ * election recipe.
  */
 export class Election {
   private readonly kind: LeadershipKind;
@@ -74,8 +75,23 @@ export class Election {
   /**
    * Waits until this candidate is elected. If the campaign fails, its key is deleted.
    *
-   * @throws LockTimeoutError when `wait` passed; CancelledError when the signal aborted; ClosedError when the
+   * @throws LockTimeoutError when `wait` has elapsed; CancelledError when the signal aborted; ClosedError when the
    * client closed; LeaseExpiredError when the given session is lost (rejects).
+   *
+   * @example
+   * ```ts
+   * import { createClient, op } from '@conclave/client';
+   *
+   * await using client = createClient({ endpoints: ['127.0.0.1:2379'] });
+   *
+   * const leadership = await client.elections.election('planner').campaign({ value: 'worker-1' });
+   * try {
+   *   // The write commits only while this process is the leader.
+   *   await leadership.guardTxn((txn) => txn.do(op.put('shards/0/owner', 'worker-1')));
+   * } finally {
+   *   await leadership.resign();
+   * }
+   * ```
    */
   async campaign(options: CampaignOptions = {}): Promise<Leadership> {
     const value = options.value ?? this.target.value;
@@ -88,25 +104,44 @@ export class Election {
   }
 
   /**
-   * Takes part in the election until unsubscribed, and emits every state in order. Each leadership begins and
-   * ends exactly once. After each end the client pauses, then campaigns again. Unsubscribing drains the work,
-   * then resigns.
+   * Campaigns until you unsubscribe, and emits every state in order. Each leadership begins and ends exactly once.
+   * After it ends, the client waits for `cooldown` and campaigns again. Unsubscribing waits for the leader's work to
+   * finish, then resigns.
    *
-   * Errors with the reason of a failed {@link campaign} when trying again is pointless, or with the error of
-   * `eligible$`. Completes when the client closes. @throws InvalidArgumentError for a cool-down or a drain
-   * that is no duration.
+   * Errors when {@link campaign} fails with an error that a retry cannot fix, or when `eligible$` errors. Completes
+   * when the client closes.
+   *
+   * @throws InvalidArgumentError when `cooldown` or `drain` is not a valid duration.
    */
   participate(options: ParticipateOptions = {}): Observable<ElectionState> {
     return heldWhileSubscribed(this.context.host, participation(this, this.context, options));
   }
 
   /**
-   * Runs the function whenever this process leads, never twice at once, until the function returns. The
-   * function should finish its work when `leadership.stopping` aborts. The key is deleted only after the
-   * function has settled, or when the drain or the local deadline is over.
+   * Campaigns, and runs the function while this process is the leader. If leadership is lost, it campaigns again by
+   * default. Runs never overlap. When the function returns as the leader, the process resigns and the call resolves.
    *
-   * @throws what the function throws; LeadershipLostError with `onLost: 'throw'`; CancelledError when the
-   * signal aborted; what {@link campaign} rejects with; InvalidArgumentError (rejects).
+   * The function should finish its work when `leadership.stopping` aborts. The leader's key is deleted only after the
+   * function has settled, or when `drain` or the local lease deadline expires.
+   *
+   * @throws (rejects) the function's error; LeadershipLostError with `onLost: 'throw'`; CancelledError when the signal
+   * aborted; the errors of {@link campaign}; InvalidArgumentError.
+   *
+   * @example
+   * ```ts
+   * import { setTimeout } from 'node:timers/promises';
+   * import { createClient } from '@conclave/client';
+   *
+   * const client = createClient({ endpoints: ['127.0.0.1:2379'] });
+   *
+   * await client.elections.election('outbox').runAsLeader(async (leadership) => {
+   *   while (!leadership.stopping.aborted) {
+   *     leadership.assertHeld('1s');
+   *     await fetch('https://mail.example/outbox/flush', { method: 'POST', signal: leadership.signal });
+   *     await setTimeout(1000);
+   *   }
+   * });
+   * ```
    */
   async runAsLeader(
     fn: (leadership: Leadership) => Promise<void>,
@@ -117,10 +152,10 @@ export class Election {
   }
 
   /**
-   * Takes over the leadership that an earlier run of this process recorded. Two processes must never resume
+   * Resumes leadership after a restart, from the result of {@link Leadership.record}. Two processes must never resume
    * the same record: both would lead.
    *
-   * @throws LeadershipLostError (rejects) when its lease or its key is gone; InvalidArgumentError when the
+   * @throws LeadershipLostError (rejects) when its lease or its key no longer exists; InvalidArgumentError when the
    * record belongs to another election.
    */
   async resume(record: LeadershipRecord, options: ResumeOptions = {}): Promise<Leadership> {
@@ -189,9 +224,9 @@ export class Election {
   }
 
   /**
-   * Emits the current leader, then every change of the leader or its value; null while nobody leads. It goes
-   * on after lost connections and compactions. A leader that came and went during such a gap may be missed;
-   * the newest one never is.
+   * Emits the current leader, then every change of the leader or its value. Emits null while there is no leader. It
+   * resumes after lost connections and compactions. It can miss a leader whose whole term fell into such a gap, but
+   * never the latest one.
    */
   observe(): Observable<LeaderInfo | null> {
     return this.head$().pipe(

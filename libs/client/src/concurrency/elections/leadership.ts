@@ -16,44 +16,42 @@ export interface ResignOptions {
   readonly drain?: Duration;
 }
 
-/** The data with which a restarted process takes its leadership over again, as long as the lease lives. */
+/** The data that a restarted process needs to resume its leadership, as long as the lease has not expired. */
 export interface LeadershipRecord {
   readonly leaseId: LeaseId;
   readonly key: string;
   readonly token: FencingToken;
 }
 
-/** A leadership that is held. `await using` resigns it. */
+/** The leadership of an election, held by this process. `await using` resigns it. */
 export interface Leadership extends Held {
   /**
-   * Resolves once, when the leadership is over, with the reason. The reason is `closed` when the client
-   * closed or a drain was cut off. Never rejects.
+   * Resolves with the reason when leadership ends. The reason is `closed` if the client closed, or the work did not
+   * finish within the drain time. Never rejects.
    */
   readonly done: Promise<LossReason | 'resigned'>;
   /**
-   * Aborts when the work should finish, because the leadership resigns or is lost. Resigning waits for the
-   * work of {@link waitUntil}. During that time the leadership is still held, so the last writes can be
-   * guarded. `signal` aborts only when the leadership is no longer certain.
+   * Aborts when the work should finish, because the leader is resigning or has lost leadership. A resigning leader
+   * keeps its leadership while it waits for the work passed to {@link waitUntil}, so its last writes can still be
+   * guarded. `signal` aborts only when leadership is no longer guaranteed.
    */
   readonly stopping: AbortSignal;
-  /** The fencing token under its usual name in consensus. Later leaders have higher terms. */
+  /** The same number as the fencing token. Later leaders have higher terms. */
   readonly term: FencingToken;
   /**
-   * Replaces the value that observers see. Setting the same value twice does no harm, so after a lost answer
-   * the call can be repeated.
+   * Replaces the value that observers see. It is idempotent, so you can retry it after a lost response.
    *
-   * @throws FencedOffError (rejects) when another candidate leads; MaybeAppliedError when the answer was
-   * lost.
+   * @throws FencedOffError (rejects) when another candidate leads; MaybeAppliedError when the response was lost.
    */
   proclaim(value: Value, options?: CallOptions): Promise<void>;
   /** Makes `resign` wait until this work has settled, within its limits. After a loss, it delays revoking the lease. */
   waitUntil(work: Promise<unknown>): void;
   /**
-   * Lets the work finish, then hands the leadership to the next candidate. The work may take as long as
-   * `drain` says, but at most until the local deadline at the moment of this call. After that `signal` aborts
-   * and the leadership ends anyway. Idempotent: the first call decides.
+   * Waits for the leader's work to finish, then transfers leadership to the next candidate. The wait is limited by
+   * `drain`, and by the local lease deadline at the time of this call. After that, `signal` aborts and leadership ends
+   * anyway. Idempotent: the options of the first call apply.
    *
-   * @throws InvalidArgumentError (rejects) for a drain that is no duration; never for anything else.
+   * @throws InvalidArgumentError (rejects) when `drain` is not a valid duration. It rejects for no other reason.
    */
   resign(options?: ResignOptions): Promise<void>;
   /**

@@ -7,15 +7,15 @@ import { type ConcurrencyContext } from '../claims/context.js';
 import { type Election, type LeaderInfo } from './election.js';
 import { type Leadership } from './leadership.js';
 
-/** The state of a participant. `leader` is null when nobody leads. */
+/** The state of a participant in an election. `leader` is null while there is no leader. */
 export type ElectionState =
   /** Not in the queue: not eligible, or cooling down after a leadership. */
   | { readonly role: 'follower'; readonly leader: LeaderInfo | null }
   | { readonly role: 'candidate'; readonly ahead: number; readonly leader: LeaderInfo | null }
   | { readonly role: 'leader'; readonly leadership: Leadership }
-  /** Leads until the deadline, and no sign of life was acknowledged lately. */
+  /** A lease renewal is overdue. The participant still leads until the deadline. */
   | { readonly role: 'suspect'; readonly leadership: Leadership }
-  /** Still leads, and comes to its end: it waits for the work of `leadership.waitUntil`, if there is any. */
+  /** Resigning: it still leads while it waits for any work passed to `leadership.waitUntil`. */
   | { readonly role: 'draining'; readonly leadership: Leadership };
 
 export interface ParticipateOptions {

@@ -22,9 +22,9 @@ interface DatabaseError {
 const recordHasChanged = 1020;
 
 /**
- * True when a database aborted a transaction because of a concurrent one: a serialization failure or a
- * deadlock of PostgreSQL, MySQL or MariaDB. The error may come from the driver, or be wrapped by TypeORM or
- * Sequelize. The whole transaction is rolled back, and may succeed when it is run again from its beginning.
+ * Checks whether a database aborted a transaction because of a concurrent one: a serialization failure or a deadlock of
+ * PostgreSQL, MySQL or MariaDB. The error may come from the driver, or be wrapped by TypeORM or Sequelize. The whole
+ * transaction is rolled back, and may succeed if you retry it from the beginning.
  */
 export function isTransactionConflict(error: unknown): boolean {
   return isOvertaken(error) || says(error, '40P01');

@@ -21,8 +21,10 @@ const nameTypes: Readonly<Record<SqlDialect, string>> = {
 };
 
 /**
- * The statement that creates the table of a gate. Tokens are stored as text, because drivers return 64-bit
- * integers as inexact numbers. @throws InvalidArgumentError for a table that is no plain name.
+ * Returns the SQL statement that creates the table of a fencing gate. Tokens are stored as strings, because drivers
+ * return 64-bit integers as imprecise numbers.
+ *
+ * @throws InvalidArgumentError when the table name is not a plain SQL identifier.
  */
 export function fencingTableSql(dialect: SqlDialect, table: string = defaultTable): string {
   const text = textTypes[dialect];

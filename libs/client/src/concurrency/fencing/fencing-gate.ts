@@ -2,23 +2,24 @@ import { FencedOffError, InvalidArgumentError } from '../../base/errors.js';
 import { type Fence } from './fence.js';
 
 /**
- * Protects a resource by remembering the highest token that it has let through. A former holder with an older
- * token, who does not know yet that the lock is lost, can then change nothing.
+ * Protects a resource from stale lock holders. The gate records the highest fencing token that it has accepted, and
+ * rejects lower ones. A process that has lost its lock without noticing can then no longer overwrite the work of the
+ * next holder.
  */
 export interface FencingGate<Tx> {
   /**
-   * Runs the guarded writes. The gate adopts the first store whose token it sees for a resource.
-   * Several resources are checked in sorted order in one transaction, and all must accept the token.
+   * Checks the token, and runs the function if the gate accepts it. The first token for a resource determines the store
+   * whose tokens the gate accepts. Several resources are checked in sorted order in one transaction, and all must
+   * accept the token.
    *
    * @throws InvalidArgumentError (rejects) for an empty list.
-   * @throws FencedOffError (rejects) when the token is lower than the highest one seen, or comes from another
-   * store than the adopted one; nothing was written then. Errors of `fn` are passed on, after the gate has
-   * undone what it can.
+   * @throws FencedOffError (rejects) when the token is lower than the highest one seen, or comes from a different
+   * store. Nothing was written. Errors of `fn` are rethrown, after the gate has rolled back what it can.
    */
   run<T>(resource: string | readonly string[], fence: Fence, fn: (transaction: Tx) => Promise<T>): Promise<T>;
   /**
-   * Accepts only tokens of this store from now on. Call it after a store was replaced on purpose. The highest
-   * token is forgotten, unless this store is the adopted one already.
+   * Accepts only tokens of this store from now on. Call it after you have deliberately replaced the store. It resets
+   * the highest token, unless the gate already uses this store.
    */
   adopt(resource: string, clusterId: bigint): Promise<void>;
 }
@@ -68,9 +69,9 @@ export function checkFence(resource: string, fence: Fence, seen: Fence): void {
 }
 
 /**
- * A gate in the memory of this process, for tests and for resources that live in this process. It runs one
- * function per resource at a time, so that a later holder cannot overtake an earlier one. A token counts as
- * seen even if its function throws, because changes in memory are not undone.
+ * Creates an in-memory fencing gate, for tests and for resources within this process. It runs one function per resource
+ * at a time, so that a later holder cannot overtake an earlier one. A token is recorded even if its function throws,
+ * because changes in memory are not rolled back.
  */
 export function memoryFencingGate(): FencingGate<undefined> {
   const seen = new Map<string, Fence>();

@@ -13,8 +13,8 @@ import { isUnderWay } from './transaction-under-way.js';
 import { namesOf, processOptionWarnings } from '../../base/unknown-options.js';
 
 /**
- * A transaction of any SQL client, reduced to running one statement. Parameters are `$1`, `$2` for postgres
- * and `?` for the others. A client of `pg` inside BEGIN fits as it is.
+ * A transaction of any SQL client, reduced to running one statement. Parameters are `$1`, `$2` for postgres and `?` for
+ * the others. A `pg` client in a transaction implements this interface.
  */
 export interface SqlTransaction {
   query(sql: string, parameters: string[]): Promise<{ readonly rows: readonly object[] }>;
@@ -40,15 +40,47 @@ const optionNames = namesOf<SqlFencingGateOptions<SqlTransaction>>()({
 });
 
 /**
- * A gate in the database of the protected rows. The row of the gate and the guarded writes are in one
- * transaction. The gate's row is written before the guarded function runs, so the database lets two holders
- * pass only one after the other, and the later token wins in whatever order they arrive.
+ * Creates a fencing gate in the SQL database that has the protected rows. It records the token and runs your writes in
+ * one transaction. The gate's row is written first, so the database serializes competing holders, and the higher token
+ * wins in whichever order they arrive.
  *
- * When the database refuses the gate's own statements because of a concurrent transaction, the gate begins
- * again, before the guarded function has run. A conflict in the guarded function or at its commit is passed
- * on. `isTransactionConflict` recognises it, and the whole `run` may be repeated.
+ * If a concurrent transaction makes the gate's own statements fail, the gate retries before your function has run. A
+ * conflict in your function or at commit is rethrown. Detect it with `isTransactionConflict`, and retry the whole
+ * `run`.
  *
- * @throws InvalidArgumentError for a table that is no plain name.
+ * @throws InvalidArgumentError when the table name is not a plain SQL identifier.
+ *
+ * @example
+ * ```ts
+ * import { createClient, fencingTableSql, sqlFencingGate } from '@conclave/client';
+ * import pg from 'pg';
+ *
+ * const client = createClient({ endpoints: ['127.0.0.1:2379'] });
+ * const pool = new pg.Pool();
+ * await pool.query(fencingTableSql('postgres'));
+ *
+ * const gate = sqlFencingGate<pg.PoolClient>({
+ *   dialect: 'postgres',
+ *   async transaction(work) {
+ *     const connection = await pool.connect();
+ *     try {
+ *       await connection.query('BEGIN');
+ *       const result = await work(connection);
+ *       await connection.query('COMMIT');
+ *       return result;
+ *     } catch (error) {
+ *       await connection.query('ROLLBACK');
+ *       throw error;
+ *     } finally {
+ *       connection.release();
+ *     }
+ *   },
+ * });
+ *
+ * await client.locks.mutex('invoice/7').run((lock) =>
+ *   gate.run('invoice/7', lock.fence(), (sql) => sql.query('UPDATE invoices SET paid = true WHERE id = 7')),
+ * );
+ * ```
  */
 export function sqlFencingGate<Tx extends SqlTransaction>(
   options: SqlFencingGateOptions<Tx>,

@@ -33,7 +33,7 @@ export interface TypeOrmQueryRunner {
   query(sql: string): Promise<unknown>;
 }
 
-/** The migration that TypeORM expects in `migrations`, once it was made with `new`. */
+/** An instance of the migration class that TypeORM expects in `migrations`. */
 export interface FencingMigration {
   readonly name: string;
   up(queryRunner: TypeOrmQueryRunner): Promise<void>;
@@ -74,23 +74,36 @@ const migrationNames = namesOf<TypeOrmFencingGateOptions>()({ table: true });
 const gateNames = namesOf<TypeOrmGateOptions<TypeOrmManager>>()({ ...migrationNames, manager: true });
 
 /**
- * A gate in the database of a TypeORM data source (0.3 or 1; PostgreSQL, MySQL, MariaDB and the drivers of
- * SQLite). The guarded function gets the EntityManager of the transaction in which the gate's row was
- * written. What it saves there is committed together with the token, or not at all. Reads that the writes
- * depend on belong into the same function, or into an earlier `run`: a former holder may write as long as the
- * gate has not seen the later token.
+ * Creates a fencing gate in the database of a TypeORM data source. It supports TypeORM 0.3 and 1 with PostgreSQL,
+ * MySQL, MariaDB and the SQLite drivers.
  *
- * When the database refuses the gate because of a concurrent transaction, the gate begins again, before the
- * guarded function has run. A conflict in that function or at its commit is passed on;
- * `isTransactionConflict` recognises it.
+ * Your function receives the EntityManager of the transaction that recorded the token, so its writes and the token
+ * commit atomically. Read the rows that your writes depend on in the same function, or in an earlier `run`: a former
+ * holder can still write until the gate has seen the newer token.
  *
- * TypeORM has one connection for SQLite, on which concurrent transactions would become parts of each other.
- * So there the gate runs one function at a time per data source. Transactions that the application begins
- * itself are not in that queue.
+ * If a concurrent transaction makes the gate's own statements fail, the gate retries before your function has run. A
+ * conflict in your function or at commit is rethrown. Detect it with `isTransactionConflict`.
  *
- * @throws InvalidArgumentError for another database, a table that is no plain name, or a manager without a
- * transaction. `run` rejects with DeadlockError when it is called from within a guarded function of the same
- * SQLite data source.
+ * For SQLite, TypeORM uses a single connection, on which concurrent transactions would mix. The gate therefore runs one
+ * function at a time per data source. Transactions that your application starts itself are not part of that queue.
+ *
+ * @throws InvalidArgumentError for an unsupported database, a table name that is not a plain SQL identifier, or a
+ * manager without a transaction. `run` rejects with DeadlockError when it is called inside a guarded function of the
+ * same SQLite data source.
+ *
+ * @example
+ * ```ts
+ * import { type ConclaveClient, typeOrmFencingGate } from '@conclave/client';
+ * import { type DataSource } from 'typeorm';
+ *
+ * // The data source needs `fencingMigration()` in its `migrations`.
+ * export async function markPaid(client: ConclaveClient, dataSource: DataSource, id: number): Promise<void> {
+ *   const gate = typeOrmFencingGate(dataSource);
+ *   await client.locks.mutex(`invoice/${id}`).run((lock) =>
+ *     gate.run(`invoice/${id}`, lock.fence(), (manager) => manager.update('invoices', { id }, { paid: true })),
+ *   );
+ * }
+ * ```
  */
 export function typeOrmFencingGate<Manager extends TypeOrmManager>(
   dataSource: TypeOrmDataSource<Manager>,
@@ -130,9 +143,9 @@ function joining<Manager extends TypeOrmManager>(
 }
 
 /**
- * The migration that creates the table of the gate, for `migrations` of a data source.
+ * Returns the TypeORM migration that creates the table of a fencing gate. Add it to the data source's `migrations`.
  *
- * @throws InvalidArgumentError for a table that is no plain name.
+ * @throws InvalidArgumentError when the table name is not a plain SQL identifier.
  */
 export function fencingMigration(options: TypeOrmFencingGateOptions = {}): new () => FencingMigration {
   processOptionWarnings.check('fencingMigration()', options, migrationNames);

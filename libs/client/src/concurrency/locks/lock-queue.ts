@@ -20,7 +20,7 @@ export interface Waiter {
   readonly leaseId: LeaseId;
   /** The fencing token that this waiter will have as the owner. It is fixed when the waiter queues. */
   readonly token: FencingToken;
-  /** The value of the waiter's key as text; by default host and process id. */
+  /** The value of the waiter's key as a string; by default, its host and process ID. */
   readonly text: string;
   /**
    * True when no claim in this list blocks it: the first one, readers without a writer before them, and a

@@ -57,19 +57,20 @@ export interface LockHandle extends Held {
 }
 
 /**
- * The lock that the calling chain of functions holds: inside `run`, or in a handle's `runWithin`. Of several
- * locks it is the innermost one, or the innermost one of this name. Check that it is still held, because a
- * chain may go on after a loss.
+ * Returns the lock that the current async call chain holds, inside `run` or a handle's `runWithin`. With nested locks,
+ * it returns the innermost one, or the innermost one with this name. Check that it is still held, because your code can
+ * keep running after a loss.
  */
 export function currentLock(name?: string): LockHandle | undefined {
   return heldByChain('lock', name) as LockHandle | undefined;
 }
 
 /**
- * A lock over all clients of the store, granted in the order of asking. It is not reentrant: a second acquire
- * by the same process waits for the first one's release, and one by the same chain of calls is refused.
+ * A lock shared by all clients that use the same name and scope, granted in request order. It is not reentrant: a
+ * second acquisition in the same process waits for the first to be released, and one in the same async call chain fails
+ * with DeadlockError.
  *
- * A semaphore has the same methods, and admits up to its limit of holders.
+ * A semaphore has the same methods, and admits up to `limit` holders.
  */
 export class DistributedMutex {
   private readonly kind: LockKind;
@@ -86,9 +87,12 @@ export class DistributedMutex {
   }
 
   /**
-   * @throws LockTimeoutError when `wait` passed; CancelledError when the signal aborted; ClosedError when the
-   * client closed; LeaseExpiredError when the given session is lost; DeadlockError when the chain of calls
-   * holds it (rejects). The key is deleted, or being deleted, then.
+   * Waits for the lock, and returns its handle. Release it with `release()` or `await using`. If the call fails, its
+   * key is deleted from the queue, possibly in the background.
+   *
+   * @throws (rejects) LockTimeoutError when `wait` has elapsed; CancelledError when the signal aborted; ClosedError
+   * when the client closed; LeaseExpiredError when the given session is lost; DeadlockError when the current async call
+   * chain holds the lock.
    */
   acquire(options: AcquireOptions = {}): Promise<LockHandle> {
     this.acquireHandle ??= this.handleAcquirer(true);
@@ -102,12 +106,31 @@ export class DistributedMutex {
   }
 
   /**
-   * Runs the function under the lock and releases the lock afterwards. The function gets the handle. It
-   * should pass `handle.signal` on, and call `handle.assertHeld()` before each side effect.
+   * Acquires the lock, runs the function with its handle, and releases the lock. The function should pass
+   * `handle.signal` to cancellable work, and call `handle.assertHeld()` before each side effect.
    *
-   * @throws what the function throws; LockLostError when the lock was lost while the function ran, even if
-   * the function returned normally. `stillRunning` says that the function had not ended within `abortGrace`
-   * after the loss.
+   * @throws (rejects) the function's error; LockLostError when the lock was lost while the function ran, even if it
+   * returned normally. `stillRunning` is true if the function did not finish within `abortGrace` after the loss.
+   *
+   * @example
+   * ```ts
+   * import { createClient } from '@conclave/client';
+   *
+   * await using client = createClient({ endpoints: ['127.0.0.1:2379'] });
+   *
+   * await client.locks.mutex('invoice/7').run(
+   *   async (lock) => {
+   *     lock.assertHeld('1s');
+   *     const response = await fetch('https://billing.example/invoices/7/pay', {
+   *       method: 'POST',
+   *       headers: lock.headers(), // the fencing token, for the receiver to check
+   *       signal: lock.signal,
+   *     });
+   *     if (!response.ok) throw new Error(`payment failed with status ${response.status}`);
+   *   },
+   *   { wait: '5s' },
+   * );
+   * ```
    */
   async run<T>(fn: (handle: LockHandle) => Promise<T>, options: RunOptions = {}): Promise<T> {
     const graceMs = durationMs(options.abortGrace ?? '5s', 'abortGrace');
@@ -164,8 +187,8 @@ export class DistributedMutex {
   }
 
   /**
-   * The holder, then the waiters in order, as the store knows them. One process may have more callers waiting
-   * locally. For several names, it lists each claim on any of them once.
+   * Lists the holder, then the waiters that are queued in the store. One process may have more callers waiting locally.
+   * For several names, it lists each claim on any of them once.
    */
   queue(options: Omit<QueueReading, 'limit'> = {}): Promise<readonly Waiter[]> {
     return readWaiters(this.context, this.target, options);

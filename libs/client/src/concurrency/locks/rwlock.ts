@@ -5,10 +5,7 @@ import { DistributedMutex, type LockHandle, type RunOptions } from './mutex.js';
 import { observeWaiters, readWaiters, type Waiter } from './lock-queue.js';
 import { type QueueReading } from '../claims/queue-entries.js';
 
-/**
- * A read lock that is held. It has no token: several readers hold the lock at once, and would fence each
- * other off.
- */
+/** A held read lock. It has no fencing token, because concurrent readers would invalidate each other's tokens. */
 export type ReadHandle = Omit<LockHandle, 'token' | 'fence' | 'headers'>;
 
 /**
@@ -17,18 +14,26 @@ export type ReadHandle = Omit<LockHandle, 'token' | 'fence' | 'headers'>;
  */
 export interface ReadLock {
   readonly name: string;
-  /** @throws as {@link DistributedMutex.acquire}. */
+  /**
+   * Waits for the read lock, and returns its handle.
+   *
+   * @throws the errors of {@link DistributedMutex.acquire}.
+   */
   acquire(options?: AcquireOptions): Promise<ReadHandle>;
   /** Returns the lock, or null when a writer holds it or waits for it. */
   tryAcquire(options?: Omit<AcquireOptions, 'wait'>): Promise<ReadHandle | null>;
-  /** Runs the function under the lock. @throws as {@link DistributedMutex.run}. */
+  /**
+   * Runs the function under the read lock.
+   *
+   * @throws the errors of {@link DistributedMutex.run}.
+   */
   run<T>(fn: (handle: ReadHandle) => Promise<T>, options?: RunOptions): Promise<T>;
 }
 
 /**
- * A lock for many readers or one writer, granted in the order of asking. All claims stand in one queue by
- * create revision, readers under `read/`, writers under `write/`. A reader waits for the writers before it, a
- * writer for everybody before it. So a waiting writer holds back later readers, and each claim watches one
+ * A lock for many readers or one writer, granted in request order. All claims form one queue, ordered by create
+ * revision, with readers under `read/` and writers under `write/`. A reader waits for the writers ahead of it, and a
+ * writer for every claim ahead of it. A waiting writer therefore blocks later readers. Each claim watches one
  * predecessor at a time.
  */
 export class ReadWriteLock {

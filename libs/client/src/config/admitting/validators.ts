@@ -11,8 +11,8 @@ export interface ValidatorOptions {
   /** A validator that takes longer rejects the release; default 30 s. */
   readonly timeout?: Duration;
   /**
-   * Set it to false if the validator knows nothing about the application's rules. It can still reject, but preflight
-   * does not report its acceptance as passed. Default true.
+   * Set it to false if the validator does not check the application's own rules. It can still reject a release, but
+   * preflight does not report `passed` because of it. Default: true.
    */
   readonly countsAsCheck?: boolean;
 }

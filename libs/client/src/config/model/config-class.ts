@@ -4,7 +4,7 @@ import { namesOf, processOptionWarnings } from '../../base/unknown-options.js';
 import { declareInputs } from '../values/converted-values.js';
 import { applySchema, schemaInputs, type StandardSchema } from './standard-schema.js';
 
-/** Says where the values of a class are stored, and what happens to invalid ones. */
+/** Where the values of a config class are stored, and how invalid values are handled. */
 export interface ConfigClassOptions {
   /** A namespace of the app, or `app/namespace` for a public one. Set either this or `keys`. Default: none. */
   readonly namespace?: string;
@@ -53,8 +53,8 @@ export interface ConfigClassDefinition<C extends object> extends ConfigClassOpti
   /** The properties of the class. Default: all members of the document, unchanged. */
   readonly properties?: Readonly<Record<string, ConfigPropertyOptions>>;
   /**
-   * Lists the keys that the class reads, which the config center completes, checks and masks. Default: the paths and
-   * defaults of `properties`, none of them secret.
+   * Lists the keys that the class reads, so that the config center can autocomplete, validate and mask them. Default:
+   * the paths and defaults of `properties`, none of them secret.
    */
   readonly declare?: () => readonly DeclaredKey[];
   /** Validates all values of one revision together. An error that it throws is reported as a violation. */

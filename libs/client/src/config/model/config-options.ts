@@ -20,8 +20,8 @@ import { type Preloaded } from './preloaded.js';
 import { SecretKeys } from './secret-keys.js';
 
 /**
- * Identifies the configuration to read: an app in an environment, and the traits of this instance for gray
- * rules.
+ * Identifies the configuration to read: an app in an environment, and the attributes of this instance that gray release
+ * rules match.
  */
 export interface ConfigIdentity {
   /** The app name. `CONCLAVE_URL` can supply it. */
@@ -39,7 +39,7 @@ export interface ConfigIdentity {
   readonly address?: string;
 }
 
-/** What happens at the start when the store cannot be reached. */
+/** What happens at startup if the store is unreachable. */
 export type StartMode = 'require-live' | 'allow-cached' | 'defaults';
 
 export interface ConfigOptions extends ConfigIdentity {

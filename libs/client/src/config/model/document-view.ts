@@ -2,13 +2,10 @@ import { type ConfigTree, type ConfigValue, type DocumentFormat } from '@conclav
 import { type Revision } from '../../base/entry.js';
 import { type Freshness } from '../../watch/state.js';
 
-/** Whether configuration is up to date. */
+/** Whether the configuration is up to date. */
 export type ConfigFreshness = Freshness;
 
-/**
- * The sources of a value, in the order of precedence. There is no other order. A pinned document counts as
- * override.
- */
+/** The sources of a value, highest precedence first. The order is fixed. A pinned document counts as `override`. */
 export type ConfigSource = 'override' | 'environment' | 'server' | 'cache' | 'module' | 'default';
 
 export interface ValueOrigin {
@@ -20,17 +17,17 @@ export interface ValueOrigin {
   readonly namespace?: string;
   /** The gray rule that selected the value, if any. */
   readonly gray?: string;
-  /** True when the value was sealed in the document. The view has it in clear. */
+  /** True if the value is encrypted in the document. The view has the decrypted value. */
   readonly secret?: true;
 }
 
-/** The effective document of a namespace: overlays and gray rules applied. Frozen. */
+/** The effective document of a namespace, after inheritance and gray release rules. It is frozen. */
 export interface DocumentView {
   /** The name that the application used. */
   readonly namespace: string;
   /** False when nothing was released in the namespace. The document is empty then. */
   readonly exists: boolean;
-  /** The release in force. Empty when there is none, and for plain keys. */
+  /** The current release. Empty if there is none, and for plain keys. */
   readonly release: string;
   /** The SHA-256 of the release's content as 64 hexadecimal digits, or empty. */
   readonly sha256: string;
@@ -43,8 +40,8 @@ export interface DocumentView {
   /** The values as a tree; empty for plain text. */
   readonly tree: ConfigTree;
   /**
-   * The text as it was released. When the document combines several ones, the text is generated from the
-   * values. Sealed values stay sealed in it.
+   * The text as it was released. If the document merges several documents, the text is generated from the values.
+   * Secrets stay encrypted in it.
    */
   readonly text: string;
   /** The revision that last changed one of the documents behind this view. */
@@ -57,7 +54,7 @@ export interface DocumentView {
 export interface NamespaceStatus {
   /** The release that this process uses. */
   readonly release: string;
-  /** `rejected` means that a newer release could not be applied. `release` is the last good one then. */
+  /** `rejected` means that a newer release could not be applied, and `release` is the last valid one. */
   readonly state: 'applied' | 'rejected' | 'loading' | 'missing';
   readonly error?: string;
   /** Names a change handler that has failed and not succeeded since, with its error's name and code. */

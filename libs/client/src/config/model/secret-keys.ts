@@ -126,7 +126,7 @@ export function encryptSealed(key: NamedKey, place: readonly string[], bytes: Ui
   return formatSealed({ keyId: key.id, ...encrypted(key.bytes, place, bytes) });
 }
 
-/** Reverses {@link encryptSealed}. Undefined when the key or the place differs, or the text is damaged. */
+/** Reverses {@link encryptSealed}. Undefined when the key or `place` differs, or the text is damaged. */
 export function decryptSealed(
   key: Uint8Array,
   place: readonly string[],

@@ -1,7 +1,10 @@
 import { type Duration } from '../../base/duration.js';
 
 export interface BuildContext {
-  /** `preflight`: the object is disposed of without being used. */
+  /**
+   * Why the object is built. With `preflight`, it only tests an unpublished release, and is disposed of without being
+   * used.
+   */
   readonly purpose: 'start' | 'release' | 'preflight';
   /** Aborts when the result is no longer needed: after the timeout, a newer release, or `close`. */
   readonly signal: AbortSignal;
@@ -25,7 +28,10 @@ export interface ResourceOptions<C extends object, T> {
   readonly drain?: Duration;
   /** The limit for `create` and `verify` together; default 20 s. */
   readonly timeout?: Duration;
-  /** Lets preflight build and verify it with a candidate's values. Failed logins can lock an account. Default false. */
+  /**
+   * Lets preflight build and verify it with the values of an unpublished release. Failed logins can lock an account.
+   * Default: false.
+   */
   readonly preflight?: boolean;
 }
 
@@ -41,15 +47,22 @@ export interface HeldResource<T> extends Disposable {
 /** An object, such as a connection pool, that is replaced when its configuration changes. */
 export interface Resource<T> extends AsyncDisposable {
   /**
-   * The newest object. Nothing keeps it open, so do not use it after an `await`.
+   * The current object. It can be disposed of during an `await`, so call {@link use} for asynchronous work.
    *
    * @throws ClosedError
    */
   readonly current: T;
-  /** Holds the newest object until the operation has ended. @throws ClosedError (rejects). */
+  /**
+   * Runs the operation with the current object, and keeps that object open until it finishes.
+   *
+   * @throws ClosedError (rejects).
+   */
   use<R>(operation: (value: T, signal: AbortSignal) => R | Promise<R>): Promise<R>;
   /** Holds the newest object until you release it. @throws ClosedError */
   hold(): HeldResource<T>;
-  /** Disposes of every generation, after its users or the `drain` time. Closing the client does this too. Never rejects. */
+  /**
+   * Disposes of every generation, once its users have finished or the `drain` time has passed. Closing the client does
+   * this too. Never rejects.
+   */
   close(): Promise<void>;
 }

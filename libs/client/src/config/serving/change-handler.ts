@@ -16,7 +16,7 @@ export interface ChangeOptions<C extends object = object> {
    * all.
    */
   readonly keys?: readonly (keyof C & string)[];
-  /** Also called with the first value, when the application starts; default false. */
+  /** Also calls the handler with the first value, at startup. Default: false. */
   readonly initial?: boolean;
   /** Calls the handler only after this time without a further change; default 0. */
   readonly debounce?: Duration;

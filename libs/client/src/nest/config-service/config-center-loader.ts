@@ -41,7 +41,7 @@ const optionNames = namesOf<ConfigCenterLoaderOptions & ConclaveModuleOptions>()
  *
  * Called in any other way, the returned function resolves with the newest values, which no class has validated.
  *
- * @throws ConfigInvalidError, ConfigUnavailableError, InvalidArgumentError (the start fails).
+ * @throws ConfigInvalidError, ConfigUnavailableError, InvalidArgumentError (startup fails).
  */
 export function configCenterLoader(
   options: ConfigCenterLoaderOptions,

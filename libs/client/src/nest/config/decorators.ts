@@ -18,16 +18,41 @@ const remedies = {
 };
 
 /**
- * Makes a class a config class. Its properties are those with {@link ConfigKey}, those with a decorator of
- * class-validator, and those with an initial value, which is their default. The class is validated as a
- * whole, and its values are frozen instances of it. A subclass inherits everything, and may be decorated
+ * Declares a config class, whose properties are read from the store and follow every valid release. Its properties are
+ * those with {@link ConfigKey}, a class-validator decorator, or an initial value, which is their default. The class is
+ * validated as a whole, and each value is a frozen instance of it. A subclass inherits everything, and may be decorated
  * again.
  *
- * Text is converted to numbers, booleans and bigints where a property is declared so and the text fits.
- * Nested classes need `@ValidateNested()`, and lists of them `@Type(() => Item)` too. Needs class-validator
- * and class-transformer, or a `schema`.
+ * Strings are converted to the property's declared type (number, boolean or bigint) where possible. Nested classes need
+ * `@ValidateNested()`, and arrays of them also need `@Type(() => Item)`. Requires class-validator and
+ * class-transformer, or a `schema`.
  *
- * @throws InvalidArgumentError when there is neither a namespace nor keys, or both.
+ * @throws InvalidArgumentError unless exactly one of `namespace` and `keys` is set.
+ *
+ * @example
+ * ```ts
+ * import { type ConfigRef } from '@conclave/client';
+ * import { ConclaveModule, ConfigClass, ConfigKey, InjectConfig } from '@conclave/client/nest';
+ * import { Injectable, Module } from '@nestjs/common';
+ * import { IsInt } from 'class-validator';
+ *
+ * @ConfigClass({ namespace: 'billing' })
+ * export class BillingConfig {
+ *   @ConfigKey('retry.max') @IsInt() retryMax: number = 3;
+ * }
+ *
+ * @Injectable()
+ * export class RetryPolicy {
+ *   constructor(@InjectConfig(BillingConfig) private readonly config: ConfigRef<BillingConfig>) {}
+ *
+ *   allows(attempt: number): boolean {
+ *     return attempt <= this.config.value.retryMax;
+ *   }
+ * }
+ *
+ * @Module({ imports: [ConclaveModule.forFeature([BillingConfig])], providers: [RetryPolicy] })
+ * export class BillingModule {}
+ * ```
  */
 export function ConfigClass(options: DecoratedClassOptions): ClassDecorator {
   return (target, context?: unknown) => {
@@ -42,8 +67,7 @@ export function ConfigClass(options: DecoratedClassOptions): ClassDecorator {
 }
 
 /**
- * Describes the source of a property when its name is not enough: the path in the document, a default, or an
- * environment variable that takes precedence.
+ * Sets the source of a property: its path in the document, a default, or an environment variable that takes precedence.
  */
 export function ConfigKey(
   path: string,

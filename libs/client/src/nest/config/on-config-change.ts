@@ -40,14 +40,44 @@ const key = Symbol.for('@conclave/client/nest/on-config-change');
 const optionNames = namesOf<OnConfigChangeOptions>()({ ...choiceNames, ...changeNames });
 
 /**
- * Calls the method when the values of a config class have changed: once for each release, after the
- * application has started, one call at a time. That includes a release that arrived during startup.
- * A release is in progress until the call has ended. If it throws or
- * hangs, the release has failed on this instance, until a later call succeeds. Errors are logged and counted.
- * No call begins after the object was told to be destroyed. Shutdown waits for a running call, as long as
- * `shutdown.drain` says.
+ * Calls the method when the values of a config class change: once per release, one call at a time. Calls begin after
+ * the application has started, and include a release that arrived during startup.
  *
- * @throws InvalidArgumentError for a malformed duration; at the start when the class is in no `forFeature`.
+ * This instance reports the release as in progress until the method finishes. If the method throws or times out, it
+ * reports the release as failed, until a later call succeeds. Errors are logged and counted in the metrics.
+ *
+ * No call begins once Nest starts to destroy the provider. Shutdown waits up to `shutdown.drain` for a running call.
+ *
+ * @throws InvalidArgumentError for a malformed duration, or at startup if no `forFeature` lists the class.
+ *
+ * @example
+ * ```ts
+ * import { type ConfigChange } from '@conclave/client';
+ * import { ConfigClass, OnConfigChange } from '@conclave/client/nest';
+ * import { Injectable } from '@nestjs/common';
+ * import { IsString } from 'class-validator';
+ *
+ * // List this class in the module's `ConclaveModule.forFeature([…])`.
+ * @ConfigClass({ namespace: 'moderation' })
+ * export class ModerationConfig {
+ *   @IsString() blockedPattern: string = 'spam';
+ * }
+ *
+ * @Injectable()
+ * export class CommentFilter {
+ *   private blocked?: RegExp;
+ *
+ *   // An invalid pattern throws here, so this instance reports the release as failed.
+ *   @OnConfigChange(ModerationConfig, { initial: true })
+ *   compile({ current }: ConfigChange<ModerationConfig>): void {
+ *     this.blocked = new RegExp(current.blockedPattern, 'i');
+ *   }
+ *
+ *   allows(comment: string): boolean {
+ *     return !this.blocked?.test(comment);
+ *   }
+ * }
+ * ```
  */
 export function OnConfigChange<C extends object>(
   configClass: ConfigClassRef<C>,

@@ -21,17 +21,19 @@ export interface HealthOptions extends ConnectionChoice {
 const optionNames = namesOf<HealthOptions>()({ ...choiceNames, maxStale: true, timeout: true });
 
 /**
- * A health indicator for `@nestjs/terminus`. `up`: everything works. `degraded`: the application works with
- * stale or cached configuration, or with an older release because the newest is refused. `down`:
- * configuration was never loaded, the store was never reached, or a leader is past its deadline.
+ * A health indicator for `@nestjs/terminus`. `up`: everything works. `degraded`: the application works with stale or
+ * cached configuration, or with an older release because the latest was rejected. `down`: configuration was never
+ * loaded, the store was never reached, or a leader is past its deadline.
  */
 @Injectable()
 export class ConclaveHealthIndicator {
   constructor(@Inject(Connections) private readonly connections: Connections) {}
 
   /**
-   * @throws InvalidArgumentError without @nestjs/terminus or the connection; HealthCheckError of
-   * @nestjs/terminus 10 (rejects).
+   * Returns the health of a connection under this key.
+   *
+   * @throws (rejects) InvalidArgumentError if `@nestjs/terminus` is not installed or the connection does not exist;
+   * HealthCheckError with `@nestjs/terminus` 10.
    */
   async isHealthy(key: string, options: HealthOptions = {}): Promise<HealthResult> {
     checkOptions('isHealthy()', options, optionNames);

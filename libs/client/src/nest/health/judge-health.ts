@@ -3,11 +3,11 @@ import { ageOf, type HealthFacts } from './health-facts.js';
 
 export type HealthStatus = 'up' | 'degraded' | 'down';
 
-/** The details of the health check, for people and dashboards. They contain no configuration values. */
+/** The details of the health check, for operators and dashboards. They contain no configuration values. */
 export interface HealthDetails {
   readonly connection: string;
   readonly endpoint?: string;
-  /** The release in force and its freshness, by namespace. */
+  /** The current release and its freshness, by namespace. */
   readonly config?: Readonly<Record<string, string>>;
   /** The reasons for a status other than `up`, one sentence each. */
   readonly reasons?: readonly string[];

@@ -19,9 +19,9 @@ const key = Symbol.for('@conclave/client/nest/rollout-health-check');
 const optionNames = namesOf<RolloutHealthCheckOptions>()(choiceNames);
 
 /**
- * Makes a method the application's health check for rollouts, from the application's start until its shutdown.
- * It fits the method of a @nestjs/terminus controller: the rollout then names the indicators that are down.
- * The method is called without arguments, guards or interceptors. See `client.config.addHealthCheck`.
+ * Registers a method as a health check for rollouts, from application startup until shutdown. It also works on the
+ * method of a `@nestjs/terminus` controller: the rollout then names the indicators that are down. The method is called
+ * without arguments, guards or interceptors. See `client.config.addHealthCheck`.
  */
 export function RolloutHealthCheck(
   options: RolloutHealthCheckOptions = {},

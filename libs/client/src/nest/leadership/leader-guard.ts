@@ -34,11 +34,11 @@ const optionNames = namesOf<LeaderGuardOptions>()({
 });
 
 /**
- * Lets requests pass only while this application leads, and makes it take part in the election. Followers
- * answer with an error status, or redirect to the leader with the same path and query. Outside of HTTP the
+ * Creates a guard that admits requests only while this instance is the leader. The instance joins the election.
+ * Followers respond with an error status, or redirect to the leader with the same path and query. Outside HTTP, the
  * guard throws NotLeaderError.
  *
- * @throws InvalidArgumentError for a status that is no error.
+ * @throws InvalidArgumentError when `status` is not an HTTP error status.
  */
 export function LeaderGuard(election: string, options: LeaderGuardOptions = {}): Type<CanActivate> {
   checkOptions('LeaderGuard()', options, optionNames);

@@ -8,7 +8,7 @@ import { applicationOf } from '../shutdown/application.js';
 import { joinElection } from './join-election.js';
 import { checkOptions } from '../module/option-checks.js';
 
-/** Information for the function that a follower calls instead. */
+/** The argument of an `onFollower` function. */
 export interface FollowerContext {
   readonly election: string;
   /** The value that the leader proclaims; null when no leader is known. */
@@ -41,11 +41,11 @@ type DecoratedSkippable = <M extends AsyncMethod>(
 const optionNames = namesOf<LeaderOnlyOptions>()({ onFollower: true, connection: true });
 
 /**
- * Runs the async method only while this application leads. {@link LeaderSignal} passes it a signal that tells
- * when to stop. A resigning leader waits for the method, within the drain. If the leadership ends before the
- * method has settled, the call rejects with LeadershipLostError, even if the method returned normally.
+ * Runs an async method only while this instance is the leader. {@link LeaderSignal} passes it a signal that aborts when
+ * it should stop. A resigning leader waits for the method, up to the drain time. If leadership ends before the method
+ * has settled, the call rejects with LeadershipLostError, even if the method returned normally.
  *
- * @throws InvalidArgumentError, when the class is declared, for a method that returns no promise.
+ * @throws InvalidArgumentError, when the class is declared, for a method that does not return a promise.
  */
 export function LeaderOnly(
   election: string,

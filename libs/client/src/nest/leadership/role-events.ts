@@ -47,19 +47,39 @@ function handler<News>(
 }
 
 /**
- * Calls the method with the Leadership each time that this application is elected. A resigning leader waits
- * for the method, within the drain. If the method fails, the application yields to a waiting candidate. Without
- * one, it keeps leading.
+ * Calls the method with the Leadership each time this instance is elected. A resigning leader waits for the method, up
+ * to the drain time. If the method fails, the instance resigns in favor of a waiting candidate. If there is none, it
+ * stays the leader.
+ *
+ * @example
+ * ```ts
+ * import { setTimeout } from 'node:timers/promises';
+ * import { type Leadership } from '@conclave/client';
+ * import { OnElected } from '@conclave/client/nest';
+ * import { Injectable } from '@nestjs/common';
+ *
+ * @Injectable()
+ * export class Outbox {
+ *   @OnElected('outbox')
+ *   async flushWhileLeading(leadership: Leadership): Promise<void> {
+ *     while (!leadership.stopping.aborted) {
+ *       leadership.assertHeld('1s');
+ *       await fetch('https://mail.example/outbox/flush', { method: 'POST', signal: leadership.signal });
+ *       await setTimeout(1000);
+ *     }
+ *   }
+ * }
+ * ```
  */
 export function OnElected(election: string, options: RoleEventOptions = {}): HandlerDecorator<Leadership> {
   return handler('@OnElected', 'elected', election, options);
 }
 
 /**
- * Calls the method when a leadership ends, with the reason. At a resignation or a shutdown, the next leader waits
- * for it, within the drain. It is called once for each leadership that the `@OnElected` methods of the same
- * instance were called for: after they have settled (or the drain is over), and before the next leadership.
- * Errors are logged.
+ * Calls the method with the reason when this instance's leadership ends. On resignation or shutdown, the next leader
+ * waits for it, up to the drain time. It is called once for each leadership for which the provider's `@OnElected`
+ * methods were called: after they have settled or the drain time has passed, and before the next leadership. Errors are
+ * logged.
  */
 export function OnDeposed(election: string, options: RoleEventOptions = {}): HandlerDecorator<Deposition> {
   return handler('@OnDeposed', 'deposed', election, options);

@@ -46,7 +46,7 @@ export interface WithLockOptions extends MigrationOptions {
 }
 
 /**
- * A method of a class `This` whose first arguments are `A`. With `onBusy: 'skip'` its type must allow
+ * A decorator for a method of a class `This` whose first arguments are `A`. With `onBusy: 'skip'` its type must allow
  * undefined as the result. If `B` may also be another value, the condition below yields `unknown`.
  */
 type LockedMethodDecorator<This, A extends readonly unknown[], B> = <
@@ -70,22 +70,44 @@ const optionNames = namesOf<Omit<WithLockOptions, 'name'>>()({
 });
 
 /**
- * Runs an async method under a lock. Of all instances only one runs it at a time, in the order of asking. The
- * lock is released when the method's promise settles. {@link HeldLock} passes the handle to the method, and
- * {@link StopSignal} a signal that tells when to stop. `currentLock()` finds the handle in all functions that
- * the method calls. When the lock is lost, the signals abort, and the call rejects with LockLostError even if
- * the method returns normally.
+ * Runs an async method under a distributed lock. Across all instances, one call runs at a time, in request order. The
+ * lock is released when the method's promise settles.
  *
- * When the HTTP request is among the arguments (`@Req()`), the wait ends with it, with a CancelledError.
+ * {@link HeldLock} passes the lock's handle to the method, and {@link StopSignal} a signal that aborts when it should
+ * stop. `currentLock()` returns the handle in any function that the method calls. If the lock is lost, the signals
+ * abort, and the call rejects with LockLostError even if the method returns normally.
  *
- * The call rejects with LockTimeoutError; with DeadlockError when the chain of calls already holds the lock;
- * with ClosedError when the application shuts down; with any error of the name function; or with the error of
- * a store that does not answer.
+ * If the HTTP request is an argument (`@Req()`), closing its connection cancels the wait with a CancelledError.
  *
- * @param lock the name, a list of names to acquire all or none, or a function of the arguments that returns either
- * (its `this` is the instance).
- * @throws InvalidArgumentError, when the class is declared, for impossible options and for a method that
- * returns no promise.
+ * The call can also reject with LockTimeoutError; with DeadlockError when the async call chain already holds the lock;
+ * with ClosedError when the application shuts down; with an error of the name function; or with the error of an
+ * unreachable store.
+ *
+ * @param lock the name, a list of names to acquire atomically, or a function of the method's arguments that returns
+ * either (its `this` is the provider).
+ * @throws InvalidArgumentError, when the class is declared, for invalid options or a method that does not return a
+ * promise.
+ *
+ * @example
+ * ```ts
+ * import { type LockHandle } from '@conclave/client';
+ * import { HeldLock, WithLock } from '@conclave/client/nest';
+ * import { Injectable } from '@nestjs/common';
+ *
+ * @Injectable()
+ * export class Payments {
+ *   @WithLock((id: string) => `invoice/${id}`, { wait: '5s' })
+ *   async pay(id: string, @HeldLock() lock?: LockHandle): Promise<boolean> {
+ *     lock?.assertHeld('1s');
+ *     const response = await fetch(`https://billing.example/invoices/${id}/pay`, {
+ *       method: 'POST',
+ *       headers: lock?.headers(), // the fencing token, for the receiver to check
+ *       signal: lock?.signal,
+ *     });
+ *     return response.ok;
+ *   }
+ * }
+ * ```
  */
 export function WithLock<O extends WithLockOptions, B extends WithLockOptions['onBusy'] = O['onBusy']>(
   lock: string | readonly string[],

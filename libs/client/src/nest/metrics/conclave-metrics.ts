@@ -11,10 +11,9 @@ export interface ScrapedRegistry extends PromRegistryLike {
 }
 
 /**
- * Gives access to the metrics of the application and its clients, when a connection has the option `metrics`.
- * The metrics are in the registry of prom-client that the option names, together with those of the
- * application, so a scrape of that registry includes them. This class is for applications without a registry
- * of their own.
+ * Exposes the Prometheus metrics of the application and its clients, when a connection has the `metrics` option. They
+ * are in the prom-client registry that the option names, so a scrape of that registry already includes them. Use this
+ * class if your application has no registry of its own.
  */
 @Injectable()
 export class ConclaveMetrics {
@@ -27,7 +26,7 @@ export class ConclaveMetrics {
     return registry as ScrapedRegistry;
   }
 
-  /** The content type for the answer with {@link text}. */
+  /** The `Content-Type` of a response with {@link text}. */
   get contentType(): string {
     return this.registry.contentType;
   }

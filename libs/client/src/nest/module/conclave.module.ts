@@ -50,11 +50,21 @@ let registrations = 0;
 @Module({})
 export class ConclaveModule {
   /**
-   * Configures a connection. Import it in the root module. The client connects on first use. With
-   * `start.mode: 'require-live'` the start of the application waits for the connection. Without `endpoints`, it
-   * uses the variable `CONCLAVE_URL`.
+   * Configures a connection. Import it in the root module. Without `endpoints`, it uses `CONCLAVE_URL`. The client
+   * connects on first use. With `start.mode: 'require-live'`, application startup waits for the connection.
    *
-   * @throws InvalidArgumentError, ConfigUnavailableError (the start of the application fails).
+   * @throws InvalidArgumentError, ConfigUnavailableError (startup fails).
+   *
+   * @example
+   * ```ts
+   * import { ConclaveModule } from '@conclave/client/nest';
+   * import { Module } from '@nestjs/common';
+   *
+   * @Module({
+   *   imports: [ConclaveModule.forRoot({ endpoints: ['127.0.0.1:2379'], app: 'shop', env: 'prod', scope: 'app' })],
+   * })
+   * export class AppModule {}
+   * ```
    */
   static forRoot(options: ConclaveModuleOptions = {}): DynamicModule {
     const { name, isGlobal } = options;
@@ -108,11 +118,10 @@ export class ConclaveModule {
   }
 
   /**
-   * Provides the config classes, locks and elections that a module injects, and the client of the connection.
-   * The start of the application fails when a config class has no valid value.
+   * Provides the config classes, locks and elections that a module injects, and the client of the connection. Startup
+   * fails if a config class has no valid value.
    *
-   * @throws ConfigInvalidError, ConfigUnavailableError, InvalidArgumentError (the start of the application
-   * fails).
+   * @throws ConfigInvalidError, ConfigUnavailableError, InvalidArgumentError (startup fails).
    */
   static forFeature(
     configClasses: readonly ConfigClassRef<object>[] = [],
@@ -150,7 +159,7 @@ export class ConclaveModule {
    * Provides an object, such as a Redis client, that is rebuilt when its keys change. Inject it with
    * `@InjectResource(name)`. Each call builds its own, so export the module to share one.
    *
-   * @throws the errors of `forFeature`, or that of the first build (the start of the application fails).
+   * @throws the errors of `forFeature`, or that of the first build (startup fails).
    */
   static forResource<C extends object, T>(
     configClass: ConfigClassRef<C>,

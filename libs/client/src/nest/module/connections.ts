@@ -20,7 +20,7 @@ export interface NamedFeature {
   readonly name: string;
 }
 
-/** The client that the application's connection and its stand-in both provide. */
+/** The client that the application's connection and its test replacement both provide. */
 interface ReplacedConnection {
   readonly client: Promise<ConclaveClient>;
   readonly resolve: (client: ConclaveClient) => void;
@@ -36,7 +36,7 @@ export class Connections {
   private readonly named: NamedFeature[] = [];
   readonly lifecycle = new Lifecycle();
   readonly configs = new ConfigRefs(this.lifecycle);
-  /** The values of the store for ConfigService. Those of the service replace them before a connection starts. */
+  /** The live values for ConfigService. The service's own instance replaces this one before a connection starts. */
   values = new LiveValues(false);
 
   /** @throws InvalidArgumentError when there is no connection of that name. */
@@ -132,10 +132,10 @@ export function setRunning(connections: Connections, isRunning: boolean): void {
 }
 
 /**
- * The connections of the application that an instance belongs to. Instances that Nest did not make, or made
- * for one request, are not recorded. They belong to the running application, if there is exactly one.
+ * Returns the connections of the application that a provider instance belongs to. Request-scoped instances, and those
+ * that Nest did not create, are not recorded. They belong to the running application, if there is exactly one.
  *
- * @throws InvalidArgumentError when the application is not certain.
+ * @throws InvalidArgumentError when the application cannot be determined.
  */
 export function connectionsOf(instance: object): Connections {
   const { instances, running } = applications();

@@ -37,12 +37,12 @@ export function InjectConclave(options?: string | InjectOptions): InjectDecorato
   return inject(getConclaveToken(connectionOf('@InjectConclave', options)));
 }
 
-/** Injects the DistributedMutex of this name, which `forFeature([], { locks: […] })` must name. */
+/** Injects the DistributedMutex with this name. List the name in `forFeature([], { locks: […] })`. */
 export function InjectLock(lock: string, options?: string | InjectOptions): InjectDecorator {
   return inject(getLockToken(lock, connectionOf('@InjectLock', options)));
 }
 
-/** Injects the Election of this name, which `forFeature([], { elections: […] })` must name. */
+/** Injects the Election with this name. List the name in `forFeature([], { elections: […] })`. */
 export function InjectElection(election: string, options?: string | InjectOptions): InjectDecorator {
   return inject(getElectionToken(election, connectionOf('@InjectElection', options)));
 }

@@ -7,8 +7,8 @@ import { type MetricsOptions } from '../metrics/metrics-options.js';
 import { type ResourceOptions } from '../../config/resources/resource.js';
 
 /**
- * The options of a connection: those of the client, and beside them those of the configuration (`app` and so
- * on). Without an `app` only plain keys can be read.
+ * The options of a connection: the client options, plus the configuration options such as `app`. Without an `app`, only
+ * plain keys can be read.
  */
 export interface ConclaveModuleOptions extends Omit<ClientOptions, 'config'>, Partial<ConfigOptions> {
   /** The name of this connection; default `default`. */
@@ -19,8 +19,8 @@ export interface ConclaveModuleOptions extends Omit<ClientOptions, 'config'>, Pa
    */
   readonly isGlobal?: boolean;
   /**
-   * With false, this process runs no scheduled jobs, and is no candidate in the elections of decorators and guards. It
-   * still takes locks. Default: true.
+   * If false, this process runs no scheduled jobs, and does not campaign in the elections of decorators and guards. It
+   * can still acquire locks. Default: true.
    */
   readonly background?: boolean;
   readonly shutdown?: {
@@ -78,8 +78,8 @@ export interface ConfigServiceOptions {
 }
 
 /**
- * Options that depend on other providers. Options beside `useFactory` apply unless the factory returns
- * another value. `name` and `isGlobal` can only be given here.
+ * Options that depend on other providers. Options next to `useFactory` are defaults, which the factory can override.
+ * `name` and `isGlobal` can only be set here.
  */
 export interface ConclaveModuleAsyncOptions extends Partial<ConclaveModuleOptions> {
   /** Modules that export the providers in `inject`. Default: none. */

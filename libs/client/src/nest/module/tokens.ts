@@ -3,27 +3,27 @@ import { type ConfigClassRef } from '../../config/model/config-class.js';
 /** The name of a connection without a name. */
 export const defaultConnection = 'default';
 
-/** The token of a connection's ConclaveClient. All copies of the package use the same symbol. */
+/** Returns the injection token of a connection's ConclaveClient. All copies of the package use the same symbol. */
 export function getConclaveToken(name: string = defaultConnection): symbol {
   return token('client', name);
 }
 
-/** The token of the DistributedMutex of this name. */
+/** Returns the injection token of the DistributedMutex with this name. */
 export function getLockToken(lock: string, name: string = defaultConnection): symbol {
   return token('lock', name, lock);
 }
 
-/** The token of the Election of this name. */
+/** Returns the injection token of the Election with this name. */
 export function getElectionToken(election: string, name: string = defaultConnection): symbol {
   return token('election', name, election);
 }
 
-/** The token of the Resource of this name. */
+/** Returns the injection token of the Resource with this name. */
 export function getResourceToken(resource: string, name: string = defaultConnection): symbol {
   return token('resource', name, resource);
 }
 
-/** The token of the ConfigRef of a config class. */
+/** Returns the injection token of a config class's ConfigRef. */
 export function getConfigToken(
   configClass: ConfigClassRef<object>,
   name: string = defaultConnection,

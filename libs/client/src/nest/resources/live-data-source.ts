@@ -14,7 +14,10 @@ import { feature, type SourceContext, withSwitchingDriver } from './typeorm-opti
 
 export type { DatabaseLogin };
 
-/** Without `verify`, a new user's permissions on the tables of the entities are compared with those of the old one. */
+/**
+ * The options of `liveDataSource`. Without `verify`, a new database user's permissions on the entities' tables are
+ * compared with those of the previous user.
+ */
 export interface LiveDataSourceOptions extends LoginOptions {
   /** The name of the Conclave connection; default `default`. */
   readonly connection?: string;
@@ -35,11 +38,11 @@ export interface TypeOrmAsyncOptions extends Pick<ModuleMetadata, 'imports'> {
 const optionNames = namesOf<LiveDataSourceOptions>()({ ...loginOptionNames, connection: true });
 
 /**
- * Wraps the options of `TypeOrmModule.forRootAsync`, so that the data source gets a new pool when its login changes.
- * Repositories keep working, and a transaction stays on its connection. It supports PostgreSQL with `pg`, and MySQL and
- * MariaDB with `mysql2`.
+ * Wraps the options of `TypeOrmModule.forRootAsync`, so that the data source gets a new pool when its credentials or
+ * address change. Repositories keep working, and a transaction stays on its connection. It supports PostgreSQL with
+ * `pg`, and MySQL and MariaDB with `mysql2`.
  *
- * @param configClass its properties of {@link DatabaseLogin} take precedence over the factory's.
+ * @param configClass its {@link DatabaseLogin} properties take precedence over the factory's.
  * @throws InvalidArgumentError, also when the application starts.
  */
 export function liveDataSource<Options extends TypeOrmAsyncOptions>(

@@ -21,8 +21,8 @@ export interface CronOnceOptions extends CronOptions, MigrationOptions {
   /** Names the schedule and its `SchedulerRegistry` job. It must be the same in every instance. */
   readonly name: string;
   /**
-   * How long a claim is kept, at least 2 s. Half allows for late instances, and half for clock skew. Default: 1
-   * minute.
+   * How long the claim on a scheduled time is retained, at least 2 s. Half of it allows for late instances, and half
+   * for clock skew. Default: 1 minute.
    */
   readonly ttl?: Duration;
   /** Runs the newest missed time once, if it is at most this long ago. `@ScheduledAt` gets that time. Default: none. */
@@ -68,20 +68,40 @@ type Decorator = <M extends AsyncMethod>(
 ) => void;
 
 /**
- * A cron job that runs in one instance per due time: the first one that claims it. A run is identified by the
- * due time of the schedule, not by the clock of an instance. The job fails closed: it does not run when the
- * store does not respond, when this instance is later than half of `ttl`, or when the application shuts down.
- * Every due time is recorded, and a run that has begun is never repeated. A direct call of the method counts as a
- * run of the newest due time.
+ * Runs a cron job on one instance per scheduled time: the first instance that claims it. A run is identified by its
+ * scheduled time, not by an instance's clock. Every scheduled time is recorded, and a run that has started is never
+ * retried. Calling the method directly counts as a run of the latest scheduled time.
  *
- * Needs `ScheduleModule.forRoot()` of @nestjs/schedule.
+ * The job fails closed: it does not run if the store does not respond, if this instance is late by more than half of
+ * `ttl`, or if the application is shutting down.
  *
- * @param expression as for `@Cron`.
- * @throws InvalidArgumentError, when the class is declared, without @nestjs/schedule, for impossible options
- * and for a method that returns no promise.
+ * Requires `ScheduleModule.forRoot()` of `@nestjs/schedule`.
+ *
+ * @param expression a cron expression, as for `@Cron`.
+ * @throws InvalidArgumentError, when the class is declared, if `@nestjs/schedule` is not installed, for invalid
+ * options, or for a method that does not return a promise.
+ *
+ * @example
+ * ```ts
+ * import { CronOnce, ScheduledAt } from '@conclave/client/nest';
+ * import { Injectable } from '@nestjs/common';
+ *
+ * @Injectable()
+ * export class Statements {
+ *   @CronOnce('0 3 * * *', { name: 'statements', timeZone: 'UTC', catchUp: '6h' })
+ *   async send(@ScheduledAt() dueAt: Date): Promise<void> {
+ *     const day = dueAt.toISOString().slice(0, 10);
+ *     const response = await fetch(`https://billing.example/statements/${day}`, { method: 'POST' });
+ *     if (!response.ok) throw new Error(`sending statements failed with status ${response.status}`);
+ *   }
+ * }
+ * ```
  */
 export function CronOnce(expression: string, options: CronOnceOptions): Decorator;
-/** With a schedule from a config class. All instances follow that of the current release, including canaries. */
+/**
+ * Runs a cron job on one instance per scheduled time, with the schedule from a config class. All instances, including
+ * the canaries of a rollout, follow the schedule of the current release.
+ */
 export function CronOnce<C extends object>(
   configClass: ConfigClassRef<C>,
   options: ConfiguredCronOptions<C>,

@@ -3,14 +3,14 @@ import { machineZone } from '../../services/jobs/schedule-source.js';
 import { schedulePackage } from './scheduled-jobs.js';
 
 /**
- * Options of `@Cron`, which runs the job. Versions of @nestjs/schedule that do not know an option ignore it.
+ * The options of `@Cron`, which runs the job. Versions of `@nestjs/schedule` ignore options that they do not support.
  */
 export interface CronOptions {
   /** An IANA time zone. Set it if your machines' zones differ. Default: the machine's. */
   readonly timeZone?: string;
   /** The offset from UTC in minutes, instead of a zone. Default: none. */
   readonly utcOffset?: number;
-  /** Skips a run that is due while the previous one has not ended; default false. */
+  /** Skips a run while the previous one is in progress. Default: false. */
   readonly waitForCompletion?: boolean;
   /** Registers the job without running it; default false. */
   readonly disabled?: boolean;

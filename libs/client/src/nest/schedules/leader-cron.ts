@@ -27,18 +27,18 @@ const optionNames = namesOf<LeaderCronOptions>()({
 });
 
 /**
- * A cron job that runs only in the leader. On other instances a due time is skipped and counted. When a run
- * outlives the leadership, {@link LeaderSignal} aborts, and the run rejects with LeadershipLostError. When
- * the leadership changes at a due time, no instance may run the job, or the old and the new leader may both
- * run it, one after the other. If each due time must have one run at most, use {@link CronOnce}.
+ * Runs a cron job only on the leader of an election. Other instances skip the scheduled time, and count it in their
+ * metrics. If leadership ends during a run, {@link LeaderSignal} aborts, and the run rejects with LeadershipLostError.
+ * If the leader changes at a scheduled time, the job may not run, or may run on both the old and the new leader, one
+ * after the other. For at most one run per scheduled time, use {@link CronOnce}.
  *
- * The job runs once per due time even if several modules import `ScheduleModule.forRoot()` or provide its class.
+ * The job runs once per scheduled time even if several modules import `ScheduleModule.forRoot()` or provide its class.
  *
- * Needs `ScheduleModule.forRoot()` of @nestjs/schedule.
+ * Requires `ScheduleModule.forRoot()` of `@nestjs/schedule`.
  *
- * @param expression as for `@Cron`.
- * @throws InvalidArgumentError, when the class is declared, without @nestjs/schedule and for a method that
- * returns no promise.
+ * @param expression a cron expression, as for `@Cron`.
+ * @throws InvalidArgumentError, when the class is declared, if `@nestjs/schedule` is not installed, or for a method
+ * that does not return a promise.
  */
 export function LeaderCron(expression: string, options: LeaderCronOptions) {
   checkOptions('@LeaderCron', options, optionNames);

@@ -1,12 +1,15 @@
 import { InvalidArgumentError } from '../../base/errors.js';
 
 /**
- * How the client proves who it is. With a password it logs in when it is connected, and again when
- * the server refuses the token as invalid, expired or outdated. One new login serves all calls, so there is
- * no loop. With `token` the client calls that function instead of logging in. The functions are called for
- * each login, so a changed password or token takes effect. When the server refuses the credentials, every
- * call fails with UnauthorizedError. The same credentials are offered again only after a pause (1 s, doubling
- * up to 30 s), changed ones at once.
+ * The client's credentials: a username and password, or a function that returns an auth token.
+ *
+ * With a password, the client authenticates when it connects, and again when the server rejects its auth token as
+ * invalid, expired or outdated. Concurrent calls share one authentication, so it cannot loop. With `token`, the client
+ * calls that function instead. Functions are called for each authentication, so a changed password or token takes
+ * effect.
+ *
+ * If the server rejects the credentials, every call fails with UnauthorizedError. The client retries the same
+ * credentials after a delay (1 s, doubling up to 30 s), and changed ones immediately.
  */
 export type Credentials =
   | { readonly username: string; readonly password: string | (() => Promise<string>) }

@@ -28,7 +28,7 @@ export interface MemberStatus {
   readonly endpoint: string;
   readonly clusterId: bigint;
   readonly memberId: bigint;
-  /** The id of the leader; 0n while the member knows none. */
+  /** The ID of the leader; 0n while the member has no known leader. */
   readonly leaderId: bigint;
   readonly version: string;
   readonly revision: Revision;
@@ -50,8 +50,8 @@ export interface AdminCallOptions extends CallOptions {
 /** Membership and administration of the cluster: `client.cluster`. */
 export interface ClusterApi {
   /**
-   * All members, learners included. With `linearizable` (default true) the leader confirms the list. etcd
-   * before 3.5 always answers with the list that the asked member knows.
+   * Lists all members, including learners. With `linearizable` (default true), the leader confirms the list. etcd
+   * before 3.5 always returns the connected member's local list.
    */
   members(options?: CallOptions & { readonly linearizable?: boolean }): Promise<readonly MemberInfo[]>;
   /**

@@ -5,9 +5,9 @@ import { InvalidArgumentError } from '../../base/errors.js';
 import { type TlsOptions } from '../../base/transport.js';
 
 /**
- * Certificates in PEM files, for endpoints that start with `https://` or have no scheme. The files are read
- * again for each new connection and every `reloadEvery`. New connections use the new certificates. When files
- * cannot be used, the last good ones stay in use, with a warning.
+ * Certificates in PEM files, for endpoints that start with `https://` or have no scheme. The files are reloaded for
+ * each new connection and every `reloadEvery`. New connections use the new certificates. If the files become invalid,
+ * the client warns and keeps the last valid certificates.
  */
 export interface TlsFiles {
   /** The CAs to trust. Default: from `CONCLAVE_URL`, or else system CAs. */

@@ -10,10 +10,7 @@ import { attachCronRunner, TestConclave } from './test-conclave.js';
 import { type TestValues } from './test-documents.js';
 
 export interface TestConclaveOptions {
-  /**
-   * The configuration at the start. The values are keyed by namespace (or `app/namespace` of another app) and
-   * dotted path.
-   */
+  /** The initial configuration, keyed by namespace (or `app/namespace` for another app) and dotted path. */
   readonly config?: Readonly<Record<string, TestValues>>;
   /** The name of the app; default `test`. */
   readonly app?: string;
@@ -28,14 +25,32 @@ export interface TestConclaveOptions {
 }
 
 /**
- * Replaces `ConclaveModule.forRoot` in tests, also inside an imported `AppModule`. Config classes, ConfigService, locks and elections work on
- * a store in memory, without a server.
+ * Replaces `ConclaveModule.forRoot` in tests, even inside an imported `AppModule`. Config classes, ConfigService, locks
+ * and elections use an in-memory store, without a server.
  *
+ * @example
  * ```ts
+ * import assert from 'node:assert/strict';
+ * import { ConfigModule, ConfigService } from '@nestjs/config';
+ * import { configClass } from '@conclave/client';
+ * import { ConclaveModule } from '@conclave/client/nest';
+ * import { TestConclave, TestConclaveModule } from '@conclave/client/testing/nest';
+ * import { Test } from '@nestjs/testing';
+ * import { z } from 'zod';
+ *
+ * const Billing = configClass({ name: 'Billing', namespace: 'billing', schema: z.object({ retries: z.number() }) });
  * const module = await Test.createTestingModule({
- *   imports: [TestConclaveModule.with({ config: { billing: { 'retry.max': 5 } } }), BillingModule],
+ *   imports: [
+ *     TestConclaveModule.with({ config: { billing: { retries: 5 } } }),
+ *     ConclaveModule.forFeature([Billing]),
+ *     ConfigModule.forRoot(),
+ *   ],
  * }).compile();
- * await module.get(TestConclave).publish('billing', { 'retry.max': 7 });
+ * await module.init();
+ *
+ * await module.get(TestConclave).publish('billing', { retries: 7 });
+ * assert.equal(module.get(ConfigService).get('retries'), 7);
+ * await module.close();
  * ```
  */
 @Module({})

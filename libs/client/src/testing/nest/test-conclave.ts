@@ -29,7 +29,7 @@ export class TestConclave {
   private readonly publisher: ConclaveClient;
 
   constructor(
-    /** The store, to advance the clock, end leases and cut connections. */
+    /** The in-memory store. Use it to advance the clock, expire leases and simulate partitions. */
     readonly fake: FakeConclave,
     readonly app: string,
     readonly env: string,
@@ -61,8 +61,8 @@ export class TestConclave {
   }
 
   /**
-   * Runs a `@CronOnce` or `@LeaderCron` job as if its next due time had come, without moving the clock. It settles
-   * like the method, and resolves to undefined if another application of the same fake has the run.
+   * Runs a `@CronOnce` or `@LeaderCron` job as if its next due time had come, without moving the clock. It settles like
+   * the method, and resolves to undefined if another application of the same fake has claimed the run.
    *
    * @param job the job's `name`, or `Class.method`.
    * @throws InvalidArgumentError (rejects) for an unknown job.

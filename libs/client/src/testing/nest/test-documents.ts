@@ -8,9 +8,7 @@ import {
 } from '@conclave/config-model';
 import { InvalidArgumentError } from '../../base/errors.js';
 
-/**
- * The values of one namespace by dotted path. An object stands for all paths below it; null removes a path.
- */
+/** The values of one namespace by dotted path. An object replaces all paths below it; null removes a path. */
 export type TestValues = Readonly<Record<string, unknown>>;
 
 /**
