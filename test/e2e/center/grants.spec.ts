@@ -36,11 +36,16 @@ let token: string;
 let now: number;
 /** Runs before the next revocation reaches the member. */
 let beforeRevoke: (() => Promise<unknown>) | undefined;
+/** Runs before the next grant reaches the member. */
+let beforeGrant: (() => Promise<unknown>) | undefined;
+let roleReads = 0;
 
 async function call(path: string, request: Uint8Array): Promise<Uint8Array> {
   const hook = path.endsWith('RoleRevokePermission') ? beforeRevoke : undefined;
   if (hook !== undefined) beforeRevoke = undefined;
   await hook?.();
+  if (path.endsWith('RoleGrantPermission')) await beforeGrant?.();
+  if (path.endsWith('RoleGet')) roleReads += 1;
   return calls.call(path, request);
 }
 
@@ -127,6 +132,34 @@ describe('a grant for `extends`', () => {
     expect(entries.map(({ action, detail }) => `${action} ${detail}`).sort()).toEqual(
       ['added', 'revoked'].flatMap((action) => both.map((name) => `grant-${action} ${name}`)),
     );
+  });
+
+  it('costs no read of a role while links and permissions stay the same', async () => {
+    await newToken();
+    await extend('pay/pub');
+    await extend('pay/pub');
+    roleReads = 0;
+    await extend('pay/pub');
+    expect(roleReads).toBe(0);
+  });
+
+  it('is restored by a release with the same links after a permission was revoked in the store', async () => {
+    await extend('pay/pub');
+    await extend('pay/pub');
+    const elsewhere = await open();
+    centers.push(elsewhere);
+    await elsewhere.app.get(StoreUsers).revokeRight(token, foreignRights(place, [idOf('corp/pub')])[0]);
+    expect(await readable()).toEqual(['pay/pub']);
+    await extend('pay/pub');
+    expect(await readable()).toEqual(both);
+  });
+
+  it('is completed by the next release after an interrupted grant', async () => {
+    beforeGrant = () => Promise.reject(new Error('crashed'));
+    await expect(extend('pay/pub').finally(() => (beforeGrant = undefined))).rejects.toThrow('crashed');
+    expect(await readable()).toEqual([]);
+    await center.releases.release(root, { env: place.env, documents: [idOf('shop/main')] });
+    expect(await readable()).toEqual(both);
   });
 
   it('is revoked by the timer, also from a token that was created after the link', async () => {

@@ -9,18 +9,17 @@ import {
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type AppPlace, foreignRights, readsPrefix } from '../../identity/token/app-rights.js';
-import { GrantRecords } from '../../identity/token/grant-records.js';
-import { placeOf } from '../../identity/token/token-names.js';
+import { type GrantRecord, GrantRecords } from '../../identity/token/grant-records.js';
 import { includesRight } from '../../identity/token/used-rights.js';
 import { audited } from '../../platform/audit-log/audit-entry.js';
 import { StoreUsers } from '../../platform/member/store-users.js';
-import { LinkGraph } from '../../platform/namespace/link-graph.js';
+import { append, LinkGraph } from '../../platform/namespace/link-graph.js';
 import { isSharedWith } from '../../platform/namespace/sharing.js';
 import { Member, StoreClient } from '../../platform/runtime/runtime.js';
 import { LiveRows, ofKind } from '../../platform/store/live-rows.js';
-import { isRejection } from '../../platform/store/store-errors.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { ReadSet } from '../publishing/read-set.js';
+import { rightsOf, TokenPermissions } from './token-permissions.js';
 
 /** A document with the namespaces that it extends. All documents of a release are of one environment. */
 export interface ExtendingDocument {
@@ -38,11 +37,14 @@ export class ExtendsGrants {
     private readonly rows: LiveRows,
     private readonly records: GrantRecords,
     private readonly writer: StoreWriter,
+    private readonly tokens: TokenPermissions,
   ) {}
 
   /**
    * Lets every token that reads these documents also read their bases, as far as those are shared with its app. It must
    * precede the release, because instances reject a configuration that they cannot read completely.
+   *
+   * It also runs when no link changes, which completes an interrupted grant and covers permissions that root has added.
    */
   async letReadExtended(documents: readonly ExtendingDocument[], by: Actor): Promise<void> {
     const extending = documents.filter((document) => document.extends.length > 0);
@@ -51,10 +53,10 @@ export class ExtendsGrants {
     const rows = await this.rows.read('config');
     const graph = new LinkGraph([...ofKind(rows, 'current'), ...ofKind(rows, 'gray')], env);
     const reads = new ReadSet(this.client);
-    for (const token of await this.users.users()) {
-      const place = placeOf(token);
-      if (place?.env !== env) continue;
-      const rights = await rightsOf(this.users, token);
+    // Records are read before permissions, as in `grant`.
+    const records = new Map<string, GrantRecord[]>();
+    for (const record of await this.records.list()) append(records, record.token, record);
+    for (const { token, place, rights } of await this.tokens.of(env)) {
       const reached = new Set<string>();
       const isRead = ({ id }: ExtendingDocument): boolean =>
         reached.has(formatRef(id)) || mayRead(rights, namespacePrefix(id));
@@ -67,7 +69,9 @@ export class ExtendsGrants {
         );
         for (const base of bases.filter((each) => !reached.has(formatRef(each)))) {
           reached.add(formatRef(base));
-          if (base.app !== place.app) await this.grant(token, place, base, by);
+          const record = recordOf(records.get(token) ?? [], base);
+          if (!isGranted(record, missingRights(place, base, rights)))
+            await this.grant(token, place, base, by);
         }
       }
     }
@@ -76,13 +80,10 @@ export class ExtendsGrants {
   /** The record is written first, so that a crash never leaves a permission of unknown origin. */
   private async grant(token: string, place: AppPlace, base: NamespaceRef, by: Actor): Promise<void> {
     await this.writer.retry("an app token's permissions", async () => {
-      const record = (await this.records.list(token)).find(
-        (each) => formatRef(each.base) === formatRef(base),
-      );
+      const record = recordOf(await this.records.list(token), base);
       // Read after the record: a revocation in between changes the record, and the write below notices that.
-      const rights = await rightsOf(this.users, token);
-      const missing = foreignRights(place, [base]).filter(({ key }) => !mayRead(rights, key));
-      if (missing.length === 0 && record?.state.unusedSince === undefined) return true;
+      const missing = missingRights(place, base, await rightsOf(this.users, token));
+      if (isGranted(record, missing)) return true;
       const prefixes = [...new Set([...(record?.state.prefixes ?? []), ...missing.map(({ key }) => key)])];
       const event = { action: 'grant-added', ...place, subject: token, detail: refText(base) } as const;
       const written = await this.records.replace(
@@ -97,12 +98,21 @@ export class ExtendsGrants {
   }
 }
 
-/** A user with a token's name may have no role, for example while the token is deleted. */
-export function rightsOf(users: StoreUsers, token: string): Promise<readonly KeyRight[]> {
-  return users.rights(token).catch((error: unknown) => {
-    if (isRejection(error, 'RoleNotFound')) return [];
-    throw error;
-  });
+function recordOf(records: readonly GrantRecord[], base: NamespaceRef): GrantRecord | undefined {
+  return records.find((each) => formatRef(each.base) === formatRef(base));
+}
+
+function missingRights(
+  place: AppPlace,
+  base: NamespaceRef,
+  rights: readonly KeyRight[],
+): readonly KeyRight[] {
+  return foreignRights(place, [base]).filter(({ key }) => !mayRead(rights, key));
+}
+
+/** A grant that is marked as unused must be renewed, or it would be revoked. */
+function isGranted(record: GrantRecord | undefined, missing: readonly KeyRight[]): boolean {
+  return missing.length === 0 && record?.state.unusedSince === undefined;
 }
 
 /** True when one of the permissions allows reading all keys with this prefix. */

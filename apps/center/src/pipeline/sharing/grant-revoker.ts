@@ -15,8 +15,8 @@ import { CenterClock, Member, StoreClient } from '../../platform/runtime/runtime
 import { every } from '../../platform/runtime/timing.js';
 import { LiveRows } from '../../platform/store/live-rows.js';
 import { tolerate } from '../../platform/store/store-errors.js';
-import { rightsOf } from './extends-grants.js';
 import { GrantUsage } from './grant-usage.js';
+import { rightsOf } from './token-permissions.js';
 
 const intervalMs = 30_000;
 /** A release grants access before it commits. This is far longer than the time in between. */
