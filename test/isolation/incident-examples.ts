@@ -48,5 +48,17 @@ export const incidentReads = [
   example(`GET ${app}/explain/instance`, (t) => ({ query: { instance: `${t.instance}0` } })),
   example(`GET ${app}/explain/key`, () => ({ query: { path: 'owner' } })),
   example('GET /instances', ({ env }) => ({ query: { env, missing: 'true' } })),
+  // Both teams have instances, so a limit or an offset that precedes the scope changes these responses.
+  example('GET /instances/page', ({ env }) => ({ query: { env, limit: 1 } })),
+  example('GET /instances/page', ({ env }) => ({ query: { env, limit: 1, offset: 1, search: '-' } })),
+  example('GET /instances/page', ({ env, app, instance }) => ({
+    query: { env, app, show: 'pending', selected: `${app}/${instance}` },
+  })),
+  example('GET /instances/page', ({ env, app, namespace }) => ({
+    query: { env, namespaces: `${app}/${namespace}`, sort: 'started' },
+  })),
+  example('GET /instances/readers', ({ env, app, namespace }) => ({
+    query: { env, namespaces: `${app}/${namespace}` },
+  })),
   example('GET /rejected-logins', inEnv),
 ];

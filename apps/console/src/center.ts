@@ -13,6 +13,8 @@ import {
   queryOptions,
 } from '@tanstack/react-query';
 import { basePath } from './base-path.js';
+import { liveKinds, LiveQueries } from './live-queries.js';
+import { type PacerClock } from './reload-pacer.js';
 
 const authorKey = 'conclave.author';
 
@@ -148,8 +150,6 @@ export const read = {
       queryKey: ['instances', env, 'progress', only],
       queryFn: () => center().allProgress(env, only),
     }),
-  instances: (env: string, app?: string) =>
-    queryOptions({ queryKey: ['instances', env, 'all', app], queryFn: () => center().instances(env, app) }),
   trials: (env: string) =>
     queryOptions({ queryKey: ['instances', env, 'trials'], queryFn: () => center().trials(env) }),
   // No live event reports changes to users.
@@ -165,47 +165,28 @@ export const read = {
     }),
 };
 
-/** The kinds of queries that each event makes outdated. */
-const touched: Readonly<Record<LiveEvent['kind'], readonly string[]>> = {
-  names: ['names', 'config'],
-  config: ['config', 'instances', 'names'],
-  draft: ['config'],
-  instances: ['instances'],
+const clock: PacerClock = {
+  now: () => performance.now(),
+  setTimer: (ms, callback) => {
+    const timer = window.setTimeout(callback, ms);
+    return () => window.clearTimeout(timer);
+  },
 };
 
-/** Events within this time lead to a single update. */
-const gatherMs = 50;
 /** Without an open WebSocket, for example behind a proxy that does not forward it, a visible page polls. */
 const pollMs = 5_000;
 const reconnectMsMax = 30_000;
 
 /** Keeps the displayed data up to date. Returns a function that ends it. */
 export function follow(env: string): () => void {
-  const old = new Set<string>();
-  let timer: number | undefined;
-  let isReading = false;
+  const live = new LiveQueries(queries, clock);
   let socket: WebSocket | undefined;
   let isOver = false;
   let retryMs = reconnectMs;
-  const renew = (kinds: readonly string[]): void => {
-    for (const kind of kinds) old.add(kind);
-    if (isReading || old.size === 0) return;
-    timer ??= window.setTimeout(() => void readAgain(), gatherMs);
-  };
-  /**
-   * The next update waits for the last one. Otherwise none would ever complete while thousands of instances
-   * report.
-   */
-  const readAgain = async (): Promise<void> => {
-    timer = undefined;
-    isReading = true;
-    const kinds = [...old];
-    old.clear();
-    await Promise.all(kinds.map((kind) => queries.invalidateQueries({ queryKey: [kind] })));
-    isReading = false;
-    renew([]);
-  };
-  const everything = Object.values(touched).flat();
+  // The reports that follow a user's own action must not wait.
+  const unsubscribe = queries.getMutationCache().subscribe((event) => {
+    if (event.type === 'updated' && event.action.type === 'success') live.endPauses();
+  });
   const connect = (isFirst: boolean): void => {
     const address = new URL(`${basePath}/api/v1/live?env=${encodeURIComponent(env)}`, location.href);
     address.protocol = address.protocol.replace('http', 'ws');
@@ -213,23 +194,24 @@ export function follow(env: string): () => void {
     socket.onopen = () => {
       retryMs = reconnectMs;
       // After a lost connection everything is read again, because events were missed.
-      if (!isFirst) renew(everything);
+      if (!isFirst) live.invalidate(liveKinds);
     };
-    socket.onmessage = ({ data }) => renew(touched[(JSON.parse(String(data)) as LiveEvent).kind]);
+    socket.onmessage = ({ data }) => live.receive(JSON.parse(String(data)) as LiveEvent);
     socket.onclose = () => {
       if (isOver) return;
       // The center also closes the connection when the login ends or its roles change.
-      renew(['names', 'session']);
+      live.invalidate(['names', 'session']);
       window.setTimeout(() => isOver || connect(false), retryMs);
       retryMs = Math.min(2 * retryMs, reconnectMsMax);
     };
   };
   connect(true);
   const polling = window.setInterval(() => {
-    if (socket?.readyState !== WebSocket.OPEN && !document.hidden) renew(everything);
+    if (socket?.readyState !== WebSocket.OPEN && !document.hidden) live.invalidate(liveKinds);
   }, pollMs);
   return () => {
     isOver = true;
+    unsubscribe();
     window.clearInterval(polling);
     socket?.close();
   };

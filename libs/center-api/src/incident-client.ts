@@ -1,5 +1,11 @@
 import { type InstanceExplanation, type KeyExplanation } from './explain.js';
 import { type RejectedLogins } from './fleet.js';
+import {
+  type InstancePage,
+  type InstancePageQuery,
+  type ReadersQuery,
+  type ReaderSummary,
+} from './instance-page.js';
 import { type Int64, type NamespaceName } from './namespace.js';
 import { type CreateRestore, type RestoreOutcome, type RestoreOverride } from './restore.js';
 import { type Status } from './status.js';
@@ -41,6 +47,16 @@ export class IncidentClient {
     when: { readonly at: number } | { readonly release: Int64 },
   ): Promise<PastConfig> {
     return this.requests.get(`${pathOf(name)}/namespaces/${encodeURIComponent(name.namespace)}/past`, when);
+  }
+
+  /** One page of the running and missing instances. Filters, order and numbers cover all pages. */
+  instancePage(query: InstancePageQuery): Promise<InstancePage> {
+    return this.requests.get('/instances/page', { ...query });
+  }
+
+  /** The instances that use namespaces, grouped by what they report. */
+  readers(query: ReadersQuery): Promise<ReaderSummary> {
+    return this.requests.get('/instances/readers', { ...query });
   }
 
   explainInstance(app: AppName, instance: string): Promise<InstanceExplanation> {

@@ -25,6 +25,7 @@ export {
 } from './draft-changes.js';
 export * from './failure.js';
 export * from './instance.js';
+export * from './instance-page.js';
 export { releasedDocument } from './interrupted-write.js';
 export * from './judgement.js';
 export * from './rotation.js';

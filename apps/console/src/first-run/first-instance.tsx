@@ -1,10 +1,10 @@
 import './first-run.css';
-import { useQuery } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
 import { lazy, type ReactNode, Suspense, useEffect, useState } from 'react';
 import { TokenDialog } from '../access/token-dialog.js';
 import { basePath } from '../base-path.js';
-import { follow, read } from '../center.js';
+import { follow } from '../center.js';
+import { useReaders } from '../instances/instance-queries.js';
 import { takenBy } from '../instances/taking.js';
 import { Copyable } from '../parts/copyable.js';
 import { NarrowTitle } from '../parts/narrow-title.js';
@@ -73,8 +73,8 @@ function Status({
   readonly children: ReactNode;
 }) {
   const { say } = useTexts();
-  const { data: instances = [] } = useQuery(read.instances(env, app));
-  const reports = instances.flatMap((each) =>
+  const { groups } = useReaders(env, [{ app, namespace }], app);
+  const reports = groups.flatMap(({ first: each }) =>
     takenBy(each, { app, namespace }).map(({ state, error }) => ({ instance: each.instance, state, error })),
   );
   const applied = reports.find(({ state }) => state === 'applied');

@@ -5,7 +5,7 @@ import { StatusErrors } from '../overview/status-errors.js';
 import { RestoreButton } from '../restore/restore-button.js';
 import { useTexts } from '../texts/texts.js';
 import { AppTabs, useIsViewer } from './app-tabs.js';
-import { groupByState, stateTones } from './fleet-groups.js';
+import { stateTones } from './state-tones.js';
 import { type AppName, useAppName, useFleet } from './home-queries.js';
 
 const ConfigTab = lazy(async () => ({ default: (await import('../config/namespace-page.js')).ConfigTab }));
@@ -46,10 +46,10 @@ function FleetChips({ env, app }: AppName): ReactElement {
   if (isError) return <p>{say('notKnown')}</p>;
   return (
     <p className="row">
-      {data?.length === 0 && <span className="chip">{say('noInstances')}</span>}
-      {groupByState(data ?? []).map(({ state, instances }) => (
+      {data?.total === 0 && <span className="chip">{say('noInstances')}</span>}
+      {data?.states.map(({ state, count }) => (
         <span key={state} className={`chip ${stateTones[state]}`}>
-          {say(`fleet_${state}`, { number: instances.length })}
+          {say(`fleet_${state}`, { number: count })}
         </span>
       ))}
     </p>

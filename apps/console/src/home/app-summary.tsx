@@ -4,8 +4,7 @@ import { claimantText, sinceText } from '../coordination/claim-parts.js';
 import { useJobs, useQueues } from '../coordination/coordination-queries.js';
 import { JobProblemLine } from '../scheduled-jobs/job-links.js';
 import { useTexts } from '../texts/texts.js';
-import { groupByState } from './fleet-groups.js';
-import { LoginLine, StateLine } from './fleet-lines.js';
+import { InstancesLine, LoginLine } from './fleet-lines.js';
 import { type AppName, useFleet, useRejectedLogins } from './home-queries.js';
 
 const electionsMax = 5;
@@ -23,9 +22,9 @@ export function AppSummary({ env, app }: AppName): ReactElement {
         <div className="list">
           {fleet.isPending && <div className="dim">{say('loading')}</div>}
           {(fleet.isError || logins.isError) && <div className="dim">{say('notKnown')}</div>}
-          {fleet.data?.length === 0 && <div className="dim">{say('noInstancesYet')}</div>}
-          {groupByState(fleet.data ?? []).map((group) => (
-            <StateLine key={group.state} {...group} />
+          {fleet.data?.total === 0 && <div className="dim">{say('noInstancesYet')}</div>}
+          {fleet.data?.states.map((group) => (
+            <InstancesLine key={group.state} env={env} app={app} group={group} notes={[]} />
           ))}
           {logins.data?.logins.map((login) => (
             <LoginLine key={login.token} {...login} />

@@ -1,11 +1,11 @@
 import './home.css';
-import { type InstancesIssue, type RejectedLogin } from '@conclave/center-api';
+import { type InstancesIssue, type InstanceState, type RejectedLogin } from '@conclave/center-api';
 import { Link } from '@tanstack/react-router';
 import { type ReactElement } from 'react';
 import { shortName } from '../instances/short-name.js';
 import { type Say, useTexts } from '../texts/texts.js';
 import { clock } from '../texts/time.js';
-import { type StateGroup, stateTones } from './fleet-groups.js';
+import { stateTones } from './state-tones.js';
 import { type AppName } from './home-queries.js';
 
 const namedMax = 3;
@@ -17,35 +17,27 @@ export function firstNames(say: Say, names: readonly string[], total = names.len
   return [shown.join(say('listSeparator')), more].filter(Boolean).join(say('comma'));
 }
 
-/** A row for one app's instances in one state. */
-export function StateLine({ state, instances }: StateGroup): ReactElement {
-  const { env, app } = instances[0]!;
-  const group = {
-    state,
-    count: instances.length,
-    instances: instances.map(({ instance }) => instance),
-    reasons: [...new Set(instances.flatMap(({ health }) => health?.reason ?? []))],
-    missingSince: Math.max(...instances.map(({ missingSince = 0 }) => missingSince)),
-  };
-  return <InstancesLine env={env} app={app} group={group} notes={[]} />;
-}
-
 interface InstancesProps extends AppName {
-  readonly group: Omit<InstancesIssue, 'kind' | 'state'> & Pick<StateGroup, 'state'>;
+  readonly group: Omit<InstancesIssue, 'kind' | 'state'> & {
+    readonly state: InstanceState;
+    readonly reasonCount?: number;
+  };
   readonly notes: readonly string[];
 }
 
 /** It opens the values of the first instance. */
 export function InstancesLine({ env, app, group, notes }: InstancesProps): ReactElement {
   const { say, language } = useTexts();
-  const { state, count, instances, reasons, missingSince = 0 } = group;
+  const { state, count, instances, reasons, reasonCount, missingSince = 0 } = group;
   return (
     <Link to="/$env/$app/-/instances" params={{ env, app }} search={{ open: `${app}/${instances[0]}` }}>
       <span className={`dot ${stateTones[state]}`} />
       <span className="grow problem">
         <span>
           {say(`fleet_${state}`, { number: count })}
-          {state === 'unhealthy' && reasons.length > 0 && say('colon') + firstNames(say, reasons)}
+          {state === 'unhealthy' &&
+            reasons.length > 0 &&
+            say('colon') + firstNames(say, reasons, reasonCount)}
           {state === 'missing' &&
             say('colon') + say('fleetNoReport', { time: clock(missingSince, language) })}
         </span>

@@ -1,14 +1,15 @@
-import { type Instance, type RejectedLogins } from '@conclave/center-api';
+import { type InstancePage, type RejectedLogins } from '@conclave/center-api';
 import { useQuery, type UseQueryResult } from '@tanstack/react-query';
 import { useParams } from '@tanstack/react-router';
 import { center } from '../center.js';
+import { useInstancePage } from '../instances/instance-queries.js';
 
 export interface AppName {
   readonly env: string;
   readonly app: string;
 }
 
-/** Rejected logins and the expiry of missing instances cause no live event. */
+/** Rejected logins cause no live event. */
 const polled = { refetchInterval: 10_000, staleTime: 10_000 } as const;
 
 export function useAppName(): AppName {
@@ -16,10 +17,9 @@ export function useAppName(): AppName {
   return { env, app };
 }
 
-/** The running and the missing instances. */
-export function useFleet(env: string, app?: string): UseQueryResult<readonly Instance[]> {
-  const queryFn = (): Promise<readonly Instance[]> => center().instances(env, app, { missing: true });
-  return useQuery({ queryKey: ['instances', env, 'fleet', app], queryFn, ...polled });
+/** The numbers and states of the running and missing instances, without a list. */
+export function useFleet(env: string, app: string): UseQueryResult<InstancePage> {
+  return useInstancePage({ env, app, limit: 0 });
 }
 
 export function useRejectedLogins(env: string, app?: string): UseQueryResult<RejectedLogins> {

@@ -1,22 +1,23 @@
 import './instances.css';
-import { type Instance } from '@conclave/center-api';
+import { type Instance, instanceName, type InstancePage } from '@conclave/center-api';
 import { useNavigate, useSearch } from '@tanstack/react-router';
-import { type ReactElement, useMemo } from 'react';
-import { useFleet } from '../home/home-queries.js';
+import { type ReactElement } from 'react';
 import { useStepKeys } from '../keys/use-step-keys.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { type Step } from '../parts/side-panel.js';
 import { useTexts } from '../texts/texts.js';
+import { InstancePager } from './instance-pager.js';
 import { InstancePanel } from './instance-panel.js';
+import { useInstancePage } from './instance-queries.js';
 import { InstanceTable } from './instance-table.js';
 import {
+  filterLengthMax,
+  filterNames,
   type InstancesSearch,
   instancesSearch,
-  isFound,
-  isShown,
-  keyOf,
+  pageNumberOf,
+  pageQueryOf,
   shows,
-  worstFirst,
 } from './instances-search.js';
 import { KeyPanel } from './key-panel.js';
 
@@ -34,52 +35,71 @@ const chips = {
 export function InstanceBrowser({ env, app }: { readonly env: string; readonly app?: string }): ReactElement {
   const { say } = useTexts();
   const search = instancesSearch(useSearch({ strict: false }));
-  const { show, filter = '', open, key } = search;
+  const { open, key } = search;
   const keyApp = app ?? open?.split('/')[0];
   const isKeyOpen = key !== undefined && keyApp !== undefined;
   const isOpen = isKeyOpen || open !== undefined;
-  const instances = useFleet(env, app);
-  const { data: all = [] } = instances;
-  const shown = useMemo(
-    () => all.filter((instance) => isShown(instance, show) && isFound(instance, filter)).sort(worstFirst),
-    [all, show, filter],
-  );
+  const instances = useInstancePage({ env, app, ...pageQueryOf(search) });
+  const { data: page } = instances;
   const go = useSearchChange(search);
-  const at = shown.findIndex((instance) => keyOf(instance) === open);
-  const select = (instance: Instance): void => go({ open: keyOf(instance), key: undefined });
-  const close = (): void => go(isKeyOpen ? { key: undefined } : { open: undefined });
+  const select = (name: string): void => go({ open: name, key: undefined, page: undefined });
+  // Without an open instance, only the URL keeps the list on its page.
+  const pageNumber = page !== undefined && page.offset > 0 ? pageNumberOf(page) : undefined;
+  const close = (): void => go(isKeyOpen ? { key: undefined } : { open: undefined, page: pageNumber });
   const step: Step = (by) => {
-    const next = shown[at + by];
+    const next = page && neighborOf(page, open, by);
     return next === undefined ? undefined : () => select(next);
   };
+  const opened = page && instanceOf(page, open);
   useStepKeys(isOpen ? step : undefined, close);
   return (
     <>
-      <Tools all={all} search={search} go={go} />
+      <Tools counts={page?.counts} search={search} go={go} />
       <Failure error={instances.error} retry={() => void instances.refetch()} />
       {instances.isPending && <Skeleton />}
-      {instances.data !== undefined && (
+      {page !== undefined && (
         <div className={`instance-browser ${isOpen ? 'is-open' : ''}`}>
-          {shown.length === 0 ? (
+          {page.total === 0 ? (
             <div className="sheet empty grow">
-              {say(all.length === 0 ? 'noInstancesYet' : 'noSuchInstance')}
+              {say(page.counts.all === 0 ? 'noInstancesYet' : 'noSuchInstance')}
             </div>
           ) : (
-            <InstanceTable instances={shown} search={search} showsApp={app === undefined} open={select} />
+            <div className="instance-pages">
+              <InstanceTable
+                key={page.offset}
+                instances={page.items}
+                search={search}
+                showsApp={app === undefined}
+                open={select}
+              />
+              <InstancePager page={page} goTo={(to) => go({ page: to })} />
+            </div>
           )}
           {isKeyOpen && <KeyPanel key={key} env={env} app={keyApp} path={key} close={close} />}
-          {!isKeyOpen && open !== undefined && (
-            <InstancePanel
-              name={open}
-              instance={all.find((instance) => keyOf(instance) === open)}
-              step={step}
-              close={close}
-            />
+          {!isKeyOpen && open !== undefined && (opened !== undefined || !instances.isPlaceholderData) && (
+            <InstancePanel name={open} instance={opened} step={step} close={close} />
           )}
         </div>
       )}
     </>
   );
+}
+
+function instanceOf({ items, selected }: InstancePage, name: string | undefined): Instance | undefined {
+  return [...items, ...(selected ? [selected.instance] : [])].find((each) => instanceName(each) === name);
+}
+
+/** Within a page, stepping does not wait for the center. */
+function neighborOf(
+  { items, selected }: InstancePage,
+  name: string | undefined,
+  by: number,
+): string | undefined {
+  const at = items.findIndex((each) => instanceName(each) === name);
+  const listed = at < 0 && name !== undefined ? undefined : items[at + by];
+  if (listed !== undefined) return instanceName(listed);
+  if (selected === undefined || instanceName(selected.instance) !== name) return undefined;
+  return by < 0 ? selected.previous : selected.next;
 }
 
 type Go = (change: { readonly [Field in keyof InstancesSearch]: InstancesSearch[Field] | undefined }) => void;
@@ -96,11 +116,11 @@ function useSearchChange(search: InstancesSearch): Go {
 }
 
 function Tools({
-  all,
+  counts,
   search: { show, filter = '' },
   go,
 }: {
-  readonly all: readonly Instance[];
+  readonly counts: InstancePage['counts'] | undefined;
   readonly search: InstancesSearch;
   readonly go: Go;
 }) {
@@ -113,8 +133,9 @@ function Tools({
         type="search"
         aria-label={say('findInstances')}
         placeholder={say('findInstances')}
+        maxLength={filterLengthMax}
         value={filter}
-        onChange={({ target }) => go({ filter: target.value })}
+        onChange={({ target }) => go({ filter: target.value, page: undefined })}
       />
       {[undefined, ...shows].map((each) => (
         <button
@@ -122,10 +143,10 @@ function Tools({
           type="button"
           className="chip"
           aria-pressed={show === each}
-          onClick={() => go({ show: each })}
+          onClick={() => go({ show: each, page: undefined })}
         >
           {say(each === undefined ? 'all' : chips[each])}{' '}
-          {all.filter((instance) => isShown(instance, each)).length}
+          {counts?.[each === undefined ? 'all' : filterNames[each]]}
         </button>
       ))}
     </div>

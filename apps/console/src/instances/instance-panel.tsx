@@ -1,4 +1,4 @@
-import { type Instance, type InstanceNamespace } from '@conclave/center-api';
+import { type Instance, type InstanceNamespace, labelsOf } from '@conclave/center-api';
 import { Link } from '@tanstack/react-router';
 import { SidePanel, type Step } from '../parts/side-panel.js';
 import { When } from '../parts/when.js';
@@ -7,7 +7,6 @@ import { useTexts } from '../texts/texts.js';
 import { InstanceClaims } from './instance-claims.js';
 import { InstanceStatus } from './instance-status.js';
 import { InstanceValues } from './instance-values.js';
-import { labelsOf } from './instances-search.js';
 import { OutcomeNote } from './outcome-note.js';
 import { displayOf } from './release-state.js';
 import { RestartNote, StartupReadNote } from './restart-note.js';

@@ -1,8 +1,8 @@
-import { type Instance, instanceProblems, type InstanceState } from '@conclave/center-api';
+import { hasOverrides, type Instance, instanceProblems, type InstanceState } from '@conclave/center-api';
 import { Fragment, type ReactElement } from 'react';
 import { useTexts } from '../texts/texts.js';
 import { clock } from '../texts/time.js';
-import { hasOverrides, stateOf } from './instances-search.js';
+import { stateOf } from './instances-search.js';
 
 const tones: Readonly<Record<InstanceState, string>> = {
   'up-to-date': 'good',

@@ -1,11 +1,11 @@
-import { type Instance } from '@conclave/center-api';
+import { type Instance, instanceName, labelsOf } from '@conclave/center-api';
 import { Link } from '@tanstack/react-router';
 import { type ReactElement, useEffect, useRef } from 'react';
 import { useVirtualRows, VirtualRows } from '../config/virtual-rows.js';
 import { When } from '../parts/when.js';
 import { useTexts } from '../texts/texts.js';
 import { InstanceStatus } from './instance-status.js';
-import { type InstancesSearch, instancesSearch, keyOf, labelsOf } from './instances-search.js';
+import { type InstancesSearch, instancesSearch } from './instances-search.js';
 import { ReleaseChips } from './release-chips.js';
 import { shortName } from './short-name.js';
 
@@ -13,7 +13,7 @@ interface Props {
   readonly instances: readonly Instance[];
   readonly search: InstancesSearch;
   readonly showsApp: boolean;
-  readonly open: (instance: Instance) => void;
+  readonly open: (name: string) => void;
 }
 
 /** One row per instance. The stylesheet drops columns as the table gets narrower; the details have all of them. */
@@ -21,7 +21,7 @@ export function InstanceTable({ instances, search, showsApp, open }: Props): Rea
   const { say } = useTexts();
   const scroller = useRef<HTMLDivElement>(null);
   const lines = useVirtualRows(instances.length, scroller);
-  const at = instances.findIndex((instance) => keyOf(instance) === search.open);
+  const at = instances.findIndex((instance) => instanceName(instance) === search.open);
   useEffect(() => {
     if (at < 0) return;
     lines.scrollToIndex(at, { align: 'auto' });
@@ -51,11 +51,13 @@ export function InstanceTable({ instances, search, showsApp, open }: Props): Rea
         <VirtualRows rows={instances} lines={lines}>
           {(instance, index) => (
             <tr
-              key={keyOf(instance)}
+              key={instanceName(instance)}
               ref={lines.measureElement}
               data-index={index}
               aria-current={index === at ? 'true' : undefined}
-              onClick={({ target }) => (target as Element).closest('a') === null && open(instance)}
+              onClick={({ target }) =>
+                (target as Element).closest('a') === null && open(instanceName(instance))
+              }
             >
               <Cells {...{ instance, search, showsApp }} />
             </tr>
@@ -72,7 +74,12 @@ function Cells({
   showsApp,
 }: Pick<Props, 'search' | 'showsApp'> & { readonly instance: Instance }): ReactElement {
   const { address, startedAt } = instance;
-  const opened = instancesSearch({ ...search, open: keyOf(instance), key: undefined });
+  const opened = instancesSearch({
+    ...search,
+    open: instanceName(instance),
+    key: undefined,
+    page: undefined,
+  });
   return (
     <>
       <td className="mono">

@@ -3,6 +3,7 @@ import { useQuery } from '@tanstack/react-query';
 import { Link, useSearch } from '@tanstack/react-router';
 import { type ReactElement, useMemo, useRef, useState } from 'react';
 import { center } from '../center.js';
+import { aboutApp } from '../live-queries.js';
 import { useVirtualRows, VirtualRows } from '../config/virtual-rows.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { textOf } from '../parts/values.js';
@@ -25,6 +26,7 @@ export function InstanceValues({
   const { data, error, isPending, refetch } = useQuery({
     queryKey: ['instances', env, 'explain-instance', app, instance],
     queryFn: () => center().incidents.explainInstance({ env, app }, instance),
+    ...aboutApp(app),
   });
   const namespaces = data?.namespaces;
   const rows = useMemo(() => rowsOf(namespaces ?? [], filter.toLowerCase()), [namespaces, filter]);

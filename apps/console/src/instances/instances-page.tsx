@@ -12,7 +12,7 @@ export function InstancesPage(): ReactElement {
       <div className="title">
         <h1 className="grow">{say('instancesTitle')}</h1>
       </div>
-      <InstanceBrowser env={env} />
+      <InstanceBrowser key={env} env={env} />
     </>
   );
 }

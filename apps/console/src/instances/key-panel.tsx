@@ -1,12 +1,12 @@
-import { type KeyExplanation, type KeyVariant } from '@conclave/center-api';
+import { instanceName, type KeyExplanation, type KeyVariant } from '@conclave/center-api';
 import { useQuery } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
 import { type ReactElement, useRef, useState } from 'react';
 import { center } from '../center.js';
+import { aboutApp } from '../live-queries.js';
 import { useVirtualRows, VirtualRows } from '../config/virtual-rows.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { useTexts } from '../texts/texts.js';
-import { keyOf } from './instances-search.js';
 import { Cause, Source, Value } from './sourced-value.js';
 
 const previewNames = 5;
@@ -29,6 +29,7 @@ export function KeyPanel({
   const { data, error, isPending, refetch } = useQuery({
     queryKey: ['instances', env, 'explain-key', app, path],
     queryFn: () => center().incidents.explainKey({ env, app }, path),
+    ...aboutApp(app),
   });
   const title = say('explainKeyTitle', { path: path || say('text'), app });
   return (
@@ -142,7 +143,7 @@ function Names({
   return (
     <div className="instance-names">
       {shown.map((instance) => (
-        <Link key={instance} className="mono link" to="." search={{ open: keyOf({ app, instance }) }}>
+        <Link key={instance} className="mono link" to="." search={{ open: instanceName({ app, instance }) }}>
           {instance}
         </Link>
       ))}

@@ -1,4 +1,4 @@
-import { type Instance, type InstanceNamespace } from '@conclave/center-api';
+import { type Instance, type InstanceNamespace, usesNamespace } from '@conclave/center-api';
 
 interface Ref {
   readonly app: string;
@@ -11,9 +11,7 @@ export function isSame(a: Ref, b: Ref): boolean {
 
 /** The requested namespaces through which an instance uses `ref`: `ref` itself, and those that extend it. */
 export function takenBy({ namespaces }: Instance, ref: Ref): readonly InstanceNamespace[] {
-  return namespaces.filter(
-    (each) => isSame(each, ref) || (each.extends ?? []).some((below) => isSame(below, ref)),
-  );
+  return namespaces.filter((each) => usesNamespace(each, ref));
 }
 
 /**

@@ -1,17 +1,23 @@
-import { type Instance, type Reach, type Trial } from '@conclave/center-api';
+import {
+  type Instance,
+  instanceName,
+  type Reach,
+  type ReaderSummary,
+  type Trial,
+} from '@conclave/center-api';
 import { Link } from '@tanstack/react-router';
-import { keyOf } from '../instances/instances-search.js';
 import { overriddenOf, takenBy } from '../instances/taking.js';
 import { useTexts } from '../texts/texts.js';
-import { type AffectedGroup, affectedGroups } from './affected-groups.js';
 import { type PlannedDraft } from './planned-drafts.js';
 
 const groupsMax = 6;
 const namedMax = 4;
 
-/** A remark about one instance that the author should read before the release. */
+/** A remark about instances that the author should read before the release. */
 interface Remark {
-  readonly instance: Instance;
+  /** The first few of `count` instances. */
+  readonly named: readonly Pick<Instance, 'app' | 'instance'>[];
+  readonly count: number;
   readonly text: string;
   readonly isBad: boolean;
 }
@@ -29,14 +35,13 @@ export function Affected({
 }: {
   readonly env: string;
   /** The affected instances that the user can view. */
-  readonly takers: readonly Instance[];
+  readonly takers: ReaderSummary;
   readonly reach: Reach | undefined;
   readonly drafts: readonly PlannedDraft[];
   readonly trials: readonly Trial[];
 }) {
   const { say } = useTexts();
-  const groups = affectedGroups(takers);
-  const apps = [...new Set(takers.map(({ app }) => app))];
+  const { apps } = takers;
   const remarks = useRemarks(takers, drafts);
   const judged = trials.find(({ documents }) => documents.every(({ state }) => state === 'applied'));
   return (
@@ -44,7 +49,7 @@ export function Affected({
       <h2>{say('whoIsAffected')}</h2>
       <div className="body">
         <div style={{ fontSize: 20, lineHeight: '28px', fontWeight: 600 }}>
-          {say('instanceCount', { count: reach?.instances ?? takers.length })}
+          {say('instanceCount', { count: reach?.instances ?? takers.total })}
         </div>
         {reach === undefined ? (
           apps.length > 0 && <p className="dim">{say('ofApps', { apps: apps.join(say('listSeparator')) })}</p>
@@ -60,17 +65,17 @@ export function Affected({
           </p>
         )}
       </div>
-      {apps.length <= groupsMax && <Groups groups={groups} isOfOneApp={(reach?.apps ?? apps.length) === 1} />}
+      {apps.length <= groupsMax && <Groups takers={takers} isOfOneApp={(reach?.apps ?? apps.length) === 1} />}
       <Remarks env={env} remarks={remarks} />
     </div>
   );
 }
 
 function Groups({
-  groups,
+  takers: { labelGroups: groups, labelGroupCount },
   isOfOneApp,
 }: {
-  readonly groups: readonly AffectedGroup[];
+  readonly takers: ReaderSummary;
   readonly isOfOneApp: boolean;
 }) {
   const { say } = useTexts();
@@ -87,8 +92,8 @@ function Groups({
           <span className="dim num">{count}</span>
         </div>
       ))}
-      {groups.length > groupsMax && (
-        <div className="dim">{say('moreGroups', { count: groups.length - groupsMax })}</div>
+      {labelGroupCount > groupsMax && (
+        <div className="dim">{say('moreGroups', { count: labelGroupCount - groupsMax })}</div>
       )}
     </div>
   );
@@ -97,14 +102,16 @@ function Groups({
 function Remarks({ env, remarks }: { readonly env: string; readonly remarks: readonly Remark[] }) {
   const { say } = useTexts();
   if (remarks.length === 0) return null;
+  const rows = remarks.flatMap(({ named, ...remark }) => named.map((instance) => ({ ...remark, instance })));
+  const total = remarks.reduce((sum, { count }) => sum + count, 0);
   return (
     <div className="list" style={{ borderTop: '1px solid var(--line)' }}>
-      {remarks.slice(0, namedMax).map(({ instance, text, isBad }) => (
+      {rows.slice(0, namedMax).map(({ instance, text, isBad }) => (
         <Link
-          key={`${keyOf(instance)} ${text}`}
+          key={`${instanceName(instance)} ${text}`}
           to="/$env/-/instances"
           params={{ env }}
-          search={{ open: keyOf(instance) }}
+          search={{ open: instanceName(instance) }}
         >
           <span className={`dot ${isBad ? 'bad' : 'warn'}`} />
           <span className="grow" style={{ overflowWrap: 'anywhere' }}>
@@ -114,26 +121,25 @@ function Remarks({ env, remarks }: { readonly env: string; readonly remarks: rea
           </span>
         </Link>
       ))}
-      {remarks.length > namedMax && (
-        <div className="dim">{say('andMore', { count: remarks.length - namedMax })}</div>
-      )}
+      {total > namedMax && <div className="dim">{say('andMore', { count: total - namedMax })}</div>}
     </div>
   );
 }
 
 /** The remarks, with refusals first. */
-function useRemarks(takers: readonly Instance[], drafts: readonly PlannedDraft[]): readonly Remark[] {
+function useRemarks({ groups }: ReaderSummary, drafts: readonly PlannedDraft[]): readonly Remark[] {
   const { say } = useTexts();
   const remarks = drafts.flatMap(({ state, changes }) => {
     const paths = changes.map(({ path }) => path);
-    return takers.flatMap((instance) =>
-      takenBy(instance, state).flatMap((running): readonly Remark[] => {
+    return groups.flatMap(({ first, instances, count }) =>
+      takenBy(first, state).flatMap((running): readonly Remark[] => {
+        const named = instances.map((instance) => ({ app: first.app, instance }));
         const own = overriddenOf(running, paths).join(say('listSeparator'));
         const { error = '', trial } = running;
         const why = say(trial === undefined ? 'refusesNow' : 'refusedTrial', { error });
         return [
-          ...(running.state === 'rejected' ? [{ instance, text: why, isBad: true }] : []),
-          ...(own === '' ? [] : [{ instance, text: say('setsItself', { paths: own }), isBad: false }]),
+          ...(running.state === 'rejected' ? [{ named, count, text: why, isBad: true }] : []),
+          ...(own === '' ? [] : [{ named, count, text: say('setsItself', { paths: own }), isBad: false }]),
         ];
       }),
     );

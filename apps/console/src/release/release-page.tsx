@@ -1,5 +1,4 @@
 import {
-  type Instance,
   type NamespaceState,
   type NamespaceSummary,
   type PreflightOptions,
@@ -11,7 +10,7 @@ import { useState } from 'react';
 import { DependentRequests, RequestNote, useDraftRequests } from '../approval/draft-requests.js';
 import { center, queries, read } from '../center.js';
 import { DraftWarnings } from '../declared/key-warnings.js';
-import { takenBy } from '../instances/taking.js';
+import { useReaders } from '../instances/instance-queries.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { CommentField } from '../parts/override-field.js';
 import { useNeedsAll, WriteButton } from '../parts/write-button.js';
@@ -62,7 +61,6 @@ function Composer({
   const { say } = useTexts();
   const [left, setLeft] = useState<ReadonlySet<string>>(new Set());
   const ticked = drafted.filter(({ namespace }) => !left.has(namespace));
-  const { data: instances = [] } = useQuery(read.instances(env));
   const states = useQueries({
     queries: ticked.map(({ namespace }) => read.namespace({ env, app, namespace })),
   }).flatMap(({ data }) => (data === undefined ? [] : [data]));
@@ -73,10 +71,11 @@ function Composer({
   const check = usePreflight(env, states, { isWanted: isLoaded, includeAborted });
   const drafts = states.map((state) => plannedDraft(state, check.data, includeAborted));
   const released = drafts.filter(({ count, aborted }) => count > 0 || aborted === undefined);
-  const takers = readersOf(
-    instances,
+  const takers = useReaders(
+    env,
     released.map(({ state }) => state),
   );
+  const readers = useReaders(env, states);
   const reach = useReach(states, check);
   const requests = useDraftRequests(states);
   const changes = drafts.reduce((sum, { count }) => sum + count, 0);
@@ -106,16 +105,12 @@ function Composer({
       </div>
       <Confirm
         {...{ env, states, isLoaded, check, includeAborted }}
-        instanceCount={reach?.instances ?? takers.length}
-        readers={readersOf(instances, states)}
+        instanceCount={reach?.instances ?? takers.total}
+        readerCount={readers.total}
         isTried={trials.length > 0}
       />
     </>
   );
-}
-
-function readersOf(instances: readonly Instance[], states: readonly NamespaceState[]): readonly Instance[] {
-  return instances.filter((instance) => states.some((state) => takenBy(instance, state).length > 0));
 }
 
 /** The choice applies to the aborted changes that the user saw, and not to those that appear later. */
@@ -183,12 +178,12 @@ interface ConfirmProps {
   readonly includeAborted: boolean;
   /** The number of instances that the release affects, including those that the user cannot view. */
   readonly instanceCount: number;
-  /** The instances that use any of the drafts, including those that the release leaves out. */
-  readonly readers: readonly Instance[];
+  /** The number of instances that use any of the drafts, including those that the release leaves out. */
+  readonly readerCount: number;
   readonly isTried: boolean;
 }
 
-function Confirm({ env, states, check, includeAborted, readers, isLoaded, ...button }: ConfirmProps) {
+function Confirm({ env, states, check, includeAborted, readerCount, isLoaded, ...button }: ConfirmProps) {
   const { say } = useTexts();
   const [comment, setComment] = useState('');
   const [isTrying, setIsTrying] = useState(false);
@@ -214,10 +209,10 @@ function Confirm({ env, states, check, includeAborted, readers, isLoaded, ...but
       ))}
       <PreflightPanel
         query={check}
-        hasInstances={readers.length + button.instanceCount > 0}
+        hasInstances={readerCount + button.instanceCount > 0}
         {...{ options, setOptions }}
       />
-      <RolloutAdvice env={env} instances={Math.max(readers.length, button.instanceCount)} />
+      <RolloutAdvice env={env} instances={Math.max(readerCount, button.instanceCount)} />
       {rollbackChoice}
       <Failure error={releasing.error} />
       <MissingKeys error={releasing.error} override={releasing.mutate} />
@@ -243,14 +238,7 @@ function Confirm({ env, states, check, includeAborted, readers, isLoaded, ...but
           disabled={releasing.isPending || isWrong || hasNothing || !preflight || !fields}
         />
       </form>
-      {isTrying && (
-        <TryDialog
-          env={env}
-          documents={documentsOf(states)}
-          takers={readers}
-          onClose={() => setIsTrying(false)}
-        />
-      )}
+      {isTrying && <TryDialog env={env} documents={documentsOf(states)} onClose={() => setIsTrying(false)} />}
     </>
   );
 }

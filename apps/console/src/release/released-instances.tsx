@@ -1,10 +1,12 @@
 import {
   hasFailedInUse,
   type Instance,
+  instanceName,
   type InstanceNamespace,
   judgeInstance,
   type NamespaceName,
   outcomeOfRelease,
+  type ReaderGroup,
   stateOfRelease,
   urgencyOf,
 } from '@conclave/center-api';
@@ -12,7 +14,7 @@ import { Link } from '@tanstack/react-router';
 import { Fragment, type ReactElement } from 'react';
 import { Causes } from '../instances/instance-panel.js';
 import { InstanceStatus } from '../instances/instance-status.js';
-import { byName, keyOf, stateOf } from '../instances/instances-search.js';
+import { stateOf } from '../instances/instances-search.js';
 import { OutcomeNote } from '../instances/outcome-note.js';
 import { displayOf } from '../instances/release-state.js';
 import { RestartNote } from '../instances/restart-note.js';
@@ -22,8 +24,11 @@ import { useTexts } from '../texts/texts.js';
 
 const shownMax = 200;
 const namesMax = 8;
+/** Sorts numbers in names by value: `pod-2` comes before `pod-10`. */
+const collator = new Intl.Collator('en', { numeric: true });
 
-interface Running {
+interface Running extends Omit<ReaderGroup, 'first'> {
+  /** The first of the instances, which all report the same. */
   readonly instance: Instance;
   /** The namespace that the instance has requested: this one, or one that extends it. */
   readonly runs: InstanceNamespace;
@@ -35,30 +40,39 @@ interface Running {
  * The instances that use a namespace, directly or because another one extends it. Those that need attention
  * come first.
  */
-export function runningOf(instances: readonly Instance[], name: NamespaceName): readonly Running[] {
-  return instances
-    .flatMap((instance) => takenBy(instance, name).map((runs) => ({ instance, runs })))
+export function runningOf(groups: readonly ReaderGroup[], name: NamespaceName): readonly Running[] {
+  return groups
+    .flatMap(({ first: instance, ...group }) =>
+      takenBy(instance, name).map((runs) => ({ ...group, instance, runs })),
+    )
     .map((running) => ({
       ...running,
       state: stateOfRelease(running.runs, name),
       outcome: outcomeOfRelease(running.runs, name),
     }))
-    .sort((a, b) => urgencyOf(a) - urgencyOf(b) || byName(a.instance, b.instance));
+    .sort(
+      (a, b) =>
+        urgencyOf(a) - urgencyOf(b) || collator.compare(instanceName(a.instance), instanceName(b.instance)),
+    );
 }
 
 /** Instances whose rows would be equal share one. */
 export function Instances({
   name,
   running,
+  omitted,
   changed,
 }: {
   readonly name: NamespaceName;
   readonly running: readonly Running[];
+  /** The number of instances that the center has left out. */
+  readonly omitted: number;
   /** The paths whose local overrides are shown. */
   readonly changed: readonly string[];
 }) {
   const { say } = useTexts();
   const groups = groupsOf(running, name, changed);
+  const more = omitted + countOf(groups.slice(shownMax).flatMap(([, group]) => group));
   return (
     <div className="sheet stacked">
       <table>
@@ -75,11 +89,7 @@ export function Instances({
           ))}
         </tbody>
       </table>
-      {groups.length > shownMax && (
-        <div className="empty">
-          {say('andMore', { count: groups.slice(shownMax).flatMap(([, group]) => group).length })}
-        </div>
-      )}
+      {more > 0 && <div className="empty">{say('andMore', { count: more })}</div>}
     </div>
   );
 }
@@ -110,6 +120,10 @@ function groupsOf(
   return [...groups];
 }
 
+function countOf(all: readonly Running[]): number {
+  return all.reduce((sum, { count }) => sum + count, 0);
+}
+
 function Names({
   name: { env, app },
   group,
@@ -119,17 +133,25 @@ function Names({
 }): ReactElement {
   const { say } = useTexts();
   const owner = group[0]!.instance.app;
+  const names = [...new Set(group.flatMap(({ instances }) => instances))]
+    .sort(collator.compare)
+    .slice(0, namesMax);
+  const more = countOf(group) - names.length;
   return (
     <>
-      {group.slice(0, namesMax).map(({ instance }, at) => (
-        <Fragment key={instance.instance}>
+      {names.map((instance, at) => (
+        <Fragment key={instance}>
           {at > 0 && ', '}
-          <Link to="/$env/-/instances" params={{ env }} search={{ open: keyOf(instance) }}>
-            {instance.instance}
+          <Link
+            to="/$env/-/instances"
+            params={{ env }}
+            search={{ open: instanceName({ app: owner, instance }) }}
+          >
+            {instance}
           </Link>
         </Fragment>
       ))}
-      {group.length > namesMax && ` ${say('andMore', { count: group.length - namesMax })}`}
+      {more > 0 && ` ${say('andMore', { count: more })}`}
       {owner !== app && <span className="dim"> {owner}</span>}
     </>
   );

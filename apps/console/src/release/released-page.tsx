@@ -2,6 +2,7 @@ import { type NamespaceName, type Progress } from '@conclave/center-api';
 import { useQuery } from '@tanstack/react-query';
 import { useParams } from '@tanstack/react-router';
 import { read } from '../center.js';
+import { useReaders } from '../instances/instance-queries.js';
 import { outcomeTones } from '../instances/outcome-note.js';
 import { StartupReadNote } from '../instances/restart-note.js';
 import { aboutReleases, StatusErrors } from '../overview/status-errors.js';
@@ -24,7 +25,7 @@ export function ReleasedPage() {
   const name: NamespaceName = { env, app, namespace };
   const state = useQuery(read.namespace(name));
   const { data: progress = [] } = useQuery(read.progress(env, app));
-  const { data: instances = [] } = useQuery(read.instances(env));
+  const readers = useReaders(env, [name]);
   const running = progress.find((each) => each.namespace === namespace);
   const current = state.data?.current;
   const { data: detail } = useQuery({
@@ -43,7 +44,7 @@ export function ReleasedPage() {
     return <Failure error={state.error} retry={() => void state.refetch()} />;
   }
   if (current === undefined || current === null) return <div className="empty">{say('noHistory')}</div>;
-  const takers = runningOf(instances, name);
+  const takers = runningOf(readers.groups, name);
   // The progress also counts the instances of other teams, which the list leaves out.
   const counted =
     running === undefined ? 0 : running.applied + running.pending + running.rejected + (running.unknown ?? 0);
@@ -78,6 +79,7 @@ export function ReleasedPage() {
         <Instances
           name={name}
           running={takers}
+          omitted={readers.groups.reduce((rest, { count }) => rest - count, readers.total)}
           changed={[...changed, ...(running?.overridden?.paths ?? [])]}
         />
       )}

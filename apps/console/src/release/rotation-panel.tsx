@@ -1,7 +1,6 @@
-import { type Progress, type Rotation, sameRotations } from '@conclave/center-api';
+import { instanceName, type Progress, type Rotation, sameRotations } from '@conclave/center-api';
 import { Link } from '@tanstack/react-router';
 import { type ReactElement } from 'react';
-import { keyOf } from '../instances/instances-search.js';
 import { useTexts } from '../texts/texts.js';
 
 const tones = { open: 'warn', unconfirmed: 'warn', closed: 'good' } as const;
@@ -60,7 +59,7 @@ function Row({
               className="mono"
               to="/$env/-/instances"
               params={{ env }}
-              search={{ open: keyOf({ app, ...each }) }}
+              search={{ open: instanceName({ app, ...each }) }}
             >
               {each.instance}
             </Link>

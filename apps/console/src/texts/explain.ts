@@ -1,5 +1,11 @@
 /** Texts for the values that instances run, and their sources. */
 export const explainEn = {
+  instancesPages: 'Pages of instances',
+  instancesFirstPage: 'First',
+  instancesPreviousPage: 'Previous',
+  instancesNextPage: 'Next',
+  instancesLastPage: 'Last',
+  instancesRange: '{{first}}–{{last}} of {{total}}',
   explainValue: 'Value in this instance',
   explainExpected: 'Expected',
   explainCurrent: 'Released value',
@@ -47,6 +53,12 @@ export const explainEn = {
 } as const;
 
 export const explainZh: Readonly<Record<keyof typeof explainEn, string>> = {
+  instancesPages: '实例分页',
+  instancesFirstPage: '首页',
+  instancesPreviousPage: '上一页',
+  instancesNextPage: '下一页',
+  instancesLastPage: '末页',
+  instancesRange: '第 {{first}}–{{last}} 个，共 {{total}} 个',
   explainValue: '该实例的值',
   explainExpected: '预期值',
   explainCurrent: '已发布的值',

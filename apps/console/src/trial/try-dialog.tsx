@@ -1,10 +1,11 @@
 import './trial.css';
-import { type DraftToRelease, type Instance } from '@conclave/center-api';
+import { type DraftToRelease, type Instance, instanceName, labelsOf } from '@conclave/center-api';
 import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useIsProtected } from '../approval/approval-queries.js';
 import { center, queries } from '../center.js';
-import { isFound, keyOf, labelsOf } from '../instances/instances-search.js';
+import { joinRefs, useInstancePage } from '../instances/instance-queries.js';
+import { filterLengthMax } from '../instances/instances-search.js';
 import { Ask } from '../parts/ask.js';
 import { ErrorText } from '../parts/failure.js';
 import { When } from '../parts/when.js';
@@ -21,12 +22,10 @@ const shownMax = 50;
 export function TryDialog({
   env,
   documents,
-  takers,
   onClose,
 }: {
   readonly env: string;
   readonly documents: readonly DraftToRelease[];
-  readonly takers: readonly Instance[];
   readonly onClose: () => void;
 }) {
   const { say } = useTexts();
@@ -38,9 +37,14 @@ export function TryDialog({
       onClose();
     },
   });
-  const found = takers
-    .filter((instance) => isFound(instance, filter))
-    .sort((a, b) => (b.startedAt ?? 0) - (a.startedAt ?? 0));
+  const { data: found, error } = useInstancePage({
+    env,
+    namespaces: joinRefs(documents),
+    search: filter,
+    sort: 'started',
+    limit: shownMax,
+  });
+  const failure = starting.error ?? error;
   return (
     <Ask title={say('tryTitle')} onClose={onClose}>
       <p className="dim" style={{ marginBottom: 12 }}>
@@ -54,19 +58,22 @@ export function TryDialog({
         autoFocus
         aria-label={say('tryFilter')}
         placeholder={say('tryFilter')}
+        maxLength={filterLengthMax}
         value={filter}
         onChange={({ target }) => setFilter(target.value)}
       />
-      {starting.error !== null && (
+      {failure !== null && (
         <div className="error" role="alert">
-          <ErrorText error={starting.error} />
+          <ErrorText error={failure} />
         </div>
       )}
       <div className="choices">
-        {found.length === 0 && <p className="dim">{say(takers.length === 0 ? 'tryNobody' : 'tryNoMatch')}</p>}
-        {found.slice(0, shownMax).map((instance) => (
+        {found?.total === 0 && (
+          <p className="dim">{say(found.counts.all === 0 ? 'tryNobody' : 'tryNoMatch')}</p>
+        )}
+        {found?.items.map((instance) => (
           <WriteButton
-            key={keyOf(instance)}
+            key={instanceName(instance)}
             type="button"
             disabled={starting.isPending}
             onClick={() => starting.mutate(instance)}

@@ -5,7 +5,7 @@ import {
   type AuditPage,
   type Failure,
   type Found,
-  type Instance,
+  type InstancePage,
   type NamespaceState,
   type NamespaceSummary,
   type SearchResult,
@@ -56,6 +56,11 @@ export const emptied: Answer = (_, __, answer) => {
   if (fields.entries !== undefined) return { ...fields, entries: [], hasMore: false };
   if ('rows' in fields) return { rows: [], hasMore: false };
   if ('recordsLogins' in fields) return { ...fields, envs: [] };
+  if ('labelGroups' in fields) return { total: 0, apps: [], groups: [], labelGroups: [], labelGroupCount: 0 };
+  if ('counts' in fields && 'states' in fields) {
+    const counts = Object.fromEntries(Object.keys(fields.counts as object).map((name) => [name, 0]));
+    return { items: [], offset: 0, total: 0, counts, states: [] };
+  }
   if ('items' in fields) return { items: [], total: 0, incomplete: [] };
   if (fields.found !== undefined) return { ...fields, found: [] };
   if (fields.clients !== undefined) return { ...fields, clients: [] };
@@ -74,11 +79,16 @@ export const multiplied: Answer = (path, search, answer) => {
             ...each,
             app: `${each.app}-${at}`,
           }));
-    case '/instances':
-      return repeated(answer as readonly Instance[], (each, at) => ({
-        ...each,
-        instance: `${each.instance}-${at}`,
-      }));
+    case '/instances/page': {
+      const page = answer as InstancePage;
+      const count = Number(search.get('limit'));
+      const items = repeated(
+        page.items,
+        (each, at) => ({ ...each, instance: `${each.instance}-${at}` }),
+        count,
+      );
+      return { ...page, items, total: rows, counts: { ...page.counts, all: rows } };
+    }
     case '/securing': {
       const securing = answer as Securing;
       const clients = repeated(securing.clients, (each, at) => ({ ...each, app: `${each.app}-${at}` }));

@@ -1,9 +1,10 @@
-import { type Instance, type Progress } from '@conclave/center-api';
+import { type Instance, type InstancePage, type Progress, type ReaderSummary } from '@conclave/center-api';
 import { Controller, Get, Param, Query } from '@nestjs/common';
 import { ApiQuery, ApiTags } from '@nestjs/swagger';
 import { Caller } from '../../platform/access/decorators.js';
 import { Principal } from '../../platform/access/principal.js';
 import { NamespaceParams } from '../../platform/dto/namespace-params.js';
+import { InstancePageQueryDto, ReadersQueryDto } from './instance.dto.js';
 import { InstanceService } from './instance.service.js';
 
 /** The running instances, and the releases that they have applied. */
@@ -37,6 +38,16 @@ export class InstanceController {
       missing: missing === 'true',
       problems: problems === 'true',
     });
+  }
+
+  @Get('instances/page')
+  instancePage(@Caller() principal: Principal, @Query() query: InstancePageQueryDto): Promise<InstancePage> {
+    return this.service.page(principal, query);
+  }
+
+  @Get('instances/readers')
+  readers(@Caller() principal: Principal, @Query() query: ReadersQueryDto): Promise<ReaderSummary> {
+    return this.service.readers(principal, query);
   }
 
   @Get('progress')

@@ -1,17 +1,28 @@
-import { type Instance, type Progress } from '@conclave/center-api';
+import {
+  CenterError,
+  type Instance,
+  type InstancePage,
+  type InstancePageQuery,
+  type Progress,
+  type ReadersQuery,
+  type ReaderSummary,
+} from '@conclave/center-api';
 import {
   type InstanceId,
   type InstanceRow,
   type NamespaceId,
   type NamespaceRef,
+  parseRef,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../../platform/access/principal.js';
 import { deletedError } from '../../platform/namespace/deleted.js';
 import { PublicNamespaces } from '../../platform/store/public-namespaces.js';
 import { Tombstones } from '../../platform/store/tombstones.js';
+import { pageOf } from './instance-page.js';
 import { type InstanceFilter, Instances } from './instances.js';
 import { type InstanceScope } from './progress.js';
+import { readersAmong, summarizeReaders } from './reader-summary.js';
 import { viewFilter } from './report-messages.js';
 import { type Report } from './taken-releases.js';
 import { failedNames, hasProblem } from './troubles.js';
@@ -35,6 +46,16 @@ export class InstanceService {
     principal.checkAnyRole();
     const all = await this.describe(principal, env, await this.select(principal, env, app, filter));
     return filter.problems ? all.filter(hasProblem) : all;
+  }
+
+  async page(principal: Principal, query: InstancePageQuery): Promise<InstancePage> {
+    const { env, app, namespaces } = query;
+    const all = await this.list(principal, env, app, { missing: namespaces === undefined });
+    return pageOf(namespaces === undefined ? all : readersAmong(all, refsOf(namespaces)), query);
+  }
+
+  async readers(principal: Principal, { env, app, namespaces }: ReadersQuery): Promise<ReaderSummary> {
+    return summarizeReaders(await this.list(principal, env, app), refsOf(namespaces));
   }
 
   /** A running or missing instance. Only `instance` is scoped: `row` also has namespaces that the caller cannot view. */
@@ -135,4 +156,15 @@ export class InstanceService {
       canView: viewFilter(principal, env, await this.publics.read()),
     };
   }
+}
+
+function refsOf(names: string): readonly NamespaceRef[] {
+  return [...new Set(names.split(','))].map((name) => {
+    try {
+      return parseRef(name);
+    } catch (cause) {
+      const message = `'${name}' is not a namespace name; use app/namespace, separated by commas`;
+      throw new CenterError({ code: 'invalid', field: 'namespaces', message }, { cause });
+    }
+  });
 }

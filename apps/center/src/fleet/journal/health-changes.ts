@@ -35,8 +35,9 @@ export function observeHealth(
   now: number,
 ): HealthState {
   const unprovenSince = isJobFailing ? (before.incident?.since ?? now) : Infinity;
+  // The start time is compared first, because checking the health of a whole fleet is expensive.
   const reports = all.map((report) =>
-    isHealthy(report) && (report.row.startedAt ?? 0) >= unprovenSince ? withUnknownHealth(report) : report,
+    (report.row.startedAt ?? 0) >= unprovenSince && isHealthy(report) ? withUnknownHealth(report) : report,
   );
   const known = new Set(before.unhealthy);
   const wasUnhealthy = ({ id }: Report): boolean => known.size > 0 && known.has(digestOf(id.instance));

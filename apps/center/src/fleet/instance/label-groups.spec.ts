@@ -1,6 +1,6 @@
 import { type Instance } from '@conclave/center-api';
 import { describe, expect, it } from 'vitest';
-import { affectedGroups } from './affected-groups.js';
+import { labelGroups } from './label-groups.js';
 
 const instance = (name: number, app: string, labels: Record<string, string>): Instance => ({
   env: 'prod',
@@ -16,7 +16,7 @@ describe('the groups of affected instances', () => {
     const pods = Array.from({ length: 12 }, (_, at) =>
       instance(at, at === 11 ? 'mail' : 'shop', { pod: `p${at}`, zone: at < 8 ? 'a' : 'b' }),
     );
-    expect(affectedGroups(pods)).toEqual([
+    expect(labelGroups(pods)).toEqual([
       { app: 'shop', labels: 'zone=a', count: 8 },
       { app: 'shop', labels: 'zone=b', count: 3 },
       { app: 'mail', labels: 'zone=b', count: 1 },
@@ -24,7 +24,7 @@ describe('the groups of affected instances', () => {
   });
 
   it('may have no label at all', () => {
-    expect(affectedGroups([instance(1, 'shop', {}), instance(2, 'shop', {})])).toEqual([
+    expect(labelGroups([instance(1, 'shop', {}), instance(2, 'shop', {})])).toEqual([
       { app: 'shop', labels: '', count: 2 },
     ]);
   });

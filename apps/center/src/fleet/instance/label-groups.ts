@@ -1,12 +1,4 @@
-import { type Instance } from '@conclave/center-api';
-
-/** Instances of one app that have the same labels. */
-export interface AffectedGroup {
-  readonly app: string;
-  /** The labels, as `zone=a, version=2.4`. Empty when no label distinguishes the instances. */
-  readonly labels: string;
-  readonly count: number;
-}
+import { type Instance, type LabelGroup } from '@conclave/center-api';
 
 /** A label with more values than this identifies single instances, not groups. */
 const valuesMax = 8;
@@ -14,7 +6,7 @@ const valuesMax = 8;
 /**
  * Groups instances by app, and by the labels that divide them into few groups. The largest group comes first.
  */
-export function affectedGroups(instances: readonly Instance[]): readonly AffectedGroup[] {
+export function labelGroups(instances: readonly Instance[]): readonly LabelGroup[] {
   const values = new Map<string, Set<string>>();
   for (const { labels } of instances) {
     for (const [name, value] of Object.entries(labels)) {
@@ -23,7 +15,7 @@ export function affectedGroups(instances: readonly Instance[]): readonly Affecte
     }
   }
   const dividing = [...values].filter(([, { size }]) => size <= valuesMax).map(([name]) => name);
-  const groups = new Map<string, AffectedGroup>();
+  const groups = new Map<string, LabelGroup>();
   for (const { app, labels } of instances) {
     const shown = dividing.flatMap((name) => {
       const value = Object.hasOwn(labels, name) ? labels[name] : undefined;

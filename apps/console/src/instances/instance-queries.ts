@@ -1,0 +1,37 @@
+import { type InstancePage, type InstancePageQuery, type ReaderSummary } from '@conclave/center-api';
+import { formatRef, type NamespaceRef } from '@conclave/config-model';
+import { keepPreviousData, useQuery, type UseQueryResult } from '@tanstack/react-query';
+import { center } from '../center.js';
+import { aboutApp } from '../live-queries.js';
+
+/** The expiry of missing instances causes no live event. */
+const pollMs = 10_000;
+const noReaders: ReaderSummary = { total: 0, apps: [], groups: [], labelGroups: [], labelGroupCount: 0 };
+
+/** The previous page stays until the next one arrives, so the component needs a key for its environment and app. */
+export function useInstancePage(query: InstancePageQuery): UseQueryResult<InstancePage> {
+  return useQuery({
+    queryKey: ['instances', query.env, 'page', query],
+    queryFn: () => center().incidents.instancePage(query),
+    placeholderData: keepPreviousData,
+    refetchInterval: pollMs,
+    staleTime: pollMs,
+    ...aboutApp(query.app),
+  });
+}
+
+/** The instances that use the namespaces; none until the center responds. @param app default: all apps. */
+export function useReaders(env: string, refs: readonly NamespaceRef[], app?: string): ReaderSummary {
+  const namespaces = joinRefs(refs);
+  const { data = noReaders } = useQuery({
+    queryKey: ['instances', env, 'readers', namespaces, app],
+    queryFn: () => center().incidents.readers({ env, namespaces, app }),
+    enabled: refs.length > 0,
+    ...aboutApp(app),
+  });
+  return data;
+}
+
+export function joinRefs(refs: readonly NamespaceRef[]): string {
+  return refs.map(formatRef).join();
+}
