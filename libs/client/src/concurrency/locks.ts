@@ -18,7 +18,7 @@ import { type Session } from './claims/session.js';
  */
 const storedWaitersMax = 32;
 
-/** Locks by name. */
+/** Distributed mutexes, semaphores and read-write locks: `client.locks`. */
 export class Locks {
   private readonly limitWarnings: LimitWarnings;
 
@@ -27,15 +27,29 @@ export class Locks {
   }
 
   /**
-   * Returns a lock without sending a request. A list of up to 32 names is acquired all or none, with one token.
+   * Returns a mutex without sending a request. A list of up to 32 names is acquired atomically, with one fencing token.
    * Its order and duplicates do not matter.
    *
-   * @throws InvalidArgumentError for an empty name or list, too many names, or impossible times.
+   * @throws InvalidArgumentError for an empty name or list, too many names, or an invalid `ttl` or `margin`.
+   *
+   * @example
+   * ```ts
+   * import { createClient, op } from '@conclave/client';
+   *
+   * await using client = createClient({ endpoints: ['127.0.0.1:2379'] });
+   *
+   * // `await using` releases the lock at the end of the scope.
+   * await using lock = await client.locks.mutex('invoice-number').acquire({ wait: '5s' });
+   * const last = await client.kv.get('invoices/last');
+   * const next = Number(last?.text ?? 0) + 1;
+   * await lock.guardTxn((txn) => txn.do(op.put('invoices/last', String(next))));
+   * ```
    */
   mutex(name: string | readonly string[], options: LockOptions = {}): DistributedMutex {
     const names = lockNames(name);
     const base = target(this.context, 'locks', names[0], options);
-    if (names.length === 1) return new DistributedMutex(this.context, names[0], base);
+    if (names.length === 1)
+      return new DistributedMutex(this.context, names[0], { ...base, isPlainMutex: true });
     const further = names.slice(1).map((other) => this.context.scopes.locate('locks', other, options));
     return new DistributedMutex(this.context, names.join(' + '), {
       ...base,
@@ -48,12 +62,29 @@ export class Locks {
   }
 
   /**
-   * Returns a lock for up to `limit` holders, without sending a request. It shares its queue and permissions with
-   * the mutex of the same name, which excludes all of its holders.
+   * Returns a lock for up to `limit` holders, without sending a request. It shares its queue and permissions with the
+   * mutex of the same name, which excludes all of its holders.
    *
    * Do not pass its tokens to a fencing gate: the gate would reject every holder but the newest.
    *
-   * @throws InvalidArgumentError for an empty name, an invalid limit, or impossible times.
+   * @throws InvalidArgumentError for an empty name, an invalid limit, or an invalid `ttl` or `margin`.
+   *
+   * @example
+   * ```ts
+   * import { createClient } from '@conclave/client';
+   *
+   * const client = createClient({ endpoints: ['127.0.0.1:2379'] });
+   *
+   * // At most three exports run at a time, across all instances.
+   * const slots = client.locks.semaphore('exports', { limit: 3 });
+   *
+   * export function exportOrders(month: string): Promise<string> {
+   *   return slots.run(async ({ signal }) => {
+   *     const response = await fetch(`https://reports.example/orders/${month}.csv`, { signal });
+   *     return response.text();
+   *   });
+   * }
+   * ```
    */
   semaphore(name: string, options: SemaphoreOptions): DistributedMutex {
     const { limit } = options;
@@ -71,10 +102,9 @@ export class Locks {
   }
 
   /**
-   * A lock for many readers or one writer. It has a queue of its own, so the mutex of the same name is
-   * another lock.
+   * Returns a lock for many readers or one writer. It is independent of the mutex with the same name.
    *
-   * @throws InvalidArgumentError for an empty name or impossible times.
+   * @throws InvalidArgumentError for an empty name, or an invalid `ttl` or `margin`.
    */
   rwlock(name: string, options: LockOptions = {}): ReadWriteLock {
     const base = target(this.context, 'rwlocks', name, options);
@@ -87,8 +117,7 @@ export class Locks {
   }
 
   /**
-   * Opens a session for the caller. Locks bound to it are lost together, and released together when it
-   * closes.
+   * Opens a session with its own lease. Locks attached to it are lost together, and released together when it closes.
    */
   async session(options: SessionOptions = {}): Promise<Session> {
     // An unknown option has already caused a warning, which `grant` would repeat.
@@ -109,13 +138,14 @@ export interface SessionOptions {
   readonly timeoutMs?: number;
 }
 
-/** Elections by name. */
+/** Leader elections: `client.elections`. */
 export class Elections {
   constructor(private readonly context: ConcurrencyContext) {}
 
   /**
-   * Returns an election without sending a request. @throws InvalidArgumentError for an empty name or
-   * impossible times.
+   * Returns an election without sending a request.
+   *
+   * @throws InvalidArgumentError for an empty name, or an invalid `ttl` or `margin`.
    */
   election(name: string, options: ElectionOptions = {}): Election {
     const queue = target(this.context, 'elections', name, options);

@@ -10,6 +10,7 @@ import { type ConcurrencyContext } from './context.js';
 import { holdsAlready } from './held-chain.js';
 import { type QueueTicket, type Turn } from './local-queue.js';
 import { withGrant } from './permission-error.js';
+import { shortQueueMax } from './queue-watch.js';
 import { type Location, titleOf } from './scopes.js';
 import { type LiveSession } from './live-session.js';
 
@@ -36,6 +37,8 @@ export interface Target {
   /** Set for a semaphore. */
   readonly limit?: number;
   readonly onOtherLimit?: (limit: number) => void;
+  /** True for a mutex with one name, whose waiters watch a short queue as a whole. */
+  readonly isPlainMutex?: boolean;
   readonly prefix: string;
   /**
    * The prefix of the keys that must be gone before this claim owns. For readers these are the writers,
@@ -182,8 +185,11 @@ function keysOf(target: Target, session: LiveSession): ClaimKeys {
   const { location, further, prefix, blockers, cession, limit } = target;
   const key = target.keyFor(session);
   const segment = key.slice(prefix.length);
+  // One more key than a short queue has shows whether the queue is long.
+  const readAhead =
+    target.isPlainMutex === true && location.former === undefined ? shortQueueMax + 1 : undefined;
   return [
-    ...claimKeys(location, { prefix, blockers, key, cession, limit }),
+    ...claimKeys(location, { prefix, blockers, key, cession, limit, readAhead }),
     ...further.flatMap((other) =>
       claimKeys(other, { prefix: other.prefix, blockers: other.prefix, key: other.prefix + segment }),
     ),

@@ -18,6 +18,8 @@ export interface ClaimKey {
   readonly key: string;
   /** Set for a semaphore. */
   readonly limit?: number | undefined;
+  /** Set for a mutex with one key: how many of the nearest keys ahead it reads when it queues. */
+  readonly readAhead?: number | undefined;
   /** The key that names the candidate in whose favour a leader resigned, for queues that have one. */
   readonly cession?: string | undefined;
 }
@@ -52,10 +54,10 @@ export function claimKeys({ name, former, scope }: Location, place: Omit<ClaimKe
  * nearest predecessors of each key. Those of a failure: each own key, then the oldest blockers of each.
  */
 export function enqueueTxn(txn: TxnBuilder, keys: ClaimKeys, value: Value, lease: LeaseId): TxnBuilder {
-  for (const { key, blockers, limit } of keys)
+  for (const { key, blockers, limit, readAhead } of keys)
     txn
       .if(compare.missing(key))
-      .do(op.range(blockers, lastOfQueue(limit)))
+      .do(op.range(blockers, { ...lastOfQueue(limit ?? readAhead), keysOnly: true }))
       .else(op.get(key));
   for (const { key, blockers, limit } of keys)
     txn.do(op.put(key, value, { lease })).else(op.range(blockers, firstOfQueue(limit)));

@@ -1,5 +1,5 @@
 import { blockingClaims, semaphoreLimitOf } from '@conclave/config-model';
-import { EMPTY, firstValueFrom, merge, mergeMap, type Observable, takeUntil } from 'rxjs';
+import { EMPTY, filter, firstValueFrom, merge, mergeMap, type Observable, takeUntil } from 'rxjs';
 import { abortable, cancellationOf, pause, throwIfCancelled } from '../../base/cancellation.js';
 import { type Entry } from '../../base/entry.js';
 import { asConclaveError } from '../../base/error-mapping.js';
@@ -26,6 +26,7 @@ import {
   predecessorDeleted$,
   queuePosition,
 } from './queue-position.js';
+import { type KnownPosition, shortQueueMax } from './queue-watch.js';
 import { type LiveSession } from './live-session.js';
 
 /** A claim watches its own key only after this time, because a watch costs more than a short wait or hold. */
@@ -66,6 +67,8 @@ export class Claim {
   private wasDenied = false;
   /** The position at which `enqueue` created the keys. Undefined if it owned, or found keys of a lost request. */
   private queuedAt: Behind | undefined;
+  /** The same position with all keys ahead, if they are few enough to watch the queue as a whole. */
+  private knownPosition: KnownPosition | undefined;
   private withdrawing: Promise<void> | undefined;
 
   constructor(
@@ -130,7 +133,14 @@ export class Claim {
     this.created = result.revision;
     this.queuedAt = this.positionIn(result, 0);
     if (this.queuedAt === undefined) this.confirmed = result.revision;
+    else if (keys[0].readAhead !== undefined) this.notePosition(rangeResult(result, 0));
     return this.queuedAt === undefined;
+  }
+
+  private notePosition(ahead: readonly Entry[]): void {
+    const { prefix, key } = this.keys[0];
+    if (ahead.length > shortQueueMax) this.context.queueWatches.closeIdle(prefix);
+    else this.knownPosition = { prefix, key, ahead, clusterId: this.cluster, revision: this.created };
   }
 
   /** Returns true when the claim owns without waiting. Otherwise it must be withdrawn if it {@link mayHaveKeys}. */
@@ -161,7 +171,10 @@ export class Claim {
    */
   async waitForTurn(stop: StopSignal, onQueued?: (ahead: number) => void): Promise<void> {
     const tell = onQueued === undefined ? undefined : onChange(onQueued);
-    let behind = this.queuedAt ?? (await this.readPosition(stop));
+    let behind =
+      this.knownPosition === undefined || tell !== undefined
+        ? (this.queuedAt ?? (await this.readPosition(stop)))
+        : await this.waitInShortQueue(this.knownPosition, stop);
     while (behind !== undefined) {
       const position$ =
         tell === undefined
@@ -170,6 +183,20 @@ export class Claim {
       await this.predecessorOrOwnKeyGone(behind, position$, stop);
       behind = await this.readPosition(stop, behind.revision);
     }
+  }
+
+  /** Returns undefined when the claim owns. It reads its position only if the watch cannot show that. */
+  private async waitInShortQueue(position: KnownPosition, stop: StopSignal): Promise<Behind | undefined> {
+    const watch = this.context.queueWatches.join(position);
+    try {
+      const isOver = (): boolean => !watch.isWaiting(position);
+      if (!isOver()) await this.waitFor(watch.changes$.pipe(filter(isOver)), stop);
+      throwIfCancelled(stop);
+      this.confirmed = watch.ownedAt(position) ?? 0n;
+    } finally {
+      watch.leave();
+    }
+    return this.confirmed > 0n ? undefined : this.readPosition(stop, position.revision);
   }
 
   /**
@@ -349,13 +376,13 @@ export class Claim {
     const own$ = delayed$(clock, watchOwnKeyAfterMs).pipe(
       mergeMap(() => merge(...this.keys.map(({ key }) => keyDeleted$(watches, key, behind.revision)))),
     );
-    const lost = this.session.signal;
-    await firstValueFrom(
-      merge(predecessorDeleted$(watches, behind), own$, position$).pipe(
-        takeUntil(merge(aborted$(stop), aborted$(lost))),
-      ),
-      { defaultValue: undefined },
-    );
+    await this.waitFor(merge(predecessorDeleted$(watches, behind), own$, position$), stop);
+  }
+
+  /** Resolves at the first value. Rejects when the caller gives up or the session is lost. */
+  private async waitFor(event$: Observable<unknown>, stop: StopSignal): Promise<void> {
+    const ended$ = merge(aborted$(stop), aborted$(this.session.signal));
+    await firstValueFrom(event$.pipe(takeUntil(ended$)), { defaultValue: undefined });
     throwIfCancelled(stop);
     if (!this.session.isAlive()) throw this.sessionLost();
   }

@@ -11,6 +11,7 @@ import { type AcquisitionStop } from './acquisition-stop.js';
 import { type CoordinationLog } from './coordination-log.js';
 import { type LocalQueues } from './local-queue.js';
 import { type QueueHeads } from './queue-head.js';
+import { type QueueWatches } from './queue-watch.js';
 import { type Scopes } from './scopes.js';
 import { type SessionPool } from './session-pool.js';
 import { type AcquisitionGate } from './acquisition-gate.js';
@@ -33,6 +34,7 @@ export interface ConcurrencyContext {
   readonly sessions: SessionPool;
   readonly queues: LocalQueues<AcquisitionStop>;
   readonly heads: QueueHeads;
+  readonly queueWatches: QueueWatches;
   /** Aborts with a ClosedError when the client closes. */
   readonly closing: AbortSignal;
   /**

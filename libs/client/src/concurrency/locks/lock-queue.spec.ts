@@ -94,8 +94,9 @@ describe('the queue of a lock', () => {
     void outcomeOf(world.client().locks.mutex('m').acquire(options));
     await world.clock.settle();
     const onQueue = world.store.watchers.filter((stream) => (stream.created?.range_end.length ?? 0) > 0);
-    expect(onQueue).toHaveLength(1);
-    onQueue[0]?.fail(new UnavailableError('lost'));
+    // The first belongs to the waiter without a callback.
+    expect(onQueue).toHaveLength(2);
+    onQueue[1]?.fail(new UnavailableError('lost'));
     world.store.deleteKey(first.key);
     world.store.putKey('x', 'y');
     world.store.compactTo(world.store.revision);

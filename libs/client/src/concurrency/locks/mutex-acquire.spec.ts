@@ -94,17 +94,14 @@ describe('mutex: acquire and release', () => {
     expect(result.error?.message).toBe('of the caller');
   });
 
-  it('P13 a waiter watches its predecessor and itself, and nobody else', async () => {
+  it('P13 a waiter does not own when only its predecessor has left', async () => {
     const world = new FakeWorld();
     const first = await world.client().locks.mutex('m').acquire();
     const second = outcomeOf(world.client().locks.mutex('m').acquire());
     await world.clock.advance(50);
-    const watchedBefore = world.store.watchers.length;
     const third = outcomeOf(world.client().locks.mutex('m').acquire());
     await world.clock.advance(50);
-    const watched = world.store.watchers.slice(watchedBefore).map((stream) => stream.created?.key.toString());
-    const [, secondKey, thirdKey] = world.store.keys();
-    expect(watched.sort()).toEqual([secondKey, thirdKey]);
+    const [, secondKey] = world.store.keys();
     // The second waiter leaves and the first owner still holds, so the deletion of the predecessor does not
     // mean ownership.
     world.store.deleteKey(secondKey ?? '');
@@ -114,22 +111,6 @@ describe('mutex: acquire and release', () => {
     await first.release();
     await world.clock.settle();
     expect(third.value?.isHeld()).toBe(true);
-  });
-
-  it('hands a lock over with one write, one watch and one serializable read', async () => {
-    const world = new FakeWorld();
-    const first = await world.client().locks.mutex('m').acquire();
-    const txn = vi.spyOn(world.store, 'txn');
-    const second = outcomeOf(world.client().locks.mutex('m').acquire());
-    await world.clock.settle();
-    expect(txn).toHaveBeenCalledOnce();
-    expect(world.store.watchers.map((stream) => stream.created?.key.toString())).toEqual([first.key]);
-    await first.release();
-    await world.clock.settle();
-    expect(second.value?.isHeld()).toBe(true);
-    expect(txn).toHaveBeenCalledTimes(3);
-    const serializable = { request: { value: { serializable: true } } };
-    expect(txn.mock.calls[2]?.[0].success).toMatchObject([serializable, serializable]);
   });
 
   it('keeps its place when a lagging member does not have its key yet', async () => {
@@ -148,6 +129,8 @@ describe('mutex: acquire and release', () => {
     const second = outcomeOf(world.client().locks.mutex('m').acquire());
     await world.clock.settle();
     const token = world.store.revision;
+    // A lost stream makes the waiter read its position.
+    world.store.cutStreams();
     await first.release();
     await world.clock.settle();
     expect(second.value?.token).toBe(token);
