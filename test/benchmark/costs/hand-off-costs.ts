@@ -1,0 +1,66 @@
+import * as currentSdk from '@conclave/client';
+import { latestRelease, releasedSdk } from '../../members/released-program.js';
+import { type Acquire, competitors, contendedRates, sdkLock } from '../latency/lock-loads.js';
+import { Stage } from '../latency/stage.js';
+import { type MixTarget } from '../mix/mix-target.js';
+import { type RatioRow } from '../ratio-row.js';
+import { type Effort } from '../requests.js';
+import { alternate } from '../rounds.js';
+
+/** Seventeen clients form the longest queue that waiters watch as a whole. */
+const crowds = [
+  { clients: competitors, atLeast: 1.3 },
+  { clients: 2, atLeast: 0.95 },
+  { clients: 17, atLeast: 0.95 },
+  { clients: 500, atLeast: 0.95 },
+];
+const handOffsPerWarmUpSecond = 1_500;
+
+type Build = readonly [MixTarget, typeof currentSdk.createClient];
+
+/**
+ * Hand-offs per second of one lock that all clients acquire in a loop, over the latest release. Each SDK uses the
+ * leader of three members of its own build, and each client has its own connection and session.
+ */
+export async function measureHandOffs(effort: Effort, isQuick: boolean): Promise<RatioRow[]> {
+  const stage = new Stage({ tls: false, asUser: false });
+  try {
+    const released = (await import(releasedSdk(latestRelease))) as typeof currentSdk;
+    const builds: Record<string, Build> = {
+      Conclave: [await stage.temporary(3), currentSdk.createClient],
+      [latestRelease]: [await stage.temporary(3, latestRelease), released.createClient],
+    };
+    for (const [target] of Object.values(builds)) await target.connectTo('leader');
+    const rows: RatioRow[] = [];
+    for (const { clients, atLeast } of isQuick ? crowds.slice(0, 1) : crowds)
+      rows.push({ ...(await compareCrowd(stage, builds, clients, effort)), atLeast });
+    return rows;
+  } finally {
+    await stage.endRow();
+  }
+}
+
+async function compareCrowd(
+  stage: Stage,
+  builds: Readonly<Record<string, Build>>,
+  count: number,
+  { rounds, seconds, warmUpSeconds }: Effort,
+): Promise<RatioRow> {
+  const crowdOf = new Map<string, Acquire[]>();
+  const rate = async (name: string): Promise<number> =>
+    (await contendedRates(crowdOf.get(name) ?? [], seconds)).handOffs;
+  for (const [name, [target, create]] of Object.entries(builds)) {
+    crowdOf.set(
+      name,
+      Array.from({ length: count }, () => sdkLock(stage.client(target, create))),
+    );
+    // The first crowd warms up the code. The others only need their connections and sessions.
+    const handOffs = count === competitors ? handOffsPerWarmUpSecond * warmUpSeconds : 1;
+    for (let done = 0, round = 0; done < handOffs && round < 20; round++)
+      done += seconds * (await rate(name));
+  }
+  const name = `Hand-offs of one lock among ${count} clients, over ${latestRelease}`;
+  const figures = await alternate(name, Object.keys(builds), rounds, rate);
+  const [dividend, divisor] = Object.keys(builds).map((side) => ({ name: side, figures: figures[side] }));
+  return { name, unit: '/s', dividend, divisor };
+}
