@@ -30,6 +30,7 @@ import { attachLog, CoordinationLog } from './concurrency/claims/coordination-lo
 import { LocalQueues } from './concurrency/claims/local-queue.js';
 import { Elections, Locks } from './concurrency/locks.js';
 import { QueueHeads } from './concurrency/claims/queue-head.js';
+import { QueueWatches } from './concurrency/claims/queue-watch.js';
 import { type MigrationOptions, Scopes } from './concurrency/claims/scopes.js';
 import { SessionPool } from './concurrency/claims/session-pool.js';
 import { type ConfigOptions } from './config/model/config-options.js';
@@ -128,8 +129,8 @@ export interface ConclaveClient extends AsyncDisposable {
    */
   stopAcquiring(): void;
   /**
-   * Ends all waits, releases what is held, revokes the leases and closes the connection. It takes a bounded
-   * time and never rejects.
+   * Cancels all waits, releases locks and leaderships, revokes the leases and closes the connection. It takes a
+   * bounded time and never rejects.
    */
   close(options?: CloseOptions): Promise<void>;
 }
@@ -142,8 +143,22 @@ const backgroundClock: Clock = {
 
 /**
  * Creates a client of one cluster. Without `endpoints`, the client connects with the variable `CONCLAVE_URL`.
+ * Create one client and reuse it: each has its own connection, watches and leases until you close it.
  *
- * @throws InvalidArgumentError for options that cannot work.
+ * @example
+ * ```ts
+ * import { createClient } from '@conclave/client';
+ *
+ * const client = createClient({ endpoints: ['http://127.0.0.1:2379'] });
+ * try {
+ *   await client.kv.put('greeting', 'hello');
+ *   console.log((await client.kv.get('greeting'))?.text);
+ * } finally {
+ *   await client.close();
+ * }
+ * ```
+ *
+ * @throws InvalidArgumentError for invalid options.
  */
 export function createClient(given: ClientOptions = {}): ConclaveClient {
   checkClientOptions(given);
@@ -295,6 +310,7 @@ export class StoreClient implements ConclaveClient {
       ...this.background.absolute,
       leases: this.background.leases,
       configuration: this.configs.forJobs,
+      staggersClaims: network.cluster !== undefined,
     });
     this.optionWarnings = new OptionWarnings(warn);
     attachOptionWarnings(this, this.optionWarnings);
@@ -325,6 +341,7 @@ export class StoreClient implements ConclaveClient {
       sessions: new SessionPool(this.background.leases, this.host, log),
       queues: new LocalQueues(this.host),
       heads: new QueueHeads(),
+      queueWatches: new QueueWatches(this.background.absolute.watches, clock),
       closing: this.closing.signal,
       acquiring: this.acquiring,
       phase: this.phase,

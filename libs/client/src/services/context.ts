@@ -28,6 +28,6 @@ export interface ServiceContext {
   /** Aborts with a ClosedError when the client closes. */
   readonly closing: AbortSignal;
   readonly phase: ApplicationPhase;
-  /** Everything that must be given back before the client closes. */
+  /** Everything that must be released before the client closes. */
   readonly open: ChurnSet<{ close(): Promise<void> }>;
 }

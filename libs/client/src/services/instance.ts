@@ -6,7 +6,7 @@ import { type Location } from '../concurrency/claims/scopes.js';
 export interface ServiceInstance {
   readonly service: string;
   readonly id: string;
-  /** The address at which the instance answers, for example `http://10.0.0.7:3000`. */
+  /** The address of the instance, for example `http://10.0.0.7:3000`. */
   readonly address: string;
   readonly metadata: Readonly<Record<string, string>>;
   readonly healthy: boolean;

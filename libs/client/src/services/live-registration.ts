@@ -185,7 +185,7 @@ export class LiveRegistration implements Registration {
   }
 }
 
-/** Tells whether a batch about the own key means its loss, and why. */
+/** Why the registration is lost, if a batch for its key shows that. */
 function endToldBy(batch: RevisionBatch, lease: Lease): End | undefined {
   const found = batch.changes.at(-1);
   // After a gap the batch may contain no changes at all.

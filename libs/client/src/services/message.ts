@@ -2,8 +2,8 @@ import { Buffer } from 'node:buffer';
 import { type Entry } from '../base/entry.js';
 
 /**
- * A position in a topic: the revision of a message. Reading continues after it. Store it as text in a
- * database.
+ * A position in a topic: the revision of a message. Reading continues after it. In a database, store it as
+ * a string.
  */
 export type Cursor = bigint & { readonly __brand?: 'Cursor' };
 
@@ -30,7 +30,7 @@ export function topicKeys(prefix: string): TopicKeys {
   return { messages: `${prefix}messages/`, floor: `${prefix}floor` };
 }
 
-/** The revision up to which messages were removed. An unreadable one counts as none, and is written anew. */
+/** The revision up to which messages were removed. An unreadable one counts as none, and is rewritten. */
 export function floorOf(entry: Entry | null | undefined): bigint {
   const text = entry?.text ?? '';
   return /^[0-9]+$/.test(text) ? BigInt(text) : 0n;

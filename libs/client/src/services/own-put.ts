@@ -22,14 +22,14 @@ export type OwnPutOutcome =
   | { readonly kind: 'put'; readonly revision: Revision }
   | { readonly kind: 'taken' };
 
-/** How often the call is repeated when its answer is lost, beyond the retries of each request. */
+/** How often the call is retried when its response is lost, beyond the retries of each request. */
 const attempts = 5;
 
 /**
- * Puts a key that does not exist yet. When the answer is lost, the transaction is sent again and finds its
+ * Puts a key that does not exist yet. When the response is lost, the transaction is sent again and finds its
  * own value.
  *
- * @throws MaybeAppliedError (rejects) when every answer was lost; any other ConclaveError.
+ * @throws MaybeAppliedError (rejects) when every response was lost; any other ConclaveError.
  */
 export async function putOnce(
   context: ServiceContext,

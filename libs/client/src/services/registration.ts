@@ -11,7 +11,7 @@ export interface RegisterOptions extends ScopeOptions {
   readonly id?: string;
   readonly address: string;
   readonly metadata?: Readonly<Record<string, string>>;
-  /** How long after its last sign of life the instance disappears; default 15 s. */
+  /** How long after its last lease renewal the instance disappears; default 15 s. */
   readonly ttl?: Duration;
   /** Emits whether the instance is healthy; default: always healthy. */
   readonly healthy$?: Observable<boolean>;
@@ -27,11 +27,11 @@ export type RegistrationState =
 
 /** One registered instance of a service. It registers again when its lease or its key is lost. */
 export interface Registration extends AsyncDisposable {
-  /** Emits the newest state on subscription. Completes when the registration is over for good. */
+  /** Emits the newest state on subscription. Completes when the registration has ended permanently. */
   readonly state$: Observable<RegistrationState>;
   readonly id: string;
   /**
-   * Changes the published data. @throws ConclaveError (rejects) when the store refused; the data is then
+   * Changes the published data. @throws ConclaveError (rejects) if the store rejects the write; the data is then
    * published with the next change.
    */
   update(change: {

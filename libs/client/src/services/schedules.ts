@@ -20,7 +20,7 @@ import { putOnce, randomName } from './own-put.js';
 
 export interface OnceOptions extends MigrationOptions {
   /**
-   * How long the claim is remembered. It must be longer than the difference between the instances' clocks,
+   * How long the claim is kept. It must be longer than the difference between the instances' clocks,
    * and shorter than the time between two runs. At least 2 s; default 1 minute.
    */
   readonly ttl?: Duration;
@@ -67,7 +67,23 @@ export class Schedules {
    * Runs a function at each scheduled time on one instance, and records every time. A time never runs twice. Errors
    * and missed times are warnings with the code `job-problem`.
    *
-   * @throws InvalidArgumentError for an empty name, an invalid schedule or impossible times; ClosedError.
+   * The instance that ran the job last claims first. If it is unreachable, another one starts the run up to a second later.
+   *
+   * @example
+   * ```ts
+   * import { createClient } from '@conclave/client';
+   * import { CronTime } from 'cron';
+   *
+   * const client = createClient();
+   * const job = client.schedules.job('reports', ({ dueAt }) => console.log('report for', dueAt), {
+   *   parser: CronTime,
+   *   schedule: { expression: '0 3 * * *', timeZone: 'UTC' },
+   *   catchUp: '6h',
+   * });
+   * process.once('SIGTERM', () => void job.stop().then(() => client.close()));
+   * ```
+   *
+   * @throws InvalidArgumentError for an empty name, an invalid schedule or invalid durations; ClosedError.
    */
   job<C>(name: string, work: (run: JobRun) => unknown, options: JobOptions<C>): ScheduledJob {
     const { context, support } = this;
@@ -86,9 +102,21 @@ export class Schedules {
   }
 
   /**
-   * Claims one run. Returns true for exactly one caller per name and due time, as long as the claim is
-   * remembered. Unlike {@link job}, it leaves no record. It fails closed: when the store does not answer it rejects, and possibly no instance runs the
-   * job. If this instance's clock is more than a minute ahead, it waits until the store's time reaches `dueAt`.
+   * Claims one run. Returns true for exactly one caller per name and due time, until the claim expires. Unlike
+   * {@link job}, it leaves no record. It fails closed: if the store does not respond, it rejects, and possibly no
+   * instance runs the job. If this instance's clock is more than a minute ahead, it waits until the store's time
+   * reaches `dueAt`.
+   *
+   * @example
+   * ```ts
+   * import { createClient } from '@conclave/client';
+   *
+   * const client = createClient();
+   * // Every instance must pass the same time, so round it to the schedule.
+   * const dueAt = new Date(Math.floor(Date.now() / 60_000) * 60_000);
+   * if (await client.schedules.claim('cleanup', dueAt)) console.log('this instance runs the cleanup');
+   * await client.close();
+   * ```
    *
    * @throws InvalidArgumentError for an empty name or an invalid date; any ConclaveError of the store
    * (rejects).

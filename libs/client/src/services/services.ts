@@ -16,7 +16,7 @@ export class Services {
   constructor(private readonly context: ServiceContext) {}
 
   /**
-   * Registers this instance of a service until it is deregistered or the process ends. Resolves when the key
+   * Registers this instance of a service until it is deregistered or the process exits. Resolves when the key
    * is written.
    *
    * @throws InvalidArgumentError for an empty name or id; any ConclaveError when the store cannot be written

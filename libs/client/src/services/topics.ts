@@ -39,7 +39,7 @@ const removalsAtOnce = 100;
 const tidyEveryMs = 60_000;
 
 /**
- * Delivers small messages to all subscribers. It is no work queue: every subscriber gets every message. Each
+ * Delivers small messages to all subscribers. It is not a work queue: every subscriber gets every message. Each
  * message is a key of its own. Publishers remove expired messages, and record in the same transaction up to
  * which revision they did. So a subscriber that missed some is notified. In app scopes, the config center
  * also removes those of quiet topics.
@@ -53,10 +53,10 @@ export class Topics {
   constructor(private readonly context: ServiceContext) {}
 
   /**
-   * Publishes a message. Resolves with its position when it is as durable as any write. If the answer is
-   * lost, the call is repeated without publishing twice.
+   * Publishes a message. Resolves with its position when it is as durable as any write. If the response is
+   * lost, the call is retried without publishing twice.
    *
-   * @throws MaybeAppliedError when every answer was lost; InvalidArgumentError; any ConclaveError of the
+   * @throws MaybeAppliedError when every response was lost; InvalidArgumentError; any ConclaveError of the
    * store (rejects).
    */
   async publish(topic: string, body: string | Uint8Array, options: PublishOptions = {}): Promise<Cursor> {

@@ -48,6 +48,8 @@ export interface JobAccess {
   readonly watches: Watches;
   readonly leases: Leases;
   readonly configuration: JobConfiguration;
+  /** False for a store in memory, which has no Raft entries to save, and whose tests expect a run at its exact time. */
+  readonly staggersClaims: boolean;
 }
 
 /** `error`: a time was not run, or a run has failed. */

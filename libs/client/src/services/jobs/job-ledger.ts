@@ -2,16 +2,19 @@ import { type JobEntry, jobEntriesMax, type JobRecord, type JobRequest } from '@
 import { Subscription } from 'rxjs';
 import { pause } from '../../base/cancellation.js';
 import { isConclaveError } from '../../base/errors.js';
-import { dateAt, type Timer } from '../../base/runtime.js';
+import { type Timer } from '../../base/runtime.js';
+import { Stop } from '../../base/stop.js';
 import { explained, withGrant } from '../../concurrency/claims/permission-error.js';
 import { type Location } from '../../concurrency/claims/scopes.js';
 import { type ServiceContext } from '../context.js';
 import { randomName } from '../own-put.js';
 import { type ClaimLeases } from './claim-leases.js';
-import { entryAt, lastTimeOf } from './entries.js';
+import { claimDelayMs } from './claim-order.js';
+import { entryAt } from './entries.js';
 import { delayedTimes$ } from './fast-clock.js';
 import { type JobAccess, type JobLog } from './job-context.js';
 import { JobStore } from './job-store.js';
+import { JobWarnings } from './job-warnings.js';
 import { type DraftContext } from './record-draft.js';
 import { RecordWriter } from './record-writer.js';
 import { type RunLease } from './run-lease.js';
@@ -51,8 +54,6 @@ export interface LedgerParts {
   readonly location: Location;
 }
 
-/** How much earlier a rollout's canaries claim a run, so that they test the job. */
-const headStartMs = 250;
 const pollMs = 10_000;
 const jitterMs = 1_000;
 const deniedRetryMs = 600_000;
@@ -83,11 +84,11 @@ export class JobLedger {
   private unclaimed: Occasion | undefined;
   private runs = 0;
   private failures = 0;
-  private loggedThrough = 0;
   /** Until when the application had stopped the job. Earlier times are not caught up. */
   private pausedUntil = 0;
   private isBlamed = false;
-  private readonly warned = new Set<string>();
+  private readonly warnings: JobWarnings;
+  private readonly stopped = new Stop();
 
   constructor(
     private readonly parts: LedgerParts,
@@ -97,6 +98,7 @@ export class JobLedger {
     const { kind, source, graceMs, catchUpMs } = options;
     const { app, env } = context.scopes.settings;
     this.createdAt = context.clock.wall();
+    this.warnings = new JobWarnings(location.name, options);
     this.store = new JobStore(access, location);
     this.writer = new RecordWriter({
       ...{ context, lease, claimLeases, source, store: this.store, unsaved: this.unsaved },
@@ -144,7 +146,7 @@ export class JobLedger {
     const { graceMs, onOccasion } = this.options;
     const onAhead = (problem: string): void => {
       this.createdAt = Math.min(this.createdAt, context.clock.wall());
-      this.warnOnce('ahead', problem);
+      this.warnings.once('ahead', problem);
     };
     const times$ = delayedTimes$(context, { graceMs, times: () => this.times, onAhead });
     return times$.subscribe((at) => this.isActive() && onOccasion({ at }));
@@ -152,7 +154,7 @@ export class JobLedger {
 
   /** True once a fast clock has given the job a second timer. */
   get hasOwnTimer(): boolean {
-    return this.warned.has('ahead');
+    return this.warnings.has('ahead');
   }
 
   /** True when both timers have reached a time, and it has had its run. */
@@ -166,14 +168,22 @@ export class JobLedger {
   /** Runs in progress can still store their results. */
   stop(): void {
     this.subscriptions.unsubscribe();
+    this.stopped.abort();
     if (this.unsaved.size === 0) this.reviewIn(Infinity);
   }
 
   /** Undefined when the run is not for this instance. @throws any ConclaveError of the store (rejects). */
   async claim(occasion: Occasion): Promise<EndRun | undefined> {
     const { context, location } = this.parts;
-    if (this.parts.access.configuration.hasCanaries())
-      await pause(context.clock, Math.min(headStartMs, this.options.graceMs / 4));
+    const { record, createdAt, times } = this;
+    const ownRuns = [...this.results, ...this.unsaved.values()];
+    const job = { record, createdAt, ownRuns, times, graceMs: this.options.graceMs };
+    const delayMs = claimDelayMs(this.parts, occasion, job);
+    if (delayMs > 0) {
+      await pause(context.clock, delayMs, this.stopped).catch(() => undefined);
+      // Another instance can still take the run, which would be aborted here.
+      if (this.stopped.aborted || context.phase.current === 'stopping') return undefined;
+    }
     const run = this.runOf(occasion);
     const writing = this.writer.write(occasion.trigger === 'request' ? 'request' : run.at, run);
     const result = await explained(writing, context.scopes, location).catch((error: unknown) => {
@@ -181,7 +191,8 @@ export class JobLedger {
       this.reviewIn(this.retryMs(error));
       throw error;
     });
-    if (result === 'not-claimed' && occasion.trigger === undefined) this.warnIfBehind(run.at);
+    if (result === 'not-claimed' && occasion.trigger === undefined)
+      this.warnings.ifBehind(this.record, run.at);
     return result === 'claimed' ? this.track(run) : undefined;
   }
 
@@ -217,7 +228,7 @@ export class JobLedger {
     this.unsaved.set(id, run);
     return async (result) => {
       const durationMs = Math.round(context.clock.monotonic() - began);
-      // A failure during a shutdown says nothing about the releases, on any instance.
+      // A failure during a shutdown is no evidence against the releases, on any instance.
       const releases = context.phase.current === 'stopping' ? [] : run.releases;
       const ended: JobEntry =
         typeof result === 'string'
@@ -307,7 +318,7 @@ export class JobLedger {
     const { context, access, location } = this.parts;
     const isRescheduled = !isSameSchedule(record.schedule, this.record?.schedule);
     this.record = record;
-    for (const gap of missed) this.logMiss(gap);
+    for (const gap of missed) this.warnings.missed(gap);
     this.follow(record);
     if (isRescheduled && this.isOutdated()) void this.review();
     this.isBlamed = access.configuration.observe(location.name, record.entries);
@@ -335,7 +346,7 @@ export class JobLedger {
     this.followed = this.writer.timesOf(schedule);
     if (!this.subscriptions.closed) onSchedule?.(this.followed);
     if (schedule.isEnabled && !isSameSchedule(schedule, record.schedule))
-      this.warnOnce(
+      this.warnings.once(
         'local',
         'has a local schedule, which only this instance follows; release the value to change it for all instances',
       );
@@ -364,50 +375,19 @@ export class JobLedger {
     return Math.min(pollMs, 500 * 2 ** this.failures) * (0.5 + this.parts.context.random());
   }
 
-  private logMiss(gap: JobEntry): void {
-    if (lastTimeOf(gap) <= this.loggedThrough) return;
-    this.loggedThrough = lastTimeOf(gap);
-    const [first, last] = [gap.at, lastTimeOf(gap)].map((time) => dateAt(time).toISOString());
-    const times =
-      gap.until === undefined
-        ? `the run due ${first}`
-        : `${gap.count ?? 'all'} runs from ${first} to ${last}`;
-    const remedy = this.options.catchUpMs === undefined ? '; if it is needed, use conclave jobs run' : '';
-    this.options.log(
-      'warn',
-      `schedule '${this.parts.location.name}' missed ${times}: no instance ran it in time${remedy}`,
-    );
-  }
-
   private warnIfDenied(error: unknown): void {
     const { context, location } = this.parts;
     const verbs = this.options.kind === 'leader' ? 'recorded' : 'recorded or run';
     if (isDenied(error))
-      this.warnOnce('denied', `cannot be ${verbs}: ${String(withGrant(error, context.scopes, location))}`);
-  }
-
-  private warnIfBehind(dueMs: number): void {
-    const { record } = this;
-    if (record === undefined || record.through <= dueMs + 2 * this.options.graceMs) return;
-    const through = dateAt(record.through).toISOString();
-    this.warnOnce(
-      'behind',
-      `is recorded up to ${through}, so this instance leaves out earlier times that may have run; check the clocks of all instances`,
-    );
+      this.warnings.once(
+        'denied',
+        `cannot be ${verbs}: ${String(withGrant(error, context.scopes, location))}`,
+      );
   }
 
   private warnOfNoSchedule(): void {
-    const reason =
-      this.options.source.config?.shared().value === undefined
-        ? 'the released one is invalid without local values; correct the release'
-        : 'a canary may not set it; finish the rollout or trial';
-    this.warnOnce(reason, `has no stored schedule, and ${reason}`);
+    this.warnings.noSchedule(this.options.source.config?.shared().value !== undefined);
     this.reviewIn(pollMs);
-  }
-
-  private warnOnce(kind: string, problem: string): void {
-    if (!this.warned.has(kind)) this.options.log('warn', `the job '${this.parts.location.name}' ${problem}`);
-    this.warned.add(kind);
   }
 }
 

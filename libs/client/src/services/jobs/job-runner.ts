@@ -65,7 +65,7 @@ export class JobRunner {
   }
 
   private async claim(occasion: Occasion): Promise<EndRun | undefined> {
-    const { ledger, clock, ttlMs, log, count } = this.parts;
+    const { ledger, clock, ttlMs, stopping, log, count } = this.parts;
     const end = await ledger.claim(occasion).catch((error: unknown) => {
       log(
         'error',
@@ -74,7 +74,7 @@ export class JobRunner {
       );
       return 'unavailable' as const;
     });
-    if (typeof end !== 'function') return void count(end ?? 'taken');
+    if (typeof end !== 'function') return void count(end ?? (stopping.aborted ? 'stopping' : 'taken'));
     const lateMs = clock.wall() - occasion.at;
     if (occasion.trigger === 'catch-up')
       log('warn', `${this.title(occasion)} was missed, and is caught up now`);

@@ -25,7 +25,7 @@ export interface StoredJob {
   readonly active: ReadonlySet<string>;
   readonly restoredAt: number;
   readonly clusterId: bigint;
-  /** The claim of the time that was asked for. `foreign`: its run is not in this record. */
+  /** The claim of the requested time. `foreign`: its run is not in this record. */
   readonly claim: JobClaim | 'foreign' | undefined;
   readonly request: JobRequest | undefined;
   /** The conditions under which none of this has changed. */
