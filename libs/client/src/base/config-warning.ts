@@ -1,23 +1,26 @@
-/** A warning about the configuration. It stops nothing. */
+/** A warning about the configuration. The client continues to work. */
 export type ConfigWarningCode =
-  /** A cache file cannot be used; the reader goes on as without one. */
+  /** A cache file cannot be used, so it is ignored. */
   | 'cache-unusable'
   /** A cache file could not be written. */
   | 'cache-not-written'
-  /** The store was not reached in time, and the configuration of an earlier run is in force. */
+  /** The store was not reached in time, so the cached configuration is in use. */
   | 'started-from-cache'
   /** A pinned or an override file cannot be used. */
   | 'pinned-unusable'
-  /** A release was not applied; the last good one stays in force. */
+  /** A release was not applied; the last valid one stays in use. */
   | 'release-rejected'
-  /** A document is in force that would be refused if it was written today; what is garbage in it was corrected. */
+  /** A stored document violates the current format rules, and was corrected on read. */
   | 'document-corrected'
-  /** What this instance runs could not be reported to the store. */
+  /** The status of this instance could not be reported to the store. */
   | 'report-failed'
+  /** Many clients with one instance ID are open in this process, which indicates a leak. */
+  | 'too-many-clients'
   /** An extended namespace cannot be read, so its values are missing or out of date. */
   | 'base-unreadable'
   /** A release has changed keys that keep their startup value. */
   | 'restart-needed'
+  /** A release has changed a value that was read during startup. */
   | 'changed-since-startup'
   /** A handler of `config.onChange` has thrown, or a change handler has exceeded its time limit. */
   | 'handler-failed'

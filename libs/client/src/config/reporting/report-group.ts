@@ -27,6 +27,11 @@ const slot = Symbol.for('@conclave/client/report-groups');
 const holder = globalThis as { [slot]?: Map<string, Group> };
 const groups = (): Map<string, Group> => (holder[slot] ??= new Map());
 
+/** An application has a few clients, such as one per module. This many are created per request or per task. */
+const leakClientsMin = 50;
+/** The instances whose leak has been reported. */
+const leaking = new Set<string>();
+
 /** A signal stops every application of the process. */
 export function reportsOfProcess(): readonly ReportPeer[] {
   return [...groups().values()].flatMap(({ peers }) => [...peers]);
@@ -42,23 +47,20 @@ export class ReportGroup {
   private readonly group: Group;
 
   constructor(
-    { env, app, traits, wiring }: ConfigSettings,
+    settings: ConfigSettings,
     private readonly own: ReportPeer,
   ) {
+    const { env, app, traits, wiring } = settings;
+    const instance = [wiring.connection, env, app, traits.instanceId];
     // Clients with other labels can get other gray releases.
-    this.key = JSON.stringify([
-      wiring.connection,
-      env,
-      app,
-      traits.instanceId,
-      Object.entries(traits.labels).sort(),
-      traits.address,
-    ]);
+    this.key = JSON.stringify([...instance, Object.entries(traits.labels).sort(), traits.address]);
     // `conclave run` combines its reports over a socket.
     const isAlone = wiring.connection === undefined || (wiring.link ?? wiring.members) !== undefined;
     this.group = (isAlone ? undefined : groups().get(this.key)) ?? { peers: new Set() };
     this.group.peers.add(own);
-    if (!isAlone) groups().set(this.key, this.group);
+    if (isAlone) return;
+    groups().set(this.key, this.group);
+    warnOfLeak(`${JSON.stringify(instance).slice(0, -1)},`, settings);
   }
 
   get all(): readonly ReportPeer[] {
@@ -88,4 +90,17 @@ export class ReportGroup {
   private chooseWriter(): ReportPeer | undefined {
     return (this.group.writer ??= [...this.group.peers].find(({ row }) => row !== undefined));
   }
+}
+
+/** @param keyStart selects the groups of one instance ID, whatever their labels. */
+function warnOfLeak(keyStart: string, { app, traits, warn }: ConfigSettings): void {
+  if (leaking.has(keyStart)) return;
+  let open = 0;
+  for (const [key, { peers }] of groups()) if (key.startsWith(keyStart)) open += peers.size;
+  if (open < leakClientsMin) return;
+  leaking.add(keyStart);
+  warn({
+    code: 'too-many-clients',
+    message: `this process has ${open} open clients for the instance '${traits.instanceId}' of the app '${app}', each with its own connection, watches and lease; call createClient() once and reuse the client, or call close() on each client after use`,
+  });
 }

@@ -1,10 +1,10 @@
 import { byteLength, instanceKey } from '@conclave/config-model';
 import { type Subscription } from 'rxjs';
-import { type LeaseId } from '../../base/entry.js';
+import { type LeaseId, type Revision } from '../../base/entry.js';
 import { type Kv } from '../../kv/kv.js';
 import { compare, op } from '../../kv/operations.js';
 import { type RevisionBatch } from '../../watch/revision-batch.js';
-import { type Watches } from '../../watch/watches.js';
+import { type Watches, type WatchOptions } from '../../watch/watches.js';
 import { type ConfigSettings } from '../model/config-options.js';
 
 export interface PlacementDependencies {
@@ -38,6 +38,9 @@ export class RowPlacement {
   private ownLeases: readonly LeaseId[] = [];
   private isDisplaced = false;
   private hasAliasRow = false;
+  /** The revision at which the last write went to the alias. No write of this client takes the key until it is deleted. */
+  private aliasedAt: Revision | undefined;
+  private ignoresPuts = false;
   private watching: Subscription | undefined;
 
   /** @param misplaced is called when the row has to be written again. */
@@ -62,18 +65,20 @@ export class RowPlacement {
   async write(row: string, lease: LeaseId, signal: AbortSignal): Promise<void> {
     const { kv, settings } = this.context;
     const { key, holder } = this;
+    this.aliasedAt = undefined;
     if (!this.ownLeases.includes(lease)) this.ownLeases = [lease, ...this.ownLeases.slice(0, 1)];
     const { alias } = settings.traits;
     if (alias === undefined || (!this.isDisplaced && !this.hasAliasRow)) {
       await kv.put(key, row, { lease, signal });
-      if (this.watching === undefined && !signal.aborted) this.watch(lease);
-      return;
+      if (this.watching !== undefined || signal.aborted) return;
+      this.holder = lease;
+      return this.watch();
     }
     const aliasKey = this.keyOf(alias);
     this.hasAliasRow = true;
     // The comparison needs the read permission that the watch was denied.
     if (this.watching?.closed === true) return void (await kv.put(aliasKey, row, { lease, signal }));
-    const { succeeded } = await kv
+    const { succeeded, revision } = await kv
       .txn()
       .if(holder === undefined || this.isDisplaced ? compare.missing(key) : compare.lease(key).equals(holder))
       .do(op.put(key, row, { lease }), op.put(aliasKey, marked(row, 'stopping'), { lease }))
@@ -82,6 +87,9 @@ export class RowPlacement {
     // A second revision, because a row that ends without `stopping` counts as a missing instance.
     if (succeeded) await kv.delete(aliasKey, { signal });
     this.hasAliasRow = !succeeded;
+    if (!succeeded) this.aliasedAt = revision;
+    // A restore can remove the key without a deletion.
+    else if (this.ignoresPuts && !signal.aborted) this.watch();
   }
 
   /** Records how the row ends, unless a successor has replaced it. */
@@ -93,18 +101,31 @@ export class RowPlacement {
     this.watching?.unsubscribe();
   }
 
-  private watch(lease: LeaseId): void {
-    this.holder = lease;
-    this.watching = this.context.watches.open(this.key, { initial: true }).subscribe({
+  private watch(): void {
+    this.follow({ initial: true }, (batch) => this.onBatch(batch));
+  }
+
+  /** A displaced client ignores further writes of the key. Otherwise n clients would cost n² events. */
+  private watchForDeletion(after: Revision): void {
+    const options = { fromRevision: after + 1n, filter: ['delete'], trackKeys: false } as const;
+    this.follow(options, ({ changes, complete }) => {
+      if (complete || changes.length > 0) this.watch();
+    });
+  }
+
+  private follow(options: WatchOptions, onBatch: (batch: RevisionBatch) => void): void {
+    this.watching?.unsubscribe();
+    this.ignoresPuts = options.filter !== undefined;
+    this.watching = this.context.watches.open(this.key, options).subscribe({
       next: (signal) => {
-        if (signal.kind === 'batch') this.onBatch(signal.batch);
+        if (signal.kind === 'batch') onBatch(signal.batch);
       },
       // Credentials that may only write the row still report, but cannot notice another client.
       error: () => undefined,
     });
   }
 
-  private onBatch({ changes, complete }: RevisionBatch): void {
+  private onBatch({ changes, complete, revision }: RevisionBatch): void {
     const last = changes.at(-1);
     if (last === undefined && !complete) return;
     this.holder = last?.type === 'put' ? (last.lease ?? 0n) : undefined;
@@ -113,6 +134,8 @@ export class RowPlacement {
     // No gray rule can name the alias yet, so the releases that were chosen without it stay valid.
     if (this.isDisplaced) traits.alias ??= aliasOf(traits.instanceId, this.ownLeases[0] ?? 0n);
     if (!this.isSettled) this.misplaced();
+    else if (this.isDisplaced && this.aliasedAt !== undefined && revision > this.aliasedAt)
+      this.watchForDeletion(revision);
   }
 
   private keyOf(instance: string): string {
