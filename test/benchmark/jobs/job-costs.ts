@@ -48,12 +48,14 @@ export async function measureJobCosts(jobs: number, minutes: number): Promise<Li
   }
 }
 
+export async function metricOf(target: Target, name: string): Promise<number> {
+  const value = await target.metric(name);
+  if (value === undefined) throw new Error(`the member has no metric ${name}`);
+  return value;
+}
+
 async function samplesOf(target: Target, fleet: JobFleet, first: number, minutes: number): Promise<Sample[]> {
-  const metric = async (name: string): Promise<number> => {
-    const value = await target.metric(name);
-    if (value === undefined) throw new Error(`the member has no metric ${name}`);
-    return value;
-  };
+  const metric = (name: string): Promise<number> => metricOf(target, name);
   const samples: Sample[] = [];
   for (let minute = 0; minute <= minutes; minute++) {
     await delay(first + minute * minuteMs - Date.now());
