@@ -8,8 +8,14 @@ import {
 import { etcdserverpb, mvccpb } from '@conclave/protocol';
 import { oldKeyPrefix } from '../workers/migration.js';
 
-const { LeaseGrantResponse, LeaseKeepAliveResponse, LeaseRevokeRequest, TxnRequest, TxnResponse } =
-  etcdserverpb;
+const {
+  LeaseGrantResponse,
+  LeaseKeepAliveResponse,
+  LeaseRevokeRequest,
+  TxnRequest,
+  TxnResponse,
+  WatchResponse,
+} = etcdserverpb;
 
 /** The client subtracts at least this from a TTL. */
 const marginSeconds = 1n;
@@ -125,6 +131,28 @@ function pretend(
   const value = { ...found.response.value, kvs: [entry], count: 1n };
   const first = { response: { $case: 'response_range' as const, value } };
   return { ...response, responses: [first, ...response.responses.slice(1)] };
+}
+
+/** Planted bug: watches of the client omit a deletion of its own key that is in one response with another key's. */
+export function ownDeletionMissed(transports: TransportFactory): TransportFactory {
+  const ownKeys = new Map<string, mvccpb.KeyValue>();
+  const withoutOwn = (bytes: Uint8Array): Uint8Array => {
+    const response = WatchResponse.decode(bytes);
+    const events = response.events.filter(({ kv }) => !ownKeys.has(kv?.key.toString('latin1') ?? ''));
+    return events.length === 0 ? bytes : WatchResponse.encode({ ...response, events }).finish();
+  };
+  return wrap(transports, (inner) => ({
+    unary: async (path, request, options) => {
+      const response = await inner.unary(path, request, options);
+      if (path.endsWith('/Txn')) remember(ownKeys, TxnRequest.decode(request), TxnResponse.decode(response));
+      return response;
+    },
+    stream: (path, options, observer) =>
+      inner.stream(path, options, {
+        message: (bytes) => observer.message(path.endsWith('/Watch') ? withoutOwn(bytes) : bytes),
+        end: (error) => observer.end(error),
+      }),
+  }));
 }
 
 /** Changes the entries of each queue that a transaction reads. `queues` has the prefixes of all of them. */

@@ -4,11 +4,18 @@ import {
   furtherNamesIgnored,
   leasesCounted,
   oneQueueCombined,
+  ownDeletionMissed,
   ownKeyNotReadAgain,
   revokeWithoutWaiting,
 } from './client-transports.js';
 import { ForgivingDisk, UnsyncedDisk } from './disk-wrappers.js';
-import { busyQueue, locksProfile, outagesProfile, slowWays } from '../workers/worker-profile.js';
+import {
+  busyQueue,
+  handOffProfile,
+  locksProfile,
+  outagesProfile,
+  slowWays,
+} from '../workers/worker-profile.js';
 import { jobBugs } from './job-bugs.js';
 import { type PlantedBug } from './planted-bug.js';
 import { compactionForgotten, markAhead, markBehind, revisionOfSurvivors } from './store-restarts.js';
@@ -84,6 +91,13 @@ export const plantedBugs: readonly PlantedBug[] = [
     members: 3,
     profile: { workers: busyQueue },
     transports: (transports) => ownKeyNotReadAgain(transports),
+  },
+  {
+    name: 'own-deletion-missed',
+    story: 'a waiter that watches the queue sees the deletions ahead of it, but not that of its own key',
+    members: 3,
+    profile: handOffProfile,
+    transports: (transports) => ownDeletionMissed(transports),
   },
   {
     name: 'former-queue-ignored',

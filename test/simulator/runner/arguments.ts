@@ -4,7 +4,7 @@ import { jobsProfile } from '../jobs/job-profile.js';
 import { type PlantedBug } from '../planted/planted-bug.js';
 import { plantedBugs } from '../planted/planted-bugs.js';
 import { parseScenario } from '../scenario.js';
-import { locksProfile, outagesProfile } from '../workers/worker-profile.js';
+import { handOffProfile, locksProfile, outagesProfile } from '../workers/worker-profile.js';
 import { smallProfile, type Profile } from '../world/profile.js';
 
 export const usage = `Runs the member of a seed through simulated faults and checks everything it says.
@@ -22,6 +22,7 @@ export const usage = `Runs the member of a seed through simulated faults and che
   npm run sim -- --seeds=1..100 --members=3 --profile=small   20 s and 1,000 operations each
   npm run sim -- --seeds=1..100 --members=3 --profile=jobs    scheduled jobs across a daylight saving change
   npm run sim -- --seeds=1..100 --members=3 --profile=locks   simultaneous claims and draining members
+  npm run sim -- --seeds=1..100 --members=3 --profile=hand-offs  one mutex that changes hands quickly
   npm run sim -- --seeds=1..100 --members=3 --profile=outages outages that outlast the TTL of locks
   npm run sim -- --seed=42 --members=3 --shrink   the smallest world in which the same fails, as a scenario
   npm run sim -- --scenario=<file>     runs a scenario; --seeds=1..50 beside it runs its world with other seeds
@@ -63,6 +64,7 @@ const profiles = new Map([
   ['small', smallProfile],
   ['jobs', jobsProfile],
   ['locks', locksProfile],
+  ['hand-offs', handOffProfile],
   ['outages', outagesProfile],
 ]);
 
@@ -94,7 +96,7 @@ export function readArguments(args: readonly string[]): Arguments | undefined {
   const { values } = parseArgs({ args: [...args], options });
   if (values.help) return undefined;
   if (values.profile !== undefined && !profiles.has(values.profile))
-    throw new Error(`there is no profile "${values.profile}"; there are small, jobs, locks and outages`);
+    throw new Error(`there is no profile "${values.profile}"; there are small, jobs, locks, hand-offs and outages`);
   const scenario =
     values.scenario === undefined ? undefined : parseScenario(readFileSync(values.scenario, 'utf8'));
   const planted = plantedBugs.find(({ name }) => name === values.planted);

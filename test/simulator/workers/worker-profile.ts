@@ -24,6 +24,10 @@ export interface WorkerProfile {
   readonly drainEveryMs?: number;
   /** The mean time between two outages of all members. With it, work also outlasts the loss of its lock. */
   readonly outageEveryMs?: number;
+  /** The probability that a turn takes a lock rather than the leadership or the semaphore. Default: 0.6. */
+  readonly firstKindChance?: number;
+  /** The probability that a holder deletes the next waiter's key together with its own. */
+  readonly jointRemovalChance?: number;
   /** When set, the workers are in the middle of a scope migration. */
   readonly deployment?: Deployment;
 }
@@ -71,6 +75,23 @@ export const locksProfile: Partial<Profile> = {
     clogMs: 4_000,
     troubleEveryMs: 4_000,
     drainEveryMs: 1_000,
+  },
+};
+
+/** One mutex that changes hands often enough for its waiters to keep their watch on the queue. */
+export const handOffProfile: Partial<Profile> = {
+  ...locksProfile,
+  lastsMs: 6_000,
+  workers: {
+    ...busyQueue,
+    thinkMs: 5,
+    holdMs: 20,
+    clogChance: 0.003,
+    clogMs: 3_000,
+    troubleEveryMs: 2_500,
+    drainEveryMs: 3_000,
+    firstKindChance: 0.97,
+    jointRemovalChance: 0.1,
   },
 };
 

@@ -1,4 +1,12 @@
-import { compare, isConclaveError, op, type Held, type LockOptions, type Validity } from '@conclave/client';
+import {
+  compare,
+  type DistributedMutex,
+  isConclaveError,
+  op,
+  type Held,
+  type LockOptions,
+  type Validity,
+} from '@conclave/client';
 import { type Holder, type HolderCheck } from '../checks/holder-check.js';
 import { type Draw } from '../world/fate.js';
 import { type Member } from '../world/member.js';
@@ -83,11 +91,11 @@ export class Worker {
   }
 
   private async takeTurns(process: WorkerProcess, kinds: readonly [TurnKind, TurnKind]): Promise<void> {
-    const { thinkMs } = this.share.profile;
+    const { thinkMs, firstKindChance = 0.6 } = this.share.profile;
     while (!this.isDone) {
       const draw = this.parts.fate.draw('turn', this.machine.number, ++this.turns);
       await process.pause(draw.below(2 * thinkMs));
-      await this.attempt(process, draw, kinds[draw.chance(0.6) ? 0 : 1]);
+      await this.attempt(process, draw, kinds[draw.chance(firstKindChance) ? 0 : 1]);
     }
     for (const kind of kinds) {
       const draw = this.parts.fate.draw('last turn', this.machine.number, ++this.turns);
@@ -129,6 +137,8 @@ export class Worker {
       }
     } finally {
       await this.endWork(process, draw, holder, (work) => void handle.runWithin(() => work));
+      if (mayRemove && draw.chance(this.share.profile.jointRemovalChance ?? 0))
+        await this.removeWithSuccessor(process, handle, mutex).catch(() => undefined);
       await handle.release();
     }
   }
@@ -221,6 +231,22 @@ export class Worker {
     this.parts.schedule.note(`${name} holds ${check.name} with token ${held.token}`);
     check.acquired(holder, Number(held.acquiredAt));
     return holder;
+  }
+
+  /** Deletes the holder's key and that of the next waiter in one revision. That waiter must not own the lock. */
+  private async removeWithSuccessor(
+    { client }: WorkerProcess,
+    held: Held,
+    mutex: DistributedMutex,
+  ): Promise<void> {
+    const [head, next] = await mutex.queue();
+    if (next === undefined || head.token !== held.token) return;
+    this.parts.schedule.note(`${this.name} removes ${next.key} together with its own key`);
+    await client.kv
+      .txn()
+      .if(...[head, next].map(({ key, token }) => compare.createRevision(key).equals(token)))
+      .do(op.delete(head.key), op.delete(next.key))
+      .commit();
   }
 
   /** Removes the key of a waiting client from the queue. Its owner has to begin again. */

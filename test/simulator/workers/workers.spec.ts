@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { reportOf } from '../report.js';
 import { runSeed, type RunResult } from '../run.js';
 import { type WorkerCounts } from './workforce.js';
-import { locksProfile, outagesProfile, slowWays } from './worker-profile.js';
+import { handOffProfile, locksProfile, outagesProfile, slowWays } from './worker-profile.js';
 
 const firstSeed = Number(process.env.CONCLAVE_SEED ?? 30_001);
 const profile = { workers: { ...slowWays, thinkMs: 100, holdMs: 200, troubleEveryMs: 1_000 } };
@@ -67,6 +67,17 @@ describe('locks and elections of the production client in the simulator', () => 
         totals[kind] += result.workers[kind] ?? 0;
     }
     for (const [kind, total] of Object.entries(totals)) expect(total, kind).toBeGreaterThan(0);
+  }, 900_000);
+
+  it('keep them while a mutex changes hands quickly, and waiters lose their keys', async () => {
+    const seeds = process.env.CONCLAVE_FULL === '1' ? 200 : 3;
+    let turns = 0;
+    for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
+      const result = await runSeed(seed, { members: 3, profile: handOffProfile });
+      if (result.violation !== undefined) expect.fail(reportOf(result));
+      turns += result.workers.holderTurns ?? 0;
+    }
+    expect(turns).toBeGreaterThan(12 * seeds);
   }, 900_000);
 
   it('keep them while they revoke the leases that they lost in an outage', async () => {
