@@ -13,7 +13,10 @@ export async function configureJob(app: ReferenceApp): Promise<void> {
   const [decorator] = /@CronOnce.*/.exec(guide)!;
   app.edit(
     'src/notes/notes.service.ts',
-    ['{ CronOnce }', '{ ConfigClass, ConfigKey, CronOnce }'],
+    ['{ CronOnce,', '{ ConfigClass, ConfigKey, CronOnce,'],
+    // The later steps lock its table and count database connections, which these two would disturb.
+    ['@RolloutHealthCheck()', ''],
+    ["@WithLock('notes', { wait: '2s' })", ''],
     ['@Injectable()', `${configClass}\n@Injectable()`],
     [
       "@CronOnce('0 3 * * *', { name: 'purge', timeZone: 'UTC' })",

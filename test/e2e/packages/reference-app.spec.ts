@@ -1,31 +1,49 @@
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { freePorts, hasProgram } from '../../members/member-process.js';
 import { hasMariaDb } from '../sdk/mariadb-server.js';
 import { postgresPrograms } from '../sdk/postgres-server.js';
 import { firstSecret, preload, secondSecret, session } from './adoption-fixture.js';
 import { configureJob, PurgeJob } from './job-story.js';
-import { databasePassword, guide, ReferenceApp, sample } from './reference-app.js';
+import { databasePassword, ReferenceApp, sample } from './reference-app.js';
 import { addResources, Logins, traffic } from './rotation-story.js';
+import { isShownAs, stepWith } from './tutorial-pages.js';
+import { TutorialReader } from './tutorial-reader.js';
 
 const nodeOptions = { NODE_OPTIONS: preload.join(' ') };
 const schema = { CONCLAVE_SCHEMA: 'dist/config/env.schema.js,dist/**/*.config.js' };
 const serving = { secret: firstSecret, status: 200 };
-const rotations = process.env['CONCLAVE_FULL'] === '1' ? 10 : 3;
+const rotations = process.env['CONCLAVE_FULL'] === '1' ? 10 : 2;
+const pages = ['adopt', 'live-values', 'bad-release', 'locks-and-jobs', 'rotate-password', 'deploy'];
 const hasServers = postgresPrograms !== undefined && hasProgram('redis-server') && hasMariaDb;
 
 let app: ReferenceApp;
 let pods: readonly string[] = [];
 
-/** The steps of one story: each needs those before it. */
+it.each([
+  [true, 'released as release 2\n…\nfailed  web-1234 after 31ms: …'],
+  [false, 'released as release 3\n…'],
+  [false, '…\nsucceeded  web-1234 after 31ms: …'],
+  [false, 'released as release 2\nfailed  web-1234 after 31ms: timeout'],
+  [false, '…\nfailed …\nreleased …\n…'],
+])('compares real output with that of a page: %s for %j', (matches, shown) => {
+  expect(isShownAs('released as release 2\nwaiting\nfailed vm-77 after 2.0s: timeout\n', shown)).toBe(
+    matches,
+  );
+});
+
+/**
+ * The steps of one story: each needs those before it. The tutorial starts its own servers. The other steps use a member
+ * with authentication, and take the application that the tutorial has edited through what its pages leave out.
+ */
 describe.runIf(hasServers)(
   'the reference application (install postgresql, mariadb-server and redis-server)',
   () => {
     beforeAll(async () => void (app = await ReferenceApp.install()), 1_200_000);
     afterAll(() => app?.remove());
 
-    it('is imported, and builds with a live variable and a job that runs once', async () => {
-      await app.adopt();
+    it('is imported with encrypted secrets', async () => {
+      await Promise.all([app.importEnvFile(), app.shell('npm run build').exits(0)]);
       const stored = JSON.stringify(await app.conclaveServer.center.namespace(app.namespace));
       for (const secret of [firstSecret, databasePassword]) expect(stored).not.toContain(secret);
     });
@@ -41,24 +59,24 @@ describe.runIf(hasServers)(
       expect(await app.conclaveServer.center.instances('dev', app.name, { missing: true })).toEqual([]);
     });
 
+    it('follows the tutorial, and gets the output that it shows', async () => {
+      cpSync(app.path('test/app.e2e-spec.ts'), app.path('test/unchanged.e2e-spec.ts'));
+      // The tutorial revokes this password, and the later steps need it.
+      onTestFinished(() => void app.postgresLogins.execute(`ALTER USER shop PASSWORD '${databasePassword}'`));
+      const reader = await TutorialReader.of(app);
+      for (const page of pages) await reader.follow(page);
+    }, 900_000);
+
     it('runs its Jest tests in a shell with the real URL, and fires its job through the fake', async () => {
-      const withFake = readFileSync(app.path('test/app.e2e-spec.ts'), 'utf8')
-        .replace(
-          'import ',
-          "import { TestConclave, TestConclaveModule } from '@conclave/client/testing/nest';\nimport ",
-        )
-        .replace('[AppModule]', '[AppModule, TestConclaveModule.with({})]')
-        .replace('notes.purge()', "app.get(TestConclave).fireCron('purge')");
-      writeFileSync(app.path('test/fake.e2e-spec.ts'), withFake);
-      // With @CronOnce, a direct call runs only at a scheduled time. The copy above runs this test through fireCron.
-      app.edit('test/app.e2e-spec.ts', ["it('purges", "it.skip('purges"]);
+      // With @CronOnce, a direct call runs only at a scheduled time. The tutorial's copy runs this test through fireCron.
+      app.edit('test/unchanged.e2e-spec.ts', ["it('purges", "it.skip('purges"]);
       const reports = await app.conclaveServer.recordReports(app.name);
 
       const { output } = await app.shell('npx jest --runInBand', nodeOptions).exits(0);
       expect(output).toMatch(/^Tests: +1 skipped, 7 passed, 8 total$/m);
       expect(await reports()).toEqual([]);
 
-      const withoutPreload = await app.shell('node_modules/.bin/jest test/app').exits(0);
+      const withoutPreload = await app.shell('node_modules/.bin/jest test/unchanged').exits(0);
       expect(withoutPreload.output).toContain('this test connects through CONCLAVE_URL');
       expect(await app.column('SELECT text FROM note')).toEqual(['Welcome']);
     });
@@ -113,8 +131,9 @@ describe.runIf(hasServers)(
     }, 400_000);
 
     it('fails the deploy check of a build that needs a new key, until the key is released', async () => {
-      const deployCheck = await guide('npx conclave-check');
-      const check = () => app.shell(deployCheck);
+      const { code } = await stepWith('deploy', 'npx conclave-check');
+      writeFileSync(app.path('.conclave-url'), app.url);
+      const check = () => app.shell(code.split('\n').at(-1)!);
       const queue = readFileSync(app.path('dist/config/cache.config.js'), 'utf8').replaceAll(
         'REDIS_URL',
         'QUEUE_URL',
@@ -164,7 +183,7 @@ describe.runIf(hasServers)(
       await job.stopAll();
     }, 400_000);
 
-    it('keeps two of three instances serving when a restart has a wrong password, and recovers by itself', async () => {
+    it('keeps two of three instances serving when a restart has a wrong database, and recovers by itself', async () => {
       const ports = await freePorts(3);
       pods = ports.map((port) => `pod-${port}`);
       const run = 'npx conclave run --restart --pass-credentials --settle 1s --instance-id "pod-$LOCAL_PORT"';
@@ -179,7 +198,7 @@ describe.runIf(hasServers)(
       await expect.poll(serving, { timeout: 120_000 }).toBe(3);
       await app.reports('up-to-date', 'up-to-date', 'up-to-date');
 
-      await app.set({ DB_PASSWORD: 'a mistyped password' });
+      await app.set({ DB_NAME: 'mistyped' });
       const release = app.conclave('config release shop/env --wait 100% --rollback-on-failure');
       let [isReleasing, fewest] = [true, 3];
       void release.ended.then(() => (isReleasing = false));

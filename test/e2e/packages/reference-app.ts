@@ -12,9 +12,10 @@ import { freePorts, repositoryRoot } from '../../members/member-process.js';
 import { releaseEnvironment } from '../../members/released-program.js';
 import { type LoginServer, loginsOf } from '../sdk/login-servers.js';
 import { PostgresServer } from '../sdk/postgres-server.js';
-import { AdoptedApp, AdoptionFixture, firstSecret } from './adoption-fixture.js';
+import { AdoptedApp, AdoptionFixture, firstSecret, preload } from './adoption-fixture.js';
 import { type Command } from './command.js';
-import { packageNames, type PackedPackages } from './packed-packages.js';
+import { type PackedPackages } from './packed-packages.js';
+import { replacementsOf, stepsOf, stepWith } from './tutorial-pages.js';
 
 export const databasePassword = 'kq7-Zu2-vx9-Lp4';
 
@@ -38,7 +39,8 @@ export class ReferenceApp extends AdoptedApp {
 
   /** @param node the executable for npm, the member, the CLI and the application. */
   static async install(node: string = process.execPath): Promise<ReferenceApp> {
-    const fixture = await AdoptionFixture.start((packed) => installWithNpm(packed, node), node);
+    const { code } = await stepWith('adopt', 'npm install');
+    const fixture = await AdoptionFixture.start((packed) => installWithNpm(packed, node, code), node);
     const [port] = await freePorts(1);
     const postgres = await PostgresServer.start(port);
     const databases = ['shop', 'shop_test'].map((name) => `CREATE DATABASE ${name} OWNER shop`);
@@ -51,6 +53,8 @@ export class ReferenceApp extends AdoptedApp {
     const variables = { ...read('.env.example'), ...servers, REDIS_URL, PORT: '0', JWT_SECRET: firstSecret };
     const app = new ReferenceApp(fixture, postgres, redis, variables);
     app.writeEnvFile({ ...read('.env.test'), ...servers, REDIS_URL: `${REDIS_URL}/1` }, '.env.test');
+    // The story builds six times.
+    app.edit('tsconfig.build.json', ['"rootDir"', '"incremental": true, "rootDir"']);
     return app;
   }
 
@@ -58,29 +62,28 @@ export class ReferenceApp extends AdoptedApp {
     return loginsOf(this.postgres, Number(this.variables['DB_PORT']), 'shop');
   }
 
-  /** Follows the guide: imports `.env`, and builds with a live variable and a job that runs once. */
-  async adopt(): Promise<void> {
+  /** Runs the tutorial's import on the member with authentication, and takes the URL. */
+  async importEnvFile(): Promise<void> {
     this.writeEnvFile(this.variables);
-    const steps = `${await guide('config import')}\necho "$CONCLAVE_URL"`;
-    this.url = (await this.administer(['bash', '-ec', steps]).exits(0)).stdout.trim().split('\n').at(-1)!;
+    const steps = ['config import', 'config release', 'tokens create'].map((text) => stepWith('adopt', text));
+    const script = (await Promise.all(steps)).map(({ code }) => code).join('\n');
+    await this.administer(['bash', '-ec', script]).exits(0);
+    this.url = readFileSync(this.path('.conclave-url'), 'utf8').trim();
     rmSync(this.path('.env'));
+  }
 
-    const module = (await guide('liveVariables')).replace(/;$/, ',');
-    this.edit(
-      'src/app.module.ts',
-      ['import ', "import { ConclaveModule } from '@conclave/client/nest';\nimport "],
-      ['ScheduleModule.forRoot(),', `ScheduleModule.forRoot(), ${module}`],
-    );
-    this.edit(
-      'src/notes/notes.service.ts',
-      ["{ Cron } from '@nestjs/schedule'", "{ CronOnce } from '@conclave/client/nest'"],
-      ['@Cron(', '@CronOnce('],
-    );
+  /** A short cut through the tutorial: the import, and a build with its edits up to the job that runs once. */
+  async adopt(): Promise<void> {
+    await this.importEnvFile();
+    for (const page of ['live-values', 'bad-release', 'locks-and-jobs'])
+      for (const { label, code } of await stepsOf(page))
+        if (label?.startsWith('src/')) this.edit(label, ...replacementsOf(code));
     await this.shell('npm run build').exits(0);
   }
 
   async migrateUnderLock(): Promise<Command> {
-    return this.shell(await guide('conclave lock')).exits(0);
+    const { code } = await stepWith('locks-and-jobs', 'npm run migrate');
+    return this.shell(code.replace('sh with-conclave.sh ', ''), { NODE_OPTIONS: preload.join(' ') }).exits(0);
   }
 
   /** A busy machine must not look like an outage. */
@@ -165,21 +168,24 @@ export async function sample(page: string, text: string): Promise<string> {
   return blocks[0]!.value!;
 }
 
-export function guide(text: string): Promise<string> {
-  return sample('guides/adopt.md', text);
-}
-
 function folderIn(packed: PackedPackages): string {
   return packed.emptyFolder('shop');
 }
 
-function installWithNpm(packed: PackedPackages, node: string): void {
+function installWithNpm(packed: PackedPackages, node: string, commands: string): void {
   const cwd = folderIn(packed);
   const filter = (path: string): boolean => !['node_modules', 'dist', '.env'].includes(basename(path));
   cpSync(join(repositoryRoot, 'examples/adopted-app'), cwd, { recursive: true, filter });
-  const flags = ['--no-audit', '--no-fund', '--loglevel=error'];
-  const env = { ...process.env, ...releaseEnvironment, PATH: `${dirname(node)}:${process.env['PATH']}` };
+  const env = {
+    ...process.env,
+    ...releaseEnvironment,
+    PATH: `${dirname(node)}:${process.env['PATH']}`,
+    PACKAGES: packed.out,
+  };
   // The story adds a MariaDB data source.
-  const added = [`mysql2@${mysqlVersion}`, ...packageNames.map((name) => packed.tarball(name))];
-  withLinkedPackages(cwd, () => void execFileSync('npm', ['install', ...flags, ...added], { cwd, env }));
+  const script = commands.replace(
+    'npm install',
+    `$& --no-audit --no-fund --loglevel=error mysql2@${mysqlVersion}`,
+  );
+  withLinkedPackages(cwd, () => void execFileSync('bash', ['-ec', script], { cwd, env }));
 }

@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { Redis } from 'ioredis';
 import { expect, onTestFinished } from 'vitest';
 import { type LoginServer, mariaDbLogins } from '../sdk/login-servers.js';
@@ -69,18 +69,19 @@ export class CacheService {
 
 const guide = (text: string): Promise<string> => sample('guides/resources.md', text);
 
-/** Follows the guide for PostgreSQL and Redis, and adds a MariaDB data source whose resource has no preflight. */
+/** Follows the guide for Redis, and adds a MariaDB data source whose resource has no preflight. */
 export async function addResources(app: ReferenceApp): Promise<void> {
-  const source = readFileSync(app.path('src/app.module.ts'), 'utf8');
-  const [existing, yourOptions] = /TypeOrmModule\.forRootAsync\((\{.*?\n {4}\})\),/s.exec(source)!;
-  const [, wrapped] = (await guide('yourOptions')).split('\n');
-  const imports = "import { once } from 'node:events';\nimport { Redis } from 'ioredis';";
-  const declarations = [await guide('class Login'), imports, await guide('forResource'), ledger].join('\n');
+  const imports = [
+    "import { ConfigClass, ConfigKey, Secret } from '@conclave/client/nest';",
+    "import { once } from 'node:events';",
+    "import { Redis } from 'ioredis';",
+  ];
+  const declarations = [...imports, await guide('forResource'), ledger].join('\n');
   app.edit(
     'src/app.module.ts',
-    [existing, `${wrapped.replace('yourOptions', () => yourOptions)} ledger, cacheModule,`],
+    ['TypeOrmModule.forFeature(', 'ledger, cacheModule, TypeOrmModule.forFeature('],
     ['@Module(', `import { TransfersController } from './transfers.controller';\n${declarations}\n@Module(`],
-    ["'MAINTENANCE'", "'MAINTENANCE', 'DB_USER', 'DB_PASSWORD', 'REDIS_URL', 'LEDGER_URL'"],
+    ["'MAINTENANCE'", "'MAINTENANCE', 'REDIS_URL', 'LEDGER_URL'"],
     ['controllers: [', 'controllers: [TransfersController, '],
   );
   app.edit('.env.example', ['PORT=', 'LEDGER_URL=\nPORT=']);

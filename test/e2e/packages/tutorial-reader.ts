@@ -1,0 +1,120 @@
+import { CenterClient } from '@conclave/center-api';
+import { writeFileSync } from 'node:fs';
+import { expect } from 'vitest';
+import { freePorts } from '../../members/member-process.js';
+import { type Command } from './command.js';
+import { type ReferenceApp } from './reference-app.js';
+import { isShownAs, replacementsOf, type Step, stepsOf } from './tutorial-pages.js';
+
+const clusterPorts = [1, 2, 3].flatMap((member) => [2379, 2380, 2381].map((port) => `${member}${port}`));
+const pagePorts = ['2379', '2380', '3001', '3002', ...clusterPorts];
+const instanceTerminals = ['Terminal 3', 'Terminal 4'];
+
+/** `ReferenceApp.install` has packed and installed, and production-page.spec.ts has the machines. */
+const runsElsewhere = /^(npm run pack|npm install|sudo)\b/m;
+
+/** A reader is slower than the instances, so the test repeats these commands until they have caught up. */
+const repeatable = /^(shop |npx conclave config (instances|check) )/m;
+
+/** Follows the pages of the tutorial in the folder of the reference application, on free ports, within one test. */
+export class TutorialReader {
+  private readonly center: CenterClient;
+  private readonly terminals = new Map<string, { step: Step; command: Command }>();
+  private hasCluster = false;
+
+  private constructor(
+    private readonly app: ReferenceApp,
+    /** By the port on the page. */
+    private readonly ports: ReadonlyMap<string, string>,
+  ) {
+    this.center = new CenterClient({ url: this.urlOf('2379'), author: { kind: 'program', name: 'test' } });
+  }
+
+  static async of(app: ReferenceApp): Promise<TutorialReader> {
+    const free = await freePorts(pagePorts.length);
+    app.writeEnvFile(app.variables);
+    return new TutorialReader(app, new Map(pagePorts.map((port, index) => [port, String(free[index])])));
+  }
+
+  async follow(page: string): Promise<void> {
+    for (const step of await stepsOf(page)) {
+      const { lang, label, code, introduction } = step;
+      if (runsElsewhere.test(code)) continue;
+      if (lang === 'diff') this.app.edit(label!, ...replacementsOf(code));
+      else if (lang === 'sql') this.app.postgresLogins.execute(code);
+      else if (label === undefined) await this.run(step);
+      else if (label.startsWith('Terminal ')) await this.start(step);
+      else writeFileSync(this.app.path(label), `${code}\n`);
+      if (introduction.includes('restart both instances')) await this.restartInstances();
+    }
+  }
+
+  /** Runs a block in the first terminal, which keeps its variables and functions. */
+  private async run({ code, introduction, output }: Step): Promise<void> {
+    const state = this.app.path('terminal-1');
+    const script = `exec 2>&1; touch ${state}; . ${state}\n${this.localized(code)}\n{ export -p; declare -f; } > ${state}`;
+    const status = Number(/exits with (\d+)/.exec(introduction)?.[1] ?? 0);
+    const deadline = Date.now() + (repeatable.test(code) ? 60_000 : 0);
+    for (;;) {
+      const command = this.app.shell(script, this.variables());
+      const [ended, real] = [await command.ended, this.withPagePorts(command.output)];
+      const isShown = output === undefined || isShownAs(real, output);
+      if (ended === status && isShown) return;
+      if (Date.now() < deadline) continue;
+      expect(ended, `${code}\n${real}`).toBe(status);
+      return expect.soft(real, code).toBe(output);
+    }
+  }
+
+  /** Runs a block in its own terminal, in place of the previous one, and waits until it serves. */
+  private async start(step: Step): Promise<void> {
+    const name = step.label!;
+    await this.interrupt(name);
+    this.hasCluster ||= step.code.includes('conclave-cluster');
+    const command = this.app.shell(this.localized(step.code), this.variables());
+    this.terminals.set(name, { step, command });
+    if (instanceTerminals.includes(name)) await command.url();
+    else await expect.poll(() => command.output, { timeout: 120_000 }).toContain('ready to serve');
+    if (step.output === undefined) return;
+    const isShown = (): boolean => isShownAs(this.withPagePorts(command.output), `…\n${step.output}\n…`);
+    await expect.poll(isShown, { message: `${step.output} in:\n${command.output}` }).toBe(true);
+  }
+
+  /** Ctrl+C, which a terminal sends to the whole process group. */
+  private async interrupt(name: string): Promise<void> {
+    const { command } = this.terminals.get(name) ?? {};
+    if (command === undefined) return;
+    process.kill(-command.pid!, 'SIGINT');
+    await command.ended;
+  }
+
+  private async restartInstances(): Promise<void> {
+    await Promise.all(instanceTerminals.map((name) => this.start(this.terminals.get(name)!.step)));
+    if (this.hasCluster) return;
+    const states = async (): Promise<unknown[]> =>
+      (await this.center.instances('dev', this.app.name)).map(({ phase, state }) => phase ?? state);
+    await expect.poll(states).toEqual(['up-to-date', 'up-to-date']);
+  }
+
+  private variables(): NodeJS.ProcessEnv {
+    return { CONCLAVE_URL: undefined, CONCLAVE_CENTER_URL: this.urlOf('2379'), CONCLAVE_AUTHOR: 'ana' };
+  }
+
+  private urlOf(port: string): string {
+    return `http://127.0.0.1:${this.ports.get(port)}`;
+  }
+
+  /** Also calls the executables directly, because `npx` would double the time of each command. */
+  private localized(code: string): string {
+    const urls = `--listen-client-urls=${this.urlOf('2379')} --advertise-client-urls=${this.urlOf('2379')} --listen-peer-urls=${this.urlOf('2380')}`;
+    return code
+      .replaceAll(/\b\d{4,5}\b/g, (port) => this.ports.get(port) ?? port)
+      .replace(/conclave server$/, `$& ${urls}`)
+      .replaceAll('npx ', this.app.path('node_modules/.bin/'));
+  }
+
+  private withPagePorts(output: string): string {
+    const onPage = new Map([...this.ports].map(([port, real]) => [real, port]));
+    return output.replaceAll(/(?<=:)\d{5}\b/g, (port) => onPage.get(port) ?? port);
+  }
+}
