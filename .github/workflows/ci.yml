@@ -24,7 +24,7 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - { node: 20, stages: types lint format patches }
+          - { node: 20, stages: types lint format patches site }
           - { node: 20, stages: quick }
           - { node: 24, stages: quick }
           - { node: 20, stages: mutants }

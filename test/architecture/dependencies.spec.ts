@@ -72,7 +72,11 @@ describe('dependencies', () => {
   });
 
   it('are locked without a registry host', () => {
-    for (const file of ['package-lock.json', 'examples/adopted-app/package-lock.json'])
+    for (const file of [
+      'package-lock.json',
+      'examples/adopted-app/package-lock.json',
+      'site/package-lock.json',
+    ])
       expect(read(file).match(/"resolved": "https?:.*/g)).toBeNull();
   });
 });
