@@ -1,12 +1,12 @@
 import { GrpcServer, type MethodStats, type ServerStats } from '@conclave/grpc';
 import { GrpcStatus } from '@conclave/protocol';
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { AssertionError } from '../engine/platform/assert.js';
 import { registerAccessMetrics } from './access-metrics.js';
 import { Exposition } from './exposition.js';
 import { observeGrpcDurations, registerGrpcMetrics } from './grpc-metrics.js';
 import { BucketHistogram } from './instruments.js';
-import { registerEventLoopDelay, registerProcessMetrics } from './process-metrics.js';
+import { registerProcessMetrics } from './process-metrics.js';
 import { registerQuantiles } from './quantiles.js';
 import { MetricRegistry } from './registry.js';
 import { registerServerMetrics } from './server-metrics.js';
@@ -204,21 +204,6 @@ describe('process metrics', () => {
     expect(valueOf(text, 'process_start_time_seconds')).toBe(1_700_000_000);
     expect(valueOf(text, 'process_resident_memory_bytes')).toBeGreaterThan(1e6);
     expect(valueOf(text, 'process_cpu_seconds_total')).toBeGreaterThan(0);
-  });
-
-  it('reports each block of the event loop once, also one right after a scrape', async () => {
-    vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
-    onTestFinished(() => void vi.useRealTimers());
-    const registry = new MetricRegistry();
-    let now = 0;
-    onTestFinished(registerEventLoopDelay(registry, { now: () => now }));
-    const exposition = new Exposition(registry);
-    for (const blockMs of [120, 223, 0]) {
-      now += 10 + blockMs;
-      vi.advanceTimersByTime(10);
-      const text = await exposition.render();
-      expect(valueOf(text, 'conclave_event_loop_delay_max_seconds')).toBeCloseTo(blockMs / 1_000, 3);
-    }
   });
 });
 

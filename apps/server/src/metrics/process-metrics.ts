@@ -1,11 +1,5 @@
 import { readdirSync, readFileSync } from 'node:fs';
-import { createHistogram } from 'node:perf_hooks';
-import { type Clock } from '../engine/platform/clock.js';
 import { type MetricRegistry } from './registry.js';
-
-const nanosecondsPerSecond = 1e9;
-/** The event loop is looked at this often. */
-const intervalMs = 10;
 
 /**
  * Registers the metrics of the process under Prometheus' usual names. Dashboards and etcdctl's `check` read
@@ -62,39 +56,4 @@ function maxOpenFiles(): number {
 function virtualMemoryBytes(): number {
   const match = /^VmSize:\s+(\d+) kB/m.exec(readFileSync('/proc/self/status', 'utf8'));
   return Number(match?.[1] ?? 0) * 1024;
-}
-
-/**
- * Measures the delay of the event loop. A blocked loop delays heartbeats, and that can cause elections. Each
- * scrape shows the delays since the previous one, so a spike appears once and is not averaged away.
- *
- * @returns a function that stops measuring.
- */
-export function registerEventLoopDelay(registry: MetricRegistry, clock: Pick<Clock, 'now'>): () => void {
-  const delays = createHistogram();
-  let last = clock.now();
-  // Node's own monitor begins anew after a reset, and so misses a block that follows a scrape.
-  const timer = setInterval(() => {
-    const now = clock.now();
-    delays.record(Math.max(1, Math.round((now - last - intervalMs) * 1e6)));
-    last = now;
-  }, intervalMs).unref();
-  const help = 'Delay of the event loop since the previous scrape, in seconds.';
-  const quantile =
-    (q: number): (() => number) =>
-    () =>
-      delays.count === 0 ? 0 : delays.percentile(q) / nanosecondsPerSecond;
-  registry.observed('conclave_event_loop_delay_seconds', help, quantile(50), { quantile: '0.5' });
-  registry.observed('conclave_event_loop_delay_seconds', help, quantile(90), { quantile: '0.9' });
-  registry.observed('conclave_event_loop_delay_seconds', help, quantile(99), { quantile: '0.99' });
-  registry.observed(
-    'conclave_event_loop_delay_max_seconds',
-    'Longest delay since the previous scrape, in seconds.',
-    () => {
-      const longest = delays.count === 0 ? 0 : delays.max / nanosecondsPerSecond;
-      delays.reset();
-      return longest;
-    },
-  );
-  return () => clearInterval(timer);
 }
