@@ -1,0 +1,125 @@
+import { execFile } from 'node:child_process';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { promisify } from 'node:util';
+import { MemberCluster } from '../../members/member-cluster.js';
+import { conclaveProgram, MemberProcess } from '../../members/member-process.js';
+import { type RatioRow } from '../ratio-row.js';
+import { alternate } from '../rounds.js';
+
+/** V8 collects the garbage of the start, and compiles the code of a tick, during this time. */
+const warmUpMs = 30_000;
+const idleRoundMs = 4_000;
+const runsPerRound = 5;
+/** The unit of the times in proc(5). */
+const msPerTick = 10;
+
+/**
+ * Measures the CPU time of an idle member and of `conclave config get`. Linux only.
+ *
+ * - Idle: one member and a cluster of three run next to the same of etcd. Each has served one HTTP request, as after a
+ *   health probe, and has no clients and no config center process. After 30 s, each round adds up the run time of all
+ *   threads (`/proc/PID/task/TID/schedstat`) over the same 4 s. Only the single member has a target.
+ * - Command: each round runs `conclave config get` five times against a local member over HTTP, and `node -e 0` five
+ *   times, in alternating order. The figure is user and system time per process. `NODE_EXTRA_CA_CERTS` is unset, because
+ *   Node.js 20 parses those certificates at every start, which would add the same time to both sides and lower the ratio.
+ */
+export async function measureProcessCosts(rounds: number): Promise<RatioRow[]> {
+  const pairs = [await createPair(1), await createPair(3)];
+  const clusters = pairs.flatMap(({ conclave, etcd }) => [conclave, etcd]);
+  try {
+    for (const cluster of clusters) await cluster.start();
+    for (const url of clusters.flatMap(({ urls }) => urls)) await (await fetch(`${url}/health`)).text();
+    // The command is measured during the warm-up.
+    const [command] = await Promise.all([measureGet(rounds), delay(warmUpMs)]);
+    const [single, three] = await Promise.all(pairs.map((pair) => measureIdle(pair, rounds)));
+    return [
+      { ...single, name: 'CPU time of an idle member, over etcd', atMost: 1.5 },
+      { ...three, name: 'CPU time of three idle members, over etcd' },
+      command,
+    ];
+  } finally {
+    await Promise.all(clusters.map((cluster) => cluster.remove()));
+  }
+}
+
+interface Pair {
+  readonly conclave: MemberCluster;
+  readonly etcd: MemberCluster;
+}
+
+async function createPair(size: number): Promise<Pair> {
+  return {
+    conclave: await MemberCluster.create('conclave', size),
+    etcd: await MemberCluster.create('etcd', size),
+  };
+}
+
+async function measureIdle({ conclave, etcd }: Pair, rounds: number): Promise<Omit<RatioRow, 'name'>> {
+  const [ours, theirs] = await Promise.all([idleFigures(conclave, rounds), idleFigures(etcd, rounds)]);
+  return {
+    unit: ' ms/s',
+    dividend: { name: 'Conclave', figures: ours },
+    divisor: { name: 'etcd', figures: theirs },
+  };
+}
+
+async function idleFigures(cluster: MemberCluster, rounds: number): Promise<number[]> {
+  const figures: number[] = [];
+  for (let round = 0; round < rounds; round++) {
+    const [before, began] = [threadTimes(cluster), performance.now()];
+    await delay(idleRoundMs);
+    const spent = [...threadTimes(cluster)].reduce((sum, [id, ms]) => sum + ms - (before.get(id) ?? 0), 0);
+    figures.push((1_000 * spent) / (performance.now() - began));
+  }
+  return figures;
+}
+
+/** Milliseconds by thread. The clock ticks of `/proc/PID/stat` are too coarse for an idle process. */
+function threadTimes({ members }: MemberCluster): Map<string, number> {
+  const threads = members.flatMap(({ pid }) =>
+    readdirSync(`/proc/${pid}/task`).map((id) => `/proc/${pid}/task/${id}/schedstat`),
+  );
+  return new Map(threads.map((file) => [file, Number.parseInt(readFileSync(file, 'utf8'), 10) / 1e6]));
+}
+
+async function measureGet(rounds: number): Promise<RatioRow> {
+  const member = await MemberProcess.create('conclave');
+  // The user's contexts and variables must not select another cluster.
+  const env = { PATH: process.env['PATH'], HOME: join(member.directory, 'home') };
+  const run = (words: readonly string[]): Promise<unknown> =>
+    promisify(execFile)(process.execPath, words, { env });
+  const config = (...words: string[]): string[] => [
+    conclaveProgram,
+    'config',
+    ...words,
+    '--center',
+    member.url,
+  ];
+  try {
+    await member.startWithCenter();
+    await run(config('set', 'shop/main', 'retry.max=5', '--create'));
+    await run(config('release', 'shop/main'));
+    const commands = { get: config('get', 'shop/main'), empty: ['-e', '0'] };
+    const name = 'CPU time of `conclave config get`, over an empty Node.js process';
+    const { get, empty } = await alternate(name, ['get', 'empty'], rounds, async (side) => {
+      const before = childrenMs();
+      for (let count = 0; count < runsPerRound; count++) await run(commands[side]);
+      return (childrenMs() - before) / runsPerRound;
+    });
+    const [dividend, divisor] = [
+      { name: 'config get', figures: get },
+      { name: 'node -e 0', figures: empty },
+    ];
+    return { name, unit: ' ms', dividend, divisor, atMost: 4 };
+  } finally {
+    await member.remove();
+  }
+}
+
+/** The CPU time of this process's children that have exited. */
+function childrenMs(): number {
+  const [user, system] = readFileSync('/proc/self/stat', 'utf8').split(') ')[1].split(' ').slice(13, 15);
+  return (Number(user) + Number(system)) * msPerTick;
+}
