@@ -10,7 +10,7 @@
 export const configRoles = ['viewer', 'revealer', 'editor', 'releaser', 'admin'] as const;
 export type ConfigRole = (typeof configRoles)[number];
 
-/** A role for the namespaces that fit. `*` stands for every name. */
+/** A role in the namespaces that match. `*` matches every name. */
 export interface Grant {
   readonly role: ConfigRole;
   readonly env: string;
@@ -79,14 +79,14 @@ export interface Login {
   readonly password: string;
 }
 
-/** Who uses the console. */
+/** The caller's session in the config center. */
 export interface Session {
-  /** True while the store has authentication. Then only users may use the config center. */
+  /** True while authentication is enabled. The config center then requires credentials. */
   readonly needsLogin: boolean;
   /** The user who is logged in. */
   readonly user?: string;
   readonly grants: readonly Grant[];
-  /** True for users with the role root, and for everybody while the store has no authentication. */
+  /** True for users with the role root, and for every caller while authentication is disabled. */
   readonly isAdministrator?: boolean;
   /** Set while single sign-on is configured. Only a logged-in user gets `contact`. */
   readonly sso?: { readonly label: string; readonly contact?: string };

@@ -14,7 +14,7 @@ export interface ActivityRelease {
   readonly settings?: readonly ChangedSetting[];
 }
 
-/** One entry of the audit: an action, its author and its effect. */
+/** One entry of the audit log: an action, its author and its effect. */
 export interface ActivityEntry {
   /** The id of the entry. Entries sort by it. */
   readonly id: string;
@@ -36,7 +36,7 @@ export interface ActivityEntry {
   /** For a trial: the instance of `app`, and the tried drafts as `app/namespace`. */
   readonly instance?: string;
   readonly drafts?: readonly string[];
-  /** The reason why a trial ended: `taken-back`, `replaced`, `released`, `time-over`, `lost`. Or a job's problem. */
+  /** Why a trial ended: `taken-back` (cancelled), `replaced`, `released`, `time-over` or `lost`. Or a job's problem. */
   readonly reason?: string;
   /** The user, token or lock that the action was about. */
   readonly subject?: string;

@@ -65,7 +65,7 @@ export class ApprovalClient {
     );
   }
 
-  /** Repeats the call that created an approved request. */
+  /** Applies an approved request, by repeating the call that created it. */
   async apply(name: RequestName): Promise<ReleaseOutcome | Rollout | Trial> {
     const {
       env,

@@ -61,7 +61,7 @@ export interface ApprovalRequest {
   readonly skipRollback?: string;
   /** The requester's reason why a rollout may fail requests. */
   readonly expectErrors?: string;
-  /** It applies unless the approved change is repeated with another one. The ID does not bind it. */
+  /** The release policy, unless the approved change is applied with another one. The approval does not cover it. */
   readonly policy?: ReleasePolicy;
   /** Set when the release includes changes from an aborted rollout. */
   readonly includeAborted?: true;

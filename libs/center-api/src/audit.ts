@@ -106,14 +106,14 @@ export const auditActions = [
 
 export type AuditAction = (typeof auditActions)[number];
 
-/** Filters for the entries of the audit. An entry must match all given fields. */
+/** Filters for the audit log. An entry must match all given fields. */
 export interface AuditQuery {
   readonly env?: string;
-  /** A part of the author's name. Upper and lower case are not distinguished, here and in `changed`. */
+  /** A substring of the author's name. This filter and `changed` are case-insensitive. */
   readonly by?: string;
   readonly app?: string;
   readonly namespace?: string;
-  /** Only releases that changed, added or removed a path which contains this text. */
+  /** Only releases that changed, added or removed a path which contains this string. */
   readonly changed?: string;
   readonly action?: string;
   /** Only entries from `since` on and before `until`, in milliseconds since the Unix epoch. */
@@ -128,7 +128,7 @@ export interface AuditQuery {
 export interface AuditPage {
   /** The entries, newest first. */
   readonly entries: readonly ActivityEntry[];
-  /** True when older entries match too. Ask for them with `before`. */
+  /** True if older entries match too. Request them with `before`. */
   readonly hasMore: boolean;
   readonly isIndexing: boolean;
 }

@@ -1,9 +1,8 @@
 import { type Actor } from '@conclave/config-model';
 
 /**
- * The header that names the author. Every request that writes must have it. Browsers let a page of another
- * origin send it only after asking the server. So the header also proves that the request does not come from
- * such a page.
+ * The header that names the author, which every write request must have. Browsers send it across origins only after a
+ * CORS preflight, so it also protects against cross-site request forgery.
  */
 export const authorHeader = 'conclave-author';
 

@@ -25,7 +25,7 @@ export interface NamespaceSummary {
   readonly isPublic: boolean;
   readonly isDeclared: boolean;
   readonly description?: string;
-  /** The release in force; absent when nothing was released in this environment. */
+  /** The current release; absent if nothing was released in this environment. */
   readonly release?: Int64;
   /** The number of paths that the draft changes; 0 without a draft. */
   readonly draftChanges: number;
@@ -38,8 +38,8 @@ export interface NamespaceSummary {
 export interface NewName {
   readonly name: string;
   /**
-   * True for a name that was imported from another config center. It stays as it was, and may be any text of
-   * up to 255 bytes.
+   * True for a name that was imported from another config center. It is kept unchanged, and may be any string of up to
+   * 255 bytes.
    */
   readonly isImported?: boolean;
 }
@@ -56,7 +56,7 @@ export interface ChangeEnv {
   readonly isProduction?: boolean;
   /** An empty string removes the description. */
   readonly description?: string;
-  /** The place in the list of environments, from 1. A larger number than the list has moves it to the end. */
+  /** The position in the list of environments, from 1. A number beyond the end of the list moves it to the end. */
   readonly position?: number;
 }
 
@@ -79,7 +79,7 @@ export interface CreateNamespace extends NewName {
 /** The fields to change. All others stay as they are. */
 export interface ChangeNamespace {
   readonly isPublic?: boolean;
-  /** An empty text removes the description. */
+  /** An empty string removes the description. */
   readonly description?: string;
 }
 

@@ -60,11 +60,14 @@ import { WebhookClient } from './webhook.js';
 import { isResolvable, outcomeRequest, WriteResolver } from './write-resolver.js';
 
 export interface CenterClientOptions {
-  /** The address of the center, such as `http://127.0.0.1:2379`. Pages of the console use the empty text. */
+  /**
+   * The URL of the config center, such as `http://127.0.0.1:2379`. In a browser, an empty string means the page's
+   * origin.
+   */
   readonly url: string;
   /** The author of changes. Without one the client can only read. */
   readonly author?: Pick<Actor, 'kind' | 'name'>;
-  /** A user of the store, for programs. Pages log in and have a session instead. */
+  /** The credentials of a store user. The console uses a session cookie instead. */
   readonly user?: { readonly name: string; readonly password: string };
   /** The token of a CLI or pipeline session. `user` takes precedence. */
   readonly session?: string;
@@ -82,6 +85,17 @@ type Query = Readonly<Record<string, string | number | boolean | undefined>>;
 /**
  * A client for the HTTP API of the config center, with one method per operation. Every rejection is a
  * {@link CenterError}.
+ *
+ * @example
+ * ```ts
+ * import { CenterClient } from '@conclave/client/admin';
+ *
+ * const center = new CenterClient({ url: 'http://127.0.0.1:2379', author: { kind: 'program', name: 'pipeline' } });
+ *
+ * await center.editDraft({ env: 'dev', app: 'shop', namespace: 'billing' }, { set: { 'retry.max': 6 } });
+ * const { documents } = await center.release({ env: 'dev', documents: [{ app: 'shop', namespace: 'billing' }] });
+ * console.log('published release', documents[0]?.release);
+ * ```
  */
 export class CenterClient {
   /** Changes, clones, deletes and restores environments, apps and namespaces. */
@@ -137,11 +151,11 @@ export class CenterClient {
           );
   }
 
-  /** Tells whether a login is needed, and who is logged in. */
+  /** Returns whether authentication is required, and the current user. */
   session(): Promise<Session> {
     return this.get('/session');
   }
-  /** Logs a person in. The browser keeps the session. */
+  /** Logs a user in. The browser stores the session cookie. */
   logIn(login: Login): Promise<Session> {
     return this.send('POST', '/session', login);
   }
@@ -201,7 +215,7 @@ export class CenterClient {
   saveDraft(name: NamespaceName, draft: SaveDraft): Promise<DraftDocument> {
     return this.send('PUT', `${pathOf(name)}/draft`, draft);
   }
-  /** Changes single values of the draft. Without a draft a new one begins. */
+  /** Changes individual values in the draft, and creates the draft if there is none. */
   editDraft(name: NamespaceName, edit: EditDraft): Promise<DraftDocument> {
     return this.send('PATCH', `${pathOf(name)}/draft`, edit);
   }
@@ -218,9 +232,9 @@ export class CenterClient {
   }
 
   /**
-   * Undefined for a release without a policy.
+   * Returns whether a release has worked. Undefined for a release without a policy.
    *
-   * @param release default: the current one, or the one whose automatic rollback that is.
+   * @param release default: the current release, or the release that it rolled back automatically.
    */
   async verdict(name: NamespaceName, release?: Int64): Promise<Verdict | undefined> {
     return (await this.get<VerdictResponse>(`${pathOf(name)}/verdict`, { release })).verdict;
@@ -233,8 +247,8 @@ export class CenterClient {
   }
 
   /**
-   * The releases of a namespace, newest first. `before` selects releases with smaller numbers, `changed`
-   * those that changed a path which contains this text.
+   * The releases of a namespace, newest first. `before` selects releases with smaller numbers, `changed` those that
+   * changed a path which contains this string.
    */
   releases(
     name: NamespaceName,
@@ -248,8 +262,8 @@ export class CenterClient {
   }
 
   /**
-   * The running instances of one app, or of all. `missing` adds those that ended without announcing it, and `problems`
-   * leaves out those that are up to date and have not failed as a leader.
+   * Lists the running instances of one app, or of all apps. `missing` adds those that disappeared without a clean
+   * shutdown, and `problems` omits those that are up to date and have not failed as a leader.
    */
   instances(
     env: string,
@@ -277,7 +291,7 @@ export class CenterClient {
   tryOn(trial: CreateTrial): Promise<Trial> {
     return this.send('POST', '/trials', trial);
   }
-  /** Ends a trial, so that the instance returns to the releases in force. */
+  /** Cancels a trial, so that the instance returns to the current releases. */
   async takeBack({ env, id }: Pick<Trial, 'env' | 'id'>): Promise<void> {
     await this.send('DELETE', `/envs/${segment(env)}/trials/${segment(id)}`, {});
   }
@@ -290,11 +304,11 @@ export class CenterClient {
     return this.get('/activity', { env, ...page });
   }
 
-  /** Searches apps, namespaces, values, releases and instances for a text. */
+  /** Searches apps, namespaces, values, releases and instances. */
   search(query: SearchQuery): Promise<SearchResult> {
     return this.get('/search', { ...query });
   }
-  /** The audit of all environments and apps, unless the query names one. */
+  /** Returns the audit log of all environments and apps, unless the query names one. */
   audit(query: AuditQuery = {}): Promise<AuditPage> {
     return this.get('/audit', { ...query });
   }
@@ -308,20 +322,20 @@ export class CenterClient {
     return this.get('/cluster/metrics');
   }
 
-  /** Tells who may use the store, and who uses it without a login. */
+  /** Returns the authentication status of the store, and which of its clients have valid credentials. */
   securing(): Promise<Securing> {
     return this.get('/securing');
   }
-  /** Makes the user root. Possible only once. */
+  /** Creates the user `root`. This is possible only once. */
   createAdministrator(administrator: CreateAdministrator): Promise<Securing> {
     return this.send('POST', '/securing/administrator', administrator);
   }
-  /** Everybody needs a login from now on. */
+  /** Enables authentication. From then on, every client needs credentials. */
   enableAuthentication(enable: EnableAuthentication = {}): Promise<Securing> {
     return this.send('POST', '/securing', enable);
   }
 
-  /** The rights that the instances of an app need. */
+  /** Returns the permissions that the instances of an app need. */
   appRights(env: string, app: string): Promise<AppRights> {
     return this.get(`/envs/${segment(env)}/apps/${segment(app)}/rights`);
   }
@@ -337,14 +351,14 @@ export class CenterClient {
   upgradeAppToken(name: string): Promise<TokenUpgrade> {
     return this.send('POST', '/token-upgrades', { name });
   }
-  /** Whoever uses the token is refused from now on. */
+  /** Revokes an app token. Clients that use it lose access. */
   async deleteAppToken(name: string): Promise<void> {
     await this.send('DELETE', `/tokens/${segment(name)}`, {});
   }
 
   /**
-   * What became of a write with this ID, for five minutes after it. A write that has not finished at another center,
-   * or has not arrived, is cancelled. An older center rejects with `not-found`.
+   * Returns the outcome of the write with this ID, for five minutes after it. A write that has not finished at another
+   * center, or has not arrived, is cancelled. An older center rejects with `not-found`.
    */
   requestOutcome(id: string): Promise<RequestOutcome> {
     return this.transport.send(outcomeRequest(id));

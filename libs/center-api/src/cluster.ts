@@ -11,7 +11,7 @@ export interface MemberBackup {
   readonly isOverdue: boolean;
 }
 
-/** Why a member sends its clients to the others. */
+/** Why a member redirects its clients to other members. */
 export type OutOfServiceCause = 'stalled' | 'lagging' | 'full' | 'damaged';
 
 /** What the tokens of one app use in one environment. */
@@ -29,7 +29,7 @@ export interface AppUsage {
   readonly isLimited: boolean;
 }
 
-/** Who uses the store. */
+/** The storage usage by app. */
 export interface StoreUsage {
   /** The apps that the caller can view, largest first. */
   readonly apps: readonly AppUsage[];

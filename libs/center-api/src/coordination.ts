@@ -49,7 +49,7 @@ export interface Claim {
   /** The other names in this scope that the claim acquires together with this one. It holds all or none. */
   readonly otherNames?: readonly string[];
   readonly isHolder: boolean;
-  /** For a holder, since when it holds. For a waiter, since when it waits. */
+  /** When a holder acquired the lock, or when a waiter joined the queue. */
   readonly since: Since;
   /** Absent for a key without a lease, which never expires. */
   readonly lease?: ClaimLease;

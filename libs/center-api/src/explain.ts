@@ -25,7 +25,7 @@ export interface SourcedValue {
   readonly value?: ConfigValue;
   /**
    * `not-reported`: only the instance knows it. `hidden`: you cannot view its namespace. `not-retained`: its release
-   * is gone.
+   * was deleted.
    */
   readonly withheld?: 'secret' | 'not-reported' | 'hidden' | 'not-retained';
   /** Absent when the key has no value. */

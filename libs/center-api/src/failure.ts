@@ -1,16 +1,16 @@
-/** The kinds of errors, as a closed set. Programs switch on the code, never on the message. */
+/** The codes of all config center errors. Switch on the code, not on the message, which can change. */
 export type FailureCode =
-  /** The request says something that cannot be. */
+  /** The request is invalid. */
   | 'invalid'
   | 'not-found'
   | 'already-exists'
-  /** Somebody else changed what the request was based on. Nothing was written. */
+  /** Another user changed what the request was based on. Nothing was written. */
   | 'conflict'
-  /** The store has users, and the request says of none that it is theirs. */
+  /** Authentication is enabled, and the request has no valid credentials. */
   | 'login-needed'
-  /** The store, or the center itself, refuses for lack of a right. */
+  /** The store or the config center denied access, because a permission is missing. */
   | 'forbidden'
-  /** The store cannot be reached or has no majority now. */
+  /** The store is unreachable or has no quorum. */
   | 'unavailable'
   /** The response of the store or of the center was lost, so the write may have been applied. */
   | 'unknown-outcome'
@@ -53,9 +53,9 @@ export type FailureReason =
 
 export interface Failure {
   readonly code: FailureCode;
-  /** Says what happened, whether anything was changed, and what to do. */
+  /** States what happened, whether anything changed, and what to do next. */
   readonly message: string;
-  /** The wrong field of the request. */
+  /** The invalid field of the request. */
   readonly field?: string;
   readonly reason?: FailureReason;
   /** The id of the approval request, for the reason `approval-required`. */
@@ -75,7 +75,7 @@ export const failureStatus: Readonly<Record<FailureCode, number>> = {
   defect: 500,
 };
 
-/** The center refused a request, or could not be reached. */
+/** The config center rejected a request, or was unreachable. */
 export class CenterError extends Error {
   override readonly name = 'CenterError';
   readonly code: FailureCode;

@@ -1,6 +1,6 @@
 /** Something that happened to an app's instances. Changes that are close in time are one event. */
 export interface FleetEvent {
-  /** Later versions may add kinds. `flapping` stands for many changes of health. */
+  /** Later versions may add kinds. `flapping` summarizes many changes of health. */
   readonly kind: 'build' | 'unhealthy' | 'recovered' | 'flapping' | 'missing' | 'rejected';
   /** The first and the last change, in milliseconds since the Unix epoch. */
   readonly at: number;

@@ -18,7 +18,7 @@ interface Requests {
 
 type AppName = Pick<NamespaceName, 'env' | 'app'>;
 
-/** What changed, what instances run, and the way back to an earlier time. */
+/** Timelines, explanations of the values that instances run, and restores to an earlier time. */
 export class IncidentClient {
   constructor(private readonly requests: Requests) {}
 

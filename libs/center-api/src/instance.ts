@@ -39,9 +39,8 @@ export interface InstanceNamespace {
   readonly app: string;
   readonly namespace: string;
   /**
-   * `applied`: the instance runs the release in force for it. `pending`: it has not reported that yet.
-   * `rejected`: it refused the release, and runs the previous one. `missing`: it requested a namespace
-   * without a release.
+   * `applied`: the instance runs its expected release. `pending`: it has not reported that yet. `rejected`: it rejected
+   * the release, and runs the previous one. `missing`: it requested a namespace without a release.
    */
   readonly state: 'applied' | 'pending' | 'rejected' | 'missing';
   /** The release that the instance reported. */
@@ -159,24 +158,30 @@ export interface Instance {
   readonly phase?: 'starting' | 'stopping';
   /** The elections in which its `@OnElected` has failed. */
   readonly failedElections?: readonly FailedElection[];
-  /** When its report ended without an announced stop. The other fields are from its last report. */
+  /** When its report disappeared without a clean shutdown. The other fields are from its last report. */
   readonly missingSince?: number;
   /** For the namespaces that you can view. Absent from older centers. */
   readonly state?: InstanceState;
   readonly namespaces: readonly InstanceNamespace[];
 }
 
-/** An instance that has reported its crash, or whose report ended unannounced before it had applied the current release. */
+/**
+ * An instance that has reported its crash, or that disappeared without a clean shutdown before it applied the current
+ * release.
+ */
 export interface MissingReader {
   /** Absent when it is the app of the namespace. */
   readonly app?: string;
   /** Absent when you cannot view its app. */
   readonly instance?: string;
-  /** The time since its report ended. */
+  /** The time since its report disappeared. */
   readonly ageMs: number;
   /** True when its last report names the release. */
   readonly hasReportedRelease: boolean;
-  /** Set when it reported its crash, as `conclave run` does. Other reports end 10 to 15 s after their process. */
+  /**
+   * Set when it reported its crash, as `conclave run` does. Otherwise a report expires 10 to 15 s after its process
+   * exits.
+   */
   readonly crashed?: true;
 }
 

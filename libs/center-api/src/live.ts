@@ -1,6 +1,6 @@
 /**
- * A message of the WebSocket at `/api/v1/live?env=…`. It says that something of this kind has changed, and
- * never contains values.
+ * A message of the WebSocket at `/api/v1/live?env=…`. It reports that something of this kind has changed, and never
+ * contains values.
  */
 export interface LiveEvent {
   readonly kind: 'names' | 'config' | 'draft' | 'instances';

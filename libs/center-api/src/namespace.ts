@@ -5,7 +5,7 @@ import {
   type DocumentFormat,
 } from '@conclave/config-model';
 
-/** A 64-bit number as decimal text. */
+/** A 64-bit integer as a decimal string. */
 export type Int64 = string;
 
 /** Identifies one document: a namespace of an app, in an environment. */
@@ -69,12 +69,12 @@ export interface ChangedSetting {
   readonly after: string;
 }
 
-/** The document in force. */
+/** The document of the current release. */
 export interface CurrentDocument {
   readonly release: Int64;
   /**
-   * The revision of the row in force. A release must name it, so that nobody overwrites a release that he has
-   * not seen.
+   * The revision of the current document. Pass it when you release, so that you do not overwrite a release that you
+   * have not seen.
    */
   readonly revision: Int64;
   readonly format: DocumentFormat;
@@ -99,7 +99,7 @@ export interface DraftDocument {
   readonly basedOn: Int64;
   readonly savedAt: number;
   readonly savedBy: Actor;
-  /** The differences from the document in force. */
+  /** The differences from the current document. */
   readonly changes: readonly ChangedValue[];
   /** Changes of the format and the extended namespaces; absent when there are none. */
   readonly settings?: readonly ChangedSetting[];
@@ -130,7 +130,7 @@ export interface NamespaceState extends NamespaceName {
 
 export interface SaveDraft {
   readonly content: string;
-  /** The format; default: that of the draft, else of the document in force, else of the namespace. */
+  /** The format. Default: that of the draft, or else of the current document, or else of the namespace. */
   readonly format?: DocumentFormat;
   readonly extends?: readonly string[];
   /**
@@ -139,8 +139,7 @@ export interface SaveDraft {
    */
   readonly seen: Int64;
   /**
-   * The release that was in force when the draft was read. Later releases are merged in. Default: the release
-   * in force now.
+   * The release that was current when the draft was read. Later releases are merged in. Default: the current release.
    */
   readonly basedOn?: Int64;
   /**

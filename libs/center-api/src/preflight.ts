@@ -48,7 +48,10 @@ export type NotCheckedReason =
   | 'limit'
   | 'failed';
 
-/** Instances of one app with the same build, keys, namespaces and overridden paths. Two are asked, and more if those are silent. */
+/**
+ * Instances of one app with the same build, keys, namespaces and overridden paths. Preflight checks two of them, and
+ * more if those do not respond.
+ */
 export interface PreflightGroup {
   /** `:hidden` for an app that you cannot view. `acknowledge` accepts it like a name. */
   readonly app: string;
@@ -56,7 +59,7 @@ export interface PreflightGroup {
   readonly hiddenIndex?: number;
   /** True when the release has no namespace of this app. Its rejection needs only an acknowledgement. */
   readonly isOtherApp: boolean;
-  /** 0 for the declared types of a build that does not run, or cannot be asked. */
+  /** 0 for the declared types of a build that is not running, or cannot be sent a check. */
   readonly instances: number;
   readonly state: 'passed' | 'rejected' | 'not-checked';
   readonly reason?: NotCheckedReason;

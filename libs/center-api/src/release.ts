@@ -20,8 +20,8 @@ export interface DraftToRelease {
   readonly app: string;
   readonly namespace: string;
   /**
-   * The revisions of the draft and of the document in force (`"0"` when there is none). Without them the
-   * current ones are used.
+   * The revisions of the draft and of the current document (`"0"` if there is none) that you have seen. Default: the
+   * latest ones.
    */
   readonly seenDraft?: Int64;
   readonly seenCurrent?: Int64;
@@ -77,10 +77,12 @@ export interface ReleaseOutcome {
   readonly effective?: readonly EffectiveChange[];
   /** For a dry run, when other namespaces extend the changed ones, or other apps read them. */
   readonly reach?: Reach;
-  /** Set when the center will conclude the release. */
+  /** Set if the config center will reach a verdict on the release. */
   readonly policy?: EffectivePolicy;
   readonly withheld?: readonly WithheldChanges[];
-  /** What running instances responded, also for a dry run. Absent when preflight was skipped, and from older centers. */
+  /**
+   * The responses of running instances, also for a dry run. Absent if preflight was skipped, and from older centers.
+   */
   readonly preflight?: Preflight;
   /**
    * For a rollback: namespaces of the group that were released again in the meantime. They were not rolled
@@ -92,17 +94,17 @@ export interface ReleaseOutcome {
 }
 
 /**
- * Undoes a release, together with all namespaces that were released with it. Or restores an earlier release
- * of one namespace.
+ * Rolls back a release, together with all namespaces that were released with it. Or restores an earlier release of one
+ * namespace.
  */
 export interface CreateRollback extends NamespaceName {
-  /** The release to restore, in this namespace only. Default: undo the release in force, with its group. */
+  /** The release to restore, in this namespace only. Default: roll back the current release, with its group. */
   readonly to?: Int64;
-  /** The release that the author saw in force. Without it the current one is used. */
+  /** The release that was current when the author looked at it. Default: the current release. */
   readonly seenRelease?: Int64;
   /** Rolls back the rest of the group when a namespace has no earlier release. By default that is an error. */
   readonly skipFirstReleases?: boolean;
-  /** An undo runs preflight only where it is enforced, and only while the instances are healthy. */
+  /** A rollback without `to` runs preflight only where it is enforced, and only while the instances are healthy. */
   readonly preflight?: PreflightOptions;
   readonly policy?: ReleasePolicy;
   readonly comment?: string;
@@ -135,7 +137,7 @@ export interface ReleaseSummary extends NamespaceName {
   readonly storeRestores?: readonly StoreRestore[];
 }
 
-/** The store went back to an earlier state. Times are Unix milliseconds. */
+/** A restore of the store to an earlier state. Times are Unix milliseconds. */
 export interface StoreRestore {
   readonly at: number;
   /** When the backup was taken; absent after recovery from a single member. */

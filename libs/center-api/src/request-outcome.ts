@@ -15,7 +15,7 @@ export interface AppliedAction {
   readonly releases?: Readonly<Record<string, Int64>>;
 }
 
-/** What became of a write. The request changes nothing more after this has been returned. */
+/** The outcome of a write. Once it has been returned, the request can change nothing more. */
 export type RequestOutcome =
   /** `body` is the JSON text of the lost response, or empty if it had none. */
   | { readonly state: 'succeeded'; readonly body: string }

@@ -9,7 +9,7 @@ export interface ResolveTimers {
 export interface ResolveProgress {
   /**
    * `lost`: the client starts to request the outcome. `waiting`: the config center is unreachable; reported once.
-   * `resending`: the write took no effect, or is safe to repeat. `resolved`: the call settles with the real outcome.
+   * `resending`: the write took no effect, or is safe to retry. `resolved`: the call settles with the real outcome.
    */
   readonly state: 'lost' | 'waiting' | 'resending' | 'resolved';
   readonly requestId: string;

@@ -20,7 +20,7 @@ export interface RestoreTarget {
   readonly secrets?: readonly AppPath[];
 }
 
-/** Brings an app's effective values back to those of an earlier time, in one release. */
+/** Restores an app's effective values to those of an earlier time, in one release. */
 export interface CreateRestore extends RestoreTarget {
   readonly env: string;
   /** The preview's `state`. If a release has happened since then, the restore is a conflict. */
@@ -57,7 +57,7 @@ export interface NotRestored {
     | 'trial';
 }
 
-/** What a restore does besides changing values, and what it leaves as it is. */
+/** What a restore does in addition to changing values, and what it leaves unchanged. */
 export interface RestoreNotes {
   /** The old values of other apps' bases that become values of the app's own documents. */
   readonly overrides: readonly AppPath[];

@@ -8,7 +8,7 @@ import { type RequestSignal, type RolloutRequests } from './rollout-requests.js'
 export interface RolloutPlan {
   /** The cohort's size at each step: a count such as `1`, or a percentage such as `10%`, which is rounded up. */
   readonly steps: readonly string[];
-  /** How long each step must be observed healthy, in milliseconds; default 5 minutes. */
+  /** How long each step must stay healthy, in milliseconds. Default: 5 minutes. */
   readonly bakeMs?: number;
   /** How long a step may be empty or wait for its instances, in milliseconds; default 5 minutes. */
   readonly deadlineMs?: number;
@@ -20,7 +20,10 @@ export interface RolloutPlan {
 
 export interface CreateRollout extends Omit<CreateRelease, 'dryRun' | 'skipUnchanged' | 'includeAborted'> {
   readonly plan: RolloutPlan;
-  /** The reason why the change may fail requests, which then only cause warnings. It is audited, and an approval binds it. */
+  /**
+   * The reason why the change may fail requests, which then only cause warnings. It is audited, and an approval covers
+   * it.
+   */
   readonly expectErrors?: string;
 }
 
@@ -71,7 +74,7 @@ export type RolloutReasonCode =
   | 'empty'
   | 'not-applied'
   | 'lost'
-  /** A canary's report expired, and the same process came back. */
+  /** A canary's report expired, and the same process reported again. */
   | 'returned'
   | 'unstable'
   | 'no-replacement'
@@ -155,7 +158,7 @@ export interface Rollout {
   /** The index of the current step in `plan.steps`. */
   readonly step: number;
   readonly bakedMs: number;
-  /** Set while the bake time is over, and the step waits for a sign of life from each canary. */
+  /** Set while the bake time is over, and the step waits for each canary to confirm that it is still running. */
   readonly isConfirming?: true;
   /** The cohort's size, and how many of its instances are healthy with the new content. */
   readonly selected: number;

@@ -88,8 +88,8 @@ export interface JobEvent {
 }
 
 /**
- * What has become of a request. `absent` means that it expired, unless you have seen its run before: then later
- * runs have displaced that from the record.
+ * Returns the status of a request to run a job. `absent` means that it expired, unless you have seen its run before:
+ * then later runs have displaced it from the record.
  */
 export function requestedRun(job: ScheduledJobDetail, requestId: string): RecordedRun | 'pending' | 'absent' {
   const run = [...job.runs, job.lastSuccess, job.lastFailure].find((each) => each?.id === requestId);

@@ -16,17 +16,14 @@ export interface Found {
   /** For an instance: its name. */
   readonly instance?: string;
   /**
-   * The text to show beside the name: the value, the comment of the release, or the description. Long texts
-   * are cut around the match.
+   * The text to show next to the name: the value, the release comment, or the description. Long ones are shortened
+   * around the match.
    */
   readonly text: string;
 }
 
 export interface SearchQuery {
-  /**
-   * The text to search for. Each of its words must occur in a name, a path or a text. Upper and lower case
-   * are not distinguished.
-   */
+  /** The search string. Each of its words must occur in a name, a path or a text. It is case-insensitive. */
   readonly text: string;
   /** Searches only this environment, and objects that belong to no environment. */
   readonly env?: string;

@@ -1,4 +1,4 @@
-/** Access to one key of the store, or to all keys that begin with it. */
+/** A permission for one key of the store, or for all keys with that prefix. */
 export interface KeyRight {
   readonly key: string;
   readonly isPrefix: boolean;
@@ -9,32 +9,38 @@ export interface KeyRight {
 export const keyUses = ['lock', 'election', 'topic', 'schedule', 'service', 'keys'] as const;
 export type KeyUse = (typeof keyUses)[number];
 
-/** A right that an app needs for something that it uses today. */
+/** A permission that an app needs for something that it currently uses. */
 export interface UsedRight extends KeyRight {
   readonly use: KeyUse;
-  /** The name of the lock, election, topic, schedule or service; the key for `keys`. A family ends with `*`. */
+  /**
+   * The name of the lock, election, topic, schedule or service; the key for `keys`. A name that ends with `*` is a
+   * prefix.
+   */
   readonly name: string;
 }
 
-/** What an app needs in one environment. */
+/** The permissions that an app needs in one environment. */
 export interface AppRights {
   /**
-   * Every token of the app has these rights: to read its configuration, its releases and the public namespaces that
-   * it extends, to report its instances, and to use the names in its app scope.
+   * Every token of the app has these permissions: to read its configuration, its releases and the public namespaces
+   * that it extends, to report its instances, and to use the names in its app scope.
    */
   readonly always: readonly KeyRight[];
-  /** What it was seen using, or has in the store. Each can be given to a token. */
+  /** The permissions for what it was seen using, or has in the store. Each can be granted to a token. */
   readonly used: readonly UsedRight[];
 }
 
-/** A login for the instances of one app in one environment. It is a user of the store, with a role of the same name. */
+/**
+ * The credentials for the instances of one app in one environment. A token is a store user, with a role of the same
+ * name.
+ */
 export interface AppToken {
-  /** `shop@prod/k3f9xq` */
+  /** For example, `shop@prod/k3f9xq`. */
   readonly name: string;
   readonly app: string;
   readonly env: string;
   readonly rights: readonly KeyRight[];
-  /** How many clients log in with it now. */
+  /** The number of clients that currently authenticate with it. */
   readonly clients: number;
   /** True for a token without permission for its app scope. Clients with `scope: 'app'` need an upgrade first. */
   readonly needsUpgrade?: boolean;
@@ -49,7 +55,7 @@ export interface TokenUpgrade {
 export interface CreateAppToken {
   readonly app: string;
   readonly env: string;
-  /** In addition to those that every token has. Only root can request any. */
+  /** Permissions in addition to those that every token has. Only root can request any. */
   readonly rights: readonly KeyRight[];
   /** Other apps' namespaces that the token reads directly, as `app/namespace`. Each must be shared with the app. */
   readonly namespaces?: readonly string[];
@@ -73,37 +79,37 @@ export interface NewAppToken extends AppToken {
   readonly store?: StoreAddress;
 }
 
-/** A program that uses the store. */
+/** A client of the store. */
 export interface StoreClient {
-  /** Without the port. */
+  /** The client's address, without the port. */
   readonly address: string;
-  /** The program as it names itself, such as `grpc-go/1.26.0`. */
+  /** The client's user agent, such as `grpc-go/1.26.0`. */
   readonly program: string;
-  /** The app and the environment whose configuration it reads, when it says so. */
+  /** The app and the environment whose configuration it reads, if it reports them. */
   readonly app?: string;
   readonly env?: string;
-  /** The members that it is connected to, or was last. */
+  /** The members that it is connected to, or was last connected to. */
   readonly members: readonly string[];
   readonly isConnected: boolean;
   /** Milliseconds since the Unix epoch. */
   readonly lastSeen: number;
-  /** `right`: it has proved who it is, so it goes on working when authentication is enabled. */
+  /** `right`: its credentials are valid, so it keeps working when authentication is enabled. */
   readonly login: 'none' | 'right' | 'wrong';
-  /** The user, also when the login was wrong. */
+  /** The username, even if the credentials were invalid. */
   readonly user?: string;
-  /** The last error for want of a login or of a right, while authentication is on. */
+  /** Its last authentication or permission error, while authentication is enabled. */
   readonly refusal?: string;
 }
 
-/** How far the store is secured. */
+/** The authentication status of the store and its clients. */
 export interface Securing {
-  /** True while the store has authentication. */
+  /** True while authentication is enabled. */
   readonly isEnabled: boolean;
-  /** True when there is a user root with the role root, without whom authentication cannot be enabled. */
+  /** True if the user `root` exists and has the role `root`. Enabling authentication requires that. */
   readonly hasAdministrator: boolean;
-  /** Clients without a right login come first, then those that were seen last. */
+  /** Clients without valid credentials come first, then the most recently seen. */
   readonly clients: readonly StoreClient[];
-  /** The names of members that could not tell their clients. */
+  /** The names of members that could not report their clients. */
   readonly silentMembers: readonly string[];
   /** True for a standalone center, which cannot see clients. `clients` is then empty, and tokens count none. */
   readonly areClientsUnknown?: boolean;
@@ -119,6 +125,9 @@ export interface CreateAdministrator {
 }
 
 export interface EnableAuthentication {
-  /** The number of clients without a right login that may be shut out. Default 0. More than these are a conflict. */
+  /**
+   * How many clients without valid credentials may lose access. If there are more, the request fails with a conflict.
+   * Default: 0.
+   */
   readonly mayShutOut?: number;
 }

@@ -29,8 +29,8 @@ export interface TriedDraft {
 }
 
 /**
- * Drafts that run on one instance. The trial ends when its time is over, when one of the drafts is released,
- * or when the config center ends.
+ * Drafts that run on one instance. The trial ends when it expires, when one of the drafts is released, or when the
+ * config center stops.
  */
 export interface Trial {
   readonly id: string;

@@ -3,19 +3,27 @@ import { type NumberedRelease } from './instance.js';
 import { type JudgementCause } from './judgement.js';
 import { type Int64 } from './namespace.js';
 
-/** Makes the config center conclude whether a release has worked. It commits with the release. */
+/**
+ * Makes the config center reach a verdict on whether a release has worked. The policy is committed with the release.
+ */
 export interface ReleasePolicy {
   /** The percentage of instances that must apply the release. Default 100. */
   readonly percentage?: number | undefined;
-  /** Counts only while a center observes the instances. Default: 60 s, which begin again while instances start. */
+  /**
+   * The time limit for the verdict. It runs only while a center observes the instances. Default: 60 s, restarted while
+   * instances are starting.
+   */
   readonly timeoutMs?: number | undefined;
-  /** Rolls the release back if it fails or times out. Default: the environment's setting. Not for undos and restores. */
+  /**
+   * Rolls the release back if it fails or times out. Default: the environment's setting. It does not apply to rollbacks
+   * and restores.
+   */
   readonly rollBack?: boolean | undefined;
 }
 
 /** A release's policy, completed with the environment's default. */
 export interface EffectivePolicy extends Omit<ReleasePolicy, 'rollBack'> {
-  /** `default` never undoes a release for failures that are older than it, or in another app. */
+  /** `default` never rolls back a release for failures that are older than it, or in another app. */
   readonly rollBack: 'requested' | 'default' | 'never';
 }
 
@@ -38,9 +46,9 @@ export const defaultVerdictTimeoutMs = 60_000;
 export type VerdictState = 'pending' | 'working' | 'untested' | 'failed' | 'timed-out' | 'superseded';
 
 /**
- * `crashed`: it ended unannounced with the release. `missing`: it did so before it reported the release.
- * `replacement`: it has stopped, and another may follow. `gone`: all instances of its app have stopped. `gray`: it
- * runs a trial or rollout.
+ * `crashed`: it exited with the release, without a clean shutdown. `missing`: it did so before it reported the release.
+ * `replacement`: it has stopped, and another may follow. `gone`: all instances of its app have stopped. `gray`: it runs
+ * a trial or rollout.
  */
 export type EvidenceCause = JudgementCause | 'crashed' | 'missing' | 'replacement' | 'gone' | 'gray';
 
@@ -55,7 +63,7 @@ export interface Evidence {
   /** The first names. */
   readonly instances: readonly string[];
   readonly reason?: string | undefined;
-  /** For crashed and missing instances: the time since the last of their reports ended. */
+  /** For crashed and missing instances: the time since the last of their reports disappeared. */
   readonly ageMs?: number | undefined;
 }
 
