@@ -3,7 +3,7 @@
 // The project has all packages that they import, and is compiled with the options that `nest new` of that version writes.
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
@@ -17,8 +17,16 @@ const nestPages = [
   'docs/guides/config-center.md',
 ];
 
+/** The programs of these pages are ES modules. */
+const modulePages = [
+  'docs/guides/sdk.md',
+  'docs/reference/sdk-behavior.md',
+  'docs/guides/locks.md',
+  'docs/reference/locks.md',
+];
+
 /** Pages with further files of the same program. */
-const continuations = new Map([['docs/guides/fencing.md', 'examples/fencing/README.md']]);
+const continuations = new Map([['docs/guides/fencing.md', 'docs/reference/sql-fencing.md']]);
 
 const nodeNext = {
   module: 'nodenext',
@@ -59,7 +67,7 @@ function nameOf(code, at) {
 /** Each page has a folder of its own. */
 function writeSamples(folder, pages) {
   for (const page of pages) {
-    const own = join(folder, basename(page, '.md'));
+    const own = join(folder, page.replaceAll(/\W/g, '-'));
     mkdirSync(own, { recursive: true });
     const text = [page, continuations.get(page) ?? []]
       .flat()
@@ -73,8 +81,7 @@ function writeSamples(folder, pages) {
 const [project, major] = process.argv.slice(2);
 const { type, compilerOptions } = generated[major];
 const folder = join(project, 'samples');
-// The programs of the guide are ES modules.
-writeSamples(folder, type === 'module' ? [...nestPages, 'docs/guides/sdk.md'] : nestPages);
+writeSamples(folder, type === 'module' ? [...nestPages, ...modulePages] : nestPages);
 writeFileSync(join(folder, 'package.json'), JSON.stringify({ type }));
 writeFileSync(
   join(folder, 'tsconfig.json'),

@@ -7,7 +7,7 @@ import { MemberCluster } from '../members/member-cluster.js';
 import { hasProgram } from '../members/member-process.js';
 import { bytes, ok, patience, QueueSubject, statusOf } from './queue-subject.js';
 
-const guide = readSection('docs/guides/lock-command.md', 'Other languages');
+const guide = readSection('docs/reference/locks.md', 'Other languages');
 const python = '/usr/bin/python3';
 
 describe('a caller of the Lock and Election services and the SDK at another member', () => {

@@ -1,15 +1,18 @@
-import { spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import ts from 'typescript';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { MemberProcess, repositoryRoot } from '../../members/member-process.js';
 import { PackedPackages } from './packed-packages.js';
 
-/** The programs of the guide, with their chapters. */
+const pages = ['docs/guides/sdk.md', 'docs/reference/sdk-behavior.md', 'docs/reference/locks.md'];
+
+/** The programs of the guide and its reference pages, with their chapters. */
 function programs(): [chapter: string, code: string][] {
-  const guide = readFileSync(join(repositoryRoot, 'docs/guides/sdk.md'), 'utf8');
-  return guide.split(/^## /m).flatMap((part): [string, string][] => {
+  const parts = pages.flatMap((page) => readFileSync(join(repositoryRoot, page), 'utf8').split(/^## /m));
+  return parts.flatMap((part): [string, string][] => {
     const [chapter = ''] = part.split('\n');
     return [...part.matchAll(/^```ts\n([^]*?)^```$/gm)].map(([, code = '']) => [chapter, code]);
   });
@@ -42,25 +45,44 @@ afterAll(async () => {
   packed.remove();
 });
 
+function compile(chapter: string, code: string): string {
+  const here = code.replace('127.0.0.1:2379', member.address);
+  const { outputText } = ts.transpileModule(here, { compilerOptions: options, fileName: 'program.mts' });
+  const file = join(folder, `${chapter.replaceAll(/\W+/g, '-')}.mjs`);
+  writeFileSync(file, outputText);
+  return file;
+}
+
 describe('the guide', () => {
   it('has a program in every chapter that is about doing something', () => {
     expect(programs().map(([chapter]) => chapter)).toEqual([
+      'Follow a release',
       'Connect',
-      'Configuration',
       'Watch',
       'Locks',
-      'Fencing',
       'Elections',
-      'Schedules',
       'Services and topics',
+      'Config classes',
+      'Watches',
+      'Schedule claims',
+      'Guarded writes without SQL',
     ]);
   });
 
-  it.each(programs())('has a program that runs to its end: %s', (chapter, code) => {
-    const here = code.replace('127.0.0.1:2379', member.address);
-    const { outputText } = ts.transpileModule(here, { compilerOptions: options, fileName: 'program.mts' });
-    const file = join(folder, `${chapter.replaceAll(/\W+/g, '-')}.mjs`);
-    writeFileSync(file, outputText);
+  const [worker, ...others] = programs();
+
+  it('has a worker that runs until SIGTERM, and then closes its client', async () => {
+    const env = { ...process.env, XDG_CACHE_HOME: folder };
+    const child = spawn(process.execPath, [compile(...worker)], { cwd: folder, env });
+    onTestFinished(() => void child.kill('SIGKILL'));
+    const exit = once(child, 'exit');
+    expect(String(await once(child.stdout, 'data'))).toBe('retry.max is 3\n');
+    child.kill('SIGTERM');
+    expect(await exit).toEqual([0, null]);
+  });
+
+  it.each(others)('has a program that runs to its end: %s', (chapter, code) => {
+    const file = compile(chapter, code);
     const { status, stdout, stderr } = spawnSync(process.execPath, [file], {
       cwd: folder,
       encoding: 'utf8',

@@ -8,7 +8,7 @@ import { hasMariaDb, MariaDbServer } from './mariadb-server.js';
 import { PageFiles } from './page-files.js';
 import { postgresPrograms, PostgresServer } from './postgres-server.js';
 
-const files = new PageFiles('docs/guides/fencing.md', 'all', 'examples/fencing/README.md');
+const files = new PageFiles('docs/guides/fencing.md', 'all', 'docs/reference/sql-fencing.md');
 
 describe('docs/guides/fencing.md', () => {
   let fixture: Fixture;

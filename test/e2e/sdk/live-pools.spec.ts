@@ -53,7 +53,7 @@ async function instance(path: string, first: string) {
 
 /** Runs a sample of the guide. @param imports replaces the sample's imports of the application's own files. */
 function sample<T>(name: string, imports: object): Promise<T> {
-  const files = new PageFiles('docs/guides/resources.md', name);
+  const files = new PageFiles('docs/guides/resources.md', name, 'docs/reference/resources.md');
   const slot = `the imports of ${name}`;
   Reflect.set(globalThis, slot, imports);
   files.place((code) =>

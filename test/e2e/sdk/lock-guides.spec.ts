@@ -7,11 +7,12 @@ import { RedisServers } from '../../benchmark/latency/redis-servers.js';
 import { hasProgram } from '../../members/member-process.js';
 import { Fixture } from '../client/fixture.js';
 import { PageFiles } from './page-files.js';
+import { stubService } from './stub-service.js';
 
 type Locked = <T>(names: string[], work: () => Promise<T>) => Promise<T>;
 
 interface Accounts {
-  transfer(from: string, to: string): Promise<string>;
+  merge(from: string, to: string): Promise<void>;
   export(): Promise<string | undefined>;
 }
 
@@ -23,15 +24,43 @@ afterAll(() => fixture.end());
 
 describe('docs/guides/locks.md', () => {
   const files = new PageFiles('docs/guides/locks.md');
-  beforeAll(() => files.place((code) => code.replace('127.0.0.1:2379', fixture.address)));
+  beforeAll(() =>
+    files.place((code) =>
+      code.replace('127.0.0.1:2379', fixture.address).replace("env: 'dev'", "env: 'dev', cache: false"),
+    ),
+  );
   afterAll(() => files.remove());
 
   it('prints what its comments say', async () => {
     const print = vi.spyOn(console, 'log').mockImplementation(() => undefined);
     onTestFinished(() => print.mockRestore());
+    stubService(() => new Response('imported'));
     await files.load('transfers.ts');
-    await files.load('exports.ts');
-    expect(print.mock.calls.flat()).toEqual(['account/1 account/2', 'account/1 account/2', null]);
+    await files.load('import-prices.ts');
+    const [balances, ...lines] = print.mock.calls;
+    expect(balances).toEqual([80, 120]);
+    expect(lines.map(([, message]) => message as string)).toEqual([
+      'waiting for the lock',
+      expect.stringMatching(/^importing with token \d+$/),
+      'imported',
+    ]);
+  });
+
+  it('runs three exports at a time', async () => {
+    const responses: ((response: Response) => void)[] = [];
+    let [running, most] = [0, 0];
+    const requests = stubService(() => {
+      most = Math.max(most, (running += 1));
+      return new Promise((resolve) => responses.push(resolve));
+    });
+    const done = files.load('exports.ts');
+    for (const [at, started] of [3, 4, 5, 5, 5].entries()) {
+      await expect.poll(() => requests.length).toBe(started);
+      running -= 1;
+      responses[at](new Response());
+    }
+    await done;
+    expect(most).toBe(3);
   });
 
   it('has a working Nest provider', async () => {
@@ -40,7 +69,15 @@ describe('docs/guides/locks.md', () => {
     const module = await Test.createTestingModule({ imports, providers: [Accounts] }).compile();
     onTestFinished(() => module.close());
     await module.init();
-    expect(await module.get(Accounts).transfer('2', '1')).toBe('2 to 1 under account/1 and account/2');
+    const holders: number[] = [];
+    const { locks } = fixture.client();
+    const requests = stubService(async () => {
+      for (const name of ['account/1', 'account/2']) holders.push((await locks.mutex(name).queue()).length);
+      return new Response('exported');
+    });
+    await module.get(Accounts).merge('2', '1');
+    expect(holders).toEqual([1, 1]);
+    expect(requests[0].headers.get('x-conclave-fencing-token')).toMatch(/^\d+$/);
     expect(await module.get(Accounts).export()).toBe('exported');
   });
 });

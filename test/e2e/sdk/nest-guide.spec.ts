@@ -7,13 +7,9 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { Fixture } from '../client/fixture.js';
 import { targets } from '../client/targets.js';
 import { PageFiles } from './page-files.js';
+import { stubService } from './stub-service.js';
 
 type Class<T = object> = new (...parameters: never[]) => T;
-interface Payments {
-  readonly ledger: readonly string[];
-  pay(id: string): Promise<void>;
-  reconcile(): Promise<number | undefined>;
-}
 
 const started: { stop(): Promise<unknown> }[] = [];
 afterEach(async () => {
@@ -26,7 +22,8 @@ describe('docs/guides/jobs.md', () => {
     const files = new PageFiles('docs/guides/jobs.md', kind);
     started.push({ stop: () => fixture.end() }, { stop: () => Promise.resolve(files.remove()) });
     files.place();
-    const { Statements } = await files.load<{ Statements: Class<{ days: string[] }> }>('statements.ts');
+    const requests = stubService(() => new Response());
+    const { Statements } = await files.load<{ Statements: Class }>('statements.ts');
     const { Purge, PurgeConfig } = await files.load<{ Purge: Class; PurgeConfig: Class }>('purge.ts');
     const { startReports } = await files.load<{ startReports: (...given: unknown[]) => unknown }>(
       'worker.ts',
@@ -44,11 +41,20 @@ describe('docs/guides/jobs.md', () => {
       await client.kv.put(jobRows.request.key(prefix), jobRows.request.encode({ id: 'r', at: 0, by: 'ann' }));
       const record = async () =>
         jobRows.record.decode((await client.kv.get(jobRows.record.key(prefix)))!.text);
-      await expect
-        .poll(record)
-        .toMatchObject({ schedule: { expression: '0 3 * * *' }, lastSuccess: { by: 'ann' } });
+      // The minute's own run can follow the requested one, and replace it as the last success.
+      await expect.poll(record).toMatchObject({
+        schedule: { expression: name === 'statements' ? '* * * * *' : '0 3 * * *' },
+        entries: expect.arrayContaining([
+          expect.objectContaining({ by: 'ann', state: 'succeeded' }),
+        ]) as unknown,
+      });
     }
-    expect(app.get(Statements).days).toContain('1970-01-01');
+    expect(requests.map(({ url }) => url)).toEqual(
+      expect.arrayContaining([
+        'http://127.0.0.1:4000/statements?until=1970-01-01T00:00:00.000Z',
+        'http://127.0.0.1:4000/trash',
+      ]),
+    );
   });
 });
 
@@ -60,22 +66,25 @@ describe('docs/guides/nest-locks.md', () => {
     started.push({ stop: () => Promise.resolve(files.remove()) });
     files.place((code) => code.replace('127.0.0.1:2379', fixture.address));
     const { AppModule } = await files.load<{ AppModule: Class }>('app.module.ts');
-    const { Indexer } = await files.load<{ Indexer: Class<{ rebuild(): Promise<string> }> }>('indexer.ts');
-    const { Payments } = await files.load<{ Payments: Class<Payments> }>('payments.ts');
+    const { Indexer } = await files.load<{ Indexer: Class<{ search(word: string): Promise<string[]> }> }>(
+      'indexer.ts',
+    );
+    const requests = stubService(({ url }) =>
+      url.endsWith('/products') ? Response.json(['red shoe', 'hat']) : new Response('paid'),
+    );
     const module = await Test.createTestingModule({ imports: [AppModule] }).compile();
     const app = module.createNestApplication<NestFastifyApplication>(new FastifyAdapter(), { logger: false });
     await app.init();
     await app.getHttpAdapter().getInstance().ready();
     started.push({ stop: () => app.close() });
-    await app.get(Payments).pay('7');
-    expect(app.get(Payments).ledger).toEqual([expect.stringMatching(/^7 with token \d+$/)]);
-    expect(await app.get(Payments).reconcile()).toBe(3);
+    const paid = await app.inject({ method: 'POST', url: '/invoices/7/pay' });
+    expect([paid.statusCode, paid.body]).toEqual([201, 'paid']);
+    const charge = requests.find(({ url }) => url.endsWith('/invoices/7/charge'));
+    expect(charge?.headers.get('x-conclave-fencing-token')).toMatch(/^\d+$/);
     // Repeats the request until the application is elected.
-    let answer = await app.inject({ method: 'POST', url: '/index/rebuild' });
-    while (answer.statusCode === 503) answer = await app.inject({ method: 'POST', url: '/index/rebuild' });
-    expect([answer.statusCode, answer.body]).toEqual([201, 'rebuilt']);
-    expect(await app.get(Indexer).rebuild()).toBe('rebuilt');
-    const config = { app: 'shop', env: 'prod', cache: false } as const;
+    await expect.poll(async () => (await app.inject('/search/shoe')).body).toBe('["red shoe"]');
+    expect(await app.get(Indexer).search('hat')).toEqual(['hat']);
+    const config = { app: 'shop', env: 'dev', cache: false } as const;
     const leader = await fixture.client({ config, scope: 'app' }).elections.election('indexer').leader();
     expect(leader?.text).toBe('http://127.0.0.1:3000');
   });
