@@ -7,6 +7,8 @@ export const load = {
   server: () => importBuilt(currentBundle() ?? new URL('../apps/server/dist/main.js', import.meta.url)),
   /** @returns {Promise<typeof import('../apps/cli/src/main.js')>} */
   client: () => importBuilt(new URL('../apps/cli/dist/main.js', import.meta.url)),
+  /** @returns {Promise<typeof import('../apps/cli/src/get-main.js')>} */
+  configGet: () => importBuilt(new URL('../apps/cli/dist/get-main.js', import.meta.url)),
   /** @returns {Promise<typeof import('../apps/center/src/application/center-command.js')>} */
   center: () => importBuilt(new URL('../apps/center/dist/application/center-command.js', import.meta.url)),
   /** @returns {Promise<typeof import('../apps/server/src/health-check/health-check.js')>} */

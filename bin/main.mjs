@@ -1,5 +1,6 @@
 import { disableDebugSignal, load } from './built-modules.mjs';
 import { isClientCommand, normalize } from './command-line.mjs';
+import { currentGetBundle } from './member-bundle.mjs';
 import { ignoreClosedPipes } from './output.mjs';
 import { serve } from './server-command.mjs';
 
@@ -10,6 +11,16 @@ export async function main(argv) {
   // A member does not wait for a parser that it does not use.
   if (words[0] === 'server') return serve(words);
   ignoreClosedPipes();
+  if (words[0] === 'config' && words[1] === 'get') return (await loadGet()).runGetCommand(words);
   if (isClientCommand(words)) return (await load.client()).runClientCommand(words);
   return (await import('./local-program.mjs')).runLocalCommand(words);
+}
+
+/** @returns {ReturnType<typeof load.configGet>} */
+async function loadGet() {
+  const bundle = currentGetBundle();
+  if (bundle === undefined) return load.configGet();
+  // `import()` would scan the whole file for its exports, which doubles the command's CPU time.
+  const { createRequire } = process.getBuiltinModule('node:module');
+  return createRequire(bundle)(process.getBuiltinModule('node:url').fileURLToPath(bundle));
 }

@@ -1,4 +1,4 @@
-// The bundle of a member in a checkout. scripts/bundle-member.mjs makes it of the modules that tsc has built.
+// The bundles of a member and of `conclave config get`. scripts/bundle-member.mjs creates them from tsc's output.
 import { statSync } from 'node:fs';
 
 const repository = new URL('../', import.meta.url);
@@ -10,18 +10,42 @@ const projects = [
   'libs/center-api',
   'libs/config-model',
 ];
-/** One of these files is written whenever a module of the bundle changes. */
-const inputs = [...projects.map((project) => `${project}/dist/.tsbuildinfo`), 'package-lock.json'];
+const inputs = inputsOf(projects);
 
 export const bundleFolder = 'apps/server/dist/bundle';
 /** This file is written last. */
 const bundleStamp = `${bundleFolder}/package.json`;
 
-/** The entry of the bundle. Undefined when there is no bundle, or when something was built after it. */
+/** A checkout and the package have this file at the same path. */
+export const getBundle = 'dist/cli/config-get.cjs';
+const getInputs = inputsOf(['apps/cli', 'libs/center-api', 'libs/config-model']);
+
+/** The entry of the member's bundle. Undefined when there is no bundle, or when something was built after it. */
 export function currentBundle(root = repository) {
+  return isCurrent(bundleStamp, inputs, root) ? new URL(`${bundleFolder}/main.mjs`, root) : undefined;
+}
+
+/** The same for the bundle of `conclave config get`. */
+export function currentGetBundle(root = repository) {
+  return isCurrent(getBundle, getInputs, root) ? new URL(getBundle, root) : undefined;
+}
+
+/**
+ * One of these files is written whenever a module of these projects changes.
+ * @param {readonly string[]} folders
+ */
+function inputsOf(folders) {
+  return [...folders.map((folder) => `${folder}/dist/.tsbuildinfo`), 'package-lock.json'];
+}
+
+/**
+ * @param {string} stamp
+ * @param {readonly string[]} sources
+ * @param {URL} root
+ */
+function isCurrent(stamp, sources, root) {
   /** @param {string} path */
   const writtenAt = (path) => statSync(new URL(path, root), { throwIfNoEntry: false })?.mtimeMs;
-  const bundledAt = writtenAt(bundleStamp);
-  if (bundledAt === undefined || inputs.some((path) => (writtenAt(path) ?? 0) > bundledAt)) return undefined;
-  return new URL(`${bundleFolder}/main.mjs`, root);
+  const bundledAt = writtenAt(stamp);
+  return bundledAt !== undefined && sources.every((path) => (writtenAt(path) ?? 0) <= bundledAt);
 }

@@ -1,14 +1,16 @@
-import { Command } from 'commander';
+import { type Command } from 'commander';
 import { readCredentials } from './connection/credentials.js';
 import { type SharedFlags } from './connection/options.js';
 import { tlsFiles } from './connection/tls.js';
 import { exitCodes } from './exit-codes.js';
-import { asksForJson, parseCommandLine, reportFailure } from './failure-report.js';
-import { arrangeConfigHelp } from './help/config-help.js';
-import { connectionHint, helpTopic } from './help/topics.js';
+import { asksForJson, reportFailure } from './failure-report.js';
+import { helpTopic } from './help/topics.js';
 import { newPassword } from './new-password.js';
 import { processTerminal } from './process-terminal.js';
+import { done, programFor, runCenterProgram, runProgram } from './program.js';
 import { runTextAsJson, type TextCommand } from './text-as-json.js';
+
+export { runProgram };
 
 /**
  * Runs a command that connects to a config center or a cluster. Each kind loads only its own libraries.
@@ -82,20 +84,6 @@ export function runTextCommand(words: readonly string[], run: TextCommand): Prom
   return asksForJson(words) ? runTextAsJson(processTerminal, run) : run(process);
 }
 
-/** Runs a command line, and sets the exit code of a usage error. */
-export async function runProgram(program: Command, words: readonly string[]): Promise<void> {
-  const exitCode = await parseCommandLine(program, words, processTerminal);
-  if (exitCode !== undefined) done(exitCode);
-}
-
-function programFor(helpCommand: string): Command {
-  return new Command('conclave').showHelpAfterError(`(see \`conclave ${helpCommand}\`)`);
-}
-
-function done(exitCode: number): void {
-  process.exitCode = exitCode;
-}
-
 async function runLoginCommand(words: readonly string[]): Promise<void> {
   const { addLoginCommands } = await import('./login/login-program.js');
   const program = programFor(`help ${words[0]}`);
@@ -107,12 +95,6 @@ async function runConfigCommand(words: readonly string[]): Promise<void> {
   const { configCommand } = await import('./config/config-command.js');
   const { coordinationCommand } = await import('./coordination/center-commands.js');
   const [name = ''] = words;
-  const program = programFor(`${name} help`).addHelpText('afterAll', connectionHint);
   const config = coordinationCommand(name, processTerminal, done) ?? configCommand(processTerminal, done);
-  const commands = config.commands.flatMap((command) => [command, ...command.commands]);
-  for (const command of [config, ...commands]) command.copyInheritedSettings(program);
-  const showsAll =
-    words.includes('--all') && words.slice(1).every((word) => /^(help|--help|-h|--all)$/.test(word));
-  if (name === 'config') arrangeConfigHelp(config, showsAll);
-  await runProgram(program.addCommand(config), showsAll ? [name, '--help'] : words);
+  await runCenterProgram(config, words);
 }

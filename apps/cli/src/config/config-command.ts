@@ -8,7 +8,7 @@ import { declared } from './reading/declared-command.js';
 import { diff, discard, edit, extend, set } from './editing/edit-commands.js';
 import { verdict } from './releasing/verdict-command.js';
 import { exportArguments, exportReleases } from './transfer/export-command.js';
-import { get } from './reading/get-command.js';
+import { addGet } from './reading/get-command.js';
 import { importArguments, importFiles } from './transfer/import-command.js';
 import { addIncidents } from './incidents/incident-arguments.js';
 import { instances } from './reading/instances-command.js';
@@ -23,7 +23,6 @@ import { addSecrets } from './secrets/secret-arguments.js';
 import { addSessionCommands } from './access/session-commands.js';
 import { addSsoCommands } from './access/sso-commands.js';
 import { history, watch } from './releasing/status-commands.js';
-import { timeExamples } from './base/times.js';
 import { tryOn } from './releasing/try-command.js';
 import { addUserCommands } from './access/user-commands.js';
 import { addWebhookCommands } from './webhooks/webhook-commands.js';
@@ -55,15 +54,7 @@ export function configCommand(terminal: InteractiveTerminal, done: (exitCode: nu
 }
 
 function addReading(make: MakeCommand): void {
-  make('get', 'print the current configuration or a single value', get)
-    .argument('<namespace>', namespaceHelp)
-    .argument('[path]', 'path of a value, such as retry.max or hosts.0')
-    .option('--draft', 'read the draft instead of the current release')
-    .addOption(
-      new Option('--at <time>', `read the release of a time, such as ${timeExamples}`).conflicts('draft'),
-    )
-    .addOption(new Option('--release <number>', 'read an earlier release').conflicts(['draft', 'at']))
-    .option('--effective', 'include the values inherited from extended namespaces');
+  addGet(make);
   linksArguments(make('links', "list, approve or reject other apps' links to private namespaces", links));
   make('diff', 'show what a release would change', diff)
     .argument('<namespace>', namespaceHelp)

@@ -1,8 +1,8 @@
 import { CenterClient, type Session } from '@conclave/center-api';
 import { type Terminal } from '../terminal.js';
 import { CenterFailover, type failoverTimes, type Probe } from './center-failover.js';
+import { defaultFetch, directFetch } from './center-fetch.js';
 import { type UserCredentials } from './credentials.js';
-import { httpsFetch } from './https-fetch.js';
 import { type TlsMaterial } from './tls.js';
 
 export interface CenterTarget {
@@ -59,7 +59,7 @@ export function hasAccess({ needsLogin, user }: Session): boolean {
 function fetchFor({ urls, tls, timeoutMs }: CenterTarget): typeof fetch {
   // The built-in fetch cannot abort a TLS handshake, so a frozen member would delay the exit.
   const isOwn = tls !== undefined || (urls.length > 1 && urls.every((url) => url.startsWith('https://')));
-  const send = isOwn ? httpsFetch(tls ?? {}) : fetch;
+  const send = isOwn ? directFetch(tls ?? {}) : defaultFetch();
   if (timeoutMs === undefined) return send;
   return (url, init) => {
     const limit = new AbortController();

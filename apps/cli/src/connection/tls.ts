@@ -1,5 +1,4 @@
 import { readFile } from 'node:fs/promises';
-import { createSecureContext } from 'node:tls';
 import { UsageError } from '../exit-codes.js';
 import { type Terminal } from '../terminal.js';
 import { type SharedFlags } from './options.js';
@@ -78,7 +77,8 @@ function checkKeyPair(material: TlsMaterial): void {
   if ((material.cert === undefined) !== (material.key === undefined))
     throw new UsageError('a client certificate requires both --cert and --key');
   try {
-    createSecureContext(material);
+    // An `import` would load TLS and the root certificates for every command.
+    process.getBuiltinModule('node:tls').createSecureContext(material);
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
     throw new UsageError(`--key must be an unencrypted private key that matches --cert (${reason})`);

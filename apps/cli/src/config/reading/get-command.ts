@@ -12,12 +12,14 @@ import {
   refText,
   valueAt,
 } from '@conclave/config-model';
+import { Option } from 'commander';
 import { UsageError } from '../../exit-codes.js';
 import { visible } from '../../table.js';
 import { counted } from '../base/changes.js';
+import { type MakeCommand } from '../base/define-command.js';
 import { tooOldFor } from '../base/older-center.js';
 import { type ConfigSession } from '../base/session.js';
-import { exactTime, resolveTime } from '../base/times.js';
+import { exactTime, resolveTime, timeExamples } from '../base/times.js';
 import { namespaceOf, positiveInteger } from '../base/words.js';
 
 interface GetOptions {
@@ -27,11 +29,23 @@ interface GetOptions {
   readonly release?: string;
 }
 
+export function addGet(make: MakeCommand): void {
+  make('get', 'print the current configuration or a single value', get)
+    .argument('<namespace>', 'app/namespace')
+    .argument('[path]', 'path of a value, such as retry.max or hosts.0')
+    .option('--draft', 'read the draft instead of the current release')
+    .addOption(
+      new Option('--at <time>', `read the release of a time, such as ${timeExamples}`).conflicts('draft'),
+    )
+    .addOption(new Option('--release <number>', 'read an earlier release').conflicts(['draft', 'at']))
+    .option('--effective', 'include the values inherited from extended namespaces');
+}
+
 /**
  * `conclave config get`: prints the current document or one of its values. Scripts save and import the document, so it
  * includes inherited values only with `--effective`, and their origins go to stderr.
  */
-export async function get(
+async function get(
   session: ConfigSession,
   ref: string,
   path: string | undefined,

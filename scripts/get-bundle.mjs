@@ -1,0 +1,26 @@
+// Bundles `conclave config get` into one CommonJS file. Loading its modules one by one costs several times its work.
+import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { getBundle } from '../bin/member-bundle.mjs';
+
+/**
+ * Needs the compiled CLI.
+ * @param {string} root the checkout, or the folder of the package
+ */
+export async function writeGetBundle(root) {
+  const { build } = await import('rolldown');
+  const { output } = await build({
+    input: 'apps/cli/dist/get-main.js',
+    platform: 'node',
+    tsconfig: false,
+    // The libraries' index files export everything, and the command needs little of it.
+    treeshake: { moduleSideEffects: (id) => !/[/\\]libs[/\\][\w-]+[/\\]dist[/\\]/.test(id) },
+    write: false,
+    output: { format: 'cjs', strict: true, codeSplitting: false, keepNames: true, comments: false },
+  });
+  const file = join(root, getBundle);
+  mkdirSync(dirname(file), { recursive: true });
+  // A command that starts meanwhile must not read half of the file.
+  writeFileSync(`${file}.new`, output[0].code);
+  renameSync(`${file}.new`, file);
+}
