@@ -49,11 +49,20 @@ export const incidentReads = [
   example(`GET ${app}/explain/key`, () => ({ query: { path: 'owner' } })),
   example('GET /instances', ({ env }) => ({ query: { env, missing: 'true' } })),
   // Both teams have instances, so a limit or an offset that precedes the scope changes these responses.
-  example('GET /instances/page', ({ env }) => ({ query: { env, limit: 1 } })),
-  example('GET /instances/page', ({ env }) => ({ query: { env, limit: 1, offset: 1, search: '-' } })),
-  example('GET /instances/page', ({ env, app, instance }) => ({
-    query: { env, app, show: 'pending', selected: `${app}/${instance}` },
-  })),
+  // Root's order and counts differ for the first three, because an instance reports a namespace that only root can view.
+  example('GET /instances/page', ({ env }) => ({ query: { env, limit: 1 } }), general),
+  example(
+    'GET /instances/page',
+    ({ env }) => ({ query: { env, limit: 1, offset: 1, search: '-' } }),
+    general,
+  ),
+  example(
+    'GET /instances/page',
+    ({ env, app, instance }) => ({
+      query: { env, app, show: 'pending', selected: `${app}/${instance}` },
+    }),
+    general,
+  ),
   example('GET /instances/page', ({ env, app, namespace }) => ({
     query: { env, namespaces: `${app}/${namespace}`, sort: 'started' },
   })),
