@@ -26,10 +26,13 @@ const eventsPerClientMax = 10;
  */
 export async function measureClientCosts(isQuick: boolean): Promise<Limit[]> {
   const periods = isQuick ? 4 : 10;
-  const jobs = await Promise.all([
+  const fleets = [
     withMember((target, open) => entriesPerRun(target, open, { replicas: 3, atMost: 5, periods })),
     withMember((target, open) => entriesPerRun(target, open, { replicas: 30, atMost: 8, periods })),
-  ]);
+  ];
+  // If one fails, the other must still remove its member.
+  await Promise.allSettled(fleets);
+  const jobs = await Promise.all(fleets);
   const leaks = await withMember((target, open) => leakEvents(target, open, isQuick ? [100] : [100, 400]));
   return [...jobs, ...leaks];
 }
