@@ -1,7 +1,7 @@
 import './trial.css';
 import { type DraftToRelease, type Instance, instanceName, labelsOf } from '@conclave/center-api';
 import { useMutation } from '@tanstack/react-query';
-import { useState } from 'react';
+import { type ReactElement, useState } from 'react';
 import { useIsProtected } from '../approval/approval-queries.js';
 import { center, queries } from '../center.js';
 import { joinRefs, useInstancePage } from '../instances/instance-queries.js';
@@ -78,20 +78,26 @@ export function TryDialog({
             disabled={starting.isPending}
             onClick={() => starting.mutate(instance)}
           >
-            <span className="grow cut">
-              <span className="mono">{instance.instance}</span>{' '}
-              <span className="small dim">
-                {[instance.app, labelsOf(instance)].filter(Boolean).join(' · ')}
-              </span>
-            </span>
-            {instance.startedAt !== undefined && (
-              <span className="small dim">
-                <When at={instance.startedAt} />
-              </span>
-            )}
+            <Candidate instance={instance} />
           </WriteButton>
         ))}
       </div>
     </Ask>
+  );
+}
+
+function Candidate({ instance }: { readonly instance: Instance }): ReactElement {
+  return (
+    <>
+      <span className="grow cut">
+        <span className="mono">{instance.instance}</span>{' '}
+        <span className="small dim">{[instance.app, labelsOf(instance)].filter(Boolean).join(' · ')}</span>
+      </span>
+      {instance.startedAt !== undefined && (
+        <span className="small dim">
+          <When at={instance.startedAt} />
+        </span>
+      )}
+    </>
   );
 }
