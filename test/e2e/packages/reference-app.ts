@@ -53,7 +53,7 @@ export class ReferenceApp extends AdoptedApp {
     const variables = { ...read('.env.example'), ...servers, REDIS_URL, PORT: '0', JWT_SECRET: firstSecret };
     const app = new ReferenceApp(fixture, postgres, redis, variables);
     app.writeEnvFile({ ...read('.env.test'), ...servers, REDIS_URL: `${REDIS_URL}/1` }, '.env.test');
-    // The story builds six times.
+    // The story builds after each edit.
     app.edit('tsconfig.build.json', ['"rootDir"', '"incremental": true, "rootDir"']);
     return app;
   }
