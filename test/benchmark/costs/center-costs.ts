@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CenterClient } from '@conclave/center-api';
 import { type ConclaveClient, createClient, op } from '@conclave/client';
@@ -25,7 +26,8 @@ const settleMs = 4_500;
  *   appears, and half a second later the old one announces its stop and is deleted. A measurement ends 4.5 s later.
  * - Downloads are the bodies of all API responses that Chromium receives in that time, after the page has loaded.
  * - CPU time is that of all threads of the center's process. The download measurements warm it up.
- * - Store reads are the gRPC reads that the member counts during a release and the save of its draft.
+ * - Store reads are the center's read system calls during a release and the save of its draft. Responses that
+ *   arrive together count once.
  *
  * @param isQuick uses a tenth of the pods and tokens, and replaces pods four times as fast.
  */
@@ -174,7 +176,7 @@ async function replacementCpuMs(member: MemberProcess, pods: Pods): Promise<numb
 async function releaseReads(member: MemberProcess, center: CenterClient, tokens: number): Promise<Limit[]> {
   let size = 0;
   const release = async (): Promise<number> => {
-    const before = await storeReads(member);
+    const before = storeReads(member);
     const content = `size: ${(size += 1)}\n`;
     await center.saveDraft(main, {
       content,
@@ -182,7 +184,7 @@ async function releaseReads(member: MemberProcess, center: CenterClient, tokens:
       seen: '0',
     });
     await center.release({ env, documents: [{ app: main.app, namespace: main.namespace }] });
-    return (await storeReads(member)) - before;
+    return storeReads(member) - before;
   };
   await center.createAppToken({ env, app: main.app, rights: [] });
   await release();
@@ -206,9 +208,6 @@ async function releaseReads(member: MemberProcess, center: CenterClient, tokens:
   ];
 }
 
-async function storeReads(member: MemberProcess): Promise<number> {
-  const metrics = await (await fetch(`${member.url}/metrics`)).text();
-  const reads =
-    /^grpc_server_started_total\{.*grpc_method="(?:Range|RoleGet|UserList|UserGet|DescribeUser)".*\} (\d+)$/gm;
-  return [...metrics.matchAll(reads)].reduce((sum, [, count]) => sum + Number(count), 0);
+function storeReads(member: MemberProcess): number {
+  return Number(/syscr: (\d+)/.exec(readFileSync(`/proc/${centerPid(member)}/io`, 'utf8'))?.[1]);
 }
