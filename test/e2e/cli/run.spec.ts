@@ -241,8 +241,13 @@ describe.concurrent('ConclaveModule under conclave run', () => {
     await run.prints(/launched crash.*launched one/s);
     run.child.stdin.write('returned\n');
     await run.prints('returned first');
+    // A new data key of the app makes the SDK validate rejected releases again.
+    const other = await fixture.namespace('first-secret', 'mode: one');
+    await fixture.center.secrets.set(other.name, [{ path: 'password', value: 'secret' }]);
+    await namespace.reports({ rejected: 1 });
     await fixture.center.rollback(namespace.name);
     await namespace.reports({ applied: 1 });
+    test.expect(run.stderr.match(/restarting for/g)).toHaveLength(1);
     test.expect((await fixture.center.progress(namespace.name)).restartNeeded).toBeUndefined();
   });
 

@@ -58,6 +58,10 @@ export class ReleaseFollower {
   private interrupted: Rendering | undefined;
   /** The configuration with which the last restart has succeeded, until `takeRestart` is called. */
   private restarted: Rendering | undefined;
+  /** The last candidate, if its restart has failed. The SDK proposes it again when the app gets a new data key. */
+  private failedRestart:
+    | { readonly candidate: Rendering; readonly violations: readonly string[] }
+    | undefined;
 
   constructor(private readonly context: FollowerContext) {}
 
@@ -107,6 +111,10 @@ export class ReleaseFollower {
   private async apply(candidate: Rendering, superseded: AbortSignal, checked: OnChecked): Promise<Verdict> {
     const { installation } = this.context;
     if (await this.isOver()) return 'pending';
+    const failed = this.failedRestart;
+    if (failed?.candidate.id === candidate.id && isSame(candidate, failed.candidate))
+      return failed.violations;
+    this.failedRestart = undefined;
     this.context.onRestart(undefined);
     if (isSame(candidate, installation.current)) {
       this.context.turns.reset();
@@ -216,8 +224,8 @@ export class ReleaseFollower {
       const isInterrupted = verdict !== 'pending' && verdict.length > 0 && replaced.aborted;
       this.interrupted = isInterrupted ? installation.current : undefined;
       if (verdict === 'pending' || isInterrupted) return verdict;
-      if (verdict.length > 0) state = 'failed';
-      else this.restarted = candidate;
+      if (verdict.length === 0) this.restarted = candidate;
+      else [state, this.failedRestart] = ['failed', { candidate, violations: verdict }];
       void turns.report(candidate.id, state ?? 'confirmed');
       return verdict;
     } finally {
