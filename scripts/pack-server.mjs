@@ -4,6 +4,7 @@
 // what was tested, for every Node that we name, and no install script runs.
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { writeGetBundle } from './get-bundle.mjs';
 import { latePackages, placedAt, writeMember } from './member-layout.mjs';
 import { bundle } from './pack-bundle.mjs';
 import { packDeclarations } from './pack-declarations.mjs';
@@ -41,6 +42,7 @@ export async function stageServer(folder) {
   });
   const outside = [...bundles.flatMap(({ imported }) => imported), ...declared];
   if (outside.length > 0) throw new Error(`the server still imports ${outside.join(', ')}`);
+  await writeGetBundle(folder);
   copySwaggerPages(join(dir, 'swagger-ui'));
   mkdirSync(join(dir, 'lmdb'));
   // By this name the packages with the built libraries are found.

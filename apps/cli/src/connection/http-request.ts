@@ -20,7 +20,7 @@ export interface HttpResponse {
 }
 
 /** The same limits as those of the built-in `fetch`. */
-export const defaultLimits: RequestLimits = { connectMs: 10_000, idleMs: 300_000 };
+const defaultLimits: RequestLimits = { connectMs: 10_000, idleMs: 300_000 };
 /** Shorter than the usual timeouts of servers, which would otherwise close a connection while it is being reused. */
 const keepAliveMs = 4_000;
 

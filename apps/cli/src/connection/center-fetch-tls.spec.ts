@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { CenterClient } from '@conclave/center-api';
 import { expect, it, onTestFinished } from 'vitest';
-import { httpsFetch } from './https-fetch.js';
+import { directFetch } from './center-fetch.js';
 
 const never = 3_600_000;
 
@@ -20,7 +20,7 @@ it.each([
   ['hangs', (): void => undefined, 50],
   ['is reset', (socket: Socket): void => void socket.resetAndDestroy(), never],
 ])('reports that nothing was sent when the handshake %s', async (_, onHello, connectMs) => {
-  const fetch = httpsFetch({}, { connectMs, idleMs: never });
+  const fetch = directFetch({}, { connectMs, idleMs: never });
   const center = new CenterClient({ url: await listen(onHello), fetch });
   await expect(center.createEnv({ name: 'prod' })).rejects.toMatchObject({ code: 'unavailable' });
 });
@@ -28,7 +28,7 @@ it.each([
 it('ends with its signal', async () => {
   const controller = new AbortController();
   const url = await listen(() => controller.abort());
-  const fetch = httpsFetch({}, { connectMs: never, idleMs: never });
+  const fetch = directFetch({}, { connectMs: never, idleMs: never });
   await expect(fetch(url, { signal: controller.signal })).rejects.toMatchObject({
     cause: { name: 'AbortError' },
   });
