@@ -120,6 +120,7 @@ export const overrides = {
     'test/e2e/cluster/approval-upgrade.spec.ts',
     'test/e2e/cluster/release-rules-upgrade.spec.ts',
     'test/e2e/cluster/scope-migration.spec.ts',
+    'test/e2e/cluster/mixed-hand-offs.spec.ts',
     'test/e2e/cluster/mixed-fleet.spec.ts',
     'test/e2e/cluster/outcome-upgrade.spec.ts',
     'test/e2e/cluster/sign-in-upgrade.spec.ts',
