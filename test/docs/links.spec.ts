@@ -26,10 +26,22 @@ function anchorsAt(path: string): Promise<string[]> {
   return knownAnchors.get(path)!;
 }
 
+/** Several tests read every page, and parsing is the slow part. */
+const knownLinks = new Map<string, Promise<string[]>>();
+
+function relativeLinksIn(text: string): Promise<string[]> {
+  if (!knownLinks.has(text)) {
+    const links = parseMarkdown(text).then((nodes) =>
+      nodes.flatMap(({ url }) => (url === undefined || /^[a-z]+:/.test(url) ? [] : [url])),
+    );
+    knownLinks.set(text, links);
+  }
+  return knownLinks.get(text)!;
+}
+
 async function brokenLinks(page: string, text: string): Promise<string[]> {
   const broken: string[] = [];
-  for (const { url } of await parseMarkdown(text)) {
-    if (url === undefined || /^[a-z]+:/.test(url)) continue;
+  for (const url of await relativeLinksIn(text)) {
     const [file = '', anchor] = decodeURI(url).split('#');
     const target = file === '' ? page : posix.join(posix.dirname(page), file);
     const resolves =
@@ -41,16 +53,14 @@ async function brokenLinks(page: string, text: string): Promise<string[]> {
 }
 
 async function linksToTests(page: string, text: string): Promise<string[]> {
-  return (await parseMarkdown(text))
-    .flatMap(({ url }) => (url === undefined || /^[a-z]+:/.test(url) ? [] : [url]))
+  return (await relativeLinksIn(text))
     .filter((url) => /(^|\/)test(data)?([/#]|$)|\.spec\.tsx?/.test(url))
     .map((url) => `${page}: ${url}`);
 }
 
 /** A link to a folder counts too, because GitHub shows the folder's README. */
 async function linksToSourceReadmes(page: string, text: string): Promise<string[]> {
-  return (await parseMarkdown(text))
-    .flatMap(({ url }) => (url === undefined || /^([a-z]+:|#)/.test(url) ? [] : [url]))
+  return (await relativeLinksIn(text))
     .filter((url) => {
       const target = posix.join(posix.dirname(page), url.split('#')[0]!);
       const readme = target.endsWith('README.md') ? target : posix.join(target, 'README.md');
