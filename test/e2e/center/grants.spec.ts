@@ -9,9 +9,10 @@ import {
   instanceKey,
 } from '@conclave/config-model';
 import { nodeRuntime } from '@conclave/grpc';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { type EmbeddedMember, startEmbedded } from '../../../apps/server/src/embed.js';
 import { MemberCalls } from '../../../apps/center/src/platform/member/member-calls.js';
+import { Accounts } from '../../../apps/center/src/platform/member/accounts.js';
 import { StoreUsers } from '../../../apps/center/src/platform/member/store-users.js';
 import { idOf, root, Teams } from '../../../apps/center/src/testing/teams.js';
 import { openTestCenter, type TestCenter } from '../../../apps/center/src/testing/test-center.js';
@@ -150,6 +151,17 @@ describe('a grant for `extends`', () => {
     centers.push(elsewhere);
     await elsewhere.app.get(StoreUsers).revokeRight(token, foreignRights(place, [idOf('corp/pub')])[0]);
     expect(await readable()).toEqual(['pay/pub']);
+    await extend('pay/pub');
+    expect(await readable()).toEqual(both);
+  });
+
+  it('is restored on a store that does not report its auth revision, such as etcd 3.4', async () => {
+    const accounts = center.app.get(Accounts);
+    const account = await accounts.describe('', true);
+    vi.spyOn(accounts, 'describe').mockResolvedValue({ ...account, authRevision: 0n });
+    await extend('pay/pub');
+    await extend('pay/pub');
+    await users().revokeRight(token, foreignRights(place, [idOf('corp/pub')])[0]);
     await extend('pay/pub');
     expect(await readable()).toEqual(both);
   });

@@ -31,6 +31,8 @@ export class TokenPermissions {
   async of(env: string): Promise<readonly TokenRights[]> {
     // The revision is read first, so a change during the other reads invalidates their result.
     const { authRevision } = await this.accounts.describe('', true);
+    // etcd 3.4 does not report its auth revision.
+    if (authRevision === 0n) return this.read(env);
     if (authRevision !== this.known.authRevision) this.known = { authRevision, byEnv: new Map() };
     const { byEnv } = this.known;
     const tokens = byEnv.get(env) ?? (await this.read(env));
