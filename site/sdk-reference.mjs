@@ -2,11 +2,10 @@
 import { readFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { Application, Comment } from 'typedoc';
-import { baseOf, repositoryRoot, sourceUrlOf } from './pages.mjs';
+import { baseOf, repositoryRoot } from './pages.mjs';
 
 const client = join(repositoryRoot, 'libs/client');
 const base = baseOf(process.env);
-const sourceUrl = sourceUrlOf(process.env);
 
 /** @type {{ name: string, exports: Record<string, { 'conclave-source': string }> }} */
 const manifest = JSON.parse(readFileSync(join(client, 'package.json'), 'utf8'));
@@ -28,10 +27,8 @@ const app = await Application.bootstrap({
   excludeExternals: true,
   excludeInternal: true,
   excludeProtected: true,
-  disableGit: true,
-  disableSources: sourceUrl === undefined,
+  disableSources: true,
   basePath: repositoryRoot,
-  sourceLinkTemplate: `${sourceUrl}/{path}#L{line}`,
   navigationLinks: { Manual: base },
   navigation: { includeFolders: false },
   customCss: join(import.meta.dirname, 'sdk-reference.css'),

@@ -1,3 +1,5 @@
+import theme from 'vitepress/theme-without-fonts';
+// This comes second, so that its rules take precedence.
 import './style.css';
 
-export { default } from 'vitepress/theme-without-fonts';
+export default theme;
