@@ -24,6 +24,8 @@ export type ConfigWarningCode =
   | 'changed-since-startup'
   /** A handler of `config.onChange` has thrown, or a change handler has exceeded its time limit. */
   | 'handler-failed'
+  /** A health check has thrown. The warning has the error's message, and is repeated only after the check has recovered. */
+  | 'health-check-failed'
   /** A resource could not be rebuilt or closed, or was closed while in use. */
   | 'resource-failed';
 

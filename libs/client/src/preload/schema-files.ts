@@ -38,7 +38,9 @@ function filesNamedBy(name: string, root: string): readonly SchemaFile[] {
     const paths = isNamed ? [resolve(root, file)].filter((path) => existsSync(path)) : matchesOf(file, root);
     if (paths.length === 0)
       throw new Error(
-        `${resolve(root, file)} does not exist; build the application, and name the compiled .js file`,
+        isNamed
+          ? `${resolve(root, file)} does not exist; build the application, and name the compiled .js file`
+          : `no file matches ${resolve(root, file)}; build the application, or remove this pattern`,
       );
     return paths.map((path) => ({ path, exported, isNamed }));
   });

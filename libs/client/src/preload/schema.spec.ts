@@ -48,6 +48,7 @@ describe("an application's schema", () => {
     expect(() => schemaIn({ joi, zod })).toThrow('choose the export with FILE#NAME, from joi, zod');
     expect(await schemaIn({ joi, zod }, 'joi')(invalid)).toContain('"NAME" is required');
     expect(() => schemaIn({ port: 1 })).toThrow('exports no Joi or Zod schema');
+    await expect(loadSchema('**/*.config.js', '/nowhere')).rejects.toThrow('or remove this pattern');
     await expect(loadSchema('missing.js#a', '/nowhere')).rejects.toThrow('missing.js does not exist; build');
   });
 });

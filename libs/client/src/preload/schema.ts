@@ -96,7 +96,7 @@ export function schemaIn(exports: Exports, chosen?: string): SchemaCheck {
   if (name === undefined || !usable.includes(name)) {
     throw new InvalidArgumentError(
       usable.length === 0
-        ? 'the module exports no Joi or Zod schema and no validate function'
+        ? 'the module exports no Joi or Zod schema and no validate function; export one by itself, not inside an options object'
         : `choose the export with FILE#NAME, from ${[...new Set(usable)].join(', ')}`,
     );
   }

@@ -5,15 +5,17 @@ import { type HealthCheck, HealthChecks } from './health-checks.js';
 function checking(check: HealthCheck) {
   const clock = new VirtualClock();
   const rollouts = { isActive: true, received: '' };
+  const warnings: string[] = [];
   const checks = new HealthChecks({
+    warn: ({ message }) => warnings.push(message),
     clock,
     rollouts: () => ({ ...rollouts }),
-    secrets: { all: [] },
+    secrets: { all: [{ path: 'db.password', text: 'zq-77-xv-secret' }] },
     outcomes: { beginRound: () => () => undefined, awaitsHealth: false },
     changed: () => undefined,
   });
   checks.add(check);
-  return { clock, rollouts, checks };
+  return { clock, rollouts, checks, warnings };
 }
 
 describe('health checks', () => {
@@ -29,6 +31,19 @@ describe('health checks', () => {
     const { clock, checks } = checking(check);
     await clock.advance(20_000);
     expect(checks.health).toEqual({ state: 'unhealthy', reason });
+  });
+
+  it('log the message of an error once until the check recovers, without secrets', async () => {
+    const messages = ['no table', 'no table', undefined, 'wrong password zq-77-xv-secret'];
+    const { clock, warnings } = checking(() => {
+      const message = messages.shift();
+      if (message !== undefined) throw new Error(message);
+    });
+    await clock.advance(20_000);
+    expect(warnings).toEqual([
+      expect.stringContaining('Error: no table'),
+      expect.not.stringContaining('zq-77'),
+    ]);
   });
 
   it('tolerate two failures in a row', async () => {

@@ -1,4 +1,5 @@
 import { type InstanceHealth, outcomeReasonMax } from '@conclave/config-model';
+import { type OnConfigWarning } from '../../base/config-warning.js';
 import { InvalidArgumentError } from '../../base/errors.js';
 import { type Clock, type Timer } from '../../base/runtime.js';
 import { type KnownSecrets } from '../model/known-secrets.js';
@@ -33,6 +34,7 @@ export interface HealthDependencies {
   readonly outcomes: Pick<Outcomes, 'beginRound' | 'awaitsHealth'>;
   /** Called when the report may have changed. */
   readonly changed: () => void;
+  readonly warn: OnConfigWarning;
 }
 
 const timeoutMs = 5_000;
@@ -53,6 +55,8 @@ export class HealthChecks {
   private last:
     | { readonly received: string; readonly failures: number; readonly reason?: string }
     | undefined;
+  /** The checks whose last call has thrown. */
+  private readonly throwing = new WeakSet<HealthCheck>();
   private seen: RolloutPresence | undefined;
   private timer: Timer | undefined;
   /** The callers of `passesNow` that wait for the next round. */
@@ -178,10 +182,26 @@ export class HealthChecks {
       const timer = this.context.clock.setTimer(timeoutMs, () => resolve(`no result within ${timeoutMs} ms`));
       void Promise.resolve()
         .then(check)
-        .then((result) => (result === noResult ? noResult : reasonOfResult(result, secrets.all)))
-        .catch((error: unknown) => reasonOfError(error, secrets.all))
-        .then(resolve)
+        .then((result) => {
+          this.throwing.delete(check);
+          return result === noResult ? noResult : reasonOfResult(result, secrets.all);
+        })
+        .then(resolve, (error: unknown) => {
+          resolve(reasonOfError(error, secrets.all));
+          this.warnOnce(check, error);
+        })
         .finally(() => timer.cancel());
+    });
+  }
+
+  /** The report omits the error's message, so the instance's log is the only place that has it. */
+  private warnOnce(check: HealthCheck, error: unknown): void {
+    if (this.isStopped || this.throwing.has(check)) return;
+    this.throwing.add(check);
+    const cause = redactReason(String(error), this.context.secrets.all);
+    this.context.warn({
+      code: 'health-check-failed',
+      message: `a health check has failed (${cause}); if it began with a release, correct the values or roll back`,
     });
   }
 }

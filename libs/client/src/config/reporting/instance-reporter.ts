@@ -93,6 +93,7 @@ export class InstanceReporter {
       secrets: parts.secrets,
       outcomes: parts.outcomes,
       changed: () => this.due(),
+      warn: context.warn,
     });
     context.phase.on('up', () => this.healthChecks.begin());
     context.phase.on('stopping', () => this.announceStop());
