@@ -7,20 +7,24 @@ import { type RatioRow } from '../ratio-row.js';
 import { type Effort } from '../requests.js';
 import { alternate } from '../rounds.js';
 
-/** Seventeen clients form the longest queue that waiters watch as a whole. */
+/** Thirteen clients form the longest queue that waiters watch as a whole. */
 const crowds = [
   { clients: competitors, atLeast: 1.3 },
   { clients: 2, atLeast: 0.95 },
-  { clients: 17, atLeast: 0.95 },
+  { clients: 13, atLeast: 0.95 },
+  { clients: 20, atLeast: 0.95 },
   { clients: 500, atLeast: 0.95 },
 ];
-const handOffsPerWarmUpSecond = 1_500;
+const handOffsPerWarmUpSecond = 3_000;
+/** More clients would spend a whole round in joining the queue. */
+const loopingClientsMax = 100;
 
 type Build = readonly [MixTarget, typeof currentSdk.createClient];
 
 /**
  * Hand-offs per second of one lock that all clients acquire in a loop, over the latest release. Each SDK uses the
- * leader of three members of its own build, and each client has its own connection and session.
+ * leader of three members of its own build, and each client has its own connection and session. In the largest crowd,
+ * all clients queue at once, and a round lasts until each has had one turn.
  */
 export async function measureHandOffs(effort: Effort, isQuick: boolean): Promise<RatioRow[]> {
   const stage = new Stage({ tls: false, asUser: false });
@@ -47,8 +51,10 @@ async function compareCrowd(
   { rounds, seconds, warmUpSeconds }: Effort,
 ): Promise<RatioRow> {
   const crowdOf = new Map<string, Acquire[]>();
-  const rate = async (name: string): Promise<number> =>
-    (await contendedRates(crowdOf.get(name) ?? [], seconds)).handOffs;
+  const rate = async (name: string): Promise<number> => {
+    const crowd = crowdOf.get(name) ?? [];
+    return count > loopingClientsMax ? onePassRate(crowd) : (await contendedRates(crowd, seconds)).handOffs;
+  };
   for (const [name, [target, create]] of Object.entries(builds)) {
     crowdOf.set(
       name,
@@ -56,11 +62,17 @@ async function compareCrowd(
     );
     // The first crowd warms up the code. The others only need their connections and sessions.
     const handOffs = count === competitors ? handOffsPerWarmUpSecond * warmUpSeconds : 1;
-    for (let done = 0, round = 0; done < handOffs && round < 20; round++)
+    for (let done = 0, round = 0; done < handOffs && round < 30; round++)
       done += seconds * (await rate(name));
   }
   const name = `Hand-offs of one lock among ${count} clients, over ${latestRelease}`;
   const figures = await alternate(name, Object.keys(builds), rounds, rate);
   const [dividend, divisor] = Object.keys(builds).map((side) => ({ name: side, figures: figures[side] }));
   return { name, unit: '/s', dividend, divisor };
+}
+
+async function onePassRate(crowd: readonly Acquire[]): Promise<number> {
+  const started = performance.now();
+  await Promise.all(crowd.map(async (acquire) => (await acquire('contended'))()));
+  return (1_000 * crowd.length) / (performance.now() - started);
 }

@@ -5,7 +5,7 @@ import { type WatchSignal } from '../../watch/resuming-watch.js';
 import { type Watches } from '../../watch/watches.js';
 
 /** Each release is an event for every watcher of the queue, so only waiters with at most this many keys ahead watch it. */
-export const shortQueueMax = 16;
+export const shortQueueMax = 12;
 /** An unused watch closes after this time or this many deletions, so that former waiters do not multiply the events. */
 const idleMs = 1_000;
 const idleDeletionsMax = 4;
