@@ -1,7 +1,6 @@
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type * as Source from '../../apps/cli/src/connection/http-request.js';
-import type { TlsMaterial } from '../../apps/cli/src/connection/tls.js';
 import { repositoryRoot } from '../members/member-process.js';
 
 // A relative import would not resolve from `test/dist`, where `npm run fixture` runs.
@@ -9,7 +8,7 @@ const built = pathToFileURL(join(repositoryRoot, 'apps/cli/dist/connection/http-
 const { HttpRequester } = (await import(built.href)) as typeof Source;
 
 /** A `fetch` on the CLI's transport, which accepts a CA. */
-export function httpsFetch(tls: TlsMaterial): typeof fetch {
+export function httpsFetch(tls: ConstructorParameters<typeof HttpRequester>[0]): typeof fetch {
   const requester = new HttpRequester(tls);
   return async (url, init) => {
     const outgoing = new Request(url, init);

@@ -96,7 +96,9 @@ export function readArguments(args: readonly string[]): Arguments | undefined {
   const { values } = parseArgs({ args: [...args], options });
   if (values.help) return undefined;
   if (values.profile !== undefined && !profiles.has(values.profile))
-    throw new Error(`there is no profile "${values.profile}"; there are small, jobs, locks, hand-offs and outages`);
+    throw new Error(
+      `there is no profile "${values.profile}"; there are small, jobs, locks, hand-offs and outages`,
+    );
   const scenario =
     values.scenario === undefined ? undefined : parseScenario(readFileSync(values.scenario, 'utf8'));
   const planted = plantedBugs.find(({ name }) => name === values.planted);

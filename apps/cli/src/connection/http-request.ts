@@ -46,7 +46,11 @@ export class HttpRequester {
     const { connectMs, idleMs } = this.limits;
     const options = { ...request, agent, timeout: idleMs, headers: { ...request.headers, ...length } };
     return new Promise((resolve, reject) => {
-      const sent = http.request(url, options, (response) => readResponse(response).then(resolve, reject));
+      const sent = http.request(
+        url,
+        options,
+        (response) => void readResponse(response).then(resolve, reject),
+      );
       const isConnected = limitConnecting(sent, connectMs);
       sent.on('timeout', () => sent.destroy(new Error('the request timed out')));
       sent.on('error', (error) => reject(isConnected() ? error : connectError(error)));
