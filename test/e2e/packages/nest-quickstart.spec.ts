@@ -33,7 +33,9 @@ export class Billing {
 
   /** Runs at 03:00 UTC, on the leader only. */
   @LeaderCron('0 3 * * *', { election: 'billing', timeZone: 'UTC' })
-  async nightly(): Promise<void> {}
+  async nightly(): Promise<void> {
+    console.log('billing runs with retry.max', this.config.value.retryMax);
+  }
 }
 
 @Module({

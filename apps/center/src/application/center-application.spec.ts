@@ -132,6 +132,8 @@ describe('the HTTP API', () => {
       spied.incidents.envTimeline(name.env),
       spied.incidents.inheritedChanges(''),
       spied.incidents.past(name, { at: 0 }),
+      spied.incidents.instancePage({ env: '' }),
+      spied.incidents.readers({ env: '', namespaces: '' }),
       spied.incidents.explainInstance(name, ''),
       spied.incidents.explainKey(name, ''),
       spied.incidents.rejectedLogins(''),

@@ -2,6 +2,7 @@ import {
   hasOverrides,
   type Instance,
   instanceName,
+  type InstanceNamespace,
   outcomeOfRelease,
   type ReaderGroup,
   type ReaderSummary,
@@ -19,22 +20,29 @@ const namesMax = 8;
 const labelGroupsMax = 20;
 
 export function readersAmong(all: readonly Instance[], refs: readonly NamespaceRef[]): readonly Instance[] {
-  return all.filter(({ namespaces }) =>
-    namespaces.some((each) => refs.some((ref) => usesNamespace(each, ref))),
-  );
+  const isUsed = usesOneOf(refs);
+  return all.filter(({ namespaces }) => namespaces.some(isUsed));
+}
+
+/** {@link usesNamespace} for any of the names, at a cost that does not depend on their number. */
+function usesOneOf(refs: readonly NamespaceRef[]): (running: InstanceNamespace) => boolean {
+  const nameOf = ({ app, namespace }: NamespaceRef): string => `${app}/${namespace}`;
+  const names = new Set(refs.map(nameOf));
+  return (running) => [running, ...(running.extends ?? [])].some((each) => names.has(nameOf(each)));
 }
 
 /** @param all every running instance that the caller can view. */
 export function summarizeReaders(all: readonly Instance[], refs: readonly NamespaceRef[]): ReaderSummary {
   const readers = readersAmong(all, refs).toSorted((a, b) => compareNames(instanceName(a), instanceName(b)));
+  const isUsed = usesOneOf(refs);
   const byReport = new Map<string, Instance[]>();
   for (const reader of readers) {
     const { app, state, health } = reader;
-    const key = JSON.stringify([app, usedThrough(reader, refs), state === 'unhealthy' && health]);
+    const key = JSON.stringify([app, reader.namespaces.filter(isUsed), state === 'unhealthy' && health]);
     append(byReport, key, reader);
   }
   const groups = [...byReport.values()].map((equal): ReaderGroup => ({
-    first: { ...equal[0]!, namespaces: usedThrough(equal[0]!, refs) },
+    first: { ...equal[0]!, namespaces: equal[0]!.namespaces.filter(isUsed) },
     instances: equal.slice(0, namesMax).map(({ instance }) => instance),
     count: equal.length,
   }));
@@ -50,10 +58,6 @@ export function summarizeReaders(all: readonly Instance[], refs: readonly Namesp
     labelGroups: byLabels.slice(0, labelGroupsMax),
     labelGroupCount: byLabels.length,
   };
-}
-
-function usedThrough({ namespaces }: Instance, refs: readonly NamespaceRef[]): Instance['namespaces'] {
-  return namespaces.filter((each) => refs.some((ref) => usesNamespace(each, ref)));
 }
 
 /** The limit must drop groups that need no attention first. */

@@ -21,7 +21,7 @@ export interface TokenRights {
  */
 @Injectable()
 export class TokenPermissions {
-  private known = { authRevision: -1n, byEnv: new Map<string, readonly TokenRights[]>() };
+  private known = { version: '', byEnv: new Map<string, readonly TokenRights[]>() };
 
   constructor(
     private readonly accounts: Accounts,
@@ -31,17 +31,20 @@ export class TokenPermissions {
   async of(env: string): Promise<readonly TokenRights[]> {
     // The revision is read first, so a change during the other reads invalidates their result.
     const { authRevision } = await this.accounts.describe('', true);
+    const names = await this.users.users();
     // etcd 3.4 does not report its auth revision.
-    if (authRevision === 0n) return this.read(env);
-    if (authRevision !== this.known.authRevision) this.known = { authRevision, byEnv: new Map() };
+    if (authRevision === 0n) return this.read(env, names);
+    // A restore lowers the revision, and the tokens that are created next can raise it to the known one.
+    const version = `${authRevision} ${names.join()}`;
+    if (version !== this.known.version) this.known = { version, byEnv: new Map() };
     const { byEnv } = this.known;
-    const tokens = byEnv.get(env) ?? (await this.read(env));
+    const tokens = byEnv.get(env) ?? (await this.read(env, names));
     byEnv.set(env, tokens);
     return tokens;
   }
 
-  private async read(env: string): Promise<readonly TokenRights[]> {
-    const tokens = (await this.users.users()).flatMap((token) => {
+  private async read(env: string, names: readonly string[]): Promise<readonly TokenRights[]> {
+    const tokens = names.flatMap((token) => {
       const place = placeOf(token);
       return place?.env === env ? { token, place } : [];
     });

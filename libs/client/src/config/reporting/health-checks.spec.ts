@@ -46,6 +46,12 @@ describe('health checks', () => {
     ]);
   });
 
+  it('survive a thrown value that cannot be converted to a string', async () => {
+    const { clock, checks, warnings } = checking(() => Promise.reject(Object.create(null)));
+    await clock.advance(20_000);
+    expect([checks.health?.state, warnings.length]).toEqual(['unhealthy', 1]);
+  });
+
   it('tolerate two failures in a row', async () => {
     const results = [false, false, true, false, false];
     const { clock, checks } = checking(() => results.shift());

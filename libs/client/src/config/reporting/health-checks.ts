@@ -198,7 +198,8 @@ export class HealthChecks {
   private warnOnce(check: HealthCheck, error: unknown): void {
     if (this.isStopped || this.throwing.has(check)) return;
     this.throwing.add(check);
-    const cause = redactReason(String(error), this.context.secrets.all);
+    const text = error instanceof Error || typeof error === 'string' ? String(error) : 'it threw no Error';
+    const cause = redactReason(text, this.context.secrets.all);
     this.context.warn({
       code: 'health-check-failed',
       message: `a health check has failed (${cause}); if it began with a release, correct the values or roll back`,

@@ -11,7 +11,9 @@ function importsOf(folder: string, except: (path: string) => boolean): [file: st
     .map((path) => join(folder, path))
     .filter((path) => path.endsWith('.ts') && !path.endsWith('.spec.ts') && !except(path))
     .flatMap((path) => {
-      const statements = readFileSync(join(root, path), 'utf8').matchAll(
+      // Examples in comments have imports too.
+      const code = readFileSync(join(root, path), 'utf8').replaceAll(/^ *\*.*$/gm, '');
+      const statements = code.matchAll(
         /^(?:import|export) (?!type |\{(?:\s*type [\w ]+,?)+\s*\} from)(?:[^;]*?from )?'([^']+)';/gm,
       );
       return [...statements].map((match): [string, string] => [path, match[1] ?? '']);

@@ -24,7 +24,7 @@ export interface ConclaveModuleOptions extends Omit<ClientOptions, 'config'>, Pa
    */
   readonly background?: boolean;
   readonly shutdown?: {
-    /** How long lock holders and leaders may work at shutdown, always less than the TTL. Default: 8 s. */
+    /** How long lock holders and leaders may work at shutdown. With 3 s added, it must be less than the TTL. Default: 8 s. */
     readonly drain?: Duration;
   };
   /** Options for every election that decorators and guards of this connection name. */

@@ -153,6 +153,18 @@ describe('the order of claims', () => {
     expect(runs.slice(1).map(({ by }) => by)).toEqual([remaining!.name]);
   });
 
+  it('starts no run of a job that the application deactivates during the delay', async () => {
+    const replicas = fleet(2);
+    await pass(6);
+    replicas.find(({ name }) => name === runs[0]?.by)!.kill();
+    await pass(4.1);
+    // NestJS deactivates a job through its timer, which this job does not have.
+    const standby = replicas.find(({ name }) => name !== runs[0]?.by)!.job;
+    vi.spyOn(standby as unknown as { mayClaim: boolean }, 'mayClaim', 'get').mockReturnValue(false);
+    await pass(2);
+    expect(runs).toHaveLength(1);
+  });
+
   it('puts a canary before the replica that was first', async () => {
     center.publish({ billing: { content: 'max: 1' } });
     const any = configClass<object>({ name: 'Any', namespace: 'billing', validate: (value) => ({ value }) });

@@ -180,9 +180,12 @@ export class JobLedger {
     const job = { record, createdAt, ownRuns, times, graceMs: this.options.graceMs };
     const delayMs = claimDelayMs(this.parts, occasion, job);
     if (delayMs > 0) {
+      const wasActive = this.isActive();
       await pause(context.clock, delayMs, this.stopped).catch(() => undefined);
       // Another instance can still take the run, which would be aborted here.
       if (this.stopped.aborted || context.phase.current === 'stopping') return undefined;
+      // The application has stopped the job's timer meanwhile.
+      if (wasActive && !this.isActive()) return undefined;
     }
     const run = this.runOf(occasion);
     const writing = this.writer.write(occasion.trigger === 'request' ? 'request' : run.at, run);
