@@ -1,6 +1,6 @@
 // Bundles `conclave config get` into one CommonJS file. Loading its modules one by one costs several times its work.
 import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { getBundle } from '../bin/member-bundle.mjs';
 
 /**
@@ -16,10 +16,20 @@ export async function writeGetBundle(root) {
     // The libraries' index files export everything, and the command needs little of it.
     treeshake: { moduleSideEffects: (id) => !/[/\\]libs[/\\][\w-]+[/\\]dist[/\\]/.test(id) },
     write: false,
-    output: { format: 'cjs', strict: true, codeSplitting: false, keepNames: true, comments: false },
+    output: {
+      format: 'cjs',
+      strict: true,
+      codeSplitting: false,
+      keepNames: true,
+      comments: false,
+      entryFileNames: basename(getBundle),
+      sourcemap: true,
+      sourcemapPathTransform: (path) => path.replace(/^(?:\.\.\/)+/, 'conclave/'),
+    },
   });
   const file = join(root, getBundle);
   mkdirSync(dirname(file), { recursive: true });
+  writeFileSync(`${file}.map`, String(output[0].map));
   // A command that starts meanwhile must not read half of the file.
   writeFileSync(`${file}.new`, output[0].code);
   renameSync(`${file}.new`, file);
