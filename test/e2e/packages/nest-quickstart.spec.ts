@@ -7,7 +7,7 @@ import { type ConfigRef, type LockHandle } from '@conclave/client';
 import { ConclaveModule, ConfigClass, ConfigKey, HeldLock, InjectConfig } from '@conclave/client/nest';
 import { LeaderCron, WithLock } from '@conclave/client/nest';
 import { TestConclaveModule } from '@conclave/client/testing/nest';
-import { Injectable, Module } from '@nestjs/common';
+import { Injectable, Logger, Module } from '@nestjs/common';
 import { ScheduleModule } from '@nestjs/schedule';
 import { Test } from '@nestjs/testing';
 import { IsInt, Max } from 'class-validator';
@@ -34,7 +34,7 @@ export class Billing {
   /** Runs at 03:00 UTC, on the leader only. */
   @LeaderCron('0 3 * * *', { election: 'billing', timeZone: 'UTC' })
   async nightly(): Promise<void> {
-    console.log('billing runs with retry.max', this.config.value.retryMax);
+    Logger.log(`billing runs with up to ${this.config.value.retryMax} retries`);
   }
 }
 
