@@ -16,6 +16,8 @@ export class FaultyConnection implements KvStore {
   readonly replaced$;
   /** The number of reads and watches that `deny` has made fail. */
   deniedReads = 0;
+  /** While this is true, every request exceeds its deadline, as without quorum. */
+  isUnreachable = false;
   private denies: 'reads' | 'watches' | undefined;
   private readonly watches = new Set<() => void>();
 
@@ -67,6 +69,7 @@ export class FaultyConnection implements KvStore {
   };
 
   private pass<T>(call: Call, send: () => Promise<T>): Promise<T> {
+    if (this.isUnreachable) return Promise.reject(errorOf(call, 'lost request'));
     if (call === read && this.denies === 'reads') {
       this.deniedReads += 1;
       return Promise.reject(errorOf(call, 'PermissionDenied'));

@@ -47,6 +47,20 @@ describe('a job under faults of the store', () => {
     expect(new Set(subjects.map(([name]) => name))).toEqual(new Set(names));
   });
 
+  // The outages differ in length, so that they end at different points of each job's interval.
+  it.for([35, 70, 610])('stops failing within seconds after an outage of %i s', async (seconds) => {
+    const stage = await FaultyWorld.open(users.member, new Injector(() => false), true);
+    onTestFinished(() => stage.world.close());
+    const jobs = stage.world.center.app.get(Jobs);
+    const failing = () => jobs.statuses().flatMap(({ name, state }) => (state === 'failing' ? name : []));
+    stage.connection.isUnreachable = true;
+    await stage.advance(seconds * 1_000);
+    expect(failing()).toContain('message-retention');
+    stage.connection.isUnreachable = false;
+    await stage.advance(2_000);
+    expect(failing()).toEqual([]);
+  });
+
   it.for(subjects)('%s (%s) shows its error and completes once', async ([name, , scenario]) => {
     const violations = counted(await checkJob({ member: users.member, name, scenario }, isFull));
     expect(violations.join('\n')).toBe('');

@@ -103,7 +103,7 @@ describe.skipIf(browserPath === undefined)('the console of a cluster with failur
     it('shows members, quorum and the last backup', async () => {
       const { page } = ui;
       await ui.openAs('shop-viewer', '/prod');
-      await ui.text('No issues.').waitFor();
+      await textOf('Needs attention').toContain('No issues.');
       await page.getByRole('link', { name: 'Cluster' }).click();
       await textOf('Quorum').toContain('3 of 3 members, 1 may fail');
       await textOf('Last backup').toMatch(/Taken by m\d on /);

@@ -2,7 +2,7 @@ import { compare, type Entry, op } from '@conclave/client';
 import { decodeMessage, floorOf } from '@conclave/client/internal';
 import { scopeFolderPrefix, scopesRoot } from '@conclave/config-model';
 import { Injectable, type OnModuleInit } from '@nestjs/common';
-import { exhaustMap } from 'rxjs';
+import { exhaustMap, startWith } from 'rxjs';
 import { scopesWith } from '../../fleet/scheduled-jobs/schedule-scopes.js';
 import { type Term } from '../../platform/jobs/job.js';
 import { Jobs } from '../../platform/jobs/jobs.js';
@@ -38,7 +38,11 @@ export class MessageRetention implements OnModuleInit {
   onModuleInit(): void {
     this.jobs.add<string>({
       name: 'message-retention',
-      trigger: () => every(this.clock, intervalMs).pipe(exhaustMap(() => this.newFolders())),
+      trigger: () =>
+        every(this.clock, intervalMs).pipe(
+          startWith(undefined),
+          exhaustMap(() => this.newFolders()),
+        ),
       keyOf: (folder) => folder,
       run: (folder, term) => this.pass(folder, term),
     });

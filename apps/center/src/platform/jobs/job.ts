@@ -20,7 +20,10 @@ export interface Job<Task = void> {
    * nothing. Without it, every center runs the job, so its commits must be conditional.
    */
   readonly electedWhile$?: Observable<boolean>;
-  /** Emits the tasks that are due, which may be none. After an error, it is subscribed again. */
+  /**
+   * Emits the tasks that are due, which may be none. After an error, it is subscribed again, and the job is failing
+   * until it emits. So a trigger that can fail must not wait before its first emission.
+   */
   trigger(term: Term): Observable<readonly Task[]>;
   /** Tasks with the same key run one at a time, and the newest replaces those that wait. Default: one key for all. */
   keyOf?(task: Task): string;
