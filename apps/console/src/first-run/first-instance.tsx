@@ -5,6 +5,7 @@ import { TokenDialog } from '../access/token-dialog.js';
 import { basePath } from '../base-path.js';
 import { follow } from '../center.js';
 import { useReaders } from '../instances/instance-queries.js';
+import { ReadersFailure } from '../instances/readers-failure.js';
 import { takenBy } from '../instances/taking.js';
 import { Copyable } from '../parts/copyable.js';
 import { NarrowTitle } from '../parts/narrow-title.js';
@@ -73,7 +74,7 @@ function Status({
   readonly children: ReactNode;
 }) {
   const { say } = useTexts();
-  const { groups } = useReaders(env, [{ app, namespace }], app);
+  const { groups, error: failure, retry } = useReaders(env, [{ app, namespace }], app);
   const reports = groups.flatMap(({ first: each }) =>
     takenBy(each, { app, namespace }).map(({ state, error }) => ({ instance: each.instance, state, error })),
   );
@@ -91,6 +92,7 @@ function Status({
       <div className="grow">
         <strong>{title}</strong>
         <div className="dim">{text}</div>
+        <ReadersFailure error={failure} retry={retry} />
       </div>
       {children}
       <Link

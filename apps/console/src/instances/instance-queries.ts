@@ -20,16 +20,24 @@ export function useInstancePage(query: InstancePageQuery): UseQueryResult<Instan
   });
 }
 
-/** The instances that use the namespaces; none until the center responds. @param app default: all apps. */
-export function useReaders(env: string, refs: readonly NamespaceRef[], app?: string): ReaderSummary {
+export interface Readers extends ReaderSummary {
+  /** False until the center responds, and after a failure. An empty summary then does not mean that no instance runs. */
+  readonly isKnown: boolean;
+  readonly error: Error | null;
+  readonly retry: () => void;
+}
+
+/** The instances that use the namespaces. @param app default: all apps. */
+export function useReaders(env: string, refs: readonly NamespaceRef[], app?: string): Readers {
   const namespaces = joinRefs(refs);
-  const { data = noReaders } = useQuery({
+  const { data, isSuccess, error, refetch } = useQuery({
     queryKey: ['instances', env, 'readers', namespaces, app],
     queryFn: () => center().incidents.readers({ env, namespaces, app }),
     enabled: refs.length > 0,
     ...aboutApp(app),
   });
-  return data;
+  const isKnown = isSuccess || refs.length === 0;
+  return { ...(data ?? noReaders), isKnown, error, retry: () => void refetch() };
 }
 
 export function joinRefs(refs: readonly NamespaceRef[]): string {

@@ -1,13 +1,21 @@
 import { chineseError, chineseReason } from '../texts/center-errors.js';
 import { useTexts } from '../texts/texts.js';
 
+interface FailureProps {
+  readonly error: unknown;
+  /** Names what has failed, on a page that otherwise works. */
+  readonly title?: string;
+  readonly retry?: () => void;
+}
+
 /** Shows an error with the message of the config center, which includes the remedy. */
-export function Failure({ error, retry }: { readonly error: unknown; readonly retry?: () => void }) {
+export function Failure({ error, title, retry }: FailureProps) {
   const { say } = useTexts();
   if (error === null || error === undefined) return null;
   return (
     <div className="notice bad row" role="alert">
       <span className="grow">
+        {title !== undefined && <strong>{title} </strong>}
         <ErrorText error={error} />
       </span>
       {retry !== undefined && (

@@ -30,6 +30,7 @@ export function Affected({
   env,
   takers,
   reach,
+  instanceCount,
   drafts,
   trials,
 }: {
@@ -37,6 +38,7 @@ export function Affected({
   /** The affected instances that the user can view. */
   readonly takers: ReaderSummary;
   readonly reach: Reach | undefined;
+  readonly instanceCount: number | undefined;
   readonly drafts: readonly PlannedDraft[];
   readonly trials: readonly Trial[];
 }) {
@@ -49,7 +51,9 @@ export function Affected({
       <h2>{say('whoIsAffected')}</h2>
       <div className="body">
         <div style={{ fontSize: 20, lineHeight: '28px', fontWeight: 600 }}>
-          {say('instanceCount', { count: reach?.instances ?? takers.total })}
+          {instanceCount === undefined
+            ? say('readersUnknown')
+            : say('instanceCount', { count: instanceCount })}
         </div>
         {reach === undefined ? (
           apps.length > 0 && <p className="dim">{say('ofApps', { apps: apps.join(say('listSeparator')) })}</p>

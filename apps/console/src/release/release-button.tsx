@@ -11,7 +11,7 @@ interface Props {
   readonly preflight: PreflightOptions | undefined;
   readonly includeAborted: boolean;
   readonly skipRollback: string | undefined;
-  readonly instanceCount: number;
+  readonly instanceCount: number | undefined;
   readonly isTried: boolean;
   readonly disabled: boolean;
 }
@@ -37,11 +37,13 @@ export function ReleaseButton({ env, states, preflight, includeAborted, ...props
       </>
     );
   }
+  const label =
+    props.instanceCount === undefined
+      ? say('releaseToUncounted')
+      : say(props.isTried ? 'releaseToAll' : 'releaseToInstances', { count: props.instanceCount });
   return (
     <WriteButton type="submit" className="button primary" needs={needs} disabled={props.disabled}>
-      {releases
-        ? say(props.isTried ? 'releaseToAll' : 'releaseToInstances', { count: props.instanceCount })
-        : say('approvalRequest')}
+      {releases ? label : say('approvalRequest')}
     </WriteButton>
   );
 }

@@ -11,6 +11,7 @@ import { DependentRequests, RequestNote, useDraftRequests } from '../approval/dr
 import { center, queries, read } from '../center.js';
 import { DraftWarnings } from '../declared/key-warnings.js';
 import { useReaders } from '../instances/instance-queries.js';
+import { ReadersFailure } from '../instances/readers-failure.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { CommentField } from '../parts/override-field.js';
 import { useNeedsAll, WriteButton } from '../parts/write-button.js';
@@ -77,6 +78,7 @@ function Composer({
   );
   const readers = useReaders(env, states);
   const reach = useReach(states, check);
+  const instanceCount = reach?.instances ?? (takers.isKnown ? takers.total : undefined);
   const requests = useDraftRequests(states);
   const changes = drafts.reduce((sum, { count }) => sum + count, 0);
   return (
@@ -91,21 +93,21 @@ function Composer({
         <RequestNote key={request.id} request={request} />
       ))}
       <DependentRequests env={env} released={states} />
+      <ReadersFailure {...(takers.error === null ? readers : takers)} />
       <div className="composer">
         <Choice drafted={drafted} left={left} setLeft={setLeft} />
         <div>
           <DraftChanges drafts={drafts} preview={check.data} />
           <AbortedChanges drafts={drafts} isIncluded={includeAborted} include={setIncludeAborted} />
         </div>
-        <Affected env={env} takers={takers} reach={reach} drafts={released} trials={trials} />
+        <Affected {...{ env, takers, reach, instanceCount, trials }} drafts={released} />
       </div>
       <div style={{ marginTop: 16 }}>
         <RolloutNotes env={env} app={app} namespaces={names} />
         <TrialNotes trials={trials} states={states} />
       </div>
       <Confirm
-        {...{ env, states, isLoaded, check, includeAborted }}
-        instanceCount={reach?.instances ?? takers.total}
+        {...{ env, states, isLoaded, check, includeAborted, instanceCount }}
         readerCount={readers.total}
         isTried={trials.length > 0}
       />
@@ -176,8 +178,8 @@ interface ConfirmProps {
   readonly isLoaded: boolean;
   readonly check: PreflightQuery;
   readonly includeAborted: boolean;
-  /** The number of instances that the release affects, including those that the user cannot view. */
-  readonly instanceCount: number;
+  /** The number of instances that the release affects, including those that the user cannot view, if known. */
+  readonly instanceCount: number | undefined;
   /** The number of instances that use any of the drafts, including those that the release leaves out. */
   readonly readerCount: number;
   readonly isTried: boolean;
@@ -209,10 +211,10 @@ function Confirm({ env, states, check, includeAborted, readerCount, isLoaded, ..
       ))}
       <PreflightPanel
         query={check}
-        hasInstances={readerCount + button.instanceCount > 0}
+        hasInstances={readerCount > 0 || button.instanceCount !== 0}
         {...{ options, setOptions }}
       />
-      <RolloutAdvice env={env} instances={Math.max(readerCount, button.instanceCount)} />
+      <RolloutAdvice env={env} instances={Math.max(readerCount, button.instanceCount ?? 0)} />
       {rollbackChoice}
       <Failure error={releasing.error} />
       <MissingKeys error={releasing.error} override={releasing.mutate} />

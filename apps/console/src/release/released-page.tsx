@@ -4,6 +4,7 @@ import { useParams } from '@tanstack/react-router';
 import { read } from '../center.js';
 import { useReaders } from '../instances/instance-queries.js';
 import { outcomeTones } from '../instances/outcome-note.js';
+import { ReadersFailure } from '../instances/readers-failure.js';
 import { StartupReadNote } from '../instances/restart-note.js';
 import { aboutReleases, StatusErrors } from '../overview/status-errors.js';
 import { Author } from '../parts/author.js';
@@ -24,9 +25,9 @@ export function ReleasedPage() {
   const { env = '', app = '', namespace = '' } = useParams({ strict: false });
   const name: NamespaceName = { env, app, namespace };
   const state = useQuery(read.namespace(name));
-  const { data: progress = [] } = useQuery(read.progress(env, app));
+  const progress = useQuery(read.progress(env, app));
   const readers = useReaders(env, [name]);
-  const running = progress.find((each) => each.namespace === namespace);
+  const running = progress.data?.find((each) => each.namespace === namespace);
   const current = state.data?.current;
   const { data: detail } = useQuery({
     ...read.release(name, current?.release ?? ''),
@@ -48,6 +49,10 @@ export function ReleasedPage() {
   // The progress also counts the instances of other teams, which the list leaves out.
   const counted =
     running === undefined ? 0 : running.applied + running.pending + running.rejected + (running.unknown ?? 0);
+  const isUnused = readers.isKnown && progress.isSuccess && takers.length + counted === 0;
+  const failure = progress.isError
+    ? { error: progress.error, retry: () => void progress.refetch() }
+    : readers;
   return (
     <>
       <div className="title">
@@ -72,7 +77,8 @@ export function ReleasedPage() {
       <VerdictPanel name={name} failing={running?.rejected} />
       <StatusErrors env={env} concerns={aboutReleases(app, counted === 0 ? undefined : namespace)} />
       <ReleasedWith name={name} />
-      {takers.length + counted === 0 && <div className="panel empty">{say('waitingForInstances')}</div>}
+      <ReadersFailure {...failure} />
+      {isUnused && <div className="panel empty">{say('waitingForInstances')}</div>}
       {running !== undefined && takers.length + counted > 0 && <HowFar progress={running} />}
       {running !== undefined && <RotationPanel env={env} progress={running} />}
       {takers.length > 0 && (

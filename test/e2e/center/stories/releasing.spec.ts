@@ -74,6 +74,26 @@ describe.skipIf(browserPath === undefined)('releasing in the console', () => {
       expect(await page.getByRole('button', { name: 'Release to 0 instances' }).isDisabled()).toBe(true);
     });
 
+    it('reports instances that it cannot load, before and after, instead of counting none', async () => {
+      await (await addBilling(ui.fixture, 'blind')).edit({ loaded: 1 });
+      const page = await ui.newPage();
+      onTestFinished(() => page.close());
+      ui.expectErrors(/status of 500/);
+      const json = { code: 'defect', message: 'internal error' };
+      await page.route(/\/instances\/readers/, (route) => route.fulfill({ status: 500, json }));
+      await ui.openAs('blind-releaser', '/dev/blind/-/release', page);
+      const failure = page.getByRole('alert').filter({ hasText: 'Could not load the instances' });
+      expect(await failure.innerText()).toContain(json.message);
+      expect(await page.getByText('0 instances').count()).toBe(0);
+      await page.getByRole('button', { name: 'Release to all instances' }).click();
+      await page.getByRole('button', { name: 'Roll back' }).waitFor();
+      await failure.waitFor();
+      expect(await page.locator('.panel.empty').count()).toBe(0);
+      await page.unrouteAll();
+      await failure.getByRole('button', { name: 'Retry' }).click();
+      await page.locator('.panel.empty').waitFor();
+    });
+
     it('of several namespaces is rolled back as a whole', async () => {
       const { team, name } = billing;
       const together = ['billing', 'limits'].map((namespace) => ({ ...name, namespace }));
