@@ -25,12 +25,12 @@ const tools = {
   esac`,
 };
 
-/** The commands of a section of the production page. One for each machine is repeated for a, b and c. */
-export function commandsOf(heading: string): string[] {
-  return shellLinesOf('docs/operations/production.md', heading).flatMap((line) =>
-    line.endsWith('# on each machine')
+/** The commands of a section of a page. One for each machine is repeated for a, b and c. */
+export function commandsOf(heading: string, page = 'docs/operations/production.md'): string[] {
+  return shellLinesOf(page, heading).flatMap((line) =>
+    line.includes('# on each machine')
       ? ['a', 'b', 'c'].map((name) =>
-          line.replaceAll('NAME', name).replace('each machine', `${name}.example`),
+          line.replaceAll('NAME', name).replace(/each machine.*/, `${name}.example`),
         )
       : line,
   );

@@ -114,3 +114,19 @@ describe.skipIf(!isFull || !(await canMakeNamespaces()))(
     });
   },
 );
+
+describe.skipIf(!isFull || !(await canMakeNamespaces()))('the tutorial', { timeout: 600_000 }, () => {
+  const page = new PageMachines();
+  beforeAll(() => page.boot(['a', 'b', 'c']));
+  afterAll(() => page.shutDown());
+
+  it('creates a cluster on three machines', async () => {
+    await page.run('echo {} > package.json; mkdir vendor; mv *.tgz vendor; npm install ./vendor/*.tgz');
+    const commands = commandsOf('Use three machines', 'docs/tutorial/deploy.md');
+    await page.run(...commands.slice(0, -1));
+    for (const machine of page.machines.values()) await machine.ready?.();
+    await page.run(commands.at(-1)!, 'PATH="$PWD/node_modules/.bin:$PATH"');
+    await page.run(...commandsOf('Read a secret').slice(0, -1));
+    await page.expectSecret();
+  });
+});
