@@ -1,5 +1,6 @@
 // Photographs the built site on a desktop and a phone, and fails if a page has an error or is wider than the screen.
-import { join } from 'node:path';
+import { existsSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
 import { chromium } from 'playwright-core';
 import { preview } from 'vite';
 import { baseOf } from './pages.mjs';
@@ -14,13 +15,18 @@ const views = [
   { name: 'sdk', path: 'sdk/functions/_conclave_client_nest.WithLock.html' },
 ];
 
+const executablePath = ['chromium-headless-shell', 'chromium', 'google-chrome']
+  .flatMap((name) => (process.env['PATH'] ?? '').split(delimiter).map((folder) => join(folder, name)))
+  .find((path) => existsSync(path));
+if (executablePath === undefined) throw new Error('Chromium is not on PATH. Install it, and try again.');
+
 const server = await preview({
   root: import.meta.dirname,
   base: baseOf(process.env),
   build: { outDir: 'dist/html' },
   preview: { host: '127.0.0.1', port: 0 },
 });
-const browser = await chromium.launch({ executablePath: '/usr/bin/chromium' });
+const browser = await chromium.launch({ executablePath });
 
 /** @param {string} problem */
 function fail(problem) {
@@ -35,6 +41,9 @@ for (const width of [1280, 390]) {
       colorScheme: isDark ? 'dark' : 'light',
     });
     page.on('pageerror', (error) => fail(`${name} at ${width}: ${error.message}`));
+    page.on('response', (response) => {
+      if (response.status() >= 400) fail(`${name}: ${response.url()} has the status ${response.status()}`);
+    });
     await page.goto(`${server.resolvedUrls?.local[0]}${path}`, { waitUntil: 'networkidle' });
     if (focus !== undefined)
       await page.$eval(focus, (element) => element.scrollIntoView({ block: 'center' }));
