@@ -8,8 +8,9 @@ import { conclaveProgram, MemberProcess } from '../../members/member-process.js'
 import { type RatioRow } from '../ratio-row.js';
 import { alternate } from '../rounds.js';
 
-/** V8 collects the garbage of the start, and compiles the code of a tick, during this time. */
-const warmUpMs = 30_000;
+const startUpMs = 30_000;
+/** Until then, V8's threads compile the code of a tick and collect the garbage of the start. */
+const warmUpMs = 150_000;
 const idleRoundMs = 4_000;
 const runsPerRound = 5;
 /** The unit of the times in proc(5). */
@@ -19,8 +20,8 @@ const msPerTick = 10;
  * Measures the CPU time of an idle member and of `conclave config get`. Linux only.
  *
  * - Idle: one member and a cluster of three run next to the same of etcd. Each has served one HTTP request, as after a
- *   health probe, and has no clients and no config center process. After 30 s, each round adds up the run time of all
- *   threads (`/proc/PID/task/TID/schedstat`) over the same 4 s. Only the single member has a target.
+ *   health probe, and has no clients and no config center process. Each round adds up the run time of all threads
+ *   (`/proc/PID/task/TID/schedstat`) over the same 4 s. Only the single member has a target, after its warm-up.
  * - Command: each round runs `conclave config get` five times against a local member over HTTP, and `node -e 0` five
  *   times, in alternating order. The figure is user and system time per process. `NODE_EXTRA_CA_CERTS` is unset, because
  *   Node.js 20 parses those certificates at every start, which would add the same time to both sides and lower the ratio.
@@ -31,11 +32,15 @@ export async function measureProcessCosts(rounds: number): Promise<RatioRow[]> {
   try {
     for (const cluster of clusters) await cluster.start();
     for (const url of clusters.flatMap(({ urls }) => urls)) await (await fetch(`${url}/health`)).text();
-    // The command is measured during the warm-up.
-    const [command] = await Promise.all([measureGet(rounds), delay(warmUpMs)]);
+    const warmAt = performance.now() + warmUpMs;
+    const [command] = await Promise.all([measureGet(rounds), delay(startUpMs)]);
+    const early = await measureIdle(pairs[0], rounds);
+    process.stderr.write(`  waiting until the members have been idle for ${warmUpMs / 1_000} s\n`);
+    await delay(Math.max(0, warmAt - performance.now()));
     const [single, three] = await Promise.all(pairs.map((pair) => measureIdle(pair, rounds)));
     return [
       { ...single, name: 'CPU time of an idle member, over etcd', atMost: 1.5 },
+      { ...early, name: `The same, from ${startUpMs / 1_000} s after the start` },
       { ...three, name: 'CPU time of three idle members, over etcd' },
       command,
     ];
