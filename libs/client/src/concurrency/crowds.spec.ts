@@ -96,7 +96,7 @@ describe('many waiters in one process', () => {
 });
 
 describe('holders that follow each other closely', () => {
-  it('cause one keep-alive in 50 ms', async () => {
+  it('cause one keep-alive in 2% of the TTL', async () => {
     const world = new FakeWorld();
     const { locks } = world.client();
     const session = await locks.session();
@@ -104,7 +104,7 @@ describe('holders that follow each other closely', () => {
     session.state$.subscribe(states);
     for (let cycle = 0; cycle < 10; cycle++) {
       await (await locks.mutex('m', { session }).acquire()).release();
-      await world.clock.advance(10);
+      await world.clock.advance(60);
     }
     expect(states).toHaveBeenCalledTimes(1 + 2);
   });

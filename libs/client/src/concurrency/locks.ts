@@ -47,9 +47,8 @@ export class Locks {
    */
   mutex(name: string | readonly string[], options: LockOptions = {}): DistributedMutex {
     const names = lockNames(name);
-    const base = target(this.context, 'locks', names[0], options);
-    if (names.length === 1)
-      return new DistributedMutex(this.context, names[0], { ...base, isPlainMutex: true });
+    const base = target(this.context, 'locks', names[0], options, names.length === 1);
+    if (base.isPlainMutex) return new DistributedMutex(this.context, names[0], base);
     const further = names.slice(1).map((other) => this.context.scopes.locate('locks', other, options));
     return new DistributedMutex(this.context, names.join(' + '), {
       ...base,
@@ -166,7 +165,13 @@ function newClaimId(session: LiveSession): string {
 
 type QueueKind = 'locks' | 'rwlocks' | 'elections';
 
-function target(context: ConcurrencyContext, kind: QueueKind, name: string, options: LockOptions): Target {
+function target(
+  context: ConcurrencyContext,
+  kind: QueueKind,
+  name: string,
+  options: LockOptions,
+  isPlainMutex = false,
+): Target {
   const location = context.scopes.locate(kind, name, options);
   const { prefix } = location;
   const { ttlMs, marginMs } = leaseTimes(options);
@@ -175,6 +180,7 @@ function target(context: ConcurrencyContext, kind: QueueKind, name: string, opti
     what: titleOf(location),
     location,
     further: [],
+    isPlainMutex,
     prefix,
     blockers: prefix,
     keyFor: (session) => prefix + session.leaseId.toString(16),

@@ -9,8 +9,8 @@ import { type Lease, type LeaseState } from './lease.js';
 
 /** The pause before the next attempt after a lost stream, in milliseconds; TTL/6 if that is less. */
 const retryMs = 500;
-/** A new holder causes no keep-alive for so long after the last one. */
-const freshMs = 50;
+/** A keep-alive costs a quorum round, so a new holder causes none within this fraction of the TTL after the last one. */
+const freshFraction = 0.02;
 
 /** A stream of keep-alives. `sent` is the time at which the unanswered request was sent. */
 interface Renewals {
@@ -101,7 +101,7 @@ export class LiveLease implements Lease {
     if (this.holders > 1 || this.loss !== undefined) return;
     // A new holder should get a fresh term, so a request is sent now, unless one is under way or was just sent.
     const now = this.clock.monotonic();
-    const isFresh = this.current?.sent !== undefined || now - this.sentAt < freshMs;
+    const isFresh = this.current?.sent !== undefined || now - this.sentAt < freshFraction * this.ttlMs;
     // A timer that is due stays. Holders that follow each other closely would otherwise put it off for ever.
     if (!isFresh && this.beatAt > now) this.wake(0);
     else if (!this.keepsProcess) this.wake(Math.max(0, this.beatAt - now));

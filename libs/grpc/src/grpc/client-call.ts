@@ -11,6 +11,10 @@ import { IncomingMetadata } from './metadata.js';
 import { outcomeOfTrailers, problemOfHeaders } from './response-status.js';
 import { SignalCalls } from './signal-calls.js';
 
+/** Every watch ends with a cancellation, and capturing a stack trace for it would cost more than the rest. */
+const canceled = new GrpcError(GrpcStatus.Canceled, 'context canceled');
+const canceledUnsent = new GrpcError(GrpcStatus.Canceled, canceled.message, { notSent: true });
+
 /** The prefix of the message being sent. The core copies it at once, so all calls share this buffer. */
 const prefix = new Uint8Array(prefixBytes);
 
@@ -106,9 +110,7 @@ export abstract class ClientCall implements Expiring {
 
   /** Cancels the call. Does nothing when it has ended. */
   cancel(): void {
-    this.abort(
-      new GrpcError(GrpcStatus.Canceled, 'context canceled', { notSent: this.stream === undefined }),
-    );
+    this.abort(this.stream === undefined ? canceledUnsent : canceled);
   }
 
   /**

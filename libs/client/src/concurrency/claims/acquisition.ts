@@ -38,7 +38,7 @@ export interface Target {
   readonly limit?: number;
   readonly onOtherLimit?: (limit: number) => void;
   /** True for a mutex with one name, whose waiters watch a short queue as a whole. */
-  readonly isPlainMutex?: boolean;
+  readonly isPlainMutex: boolean;
   readonly prefix: string;
   /**
    * The prefix of the keys that must be gone before this claim owns. For readers these are the writers,
@@ -186,8 +186,7 @@ function keysOf(target: Target, session: LiveSession): ClaimKeys {
   const key = target.keyFor(session);
   const segment = key.slice(prefix.length);
   // One more key than a short queue has shows whether the queue is long.
-  const readAhead =
-    target.isPlainMutex === true && location.former === undefined ? shortQueueMax + 1 : undefined;
+  const readAhead = target.isPlainMutex && location.former === undefined ? shortQueueMax + 1 : undefined;
   return [
     ...claimKeys(location, { prefix, blockers, key, cession, limit, readAhead }),
     ...further.flatMap((other) =>

@@ -31,6 +31,8 @@ import { type LiveSession } from './live-session.js';
 
 /** A claim watches its own key only after this time, because a watch costs more than a short wait or hold. */
 export const watchOwnKeyAfterMs = 50;
+/** The same for a mutex's waiter, whose long queue may take this long even if every hold is short. */
+export const watchQueuedKeyAfterMs = 500;
 
 const sentAgain: InternalCallOptions = { [repeatable]: true };
 
@@ -373,7 +375,8 @@ export class Claim {
    */
   private async predecessorOrOwnKeyGone(behind: Behind, position$: Observable<unknown>, stop: StopSignal) {
     const { watches, clock } = this.context;
-    const own$ = delayed$(clock, watchOwnKeyAfterMs).pipe(
+    const isMutex = this.keys[0].readAhead !== undefined;
+    const own$ = delayed$(clock, isMutex ? watchQueuedKeyAfterMs : watchOwnKeyAfterMs).pipe(
       mergeMap(() => merge(...this.keys.map(({ key }) => keyDeleted$(watches, key, behind.revision)))),
     );
     await this.waitFor(merge(predecessorDeleted$(watches, behind), own$, position$), stop);

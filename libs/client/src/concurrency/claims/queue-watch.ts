@@ -47,7 +47,7 @@ export class QueueWatches {
   /** The caller must call `leave` on the result. */
   join({ prefix, clusterId, revision }: KnownPosition): QueueWatch {
     const existing = this.open.get(prefix);
-    if (existing !== undefined) return existing.join();
+    if (existing !== undefined) return existing.join(revision);
     const watch = new QueueWatch(this.clock, clusterId, revision, () => this.open.delete(prefix));
     this.open.set(prefix, watch);
     const options = {
@@ -56,7 +56,7 @@ export class QueueWatches {
       filter: ['delete'],
       trackKeys: false,
     } as const;
-    return watch.join().follow(this.watches.open(prefix, options));
+    return watch.join(revision).follow(this.watches.open(prefix, options));
   }
 
   /** Closes the watch of a queue that has become long, unless another caller uses it. */
@@ -97,7 +97,9 @@ export class QueueWatch {
     return this;
   }
 
-  join(): this {
+  join(revision: bigint): this {
+    // A waiter searches the deletions at each event, and needs none from before its key.
+    if (this.waiters === 0) this.drop(this.deletions.filter((each) => each.revision <= revision).length);
     this.waiters += 1;
     this.idleDeletions = 0;
     this.idleTimer?.cancel();
@@ -166,9 +168,12 @@ export class QueueWatch {
     const { revision, changes } = signal.batch;
     if (this.waiters === 0 && (this.idleDeletions += changes.length) > idleDeletionsMax) return this.close();
     for (const { key, keyBytes } of changes) this.deletions.push({ key, keyBytes, revision });
-    const dropped = this.deletions.splice(0, this.deletions.length - keptDeletionsMax);
-    this.completeAfter = dropped.at(-1)?.revision ?? this.completeAfter;
+    this.drop(this.deletions.length - keptDeletionsMax);
     this.changes.next();
+  }
+
+  private drop(count: number): void {
+    if (count > 0) this.completeAfter = this.deletions.splice(0, count)[count - 1].revision;
   }
 
   private close(): void {

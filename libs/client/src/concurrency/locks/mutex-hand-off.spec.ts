@@ -4,6 +4,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { op } from '../../kv/operations.js';
 import { FakeWorld } from '../../testing/fake-client.js';
 import { outcomeOf } from '../../testing/outcome.js';
+import { watchQueuedKeyAfterMs } from '../claims/claim.js';
 import { shortQueueMax } from '../claims/queue-watch.js';
 
 const watched = (world: FakeWorld) => world.store.watchers.map((stream) => stream.created?.key.toString());
@@ -97,6 +98,24 @@ describe('mutex: hand-off in a short queue', () => {
     expect(second.value?.acquiredAt).toBe(revision);
   });
 
+  it('reads its position when a later waiter of its client has dropped the deletions that it needs', async () => {
+    const world = new FakeWorld();
+    const client = world.client();
+    const [holder = ''] = fillQueue(world, 1);
+    const first = await waiter(world, client);
+    await remove(world, holder);
+    await first.value?.release();
+    world.store.putKey(holder, '');
+    const respond = world.store.holdAnswer('txn');
+    const earlier = await waiter(world, client);
+    await remove(world, holder);
+    const later = outcomeOf(client.locks.mutex('m', { ttl: '30s' }).acquire());
+    await world.clock.settle();
+    respond();
+    await world.clock.settle();
+    expect([earlier.value?.isHeld(), later.settled]).toEqual([true, false]);
+  });
+
   it('reads its position after more deletions than the watch keeps', async () => {
     const world = new FakeWorld();
     const [holder = '', next = ''] = fillQueue(world, 2);
@@ -187,7 +206,9 @@ describe('mutex: the watch on the queue', () => {
     await formerWaiter(world, client);
     const keys = fillQueue(world, shortQueueMax + 1);
     const waiting = await waiter(world, client);
-    await world.clock.advance(50);
+    await world.clock.advance(watchQueuedKeyAfterMs - 1);
+    expect(watched(world)).toEqual([keys.at(-1)]);
+    await world.clock.advance(1);
     expect(watched(world)).toEqual([keys.at(-1), world.store.keys()[0]]);
     const txn = vi.spyOn(world.store, 'txn');
     for (const key of keys) world.store.deleteKey(key);
