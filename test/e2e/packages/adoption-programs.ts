@@ -53,6 +53,12 @@ export const programs: Readonly<Record<string, string>> = {
       print();
     });`,
 
+  'configs/load.js': `
+    exports.default = () => {
+      if (Number(process.env.PORT) > 65535) throw new Error('PORT is too large');
+      return { port: Number(process.env.PORT) };
+    };`,
+
   'configs/port.config.js': `
     const { registerAs } = require('@nestjs/config');
 

@@ -167,6 +167,17 @@ describe.runIf(hasExample)('an application that has moved from .env', () => {
     expect(await fixture.center.instances('dev', app.name, { missing: true })).toEqual([]);
   });
 
+  it('gives a plain load factory the new values, not those of the running process', async () => {
+    const app = await fixture.adopt('plain-factory');
+    const running = app.preloaded('observer.js', { CONCLAVE_SCHEMA: 'configs/load.js' });
+    await app.reports('up-to-date');
+    await app.release({ PORT: '70000' });
+    await app.reports('rejected');
+    expect(JSON.stringify(await app.instances())).toContain('PORT is too large');
+    running.closeInput();
+    await running.exits(0);
+  });
+
   it('gets its values behind a require hook, in a child in another folder, and in a worker of PM2', async () => {
     const app = await fixture.adopt('hosted');
     expect(await app.preloaded('-r ./hook.js seed.ts').json()).toMatchObject({ JWT_SECRET: firstSecret });

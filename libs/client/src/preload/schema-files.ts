@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { InvalidArgumentError } from '../base/errors.js';
 import { SchemaThread } from './schema-thread.js';
-import { importExports, isConfigFactory, type SchemaCheck, schemaIn } from './schema.js';
+import { importExports, isConfigFactory, readsProcessEnv, type SchemaCheck, schemaIn } from './schema.js';
 import { type SchemaFile } from './thread.js';
 
 /**
@@ -16,10 +16,14 @@ export async function loadSchema(name: string, root: string): Promise<SchemaChec
     // A `registerAs` file can read variables while it loads, so this process must not cache it with a candidate's.
     if (files.length === 1 && first?.isNamed === true && !mentionsRegisterAs(first.path)) {
       const exports = await importExports(first.path);
-      if (!Object.values(exports).some(isConfigFactory)) return schemaIn(exports, first.exported);
+      const needsThread =
+        Object.values(exports).some(isConfigFactory) || readsProcessEnv(exports, first.exported);
+      if (!needsThread) return schemaIn(exports, first.exported);
     }
     if ('permission' in process && !process.permission.has('worker'))
-      throw new Error('registerAs files and lists of files run in a thread; start Node with --allow-worker');
+      throw new Error(
+        'load factories, registerAs files and lists of files run in a thread; start Node with --allow-worker',
+      );
     return new SchemaThread(name, files).check;
   } catch (error) {
     throw new InvalidArgumentError(`cannot use the schema ${name}: ${(error as Error).message}`, {

@@ -2,7 +2,7 @@ import Joi from 'joi';
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { loadSchema } from './schema-files.js';
-import { schemaIn } from './schema.js';
+import { readsProcessEnv, schemaIn } from './schema.js';
 
 const joi = Joi.object({ PORT: Joi.number().port(), NAME: Joi.string().required() });
 const zod = z.object({ PORT: z.coerce.number(), NAME: z.string() });
@@ -12,6 +12,17 @@ const [valid, invalid] = [
 ];
 
 describe("an application's schema", () => {
+  it('needs its own process.env only if it is a function without parameters', () => {
+    const factories = [() => zod.parse(process.env), async () => zod.parseAsync(process.env)];
+    const others = [
+      joi,
+      zod,
+      (all = process.env) => zod.parse(all),
+      (...all: [unknown]) => zod.parse(...all),
+    ];
+    expect([...factories, ...others].filter((validate) => readsProcessEnv({ validate }))).toEqual(factories);
+  });
+
   it.each([
     ['Joi', { envSchema: joi }, [/^"PORT" must be a number$/, /^"NAME" is required$/]],
     ['Zod', { default: zod }, [/^PORT: /, /^NAME: /]],

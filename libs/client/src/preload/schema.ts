@@ -86,8 +86,18 @@ export function hasEvidentSchema(exports: Exports): boolean {
   );
 }
 
-/** @throws InvalidArgumentError */
-export function schemaIn(exports: Exports, chosen?: string): SchemaCheck {
+/**
+ * True for a function without parameters, such as a plain `load` factory, which can only read `process.env`.
+ * @throws InvalidArgumentError
+ */
+export function readsProcessEnv(exports: Exports, chosen?: string): boolean {
+  const value = exports[schemaNameIn(exports, chosen)];
+  if (typeof value !== 'function' || isSchema(value)) return false;
+  // `length` alone would also match rest parameters and defaults.
+  return value.length === 0 && /^[^(]*\(\s*\)/.test(value.toString());
+}
+
+function schemaNameIn(exports: Exports, chosen: string | undefined): string {
   const names = Object.keys(exports).filter((name) => name !== 'module.exports');
   const schemas = names.filter((name) => isSchema(exports[name]));
   const usable = [...schemas, ...names.filter((name) => typeof exports[name] === 'function')];
@@ -100,6 +110,12 @@ export function schemaIn(exports: Exports, chosen?: string): SchemaCheck {
         : `choose the export with FILE#NAME, from ${[...new Set(usable)].join(', ')}`,
     );
   }
+  return name;
+}
+
+/** @throws InvalidArgumentError */
+export function schemaIn(exports: Exports, chosen?: string): SchemaCheck {
+  const name = schemaNameIn(exports, chosen);
   const options = exports['validationOptions'] as { readonly libraryOptions?: object } | undefined;
   return async (variables, onValid) => {
     try {
