@@ -296,7 +296,7 @@ export class CenterClient {
     await this.send('DELETE', `/envs/${segment(env)}/trials/${segment(id)}`, {});
   }
 
-  /** The activity of an environment, newest first. @param before the id of the previous page's last entry. */
+  /** The activity of an environment, newest first. `before` is the ID of the previous page's last entry. */
   activity(
     env: string,
     page: { readonly before?: string; readonly limit?: number } = {},

@@ -53,7 +53,7 @@ export const outcomesEn = {
   rotationUse_abandoned: 'A build with that value has timed out and still runs. Restart it.',
   rotationUse_unverified: 'Its new login may lack permissions of the old one. Compare them.',
   rotationUse_copied:
-    'It also reads that value at another key. If that is the same credential, change it too, and restart it unless a resource follows the key.',
+    'It also reads that value at another key. If that is the same credential, change it too, and restart the instance unless a resource uses that key.',
   rotationMissing: 'Its new login lacks {{permissions}}.',
   rotationSummary_lacking:
     'The new login lacks permissions, so requests may be failing now. Grant them or roll back, and keep the previous login until then.',

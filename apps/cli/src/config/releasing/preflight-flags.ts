@@ -45,8 +45,10 @@ const untried: Readonly<Record<NonNullable<PreflightResource['reason']>, string>
 };
 
 export function preflightArguments(command: Command): Command {
+  const effect = 'exit with 5 and change nothing if a running instance rejects the values';
+  const exception = '; has no effect on a return to the previous release, which must not wait';
   return overrideArguments(
-    command.option('--check', 'exit with 5 and change nothing if a running instance rejects the values'),
+    command.option('--check', effect + (command.name() === 'rollback' ? exception : '')),
   );
 }
 

@@ -16,7 +16,7 @@ const uses: Readonly<Record<RotationUse, string>> = {
   abandoned: 'a build with that value has timed out and still runs; restart it',
   unverified: "its new login may lack permissions of the old one; compare them, or give the pool a 'verify'",
   copied:
-    'it also reads that value at another key; if that is the same credential, change it too, and restart it unless a resource follows the key',
+    'it also reads that value at another key; if that is the same credential, change it too, and restart the instance unless a resource uses that key',
 };
 
 /** The rotations that this release, or a later one, has caused. Release 0 means the current one. */
