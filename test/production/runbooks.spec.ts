@@ -123,10 +123,10 @@ describe.skipIf(!isFull || !(await canMakeNamespaces()))('the tutorial', { timeo
   it('creates a cluster on three machines', async () => {
     await page.run('echo {} > package.json; mkdir vendor; mv *.tgz vendor; npm install ./vendor/*.tgz');
     const commands = commandsOf('Use three machines', 'docs/tutorial/deploy.md');
-    await page.run(...commands.slice(0, -1));
+    await page.run(...commands.slice(0, -2));
     for (const machine of page.machines.values()) await machine.ready?.();
-    await page.run(commands.at(-1)!, 'PATH="$PWD/node_modules/.bin:$PATH"');
-    await page.run(...commandsOf('Read a secret').slice(0, -1));
+    await page.run(...commands.slice(-2), 'PATH="$PWD/node_modules/.bin:$PATH"');
+    await page.run(...commandsOf('Read a secret').slice(1, -1));
     await page.expectSecret();
   });
 });
