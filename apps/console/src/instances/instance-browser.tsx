@@ -1,7 +1,8 @@
 import './instances.css';
 import { type Instance, instanceName, type InstancePage } from '@conclave/center-api';
+import { type UseQueryResult } from '@tanstack/react-query';
 import { useNavigate, useSearch } from '@tanstack/react-router';
-import { type ReactElement } from 'react';
+import { type ReactElement, useEffect, useEffectEvent } from 'react';
 import { useStepKeys } from '../keys/use-step-keys.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { type Step } from '../parts/side-panel.js';
@@ -42,6 +43,7 @@ export function InstanceBrowser({ env, app }: { readonly env: string; readonly a
   const instances = useInstancePage({ env, app, ...pageQueryOf(search) });
   const { data: page } = instances;
   const go = useSearchChange(search);
+  useExistingPage(search.page, instances, go);
   const select = (name: string): void => go({ open: name, key: undefined, page: undefined });
   // Without an open instance, only the URL keeps the list on its page.
   const pageNumber = page !== undefined && page.offset > 0 ? pageNumberOf(page) : undefined;
@@ -113,6 +115,17 @@ function useSearchChange(search: InstancesSearch): Go {
       search: instancesSearch({ ...search, ...change }),
       replace: !('show' in change) && (change.open === undefined || search.open !== undefined),
     });
+}
+
+/** If the list has shrunk, the center returns its last page. The URL follows, or the list would jump when it grows again. */
+function useExistingPage(requested: number | undefined, query: UseQueryResult<InstancePage>, go: Go): void {
+  const isCurrent = query.isSuccess && query.isFetchedAfterMount && !query.isPlaceholderData;
+  const shown = isCurrent ? pageNumberOf(query.data) : undefined;
+  const isGone = requested !== undefined && shown !== undefined && shown < requested;
+  const follow = useEffectEvent(() => go({ page: shown }));
+  useEffect(() => {
+    if (isGone) follow();
+  }, [isGone]);
 }
 
 function Tools({

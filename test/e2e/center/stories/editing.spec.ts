@@ -7,6 +7,7 @@ import { browserPath, obstacles } from '../browser.js';
 import { addBilling, type Billing } from './billing.js';
 import { conflictStories, overwriteStories } from './competing-edit-stories.js';
 import { explainStories } from './explain-stories.js';
+import { pagingStories } from './paging-stories.js';
 import { ProductionConsole } from './production-console.js';
 
 describe.skipIf(browserPath === undefined)('editing in the console', () => {
@@ -61,6 +62,8 @@ describe.skipIf(browserPath === undefined)('editing in the console', () => {
   });
 
   describe('a key', () => explainStories(ui));
+
+  describe('the list of instances', () => pagingStories(ui));
   describe('conflicts', () => conflictStories(ui));
   describe('overwritten edits', () => overwriteStories(ui));
 

@@ -1,0 +1,36 @@
+import { configClass } from '@conclave/client';
+import { expect, it, onTestFinished } from 'vitest';
+import { addBilling } from './billing.js';
+import { type ProductionConsole } from './production-console.js';
+
+const Billing = configClass({
+  name: 'Billing',
+  namespace: 'billing',
+  properties: {},
+  validate: (value) => ({ value }),
+});
+
+export function pagingStories(ui: ProductionConsole): void {
+  it('stays on its page when the fleet shrinks and grows again', async () => {
+    const { page, fixture } = ui;
+    await (await addBilling(fixture, 'fleet')).release({ currency: 'EUR' });
+    const deployment = await fixture.deploy('dev', 'fleet');
+    const start = async (number: number) => {
+      const client = fixture.instance(deployment, { config: { instanceId: `pod-${number}` } });
+      onTestFinished(() => client.close());
+      await client.config.ref(Billing);
+      return client;
+    };
+    for (let number = 0; number < 50; number++) await start(number);
+    const last = await start(50);
+    await ui.openAs('fleet-viewer', '/dev/-/instances');
+    await ui.button('Next').click();
+    await ui.text('51–51 of 51').waitFor();
+    await last.close();
+    await expect.poll(() => page.url()).toContain('page=1');
+    await start(51);
+    await ui.text('1–50 of 51').waitFor();
+    await ui.button('Next').click();
+    await ui.text('51–51 of 51').waitFor();
+  });
+}
