@@ -11,19 +11,19 @@ export function firstRound(groups: readonly InstanceGroup[]): Round {
 /**
  * Asks the reserves of the groups that have no final verdict.
  *
- * @param isRequired true when silence blocks the release. Slow validators then get more time, even without reserves.
+ * @param canBlock true when a rejection would block the release. Slow validators then get more time, even without reserves.
  */
 export function secondRound(
   groups: readonly InstanceGroup[],
   verdicts: Verdicts,
-  isRequired: boolean,
+  canBlock: boolean,
 ): Round | undefined {
   const isOpen = (known: Verdicts, { targets, reserves }: InstanceGroup): boolean =>
     targets.length > 0 && ![...targets, ...reserves].some((target) => hasResponded(known, target));
   const open = groups.filter((group) => isOpen(verdicts, group));
   const reserves = open.flatMap((group) => group.reserves);
   const isFollowUpDue = open.some(({ targets }) => targets.some(({ name }) => verdicts.has(name)));
-  if (open.length === 0 || (reserves.length === 0 && !isRequired && !isFollowUpDue)) return undefined;
+  if (open.length === 0 || (reserves.length === 0 && !canBlock && !isFollowUpDue)) return undefined;
   return {
     targets: reserves,
     waitMs: secondRoundMs,

@@ -139,7 +139,7 @@ export class GroupChecks {
       await this.rows.view('config'),
     );
     const second = (verdicts: Verdicts): Round | undefined =>
-      mode === 'undo' ? undefined : secondRound(groups, verdicts, mode === 'enforced');
+      mode === 'undo' ? undefined : secondRound(groups, verdicts, mode !== 'advisory');
     const request = { env, app, candidates, revisions, first, second };
     const verdicts = await this.exchange.ask(request);
     return verdicts === undefined ? 'failed' : { request, verdicts };

@@ -309,11 +309,10 @@ describe('preflight', () => {
     expect((await both).map(({ status }) => status).sort()).toEqual(['fulfilled', 'rejected']);
   });
 
-  it('blocks for a slow validator that has no time left to check the current release', async () => {
+  it.each([1_500, 3_500])('blocks for a rejection after %i ms that gets no follow-up', async (ms) => {
     const { config } = connect({});
     config.addValidator(async (documents, { purpose }) => {
-      if (purpose === 'preflight')
-        await new Promise<void>((resolve) => conclave.clock.setTimer(1_500, resolve));
+      if (purpose === 'preflight') await new Promise<void>((resolve) => conclave.clock.setTimer(ms, resolve));
       const isNew = documents.get('billing')?.tree['max'] === 4;
       if (purpose === 'preflight' && !isNew) await new Promise(() => undefined);
       return isNew ? ['is 4'] : [];
