@@ -100,7 +100,7 @@ it('uses the same flags and variables for conclave config', async () => {
     await conclave(`config get shop/main greeting --draft -w json --center ${member.url} ${flags}`),
   ).toBe('"你好"\n');
   await expect(conclave('config instances', { ...env, CONCLAVE_CACERT: '' })).rejects.toThrow(
-    'with --cacert',
+    'cannot be reached: the server certificate is not trusted; pass its CA certificate with --cacert',
   );
 });
 

@@ -12,6 +12,11 @@ const [valid, invalid] = [
 ];
 
 describe("an application's schema", () => {
+  it('loses the terminal colors of its message', async () => {
+    const validate = () => Promise.reject(new Error('\u001B[31mPORT must be a number\u001B[0m'));
+    expect(await schemaIn({ validate })(invalid)).toEqual(['PORT must be a number']);
+  });
+
   it('needs its own process.env only if it is a function without parameters', () => {
     const factories = [() => zod.parse(process.env), async () => zod.parseAsync(process.env)];
     const others = [

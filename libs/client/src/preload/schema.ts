@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { pathToFileURL } from 'node:url';
+import { stripVTControlCharacters } from 'node:util';
 import { InvalidArgumentError } from '../base/errors.js';
 import { redactVariableViolations } from '../config/model/redaction.js';
 import { maskedEnvironment, variableSecrets } from '../config/model/variable-secrets.js';
@@ -167,8 +168,9 @@ export function messagesOf(error: unknown): readonly string[] {
   const { issues } = (error ?? {}) as { readonly issues?: unknown };
   if (Array.isArray(issues) && issues.length > 0) return (issues as Issue[]).map(sentence);
   return [
-    (error instanceof Error ? error.message : String(error)).replace(/\s+/g, ' ').trim() ||
-      'the validate function failed',
+    stripVTControlCharacters(error instanceof Error ? error.message : String(error))
+      .replace(/\s+/g, ' ')
+      .trim() || 'the validate function failed',
   ];
 }
 

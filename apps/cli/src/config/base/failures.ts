@@ -45,5 +45,7 @@ export function errorLines(error: unknown): readonly string[] {
       'set --center or CONCLAVE_CENTER_URL to the client URL of a member or of `conclave center`, without a path',
     ];
   const remedy = tlsRemedy(error);
-  return [remedy === undefined ? error.message : `${error.message}: ${remedy}`];
+  if (remedy === undefined) return [error.message];
+  // The general advice would mislead, because the server has responded.
+  return [`${error.message.replace(/; check the URL, .*/, '')}: ${remedy}`];
 }
