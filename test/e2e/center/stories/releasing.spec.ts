@@ -89,8 +89,10 @@ describe.skipIf(browserPath === undefined)('releasing in the console', () => {
       await page.getByRole('button', { name: 'Roll back' }).waitFor();
       await failure.waitFor();
       expect(await page.locator('.panel.empty').count()).toBe(0);
+      const retry = failure.getByRole('button', { name: 'Retry' });
+      await Promise.all([page.waitForResponse(/\/instances\/readers/), retry.click()]);
       await page.unrouteAll();
-      await failure.getByRole('button', { name: 'Retry' }).click();
+      await page.reload();
       await page.locator('.panel.empty').waitFor();
     });
 
