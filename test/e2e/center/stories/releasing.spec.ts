@@ -82,15 +82,13 @@ describe.skipIf(browserPath === undefined)('releasing in the console', () => {
       const json = { code: 'defect', message: 'internal error' };
       await page.route(/\/instances\/readers/, (route) => route.fulfill({ status: 500, json }));
       await ui.openAs('blind-releaser', '/dev/blind/-/release', page);
-      const failure = page.getByRole('alert').filter({ hasText: 'Could not load the instances' });
-      expect(await failure.innerText()).toContain(json.message);
-      expect(await page.getByText('0 instances').count()).toBe(0);
+      const failure = page.getByRole('alert').filter({ hasText: 'load the instances: internal error' });
+      expect(await failure.waitFor().then(() => page.getByText('0 instances').count())).toBe(0);
       await page.getByRole('button', { name: 'Release to all instances' }).click();
       await page.getByRole('button', { name: 'Roll back' }).waitFor();
       await failure.waitFor();
       expect(await page.locator('.panel.empty').count()).toBe(0);
-      const retry = failure.getByRole('button', { name: 'Retry' });
-      await Promise.all([page.waitForResponse(/\/instances\/readers/), retry.click()]);
+      await Promise.all([page.waitForResponse(/\/instances\/readers/), failure.getByRole('button').click()]);
       await page.unrouteAll();
       await page.reload();
       await page.locator('.panel.empty').waitFor();
