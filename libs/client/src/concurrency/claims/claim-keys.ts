@@ -57,7 +57,7 @@ export function enqueueTxn(txn: TxnBuilder, keys: ClaimKeys, value: Value, lease
   for (const { key, blockers, limit, readAhead } of keys)
     txn
       .if(compare.missing(key))
-      .do(op.range(blockers, { ...lastOfQueue(limit ?? readAhead), keysOnly: true }))
+      .do(op.range(blockers, lastOfQueue(limit ?? readAhead)))
       .else(op.get(key));
   for (const { key, blockers, limit } of keys)
     txn.do(op.put(key, value, { lease })).else(op.range(blockers, firstOfQueue(limit)));
@@ -86,9 +86,8 @@ export function standingTxn(
   token: bigint,
   serializable: boolean,
 ): TxnBuilder {
-  const before = { maxCreateRevision: token - 1n, serializable };
   for (const { key } of keys) txn.do(op.get(key, { serializable }));
-  for (const { blockers, limit } of keys) txn.do(op.range(blockers, { ...lastOfQueue(limit), ...before }));
+  for (const { blockers, limit } of keys) txn.do(op.range(blockers, lastOfQueue(limit, token - 1n, serializable)));
   for (const { cession } of keys) if (cession !== undefined) txn.do(op.get(cession, { serializable }));
   return txn;
 }
@@ -115,6 +114,11 @@ function firstOfQueue(limit = 1): RangeOptions {
   return { prefix: true, sort: { by: 'create', order: 'ascend' }, limit };
 }
 
-function lastOfQueue(limit = 1): RangeOptions {
-  return { prefix: true, sort: { by: 'create', order: 'descend' }, limit };
+/**
+ * Do not extend the result with a spread. Node.js 20 gives each such copy its own hidden class, which makes every
+ * read of an option slow.
+ */
+function lastOfQueue(limit = 1, maxCreateRevision = 0n, serializable = false): RangeOptions {
+  const sort = { by: 'create', order: 'descend' } as const;
+  return { prefix: true, sort, limit, keysOnly: true, maxCreateRevision, serializable };
 }
