@@ -9,7 +9,7 @@ import { MemberProcess } from '../../members/member-process.js';
 import { centerPid, cpuMs } from '../center/page-costs.js';
 import { type Limit } from '../cluster/limit.js';
 import { thousands } from '../report.js';
-import { median } from '../rounds.js';
+import { alternate, median } from '../rounds.js';
 
 const env = 'prod';
 const main = { env, app: 'shop', namespace: 'main' };
@@ -25,11 +25,12 @@ const settleMs = 4_500;
  * - Pods are reports of one app, written directly to the store. Twelve are replaced, one per second: the new report
  *   appears, and half a second later the old one announces its stop and is deleted. A measurement ends 4.5 s later.
  * - Downloads are the bodies of all API responses that Chromium receives in that time, after the page has loaded.
- * - CPU time is that of all threads of the center's process. The download measurements warm it up.
+ * - CPU time is that of all threads of the center's process. The download measurements warm it up. One round varies
+ *   too much to compare with its limit, so the ratio is the median of five.
  * - Store reads are the center's read system calls during a release and the save of its draft. Responses that
  *   arrive together count once.
  *
- * @param isQuick uses a tenth of the pods and tokens, and replaces pods four times as fast.
+ * @param isQuick uses a tenth of the pods and tokens and one round, and replaces pods four times as fast.
  */
 export async function measureCenterCosts(isQuick: boolean): Promise<Limit[]> {
   const member = await MemberProcess.create('conclave', { flags: ['--bcrypt-cost=4'] });
@@ -38,7 +39,7 @@ export async function measureCenterCosts(isQuick: boolean): Promise<Limit[]> {
     await member.startWithCenter();
     const center = new CenterClient({ url: member.url, author });
     await createNamespaces(center);
-    const tabs = await tabCosts(member, new Pods(client, isQuick ? 250 : 1_000), isQuick ? 500 : 5_000);
+    const tabs = await tabCosts(member, new Pods(client, isQuick ? 250 : 1_000), isQuick);
     await client.kv.delete('/conclave/instances/', { prefix: true });
     return [...tabs, ...(await releaseReads(member, center, isQuick ? 30 : 300))];
   } finally {
@@ -109,7 +110,8 @@ function keyOf(pod: number): string {
   return instanceKey({ env, app: main.app, instance: `shop-7d9f8c6b5d-${pod}` });
 }
 
-async function tabCosts(member: MemberProcess, pods: Pods, size: number): Promise<Limit[]> {
+async function tabCosts(member: MemberProcess, pods: Pods, isQuick: boolean): Promise<Limit[]> {
+  const [size, rounds] = isQuick ? [500, 1] : [5_000, 5];
   const browser = await openBrowser();
   try {
     const limits: Limit[] = [];
@@ -120,11 +122,15 @@ async function tabCosts(member: MemberProcess, pods: Pods, size: number): Promis
       const name = `downloads of an Instances tab, ${during} ${thousands(count)} pods are replaced`;
       limits.push({ name, unit: 'MB', value: bytes / 1e6, atMost: 1, note: `${requests} requests` });
     }
-    const alone = await replacementCpuMs(member, pods);
-    const { usedMs, requests } = await withTab(browser, member, pods, overviewTab);
     const name = `center's CPU time with an Overview tab over no tab, ${during} ${thousands(size)} pods are replaced`;
-    const note = `${usedMs.toFixed(0)} ms over ${alone.toFixed(0)} ms; ${requests} requests`;
-    return [...limits, { name, unit: 'times', value: usedMs / alone, atMost: 2, note }];
+    const { tab, alone } = await alternate(name, ['alone', 'tab'], rounds, async (side) =>
+      side === 'tab'
+        ? (await withTab(browser, member, pods, overviewTab)).usedMs
+        : replacementCpuMs(member, pods),
+    );
+    const ratios = tab.map((usedMs, round) => usedMs / alone[round]);
+    const note = `${median(tab).toFixed(0)} ms over ${median(alone).toFixed(0)} ms; rounds: ${ratios.map((ratio) => ratio.toFixed(2)).join(', ')}`;
+    return [...limits, { name, unit: 'times', value: median(ratios), atMost: 2, note }];
   } finally {
     await browser.close();
   }

@@ -16,6 +16,7 @@ const crowds = [
   { clients: 500, atLeast: 0.95 },
 ];
 const handOffsPerWarmUpSecond = 3_000;
+const warmUpRoundsMax = 30;
 /** More clients would spend a whole round in joining the queue. */
 const loopingClientsMax = 100;
 
@@ -60,15 +61,25 @@ async function compareCrowd(
       name,
       Array.from({ length: count }, () => sdkLock(stage.client(target, create))),
     );
-    // The first crowd warms up the code. The others only need their connections and sessions.
-    const handOffs = count === competitors ? handOffsPerWarmUpSecond * warmUpSeconds : 1;
-    for (let done = 0, round = 0; done < handOffs && round < 30; round++)
-      done += seconds * (await rate(name));
   }
+  // The first crowd warms up the code. The others only need their connections and sessions.
+  const handOffs = count === competitors ? handOffsPerWarmUpSecond * warmUpSeconds : 1;
+  await warmUp(Object.keys(builds), handOffs / seconds, rate);
   const name = `Hand-offs of one lock among ${count} clients, over ${latestRelease}`;
   const figures = await alternate(name, Object.keys(builds), rounds, rate);
   const [dividend, divisor] = Object.keys(builds).map((side) => ({ name: side, figures: figures[side] }));
   return { name, unit: '/s', dividend, divisor };
+}
+
+/** The sides take turns as in the measurement. Otherwise the first would be idle for as long as the second warms up. */
+async function warmUp(
+  sides: readonly string[],
+  rateSum: number,
+  rate: (side: string) => Promise<number>,
+): Promise<void> {
+  const sums = sides.map(() => 0);
+  for (let round = 0; round < warmUpRoundsMax && Math.min(...sums) < rateSum; round++)
+    for (const [at, side] of sides.entries()) sums[at] += await rate(side);
 }
 
 async function onePassRate(crowd: readonly Acquire[]): Promise<number> {
