@@ -87,7 +87,8 @@ export function standingTxn(
   serializable: boolean,
 ): TxnBuilder {
   for (const { key } of keys) txn.do(op.get(key, { serializable }));
-  for (const { blockers, limit } of keys) txn.do(op.range(blockers, lastOfQueue(limit, token - 1n, serializable)));
+  for (const { blockers, limit } of keys)
+    txn.do(op.range(blockers, lastOfQueue(limit, token - 1n, serializable)));
   for (const { cession } of keys) if (cession !== undefined) txn.do(op.get(cession, { serializable }));
   return txn;
 }
