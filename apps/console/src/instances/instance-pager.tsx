@@ -28,8 +28,9 @@ export function InstancePager({
           key={label}
           type="button"
           className="button"
-          disabled={target === current}
-          onClick={() => goTo(target)}
+          // `disabled` would drop the keyboard focus on reaching the first or last page.
+          aria-disabled={target === current}
+          onClick={target === current ? undefined : () => goTo(target)}
         >
           {say(label)}
         </button>

@@ -24,8 +24,9 @@ export function pagingStories(ui: ProductionConsole): void {
     for (let number = 0; number < 50; number++) await start(number);
     const last = await start(50);
     await ui.openAs('fleet-viewer', '/dev/-/instances');
-    await ui.button('Next').click();
+    await ui.button('Next').press('Enter');
     await ui.text('51–51 of 51').waitFor();
+    expect(await page.locator(':focus:enabled[aria-disabled=true]').textContent()).toBe('Next');
     await last.close();
     await expect.poll(() => page.url()).toContain('page=1');
     await start(51);
