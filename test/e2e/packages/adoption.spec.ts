@@ -178,6 +178,56 @@ describe.runIf(hasExample)('an application that has moved from .env', () => {
     await running.exits(0);
   });
 
+  it('survives a schema, a config class and a validator that exit, with a draft and with a release', async () => {
+    const app = await fixture.adopt('exiting');
+    writeFileSync(
+      app.path('exiting.mjs'),
+      `import { exit } from 'node:process';
+       export const validate = (all) => (all.PORT === '70000' ? exit(1) : all);`,
+    );
+    writeFileSync(
+      app.path('validators.mjs'),
+      `import { configClass, createClient } from '@conclave/client';
+       const { config } = createClient({ config: { app: 'exiting' } });
+       const check = (port, code) => (port === '70000' ? process.exit(code) : []);
+       config.addValidator(async (documents) => check(await documents.get('env').tree.PORT, 2));
+       const namespace = 'env';
+       await config.ref(configClass({ name: 'A', namespace, validate: ({ PORT }) => ({ value: check(PORT, 3) }) }));
+       const properties = { PORT: { parse: (port) => check(port, 4) } };
+       await config.ref(configClass({ name: 'B', namespace, properties, validate: (value) => ({ value }) }));
+       console.log('{}');
+       process.stdin.resume().on('end', () => process.exit(0));`,
+    );
+    const CONCLAVE_SCHEMA = 'exiting.mjs';
+    const running = app.preloaded('validators.mjs', { CONCLAVE_SCHEMA });
+    await running.json();
+    await app.reports('up-to-date');
+    await app.set({ PORT: '70000' });
+    const { output } = await app.conclave('config check exiting/env').exits(5);
+    for (const code of [1, 2, 3, 4]) expect(output).toContain(`the validator called process.exit(${code})`);
+    expect(output).toContain("the validator's output is in the log of");
+    await app.release({ PORT: '70000' });
+    await app.reports('rejected');
+    running.closeInput();
+    await running.exits(0);
+    expect(await app.preloaded('print.js', { CONCLAVE_SCHEMA }).json()).toMatchObject({ PORT: '0' });
+  });
+
+  it.for([
+    ['mjs', 'export const validate'],
+    ['cjs', 'exports.validate'],
+  ])('starts with the last good release if its .%s schema exits while it loads', async ([type, exported]) => {
+    const app = await fixture.adopt(`loading-${type}`);
+    const CONCLAVE_SCHEMA = `loading.${type}`;
+    const source = `if (process.env.PORT === '70000') process.exit(1);\n${exported} = (all) => all;`;
+    writeFileSync(app.path(CONCLAVE_SCHEMA), source);
+    const main = `${type === 'mjs' ? 'await import' : 'require'}('./${CONCLAVE_SCHEMA}'); import('./print.js');`;
+    writeFileSync(app.path(`main.${type}`), main);
+    await app.preloaded(`main.${type}`, { CONCLAVE_SCHEMA }).exits(0);
+    await app.release({ PORT: '70000' });
+    expect(await app.preloaded(`main.${type}`, { CONCLAVE_SCHEMA }).json()).toMatchObject({ PORT: '0' });
+  });
+
   it('gets its values behind a require hook, in a child in another folder, and in a worker of PM2', async () => {
     const app = await fixture.adopt('hosted');
     expect(await app.preloaded('-r ./hook.js seed.ts').json()).toMatchObject({ JWT_SECRET: firstSecret });

@@ -1,9 +1,20 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { InvalidArgumentError } from '../base/errors.js';
+import { ExitAttempt, withoutExitAsync } from '../base/exit-guard.js';
 import { SchemaThread } from './schema-thread.js';
-import { importExports, isConfigFactory, readsProcessEnv, type SchemaCheck, schemaIn } from './schema.js';
+import {
+  type Exports,
+  importExports,
+  isConfigFactory,
+  readsProcessEnv,
+  type SchemaCheck,
+  schemaIn,
+} from './schema.js';
 import { type SchemaFile } from './thread.js';
+
+/** It has an export, calls `exit`, and reads or imports `env`. A thread starts too slowly to try every module. */
+const signsOfExitingEsModule = [/^export\b/m, /\bexit\(/, /\bprocess\.env\b|^import .*\benv\b/m];
 
 /**
  * @param name the value of CONCLAVE_SCHEMA: `FILE`, `FILE#EXPORT` or a pattern, or several of them with commas.
@@ -15,14 +26,16 @@ export async function loadSchema(name: string, root: string): Promise<SchemaChec
     const [first] = files;
     // A `registerAs` file can read variables while it loads, so this process must not cache it with a candidate's.
     if (files.length === 1 && first?.isNamed === true && !mentionsRegisterAs(first.path)) {
-      const exports = await importExports(first.path);
+      const exports = await importUnlessExiting(first);
       const needsThread =
-        Object.values(exports).some(isConfigFactory) || readsProcessEnv(exports, first.exported);
+        exports === undefined ||
+        Object.values(exports).some(isConfigFactory) ||
+        readsProcessEnv(exports, first.exported);
       if (!needsThread) return schemaIn(exports, first.exported);
     }
-    if ('permission' in process && !process.permission.has('worker'))
+    if (!mayStartThreads())
       throw new Error(
-        'load factories, registerAs files and lists of files run in a thread; start Node with --allow-worker',
+        'load factories, registerAs files, lists of files and files that exit while they load run in a thread; start Node with --allow-worker',
       );
     return new SchemaThread(name, files).check;
   } catch (error) {
@@ -30,6 +43,29 @@ export async function loadSchema(name: string, root: string): Promise<SchemaChec
       cause: error,
     });
   }
+}
+
+/** Undefined for a module that rejects the variables by exiting while it loads. Only a thread can load it with others. */
+async function importUnlessExiting(file: SchemaFile): Promise<Exports | undefined> {
+  // Node.js caches the failure of an ES module, so the application could not load it with the last good release.
+  const source = readFileSync(file.path, 'utf8');
+  const needsTrial = signsOfExitingEsModule.every((sign) => sign.test(source));
+  if (
+    needsTrial &&
+    mayStartThreads() &&
+    (await new SchemaThread(file.path, [file]).exitsWith({ ...process.env }))
+  )
+    return undefined;
+  try {
+    return await withoutExitAsync(() => importExports(file.path));
+  } catch (error) {
+    if (error instanceof ExitAttempt) return undefined;
+    throw error;
+  }
+}
+
+function mayStartThreads(): boolean {
+  return !('permission' in process) || process.permission.has('worker');
 }
 
 function filesNamedBy(name: string, root: string): readonly SchemaFile[] {

@@ -7,8 +7,9 @@ import { type SchemaFile, type SchemaResult, startThread } from './thread.js';
 
 /** Below the limit of a validator, so that a factory that hangs loses its thread. */
 const checkMs = 20_000;
-/** A rejection takes several checks, and preflight waits only 2 s. After that, the thread's memory is released. */
+/** A rejection takes several checks, and preflight waits only a few seconds. After that, the thread's memory is released. */
 const idleMs = 10_000;
+const exitViolation = 'a config file has exited with';
 
 /** Runs `registerAs` files in a thread, which has its own `process.env` and its own modules. One check runs at a time. */
 export class SchemaThread {
@@ -30,6 +31,13 @@ export class SchemaThread {
     if (violations.length === 0 && values !== undefined) onValid?.(values);
     return violations;
   };
+
+  /** True if loading the files with these variables ends the thread. */
+  async exitsWith(variables: Environment): Promise<boolean> {
+    const { violations } = await this.run(variables);
+    this.stop();
+    return violations.some((violation) => violation.startsWith(exitViolation));
+  }
 
   private async run(variables: Environment): Promise<SchemaResult> {
     this.idle?.cancel();
@@ -62,7 +70,7 @@ function responseOf(worker: Worker, variables: Environment): Promise<SchemaResul
     };
     const fail = (violation: string): void => settle({ violations: [violation], isReusable: false });
     const onError = (error: unknown): void => fail(error instanceof Error ? error.message : String(error));
-    const onExit = (code: number): void => fail(`a config file has exited with ${code}`);
+    const onExit = (code: number): void => fail(`${exitViolation} ${code}`);
     const timer = nodeRuntime.clock.setTimer(checkMs, () =>
       fail(`the config files did not finish within ${checkMs} ms`),
     );

@@ -3,6 +3,7 @@ import { createRequire } from 'node:module';
 import { pathToFileURL } from 'node:url';
 import { stripVTControlCharacters } from 'node:util';
 import { InvalidArgumentError } from '../base/errors.js';
+import { withoutExitAsync } from '../base/exit-guard.js';
 import { redactVariableViolations } from '../config/model/redaction.js';
 import { maskedEnvironment, variableSecrets } from '../config/model/variable-secrets.js';
 import { type Environment } from '../process/marks.js';
@@ -120,7 +121,9 @@ export function schemaIn(exports: Exports, chosen?: string): SchemaCheck {
   const options = exports['validationOptions'] as { readonly libraryOptions?: object } | undefined;
   return async (variables, onValid) => {
     try {
-      const { violations, value } = await resultOf(exports[name], { ...variables }, options);
+      const { violations, value } = await withoutExitAsync(() =>
+        resultOf(exports[name], { ...variables }, options),
+      );
       if (violations.length === 0 && typeof value === 'object' && value !== null) onValid?.(value as Exports);
       return violations;
     } catch (error) {

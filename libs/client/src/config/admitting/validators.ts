@@ -1,5 +1,6 @@
 import { abortable } from '../../base/cancellation.js';
 import { type Duration, durationMs } from '../../base/duration.js';
+import { withoutExitAsync } from '../../base/exit-guard.js';
 import { type Clock } from '../../base/runtime.js';
 import { type ConfigValidator, type ValidationContext } from '../model/config-validator.js';
 import { type DocumentView } from '../model/document-view.js';
@@ -80,7 +81,7 @@ export class Validators {
     try {
       const documents = new Map(views.map((view) => [view.namespace, view]));
       const result: unknown = await abortable(
-        Promise.resolve(validate(documents, { purpose, signal })),
+        withoutExitAsync(() => validate(documents, { purpose, signal })),
         signal,
       );
       if (Array.isArray(result)) return redactMessages(result.map(String), this.secretsFor(views), views);

@@ -9,7 +9,7 @@ export interface ValidationContext {
 
 /**
  * Validates all requested namespaces together, under the names that the application used. Returns the violations;
- * an empty list accepts the documents. An error counts as a violation. Calls may overlap.
+ * an empty list accepts the documents. An error or a call of `process.exit` counts as a violation. Calls may overlap.
  */
 export type ConfigValidator = (
   documents: ReadonlyMap<string, DocumentView>,

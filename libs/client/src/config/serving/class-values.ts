@@ -6,6 +6,7 @@ import {
   mergeTrees,
   valueAt,
 } from '@conclave/config-model';
+import { withoutExit } from '../../base/exit-guard.js';
 import {
   type ConfigClassDefinition,
   type ConfigPropertyOptions,
@@ -186,7 +187,7 @@ function evaluateWith<C extends object>(
   }
   if (violations.length > 0) return { violations };
   try {
-    const result = definition.validate(values);
+    const result = withoutExit(() => definition.validate(values));
     // Without type checks, an application can also return a primitive.
     if (!('violations' in result) && Object(result.value) === result.value)
       recordConversion(result.value, { owner: definition, inputs, parsed });
@@ -210,7 +211,7 @@ function propertyValue(raw: ConfigValue | undefined, options: ConfigPropertyOpti
   if (raw === undefined) return options.default;
   return options.parse === undefined
     ? merge(options.default as ConfigValue | undefined, raw)
-    : options.parse(raw);
+    : withoutExit(() => options.parse?.(raw));
 }
 
 /**
