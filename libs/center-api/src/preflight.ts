@@ -11,6 +11,8 @@ export interface PreflightOptions {
    * is audited, and a failed login can lock an account. Default false.
    */
   readonly connect?: boolean;
+  /** Lets a dry run repeat a check during which an instance went missing. That can end another instance. Default false. */
+  readonly again?: boolean;
 }
 
 /** A resource, such as a connection pool, that has opted in to preflight, and that the release would rebuild. */
@@ -49,8 +51,8 @@ export type NotCheckedReason =
   | 'failed';
 
 /**
- * Instances of one app with the same build, keys, namespaces and overridden paths. Preflight checks two of them, and
- * more if those do not respond.
+ * Instances of one app with the same build, keys, namespaces and overridden paths. Preflight checks one of them, and
+ * another only if that one has not begun.
  */
 export interface PreflightGroup {
   /** `:hidden` for an app that you cannot view. `acknowledge` accepts it like a name. */
@@ -69,6 +71,10 @@ export interface PreflightGroup {
   readonly build?: string;
   /** The instances that responded; empty for apps that you cannot view. */
   readonly checkedBy: readonly string[];
+  /** The instance that began the check and is silent or missing. Absent for apps that you cannot view. */
+  readonly begunBy?: string;
+  /** Set when that instance went missing. The build then rejects these values without a check, until one with `again`. */
+  readonly isRemembered?: true;
   /** Only the violations that you may view. */
   readonly violations: readonly PreflightViolation[];
   /** Present when the group would apply changed keys only at a restart. It lists those that you may view. */

@@ -130,6 +130,11 @@ export function mergedPreflightGroups(groups: readonly PreflightGroup[]): readon
   ];
 }
 
+/** True when a validator has tried to exit. Its reasons are then only in the instance's log. */
+export function hasValidatorExit({ violations }: Pick<PreflightGroup, 'violations'>): boolean {
+  return violations.some(({ message }) => message.includes('the validator called process.exit('));
+}
+
 function isHidden({ hiddenIndex }: PreflightGroup): boolean {
   return hiddenIndex !== undefined;
 }
@@ -139,7 +144,7 @@ function appsOf(groups: readonly PreflightGroup[]): readonly string[] {
 }
 
 /** A result without the names that differ between apps. */
-function anonymous({ build: _, ...group }: PreflightGroup): PreflightGroup {
+function anonymous({ build: _, begunBy: _instance, ...group }: PreflightGroup): PreflightGroup {
   const { violations, restartKeys, startupKeys, uncheckedKeys, resources } = group;
   const unnamed = <T>(item: T): T => ({ ...item, namespace: '' });
   return {

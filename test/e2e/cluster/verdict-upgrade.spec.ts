@@ -1,8 +1,9 @@
 import { CenterClient } from '@conclave/center-api';
+import type * as Sdk from '@conclave/client';
 import { createClient } from '@conclave/client';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { conclaveProgram, MemberProcess } from '../../members/member-process.js';
-import { hasRelease, releasedProgram } from '../../members/released-program.js';
+import { hasRelease, releasedProgram, releasedSdk } from '../../members/released-program.js';
 import { servingRequests } from '../center/served-requests.js';
 import {
   author,
@@ -154,3 +155,46 @@ describe.runIf(hasRelease(previousCommit))(`requests next to ${previousCommit}`,
     }
   });
 });
+
+describe.runIf(hasRelease(previousCommit))(
+  `preflight next to ${previousCommit}`,
+  { timeout: 600_000 },
+  () => {
+    it('costs one instance of either SDK, and leaves notes that its center ignores', async () => {
+      const member = await startOlderMember();
+      const [older, center] = [clientOf(member), clientOf(await startCenter(member))];
+      const olderSdk = (await import(releasedSdk(previousCommit))) as typeof Sdk;
+      const crashed: string[] = [];
+      for (const [build, create] of Object.entries({ old: olderSdk.createClient, new: createClient })) {
+        for (const instanceId of [`${build}-1`, `${build}-2`]) {
+          const config = { app: 'shop', env, instanceId, build, cache: false, environment: {} } as const;
+          const client = create({ endpoints: [member.address], config, onWarning: () => undefined });
+          onTestFinished(() => client.close());
+          client.config.addValidator((views) => {
+            if (views.get('billing')?.tree['mode'] !== 'crash') return [];
+            crashed.push(build);
+            return client.config.close({ crashed: true }).then(() => []);
+          });
+          client.config.document$('billing').subscribe();
+        }
+      }
+      await expect.poll(() => center.progress(billing), patience).toMatchObject({ applied: 4 });
+      const check = async (through: CenterClient, mode: string) => {
+        await through.editDraft(billing, { set: { mode } });
+        const { preflight } = await through.release({
+          env,
+          documents,
+          dryRun: true,
+          preflight: { block: true },
+        });
+        return preflight?.groups.map(({ state }) => state);
+      };
+      expect(await check(center, 'crash')).toEqual(['rejected', 'rejected']);
+      expect(await check(older, 'other')).toEqual(['passed', 'passed']);
+      expect(await check(center, 'other')).toEqual(['passed', 'passed']);
+      expect(await check(center, 'crash')).toEqual(['rejected', 'rejected']);
+      expect(crashed.sort()).toEqual(['new', 'old']);
+      expect(await older.instances(env)).toHaveLength(2);
+    });
+  },
+);

@@ -124,7 +124,8 @@ function addReleasing(make: MakeCommand): void {
     .option(
       '--connect',
       'let one instance per build try its resources with the values; failed logins can lock an account',
-    );
+    )
+    .option('--again', 'repeat a check during which an instance went missing; this can end another instance');
   rolloutArguments(
     publishArguments(make('release', 'release the namespaces that changed, in one transaction', release)),
   )

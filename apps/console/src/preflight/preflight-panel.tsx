@@ -1,5 +1,6 @@
 import './preflight.css';
 import {
+  hasValidatorExit,
   hiddenApp,
   hiddenAppCount,
   isBlocking,
@@ -54,12 +55,15 @@ export function PreflightPanel({
   ...decision
 }: Decision & { readonly query: PreflightQuery; readonly hasInstances: boolean }) {
   const { say } = useTexts();
-  const { data, error, isFetching, isEnabled, refetch, connect } = query;
+  const { data, error, isFetching, isEnabled, repeat, connect } = query;
   const state = (error === null ? data?.preflight?.state : undefined) ?? 'not-checked';
   const groups = data?.preflight?.groups ?? [];
   const canConnect = groups.some(({ resources = [] }) =>
     resources.some(({ reason }) => reason === 'not-requested'),
   );
+  // A user puts another instance at risk only after the page has shown what happened to the first.
+  const checkAgain = (): void =>
+    repeat(groups.some(({ isRemembered }) => isRemembered) ? { again: true } : {});
   const note =
     error === null ? (
       !hasInstances && groups.length === 0 && say('preflightNoInstances')
@@ -78,7 +82,7 @@ export function PreflightPanel({
           )}
         </span>
         {isEnabled && (
-          <button type="button" className="button quiet" disabled={isFetching} onClick={() => void refetch()}>
+          <button type="button" className="button quiet" disabled={isFetching} onClick={checkAgain}>
             {say('preflightAgain')}
           </button>
         )}
@@ -145,6 +149,9 @@ function Group({ group }: { readonly group: MergedPreflightGroup }) {
   const notes = [
     group.isOtherApp && several === undefined && say('preflightOtherApp'),
     reason && say(`preflightReason_${reason}`),
+    group.isRemembered
+      ? say('preflightRemembered')
+      : group.begunBy && say('preflightBegun', { instance: group.begunBy }),
     isRequired && say('preflightRequired'),
     state === 'rejected' &&
       !violations.some(({ isNew }) => isNew) &&
@@ -152,6 +159,7 @@ function Group({ group }: { readonly group: MergedPreflightGroup }) {
     reason === undefined &&
       checkedBy.length > 0 &&
       say('preflightBy', { instances: checkedBy.join(say('listSeparator')) }),
+    hasValidatorExit(group) && say('preflightExited'),
   ];
   return (
     <div>

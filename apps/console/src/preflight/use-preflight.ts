@@ -6,14 +6,14 @@ import {
   type ReleaseOutcome,
 } from '@conclave/center-api';
 import { formatRef, plainPath } from '@conclave/config-model';
-import { useQuery, type UseQueryResult } from '@tanstack/react-query';
-import { useRef } from 'react';
+import { useQuery } from '@tanstack/react-query';
 import { useRequestRole } from '../approval/approval-queries.js';
 import { center, read } from '../center.js';
+import { type DryRun, useDryRun } from './use-dry-run.js';
 import './preflight.css';
 
 /** The dry run of a release or rollback, which includes preflight. */
-export type PreflightQuery = UseQueryResult<ReleaseOutcome> & {
+export type PreflightQuery = DryRun<ReleaseOutcome> & {
   /** Repeats it once, and lets instances try their resources. */
   readonly connect?: () => void;
 };
@@ -55,27 +55,13 @@ export function usePreflight(
     documents: documentsOf(states),
     includeAborted: includeAborted && hasAborted(states),
   };
-  // Only a click may cause a login, and never an automatic refetch.
-  const connects = useRef(false);
-  const query = useQuery({
+  // The release itself reports missing keys, and asks for a reason then.
+  const request = { ...drafts, dryRun: true, skipUnchanged: true, allowMissingKeys: 'dry run' };
+  const query = useDryRun((preflight) => center().release({ ...request, preflight }), {
     queryKey: ['preflight', drafts],
-    queryFn: () => {
-      const preflight = { block: true, ...(connects.current && { connect: true }) };
-      const request = { ...drafts, dryRun: true, skipUnchanged: true, preflight };
-      connects.current = false;
-      // The release itself reports missing keys, and asks for a reason then.
-      return center().release({ ...request, allowMissingKeys: 'dry run' });
-    },
     enabled: isWanted && states.length > 0 && isReleasable,
-    retry: false,
-    // Instances come and go, so a result counts only while its page is open.
-    gcTime: 0,
   });
-  const connect = (): void => {
-    connects.current = true;
-    void query.refetch();
-  };
-  return { ...query, connect };
+  return { ...query, connect: () => query.repeat({ connect: true }) };
 }
 
 /** The new violations of a draft that begin with a path, as validators' messages usually do. */

@@ -10,6 +10,7 @@ import { Failure, Skeleton } from '../parts/failure.js';
 import { OutcomeChanges } from '../parts/outcome-changes.js';
 import { WriteButton } from '../parts/write-button.js';
 import { blockingGroups, PreflightPanel, releaseOptions } from '../preflight/preflight-panel.js';
+import { useDryRun } from '../preflight/use-dry-run.js';
 import { isPreflightFailure } from '../preflight/use-preflight.js';
 import { RolloutNotes } from '../rollout/rollout-links.js';
 import { isActive, rolloutsQuery } from '../rollout/rollout-queries.js';
@@ -93,11 +94,8 @@ function RollbackDialog({ request, name, isProduction, confirm, onClose }: Dialo
   const { env, to } = request;
   const isProtected = useIsProtected(env);
   const [options, setOptions] = useState<PreflightOptions>({});
-  const check = useQuery({
+  const check = useDryRun((once) => center().rollback({ ...request, preflight: once, dryRun: true }), {
     queryKey: ['preflight', 'rollback', request],
-    queryFn: () => center().rollback({ ...request, dryRun: true }),
-    retry: false,
-    gcTime: 0,
   });
   const preflight = releaseOptions(check, options);
   const isBlocked = blockingGroups(check).length > 0;

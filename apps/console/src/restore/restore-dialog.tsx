@@ -7,7 +7,7 @@ import {
   type PreflightOptions,
   type RestoreOutcome,
 } from '@conclave/center-api';
-import { keepPreviousData, useMutation, useQuery, type UseQueryResult } from '@tanstack/react-query';
+import { keepPreviousData, useMutation, useQuery } from '@tanstack/react-query';
 import { type ReactElement, useEffect, useRef, useState } from 'react';
 import { approvalsQuery, reloadApprovals } from '../approval/approval-queries.js';
 import { DependentRequests } from '../approval/draft-requests.js';
@@ -18,6 +18,7 @@ import { Failure, Skeleton, useReasonText } from '../parts/failure.js';
 import { CommentField } from '../parts/override-field.js';
 import { WriteButton } from '../parts/write-button.js';
 import { blockingGroups, PreflightPanel, releaseOptions } from '../preflight/preflight-panel.js';
+import { type DryRun, useDryRun } from '../preflight/use-dry-run.js';
 import { useTexts } from '../texts/texts.js';
 import { localSecond } from '../texts/time.js';
 import { endsRolloutOrTrial, RestorePreview } from './restore-preview.js';
@@ -78,13 +79,13 @@ function Plan({
   const [secrets, setSecrets] = useState<readonly AppPath[]>([]);
   const request = { env, app, at, secrets, preflight: { block: true } };
   // Live events must not reload the preview: the user confirms the plan that they have read.
-  const preview = useQuery({
-    queryKey: ['preflight', 'restore', request],
-    queryFn: () => center().incidents.restore({ ...request, dryRun: true }),
-    placeholderData: keepPreviousData,
-    retry: false,
-    gcTime: 0,
-  });
+  const preview = useDryRun<RestoreOutcome>(
+    (preflight) => center().incidents.restore({ ...request, preflight, dryRun: true }),
+    {
+      queryKey: ['preflight', 'restore', request],
+      placeholderData: keepPreviousData,
+    },
+  );
   const { data, error } = preview;
   const isTooShort = error instanceof CenterError && error.reason === 'history-too-short';
   // Without a preview, there is no checkbox to clear a selection that fails.
@@ -103,7 +104,7 @@ function Plan({
 
 interface ConfirmationProps extends Outcomes {
   readonly request: CreateRestore;
-  readonly preview: UseQueryResult<RestoreOutcome>;
+  readonly preview: DryRun<RestoreOutcome>;
   readonly isTyping: boolean;
 }
 

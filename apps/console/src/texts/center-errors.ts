@@ -56,6 +56,8 @@ const messages: Readonly<Record<string, string>> = {
     '与当前版本合并后过大。请发布更短的文档，或回滚到更小的版本。',
   'rollout {id} holds newer changes; let it end first…': '灰度发布 {id} 包含更新的变更，请等待其结束。',
   'its namespace is deleted; restore it…': '命名空间已被删除，请先恢复。',
+  'the instance {name} went missing after it began to check these values':
+    '实例 {name} 在开始检查这些值之后失联',
   '{path}: the newest build declares the type {type}': '{path}：最新构建声明的类型是 {type}',
   "root has not allowed emergency restores in '{env}'": 'root 未允许在 {env} 中紧急恢复',
   'an emergency restore needs the role releaser for all of {place}': '需要整个 {place} 的 releaser 角色',

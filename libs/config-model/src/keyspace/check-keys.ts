@@ -15,7 +15,7 @@ export function centerPrefix(env: string, app: string): string {
 
 /**
  * The prefix that one instance watches for checks. The rest of a key is the id of the check. A prefix for the
- * whole app would wake every instance twice per release, to ask two of them.
+ * whole app would wake every instance twice per release, to check one of them.
  */
 export function checksPrefix(env: string, app: string, instanceId: string): string {
   return `${centerPrefix(env, app)}checks/${encodeSegment(instanceId, 'instance')}/`;
@@ -28,6 +28,11 @@ export function checkKey({ env, app, check }: CheckId, instanceId: string): stri
 /** The prefix of the documents to check. The rest of a key is the document's position. */
 export function candidatesPrefix({ env, app, check }: CheckId): string {
   return `${centerPrefix(env, app)}candidates/${encodeSegment(check, 'check')}/`;
+}
+
+/** The prefix of the notes that instances have begun a check. The rest of a key is the ID that the check names. */
+export function checkNotesPrefix({ env, app }: Pick<CheckId, 'env' | 'app'>): string {
+  return `${instancesPrefix(env, app)}_begun/`;
 }
 
 export function verdictsPrefix({ env, app, check }: CheckId): string {

@@ -1,4 +1,5 @@
 import { type DocumentFormat, documentFormats } from '../formats/document.js';
+import { encodeSegment } from '../keyspace/names.js';
 import { formatRef, type NamespaceRef, parseRef } from '../keyspace/namespace-ref.js';
 import { type ConfigValue, isTree } from '../value.js';
 import { restartLimits } from './instance-row.js';
@@ -16,6 +17,9 @@ export const preflightCapability = 'preflight';
 
 /** The capability of an instance that responds to a check without candidates only after it has passed its health check. */
 export const probeCapability = 'probes';
+
+/** The capability of an instance that writes a {@link CheckNoteRow} on request. */
+export const checkNotesCapability = 'check-notes';
 
 /** A request to validate candidates. It is written after them. */
 export interface CheckRow {
@@ -41,6 +45,16 @@ export interface CheckRow {
   readonly connect?: readonly string[];
   /** Requests the counts of the application's HTTP requests, instead of a health check. */
   readonly requests?: RequestPeriod;
+  /** Requests a note under this ID before user code runs. The instance deletes it `keepMs` after its response. */
+  readonly note?: { readonly id: string; readonly keepMs: number };
+}
+
+/** The process that has begun a check. It is no verdict, because older centers would count that as a response. */
+export interface CheckNoteRow {
+  /** The name in the key of its report. */
+  readonly instance: string;
+  readonly instanceId: string;
+  readonly startedAt: number;
 }
 
 /** A document as it would be after a release. Its secrets are encrypted. */
@@ -127,7 +141,28 @@ export function decodeCheck(text: string): CheckRow {
     ...(row.has('revisions') ? { revisions: readReleaseNumbers(row, 'revisions') } : {}),
     ...(row.has('connect') ? { connect: row.strings('connect') } : {}),
     ...(row.has('requests') ? { requests: row.oneOf('requests', requestPeriods) } : {}),
+    ...(row.has('note') ? { note: noteRequestOf(row) } : {}),
   };
+}
+
+function noteRequestOf(row: RowReader): CheckRow['note'] {
+  const note = row.raw('note') ?? null;
+  const { id, keepMs } = isTree(note) ? note : {};
+  if (typeof id !== 'string' || typeof keepMs !== 'number')
+    throw row.wrong('note', 'an object with id and keepMs');
+  return { id, keepMs };
+}
+
+export function encodeCheckNote({ instance, instanceId, startedAt }: CheckNoteRow): string {
+  return JSON.stringify({ version: rowVersion, instance, instanceId, startedAt });
+}
+
+/** @throws ConfigModelError for a malformed row, or a name that no report can have. */
+export function decodeCheckNote(text: string): CheckNoteRow {
+  const row = RowReader.open(text, 'the note of a check');
+  const [instance, instanceId] = [row.string('instance'), row.string('instanceId')];
+  for (const name of [instance, instanceId]) encodeSegment(name, 'instance');
+  return { instance, instanceId, startedAt: row.integer('startedAt') };
 }
 
 export function encodeCandidate({ ref, format, extends: bases, content, isBase }: CandidateRow): string {

@@ -5,6 +5,7 @@ import { browserPath, obstacles } from '../browser.js';
 import { Retries } from '../retries.js';
 import { approvalStories } from './approval-stories.js';
 import { addBilling, type Billing } from './billing.js';
+import { preflightStories } from './preflight-stories.js';
 import { outageStories } from './outage-stories.js';
 import { ProductionConsole } from './production-console.js';
 import { requestStories } from './request-stories.js';
@@ -125,50 +126,7 @@ describe.skipIf(browserPath === undefined)('releasing in the console', () => {
     await expect.poll(() => ui.page.locator('.timeline .rollout').innerText()).toMatch(/2 of 2[^]*billing/);
   });
 
-  it('shows the preflight message under the cell, and blocks a release or an undo until a reason is given', async () => {
-    const { page, fixture } = ui;
-    const Numeric = configClass<{ max: number }>({
-      name: 'Retries',
-      namespace: 'billing',
-      properties: { max: { path: 'retry.max' } },
-      validate: ({ max }) =>
-        typeof max === 'number'
-          ? { value: { max } }
-          : { violations: [`retry.max: must be a number, is ${JSON.stringify(max)}`] },
-    });
-    const { team, name, edit, release } = await addBilling(fixture, 'tax');
-    await release({ 'retry.max': 3 });
-    const client = fixture.instance(await fixture.deploy('dev', 'tax'), { onWarning: () => undefined });
-    await client.config.ref(Numeric);
-    await expect.poll(() => team.viewer.instances('dev', 'tax')).toHaveLength(1);
-    await edit({ 'retry.max': 'eight' });
-    await ui.openAs('tax-releaser', '/dev/tax/billing');
-    await page.getByRole('cell').getByText('must be a number, is "eight"').waitFor();
-    await page.getByRole('link', { name: /Release 1 change/ }).click();
-    await page.getByRole('region', { name: 'Preflight' }).getByText('is "eight"').waitFor();
-    expect(await ui.button(/Release to/).isDisabled()).toBe(true);
-    expect(await obstacles(page)).toEqual([]);
-    await page.getByLabel('Reason for overriding preflight').fill('v2 needs it');
-    await ui.button(/Release to/).click();
-    await page.waitForURL(/released$/);
-    expect((await team.viewer.namespace(name)).current?.content).toMatch(/max: eight$/m);
-    await ui.open('/dev');
-    await ui.text('Overrode preflight for tax / billing').waitFor();
-
-    await release({ 'retry.max': 4 });
-    await expect.poll(() => team.viewer.instances('dev', 'tax')).toMatchObject([{ state: 'up-to-date' }]);
-    const { lifecycle } = fixture.center('root');
-    await lifecycle.changeEnv('dev', { enforcePreflight: true });
-    onTestFinished(async () => void (await lifecycle.changeEnv('dev', { enforcePreflight: false })));
-    ui.expectErrors(/status of 400/);
-    await ui.open('/dev/tax/billing/released');
-    await ui.button('Roll back').click();
-    await region('Changes').getByText('+ eight').waitFor();
-    expect(await ui.button('Roll back anyway').isDisabled()).toBe(true);
-    await page.getByLabel('Reason for overriding preflight').fill('v2 is back');
-    await ui.button('Roll back anyway').click();
-    await ui.text('Release 4 of billing').waitFor();
-  });
+  describe('preflight', () => preflightStories(ui));
 
   describe('a verdict', () => verdictStories(ui));
 

@@ -1,39 +1,19 @@
 import { createHash } from 'node:crypto';
-import { type LeaseId, op } from '@conclave/client';
-import {
-  bytesOf,
-  candidatesPrefix,
-  type CheckId,
-  checkKey,
-  type CheckRow,
-  ConfigModelError,
-  decodeVerdict,
-  encodeCheck,
-  type Row,
-  verdictKey,
-  type VerdictRow,
-  verdictsPrefix,
-} from '@conclave/config-model';
+import { candidatesPrefix, type CheckRow, encodeCandidate } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
-import { lastValueFrom, takeUntil, takeWhile, tap } from 'rxjs';
-import { append } from '../../platform/namespace/link-graph.js';
+import { filter, firstValueFrom, merge, type Observable } from 'rxjs';
 import { CenterRandom } from '../../platform/runtime/random.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { after } from '../../platform/runtime/timing.js';
 import { isStoreError } from '../../platform/store/store-errors.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
+import { type CheckTarget, hasResponded, OpenCheck, type Verdicts } from './open-check.js';
 
 /** Removes the keys of a check whose center has crashed. */
 const leaseTtl = '15s';
-/** The limits of one transaction. A usual check needs only one. */
-const batchRowsMax = 100;
-const batchBytesMax = 512 * 1024;
-
-export interface CheckTarget {
-  /** The name in the key of its report. It differs from the id while another client has that id too. */
-  readonly name: string;
-  readonly instanceId: string;
-}
+/** The first instance of a ping gets this head start. */
+const preferredMs = 300;
+const pingedMax = 30;
 
 /** A check of one app. */
 export interface CheckRequest {
@@ -44,6 +24,9 @@ export interface CheckRequest {
   readonly revisions?: CheckRow['revisions'];
   readonly connect?: CheckRow['connect'];
   readonly requests?: CheckRow['requests'];
+}
+
+export interface Probe extends Pick<CheckRequest, 'env' | 'app' | 'requests'> {
   readonly first: Round;
   /** Decides whether another round follows the first. */
   readonly second?: (verdicts: Verdicts) => Round | undefined;
@@ -57,18 +40,6 @@ export interface Round {
   readonly isDone?: (verdicts: Verdicts) => boolean;
 }
 
-interface OpenCheck {
-  readonly id: CheckId;
-  readonly lease: LeaseId;
-  readonly row: Omit<CheckRow, 'targets'>;
-  /** The names of the instances that were asked, by the keys of their verdicts. */
-  readonly asked: Map<string, string>;
-  readonly verdicts: Map<string, VerdictRow>;
-}
-
-/** By instance. An instance that did not respond in time is absent. */
-export type Verdicts = ReadonlyMap<string, VerdictRow>;
-
 /** Sends checks to instances through the store, and collects their verdicts. */
 @Injectable()
 export class CheckExchange {
@@ -79,21 +50,17 @@ export class CheckExchange {
     private readonly random: CenterRandom,
   ) {}
 
-  /** Undefined when the store failed. It leaves no keys behind. */
-  async ask(request: CheckRequest): Promise<Verdicts | undefined> {
+  /** Undefined when the store failed. It leaves no check, candidate or verdict behind. */
+  async open<T>(request: CheckRequest, use: (check: OpenCheck) => Promise<T>): Promise<T | undefined> {
     const grants = [this.client.leases.grantOnce(leaseTtl), this.client.leases.grantOnce(leaseTtl)] as const;
     try {
       const [lease, verdictLease] = await Promise.all(grants);
       const id = { env: request.env, app: request.app, check: this.random.bytes(8).toString('hex') };
-      const { candidates, revisions, connect, requests, first, second } = request;
-      const hash = createHash('sha256').update(candidates.join('')).digest('hex');
-      const row = { candidates: candidates.length, hash, verdictLease, revisions, connect, requests };
-      const check: OpenCheck = { id, lease, row, asked: new Map(), verdicts: new Map() };
-      const documents = candidates.map((value, at) => ({ key: `${candidatesPrefix(id)}${at}`, value }));
-      await this.run(check, first, documents);
-      const next = second?.(check.verdicts);
-      if (next !== undefined) await this.run(check, next);
-      return check.verdicts;
+      const { candidates: texts, revisions, connect, requests } = request;
+      const hash = createHash('sha256').update(texts.join('')).digest('hex');
+      const row = { candidates: texts.length, hash, verdictLease, revisions, connect, requests };
+      const candidates = texts.map((value, at) => ({ key: `${candidatesPrefix(id)}${at}`, value }));
+      return await use(new OpenCheck(this.client, this.writer, { id, lease, row, candidates }));
     } catch (error) {
       if (isStoreError(error)) return undefined;
       throw error;
@@ -103,61 +70,48 @@ export class CheckExchange {
     }
   }
 
-  /** Keeps the order of the rows, so an instance that sees its check can read the candidates. */
-  private async put(lease: LeaseId, rows: readonly Row[]): Promise<void> {
-    for (let at = 0; at < rows.length;) {
-      const batch = rows.slice(at, at + batchRowsMax);
-      while (batch.length > 1 && bytesOf(batch) > batchBytesMax) batch.length >>= 1;
-      await this.writer.write(...batch.map(({ key, value }) => op.put(key, value, { lease })));
-      at += batch.length;
-    }
+  /** Requests the health or the request counts of several instances at once. Undefined when the store failed. */
+  ask({ first, second, ...probe }: Probe): Promise<Verdicts | undefined> {
+    return this.open({ ...probe, candidates: [] }, async (check) => {
+      const run = async ({ targets, waitMs, isDone }: Round): Promise<void> => {
+        await check.send(targets);
+        // These checks repeat, and a key that awaited a silent instance would keep failing commits in its environment.
+        if (probe.requests !== undefined && targets.length > 0) await check.withdraw(targets);
+        const hasAll = (verdicts: Verdicts): boolean => targets.every((each) => hasResponded(verdicts, each));
+        const done$ = check.verdicts$().pipe(filter(isDone ?? hasAll));
+        await firstValueFrom(merge(done$, after(this.clock, waitMs)));
+      };
+      await run(first);
+      const next = second?.(check.verdicts);
+      if (next !== undefined) await run(next);
+      return check.verdicts;
+    });
   }
 
-  private async run(
-    { id, lease, row, asked, verdicts }: OpenCheck,
-    round: Round,
-    documents: readonly Row[] = [],
-  ): Promise<void> {
-    const byId = new Map<string, string[]>();
-    for (const { name, instanceId } of round.targets) {
-      append(byId, instanceId, name);
-      asked.set(verdictKey(id, name), name);
-    }
-    const checks = [...byId].map(([instanceId, targets]) => ({
-      key: checkKey(id, instanceId),
-      value: encodeCheck({ ...row, targets }),
-    }));
-    await this.put(lease, [...documents, ...checks]);
-    // These checks repeat, and a key that awaited a silent instance would keep failing commits in its environment.
-    if (row.requests !== undefined && checks.length > 0)
-      await this.writer.write(...checks.map(({ key }) => op.delete(key)));
-    const { isDone = (): boolean => round.targets.every((target) => hasResponded(verdicts, target)) } = round;
-    const collected$ = this.client.watch.events(verdictsPrefix(id), { prefix: true, initial: true }).pipe(
-      tap(({ changes }) => {
-        for (const change of changes) {
-          const instance = asked.get(change.key);
-          const verdict = change.type === 'put' ? readVerdict(change.value) : undefined;
-          if (instance !== undefined && verdict?.hash === row.hash) verdicts.set(instance, verdict);
-        }
-      }),
-      takeWhile(() => !isDone(verdicts)),
-      takeUntil(after(this.clock, round.waitMs)),
-    );
-    await lastValueFrom(collected$, { defaultValue: undefined });
-  }
-}
-
-/** True after the instance's final verdict. */
-export function hasResponded(verdicts: Verdicts, { name }: CheckTarget): boolean {
-  return verdicts.has(name) && verdicts.get(name)?.isProvisional !== true;
-}
-
-/** A malformed verdict counts as silence. */
-function readVerdict(value: Uint8Array): VerdictRow | undefined {
-  try {
-    return decodeVerdict(new TextDecoder().decode(value));
-  } catch (error) {
-    if (error instanceof ConfigModelError) return undefined;
-    throw error;
+  /**
+   * Finds an instance that responds, preferably the first. The check changes no namespace, so every SDK with preflight
+   * responds without running user code, whatever its health.
+   *
+   * @param limit$ ends the search.
+   */
+  ping<T extends CheckTarget>(
+    { env, app, revisions }: CheckRequest,
+    targets: readonly T[],
+    limit$: Observable<unknown>,
+  ): Promise<T | undefined> {
+    const ref = { app, namespace: 'ping' };
+    const unusedBase = encodeCandidate({ ref, format: 'json', extends: [], content: '{}', isBase: true });
+    return this.open({ env, app, revisions, candidates: [unusedBase] }, async (check) => {
+      const ended$ = merge(check.verdicts$().pipe(filter(({ size }) => size > 0)), limit$);
+      await check.send(targets.slice(0, 1));
+      await firstValueFrom(merge(ended$, after(this.clock, preferredMs)));
+      if (check.verdicts.size === 0) {
+        // Instances that start together often run on one machine, and fail together.
+        const stride = Math.ceil((targets.length - 1) / pingedMax);
+        await check.send(targets.slice(1).filter((_, at) => at % stride === 0));
+        await firstValueFrom(ended$, { defaultValue: undefined });
+      }
+      return targets.find(({ name }) => check.verdicts.has(name));
+    });
   }
 }

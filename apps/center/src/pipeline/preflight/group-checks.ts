@@ -9,8 +9,9 @@ import { LiveRows } from '../../platform/store/live-rows.js';
 import { Readership } from '../../platform/store/readership.js';
 import { Candidate, type Proposal } from '../publishing/candidate.js';
 import { candidatesFor, pinReleases } from './app-candidates.js';
-import { CheckExchange, type CheckRequest, type Round, type Verdicts } from './check-exchange.js';
-import { firstRound, secondRound } from './check-rounds.js';
+import { CandidateChecks, type GroupResponses, reportEndMs } from './candidate-checks.js';
+import { type CheckRequest } from './check-exchange.js';
+import { type AttemptOptions } from './group-attempt.js';
 import { type InstanceGroup, instanceGroups } from './instance-groups.js';
 import { groupResult, isSilent } from './preflight-result.js';
 import { ResourceChecks } from './resource-checks.js';
@@ -20,6 +21,8 @@ const appsPerWave = 100;
 /** No wave begins later, so that the response precedes the 45 s after which clients cancel a request. */
 const lastWaveMs = 25_000;
 const otherBytesMax = 32 * 1024 * 1024;
+const shortWaitMs = 2_000;
+const longWaitMs = 5_000;
 
 /** `advisory`: nothing blocks. `blocking`: rejections do. `enforced`: silence does too. `undo`: it must not wait. */
 export type CheckMode = 'advisory' | 'blocking' | 'enforced' | 'undo';
@@ -29,13 +32,14 @@ interface AppCheck {
   readonly reports: readonly Report[];
   readonly groups: readonly InstanceGroup[];
   readonly mode: CheckMode;
+  readonly options: AttemptOptions;
   /** Shared by all other apps. Undefined for an app of the proposal. */
   readonly budget: { bytes: number } | undefined;
 }
 
 interface Responses {
   readonly request: CheckRequest;
-  readonly verdicts: Verdicts;
+  readonly byGroup: GroupResponses;
 }
 
 /** Asks each group of instances to validate a candidate. */
@@ -46,7 +50,7 @@ export class GroupChecks {
     private readonly rows: LiveRows,
     private readonly readership: Readership,
     private readonly instances: Instances,
-    private readonly exchange: CheckExchange,
+    private readonly checks: CandidateChecks,
     private readonly resources: ResourceChecks,
     private readonly clock: CenterClock,
   ) {}
@@ -75,6 +79,7 @@ export class GroupChecks {
           reports,
           groups: instanceGroups(reports),
           mode,
+          options: optionsOf(candidate.proposal, mode, lastWaveAt - this.clock.wall()),
           budget: own.has(app) ? undefined : budget,
         }),
       );
@@ -104,23 +109,27 @@ export class GroupChecks {
     responses: Responses | NotCheckedReason,
   ): PreflightGroup {
     if (typeof responses === 'string') return groupResult(proposal, group, responses);
-    const { request, verdicts } = responses;
-    const result = groupResult(proposal, group, verdicts);
-    const [offer] = [...group.targets, ...group.reserves].flatMap((target) => {
-      const resources = verdicts.get(target.name)?.resources;
-      return resources === undefined ? [] : { ...request, build: group.build, target, resources };
-    });
-    if (offer !== undefined) this.resources.offer(result, offer);
+    const response = responses.byGroup.get(group);
+    const result = groupResult(proposal, group, response ?? 'failed');
+    if (response?.kind === 'verdict' && response.verdict.resources !== undefined) {
+      const { target } = response;
+      this.resources.offer(result, {
+        ...responses.request,
+        group,
+        target,
+        resources: response.verdict.resources,
+      });
+    }
     return result;
   }
 
   private async ask(
     candidate: Candidate,
-    { app, reports, groups, mode, budget }: AppCheck,
+    { app, reports, groups, mode, options, budget }: AppCheck,
   ): Promise<Responses | NotCheckedReason> {
     const { env } = candidate.proposal;
-    const first = firstRound(groups);
-    if (first.targets.length === 0) return 'unsupported';
+    const capable = groups.filter(({ targets }) => targets.length > 0);
+    if (capable.length === 0) return 'unsupported';
     // Under enforcement, `limit` blocks and `not-shared` does not, so the reason must be exact.
     if (budget !== undefined && budget.bytes < 0 && mode !== 'enforced') return 'limit';
     const graph = await this.readership.graph(env);
@@ -138,15 +147,25 @@ export class GroupChecks {
       mode === 'advisory' ? [] : reports,
       await this.rows.view('config'),
     );
-    const second = (verdicts: Verdicts): Round | undefined =>
-      mode === 'undo' ? undefined : secondRound(groups, verdicts, mode !== 'advisory');
-    const request = { env, app, candidates, revisions, first, second };
-    const verdicts = await this.exchange.ask(request);
-    return verdicts === undefined ? 'failed' : { request, verdicts };
+    const request = { env, app, candidates, revisions };
+    return { request, byGroup: await this.checks.run(request, capable, options) };
   }
 
   private async running(env: string, app: string): Promise<ReadonlySet<string>> {
     const reports = await this.instances.reports(env);
     return new Set(reports.flatMap(({ id }) => (id.app === app ? id.instance : [])));
   }
+}
+
+/** @param spareMs the time until the last wave must begin. */
+function optionsOf({ preflight }: Proposal, mode: CheckMode, spareMs: number): AttemptOptions {
+  const isDryRun = preflight?.isDryRun === true;
+  const canWait = mode === 'blocking' || mode === 'enforced';
+  return {
+    waitMs: mode === 'undo' ? shortWaitMs : longWaitMs,
+    loneWaitMs: canWait ? longWaitMs : shortWaitMs,
+    endingWaitMs: canWait ? Math.min(reportEndMs, spareMs) : 0,
+    isDryRun,
+    isRepeated: isDryRun && preflight.again === true,
+  };
 }

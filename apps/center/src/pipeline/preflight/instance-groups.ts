@@ -1,20 +1,22 @@
-import { type InstanceRow, preflightCapability } from '@conclave/config-model';
+import { checkNotesCapability, type InstanceRow, preflightCapability } from '@conclave/config-model';
 import { type Report } from '../../fleet/instance/taken-releases.js';
-import { type CheckTarget } from './check-exchange.js';
+import { type CheckTarget } from './open-check.js';
 
-/** A second instance covers for one that has crashed but is still listed. */
-const targetsPerGroup = 2;
-const reservesPerGroup = 30;
+export interface GroupTarget extends CheckTarget {
+  readonly startedAt: number;
+  /** False for an older SDK, which does not note that it has begun a check. */
+  readonly writesNotes: boolean;
+}
 
 /** Instances that are assumed to validate alike. */
 export interface InstanceGroup {
+  /** Identifies the group across checks. */
+  readonly key: string;
   readonly app: string;
   readonly build: string | undefined;
   readonly instances: number;
-  /** The instances to ask; empty when none can respond. */
-  readonly targets: readonly CheckTarget[];
-  /** The instances to ask when the targets are silent. */
-  readonly reserves: readonly CheckTarget[];
+  /** The instances in the order of preference; empty when none can respond. */
+  readonly targets: readonly GroupTarget[];
   /** The namespaces whose gray releases it runs. Empty if one of its instances runs only current releases. */
   readonly gray: readonly string[];
   /** The names of all its instances. */
@@ -42,17 +44,14 @@ export function instanceGroups(reports: readonly Report[]): readonly InstanceGro
     groups.set(key, group);
     group.members.push(report);
   }
-  return [...groups.values()].map(({ first: { id, row }, members }) => {
-    const ordered = responds(row) ? bestFirst(members).map(targetOf) : [];
-    const rest = ordered.slice(targetsPerGroup);
-    // Instances that start together often run on one machine, and fail together.
-    const stride = Math.ceil(rest.length / reservesPerGroup);
+  return [...groups].map(([key, { first, members }]) => {
+    const { id, row } = first;
     return {
+      key,
       app: id.app,
       build: responds(row) ? row.build : undefined,
       instances: members.length,
-      targets: ordered.slice(0, targetsPerGroup),
-      reserves: rest.filter((_, at) => at % stride === 0),
+      targets: responds(row) ? bestFirst(members).map(targetOf) : [],
       gray: responds(row) && members.every(isGray) ? [...new Set(members.flatMap(grayNames))] : [],
       members: members.map((member) => member.id.instance),
     };
@@ -82,6 +81,11 @@ function bestFirst(members: readonly Report[]): readonly Report[] {
   return [...newest.filter((each) => !isGray(each)), ...newest.filter(isGray)];
 }
 
-function targetOf({ id, row }: Report): CheckTarget {
-  return { name: id.instance, instanceId: row.sharedId?.instanceId ?? id.instance };
+export function targetOf({ id, row }: Report): GroupTarget {
+  return {
+    name: id.instance,
+    instanceId: row.sharedId?.instanceId ?? id.instance,
+    startedAt: row.startedAt ?? 0,
+    writesNotes: row.capabilities?.includes(checkNotesCapability) === true,
+  };
 }

@@ -12,7 +12,7 @@ import {
 import { refOf } from '../../fleet/instance/report-messages.js';
 import { type RoleHolder } from '../../platform/namespace/sharing.js';
 import { type Proposal } from '../publishing/candidate.js';
-import { type Verdicts } from './check-exchange.js';
+import { type GroupResponse } from './group-attempt.js';
 import { HiddenApps } from './hidden-apps.js';
 import { type InstanceGroup } from './instance-groups.js';
 
@@ -22,42 +22,49 @@ const quotedMax = 5;
 /** The result of one group, with the details that the caller may view. */
 export function groupResult(
   proposal: Proposal,
-  { app, build, instances, targets, reserves }: InstanceGroup,
-  responses: Verdicts | NotCheckedReason,
+  { app, build, instances, targets }: InstanceGroup,
+  response: GroupResponse | NotCheckedReason,
 ): PreflightGroup {
   const { caller, env, documents } = proposal;
-  const asked = new Set([...targets, ...reserves].map(({ name }) => name));
-  const byInstance = typeof responses === 'string' ? [] : [...responses].filter(([name]) => asked.has(name));
-  const verdicts = byInstance.map(([, verdict]) => verdict);
-  const keyOf = ({ namespace, message }: PreflightViolation): string => JSON.stringify([namespace, message]);
-  const old = new Set(
-    verdicts.flatMap(({ violations }) => violations.filter((one) => !one.isNew).map(keyOf)),
-  );
-  // A provisional rejection stands until a verdict shows that the current release has the same violation.
-  const all = verdicts.flatMap(({ violations, isProvisional }) =>
-    violations.filter((one) => isProvisional !== true || !old.has(keyOf(one))),
-  );
-  const violations = distinct(all);
-  const restartKeys = distinct(verdicts.flatMap((verdict) => verdict.restartKeys ?? []));
-  const isRejected = violations.some(({ isNew }) => isNew);
-  const reason = isRejected ? undefined : notCheckedReason(targets, responses, verdicts);
-  const uncheckedKeys =
-    isRejected || reason !== undefined
-      ? []
-      : distinct(verdicts.flatMap((verdict) => verdict.uncheckedKeys ?? []));
   return visibleGroup(caller, env, {
     app,
     isOtherApp: documents.every(({ id }) => id.app !== app),
     instances,
-    state: isRejected ? 'rejected' : reason === undefined ? 'passed' : 'not-checked',
-    ...(reason === undefined ? {} : { reason }),
     ...(build === undefined ? {} : { build }),
-    checkedBy: byInstance.map(([name]) => name).sort(),
-    violations,
-    ...(restartKeys.length === 0 ? {} : { restartKeys }),
-    startupKeys: distinct(verdicts.flatMap((verdict) => verdict.startupKeys ?? [])),
-    uncheckedKeys,
+    ...findingsOf(targets.length === 0 ? 'unsupported' : response),
   });
+}
+
+type Findings = Omit<PreflightGroup, 'app' | 'isOtherApp' | 'instances' | 'build'>;
+
+export function findingsOf(response: GroupResponse | NotCheckedReason): Findings {
+  if (typeof response === 'string')
+    return { state: 'not-checked', reason: response, checkedBy: [], violations: [] };
+  if (response.kind === 'silent') {
+    const { begunBy } = response;
+    return { ...findingsOf('no-response'), ...(begunBy !== undefined && { begunBy }) };
+  }
+  if (response.kind === 'ended') {
+    const { begunBy } = response;
+    const message = `the instance ${begunBy} went missing after it began to check these values`;
+    return {
+      state: 'rejected',
+      begunBy,
+      isRemembered: true,
+      checkedBy: [],
+      violations: [{ message, isNew: true }],
+    };
+  }
+  const { validators, violations, restartKeys, startupKeys = [], uncheckedKeys = [] } = response.verdict;
+  const found = {
+    checkedBy: [response.target.name],
+    violations: distinct(violations),
+    ...(restartKeys && { restartKeys: distinct(restartKeys) }),
+    startupKeys: distinct(startupKeys),
+  };
+  if (violations.some(({ isNew }) => isNew)) return { state: 'rejected', ...found };
+  if (validators > 0) return { state: 'passed', ...found, uncheckedKeys: distinct(uncheckedKeys) };
+  return { state: 'not-checked', reason: 'no-validators', ...found };
 }
 
 function distinct<T>(items: readonly T[]): readonly T[] {
@@ -68,7 +75,7 @@ function distinct<T>(items: readonly T[]): readonly T[] {
 export function visibleGroup(
   caller: RoleHolder,
   env: string,
-  { build, startupKeys = [], uncheckedKeys = [], ...group }: PreflightGroup,
+  { build, begunBy, startupKeys = [], uncheckedKeys = [], ...group }: PreflightGroup,
 ): PreflightGroup {
   const { app } = group;
   const isViewer = caller.may('viewer', { env, app });
@@ -81,6 +88,7 @@ export function visibleGroup(
   return {
     ...group,
     ...(isViewer && build !== undefined ? { build } : {}),
+    ...(isViewer && begunBy !== undefined ? { begunBy } : {}),
     checkedBy: isViewer ? group.checkedBy : [],
     violations: group.violations.filter(mayView),
     ...(group.restartKeys && { restartKeys: group.restartKeys.filter(mayView) }),
@@ -92,17 +100,6 @@ export function visibleGroup(
 
 export function isSilent({ reason }: PreflightGroup): boolean {
   return reason === 'no-response' || reason === 'failed';
-}
-
-function notCheckedReason(
-  targets: InstanceGroup['targets'],
-  responses: Verdicts | NotCheckedReason,
-  verdicts: readonly { readonly validators: number }[],
-): NotCheckedReason | undefined {
-  if (targets.length === 0) return 'unsupported';
-  if (typeof responses === 'string') return responses;
-  if (verdicts.length === 0) return 'no-response';
-  return verdicts.some(({ validators }) => validators > 0) ? undefined : 'no-validators';
 }
 
 export function stateOf(groups: readonly PreflightGroup[]): Preflight['state'] {

@@ -41,6 +41,11 @@ export class PreflightOptionsDto implements PreflightOptions {
   @IsAbsentOr()
   @IsBoolean()
   readonly connect?: boolean;
+
+  @ApiPropertyOptional({ description: 'In a dry run, repeat a check during which an instance went missing.' })
+  @IsAbsentOr()
+  @IsBoolean()
+  readonly again?: boolean;
 }
 
 /** Declares the optional `preflight` field of a request. */

@@ -149,7 +149,7 @@ describe('preflight', () => {
     ]);
   });
 
-  it('asks two instances for each build and set of overrides', async () => {
+  it('checks one instance for each build and set of overrides', async () => {
     for (let count = 0; count < 3; count += 1) await instance({ build: 'v1' });
     await instance({ build: 'v1', environment: { MAX: '2' } });
     await instance({ build: 'v2' }, upTo(100));
@@ -157,7 +157,7 @@ describe('preflight', () => {
     expect(
       groups?.map(({ build, instances, checkedBy, state }) => [build, instances, checkedBy, state]),
     ).toEqual([
-      ['v1', 3, ['pod-2', 'pod-3'], 'rejected'],
+      ['v1', 3, ['pod-3'], 'rejected'],
       ['v1', 1, ['pod-4'], 'passed'],
       ['v2', 1, ['pod-5'], 'passed'],
     ]);
@@ -172,7 +172,7 @@ describe('preflight', () => {
       .subscribe(({ changes }) => written.push(...changes.map(({ key }) => key.split('/').at(-2)!)));
     await conclave.settle();
     expect(await checked(billing, 'max: 4\n')).toMatchObject({ state: 'passed' });
-    expect(written.sort()).toEqual(['pod-3', 'pod-4']);
+    expect(written).toEqual(['pod-4']);
   });
 
   it('reaches a client that lost its instance id to another one', async () => {
@@ -331,19 +331,6 @@ describe('preflight', () => {
     }
     await conclave.advance('2s');
     expect(await checked(billing, 'max: 99\n')).toMatchObject({ state: 'rejected' });
-  });
-
-  it('keeps a rejection whose follow-up is late, although another instance passes', async () => {
-    for (const isStrict of [false, true]) {
-      const { config } = connect({ build: 'same' });
-      config.addValidator(async (documents, { purpose }) => {
-        if (!isStrict || purpose !== 'preflight') return [];
-        return documents.get('billing')?.tree['max'] === 4 ? ['is 4'] : new Promise(() => undefined);
-      });
-      config.document$('billing').subscribe();
-    }
-    await conclave.advance('2s');
-    expect(await waited(checked(billing, 'max: 4\n'))).toMatchObject({ groups: [{ state: 'rejected' }] });
   });
 
   it('asks the other instances when the newest ones are silent', async () => {

@@ -5,16 +5,19 @@ import { createHash } from 'node:crypto';
 import { type AuditEvent } from '../../platform/audit-log/audit-events.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { type Proposal } from '../publishing/candidate.js';
-import { CheckExchange, type CheckRequest, type CheckTarget } from './check-exchange.js';
-import { visibleGroup } from './preflight-result.js';
+import { CandidateChecks, reportEndMs } from './candidate-checks.js';
+import { type CheckRequest } from './check-exchange.js';
+import { type GroupResponse } from './group-attempt.js';
+import { type GroupTarget, type InstanceGroup } from './instance-groups.js';
+import { findingsOf, visibleGroup } from './preflight-result.js';
 
 /** An instance gives up after 5 s. */
 const waitMs = 7_000;
 
 /** An instance whose verdict has named resources that it could try. */
 export interface ResourceOffer extends Pick<CheckRequest, 'env' | 'app' | 'candidates' | 'revisions'> {
-  readonly build: string | undefined;
-  readonly target: CheckTarget;
+  readonly group: InstanceGroup;
+  readonly target: GroupTarget;
   readonly resources: NonNullable<VerdictRow['resources']>;
 }
 
@@ -30,10 +33,10 @@ export type UntriedReason = NonNullable<PreflightResource['reason']>;
 export class ResourceChecks {
   private readonly offers = new WeakMap<PreflightGroup, ResourceOffer>();
   /** By the proposal's preflight request, which its retries share. */
-  private readonly attempts = new WeakMap<object, Map<string, Promise<VerdictRow | undefined>>>();
+  private readonly attempts = new WeakMap<object, Map<string, Promise<GroupResponse | undefined>>>();
 
   constructor(
-    private readonly exchange: CheckExchange,
+    private readonly checks: CandidateChecks,
     private readonly writer: StoreWriter,
   ) {}
 
@@ -66,7 +69,10 @@ export class ResourceChecks {
     const offer = this.offers.get(group);
     if (offer === undefined || group.isOtherApp || group.state !== 'passed')
       return this.untried(proposal, group, 'not-requested');
-    const verdict = await this.once(proposal, offer);
+    const response = await this.once(proposal, offer);
+    if (response?.kind === 'ended')
+      return visibleGroup(proposal.caller, proposal.env, { ...group, ...findingsOf(response) });
+    const verdict = response?.kind === 'verdict' ? response.verdict : undefined;
     const resources = offer.resources.map(({ namespace, name }) => {
       const { state } =
         verdict?.resources?.find((each) => each.namespace === namespace && each.name === name) ?? {};
@@ -79,21 +85,21 @@ export class ResourceChecks {
     return visibleGroup(proposal.caller, proposal.env, checked);
   }
 
-  private once(proposal: Proposal, offer: ResourceOffer): Promise<VerdictRow | undefined> {
+  private once(proposal: Proposal, offer: ResourceOffer): Promise<GroupResponse | undefined> {
     const request = proposal.preflight ?? proposal;
-    const attempts = this.attempts.get(request) ?? new Map<string, Promise<VerdictRow | undefined>>();
+    const attempts = this.attempts.get(request) ?? new Map<string, Promise<GroupResponse | undefined>>();
     this.attempts.set(request, attempts);
     const key = createHash('sha256')
-      .update(JSON.stringify([offer.app, offer.build, offer.candidates]))
+      .update(JSON.stringify([offer.app, offer.group.build, offer.candidates]))
       .digest('hex');
     if (!attempts.has(key)) attempts.set(key, this.connect(proposal, offer));
     return attempts.get(key)!;
   }
 
   private async connect(
-    { caller, documents }: Proposal,
-    { env, app, candidates, revisions, target, resources }: ResourceOffer,
-  ): Promise<VerdictRow | undefined> {
+    { caller, documents, preflight }: Proposal,
+    { env, app, candidates, revisions, group, target, resources }: ResourceOffer,
+  ): Promise<GroupResponse | undefined> {
     const own = documents.map(({ id }) => id).filter((id) => id.app === app);
     const detail = [...new Set(resources.map(({ name }) => name))].join(', ');
     const events = own.map(({ namespace }): AuditEvent => ({
@@ -105,16 +111,11 @@ export class ResourceChecks {
       detail,
     }));
     await this.writer.record(caller.actor, ...events);
-    const first = { targets: [target], waitMs };
-    const verdicts = await this.exchange.ask({
-      env,
-      app,
-      candidates,
-      revisions,
-      first,
-      connect: own.map(formatRef),
-    });
-    return verdicts?.get(target.name);
+    const request = { env, app, candidates, revisions, connect: own.map(formatRef) };
+    const audited = { ...group, targets: [target] };
+    const isDryRun = preflight?.isDryRun === true;
+    const options = { waitMs, endingWaitMs: reportEndMs, isDryRun, isRepeated: false };
+    return (await this.checks.run(request, [audited], options)).get(audited);
   }
 }
 

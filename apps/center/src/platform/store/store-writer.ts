@@ -66,6 +66,19 @@ export class StoreWriter {
     return revision;
   }
 
+  /**
+   * A commit of messages between the center and instances. They are no effect of a request, so they leave no receipt.
+   *
+   * @returns false (resolves) when a condition failed.
+   */
+  async commitMessages(
+    conditions: readonly Comparison[],
+    operations: readonly Operation[],
+  ): Promise<boolean> {
+    const transaction = { conditions, operations, auditKey: undefined };
+    return (await applyOnce(this.client, transaction, this.wall)) !== undefined;
+  }
+
   /** Makes one operation of several, for a commit that would exceed the store's limit of operations. */
   nested(operations: readonly Operation[]): Operation {
     return op.txn(this.client.kv.txn().do(...operations));

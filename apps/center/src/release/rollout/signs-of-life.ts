@@ -1,6 +1,7 @@
 import { Injectable } from '@nestjs/common';
 import { firstValueFrom, fromEvent, merge, type Observable } from 'rxjs';
-import { CheckExchange, type CheckTarget } from '../../pipeline/preflight/check-exchange.js';
+import { CheckExchange } from '../../pipeline/preflight/check-exchange.js';
+import { type CheckTarget } from '../../pipeline/preflight/open-check.js';
 import { append } from '../../platform/namespace/link-graph.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { after } from '../../platform/runtime/timing.js';
@@ -54,7 +55,6 @@ export class SignsOfLife {
       const verdicts = await this.exchange.ask({
         env,
         app,
-        candidates: [],
         first: { targets: readers.map(targetOf), waitMs: probeMs },
       });
       if (verdicts === undefined) return undefined;

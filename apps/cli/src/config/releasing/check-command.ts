@@ -10,7 +10,7 @@ import { namespaceOf } from '../base/words.js';
 export async function check(
   session: ConfigSession,
   refs: readonly string[],
-  { connect }: { readonly connect?: boolean },
+  { connect, again }: { readonly connect?: boolean; readonly again?: boolean },
 ): Promise<number> {
   const { center, env, terminal } = session;
   const documents = refs.map((ref) => {
@@ -19,7 +19,7 @@ export async function check(
   });
   const request = { env, documents, dryRun: true };
   // A center that knows `preflight` also knows `skipUnchanged`.
-  const outcome = await withPreflight(terminal, { block: true, connect }, (field) =>
+  const outcome = await withPreflight(terminal, { block: true, connect, again }, (field) =>
     center.release({ ...request, ...(field.preflight && { ...field, skipUnchanged: true }) }),
   );
   const { preflight, skipped = [] } = outcome;

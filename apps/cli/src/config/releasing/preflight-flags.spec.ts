@@ -37,6 +37,15 @@ it.each([
   expect(lines).toHaveLength(count);
 });
 
+it.each([
+  [{ state: 'rejected', isRemembered: true }, 'conclave config check --again'],
+  [{ state: 'not-checked', reason: 'no-response' }, 'pod-1 began the check'],
+] as const)('names the next step after an unfinished check with %j', (result, advice) => {
+  const group = { app: 'shop', isOtherApp: false, instances: 2, checkedBy: [], violations: [] };
+  const groups = [{ ...group, ...result, begunBy: 'pod-1' }];
+  expect(preflightLines({ state: result.state, isBlocked: false, groups }).at(-1)).toContain(advice);
+});
+
 it('names each other app that a change affects once', () => {
   const pay = { app: 'pay', isOtherApp: true };
   const preflight = {

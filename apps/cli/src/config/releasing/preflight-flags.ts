@@ -1,5 +1,6 @@
 import {
   CenterError,
+  hasValidatorExit,
   hiddenApp,
   type MergedPreflightGroup,
   mergedPreflightGroups,
@@ -87,7 +88,13 @@ export async function withPreflight(
   try {
     return await send({ preflight });
   } catch (error) {
-    if (!(error instanceof CenterError) || error.field !== 'preflight' || preflight.connect) throw error;
+    if (
+      !(error instanceof CenterError) ||
+      error.field !== 'preflight' ||
+      preflight.connect ||
+      preflight.again
+    )
+      throw error;
     terminal.tell('preflight: not checked: the config center is older; upgrade it');
     return send({});
   }
@@ -120,6 +127,7 @@ function groupLines({
   startupKeys,
   uncheckedKeys,
   resources = [],
+  ...group
 }: MergedPreflightGroup): readonly string[] {
   const blocking = state === 'rejected' || isRequired === true ? ` (${(apps ?? [app]).join(', ')})` : '';
   const several =
@@ -139,6 +147,7 @@ function groupLines({
     ...(isHidden
       ? [`    only viewers of ${several === undefined ? app : 'these apps'} can see the message`]
       : []),
+    ...instanceLines({ ...group, violations }),
     ...resources.flatMap(resourceLines),
     ...(restartKeys === undefined ? [] : [`    ${restartText(restartKeys)}`]),
     ...(startupKeys === undefined ? [] : [`    warning: ${startupReadText(pathsText(startupKeys))}`]),
@@ -146,6 +155,26 @@ function groupLines({
       ? []
       : [`    not validated: no config class or validator covers ${pathsText(uncheckedKeys)}`]),
   ];
+}
+
+/** Points to the instance whose log has the cause. */
+function instanceLines({
+  isRemembered,
+  begunBy,
+  checkedBy,
+  violations,
+}: Pick<PreflightGroup, 'isRemembered' | 'begunBy' | 'checkedBy' | 'violations'>): readonly string[] {
+  if (isRemembered === true)
+    return [
+      '    see its log; `conclave config check --again` repeats the check, which can end another instance',
+    ];
+  if (begunBy !== undefined)
+    return [`    ${visible(begunBy)} began the check, so no other instance gets these values; see its log`];
+  return hasValidatorExit({ violations })
+    ? checkedBy.map(
+        (name) => `    the validator's output is in the log of ${visible(name)}, which keeps running`,
+      )
+    : [];
 }
 
 /** A rejection has a violation instead. */

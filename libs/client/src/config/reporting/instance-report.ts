@@ -1,4 +1,5 @@
 import {
+  checkNotesCapability,
   type AppliedRelease,
   type Coordination,
   encodeInstance,
@@ -321,7 +322,7 @@ export class InstanceReport implements ReportPeer {
     return [
       ...capabilities,
       // Checks and shards need the same permission.
-      ...(this.respond ? [preflightCapability, probeCapability, shardsCapability] : []),
+      ...(this.respond ? [preflightCapability, probeCapability, shardsCapability, checkNotesCapability] : []),
       ...(this.respond && this.context.countsRequests() ? [requestsCapability] : []),
       ...(settings.restartsApplication ? [restartCapability] : []),
       ...(settings.wiring.isPreload ? [preloadCapability] : []),

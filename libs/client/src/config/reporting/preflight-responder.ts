@@ -1,10 +1,12 @@
 import {
   candidatesPrefix,
   type CheckId,
+  checkNotesPrefix,
   type CheckRow,
   checksPrefix,
   decodeCandidate,
   decodeCheck,
+  encodeCheckNote,
   encodeVerdict,
   type RequestPeriod,
   type RequestSample,
@@ -27,6 +29,7 @@ import {
   type Verdict,
 } from '../admitting/candidate-check.js';
 import { type ConfigReader } from '../admitting/config-reader.js';
+import { type CheckEnding, CheckNotes } from './check-notes.js';
 import { combinedVerdict, isReady } from './combined-report.js';
 import { type InstanceReport } from './instance-report.js';
 import { textOf } from '../receiving/release-choice.js';
@@ -44,6 +47,15 @@ export interface ResponderDependencies extends PlacementDependencies, CheckConte
   readonly failed: () => void;
 }
 
+interface ReceivedCheck {
+  readonly id: CheckId;
+  readonly row: CheckRow;
+  /** The encoded row. */
+  readonly text: string;
+  /** The name under which this instance was selected. */
+  readonly instance: string;
+}
+
 /**
  * Responds to the center's preflight checks, and to a rollout's probes for health and request counts. After any
  * failure it stays silent, which the center never takes for success.
@@ -52,6 +64,7 @@ export class PreflightResponder {
   private readonly prefix: string;
   private readonly subscription: Subscription;
   private readonly parsing: SlicedWork;
+  private readonly notes: CheckNotes;
   /** The checks in progress, by key. */
   private readonly running = new Map<string, AbortController>();
 
@@ -59,6 +72,7 @@ export class PreflightResponder {
     const { env, app, traits } = context.settings;
     this.prefix = checksPrefix(env, app, traits.instanceId);
     this.parsing = new SlicedWork(context.clock);
+    this.notes = new CheckNotes(context.kv, context.clock);
     const { link } = context.settings.wiring;
     if (link !== undefined) {
       this.subscription = new Subscription();
@@ -80,6 +94,7 @@ export class PreflightResponder {
   close(): void {
     this.subscription.unsubscribe();
     this.parsing.stop();
+    this.notes.close();
     for (const check of this.running.values()) check.abort();
   }
 
@@ -95,33 +110,57 @@ export class PreflightResponder {
   }
 
   private async respond(check: string, value: Uint8Array, ended: AbortSignal): Promise<void> {
-    const { kv, settings } = this.context;
-    const row = decodeCheck(textOf(value));
+    const { settings, report } = this.context;
+    const text = textOf(value);
+    const row = decodeCheck(text);
     // The center deletes a check for request counts at once, and still waits for the response.
     const signal = row.requests === undefined ? ended : new AbortController().signal;
-    const { instance, startedAt } = this.context.report;
+    const { instance, startedAt } = report;
     // Of several clients in one process, the first collects the verdicts.
-    const [first, ...peers] = this.context.report.group.all.filter(({ respond }) => respond !== undefined);
+    const first = report.group.all.find(({ respond }) => respond !== undefined);
     if (!row.targets.includes(instance) || first?.respond !== this.respondAsMember) return;
     const id = { env: settings.env, app: settings.app, check };
+    const work = (): Promise<CheckEnding> => this.sendVerdict({ id, row, text, instance }, signal);
+    if (row.note === undefined) return void (await work());
+    // An instance that lags must leave the check to another one.
+    await this.catchUp(row, signal);
+    const noted = {
+      checkKey: this.prefix + check,
+      noteKey: checkNotesPrefix(id) + row.note.id,
+      note: encodeCheckNote({ instance, instanceId: settings.traits.instanceId, startedAt }),
+      keepMs: row.note.keepMs,
+    };
+    await this.notes.during(noted, work);
+  }
+
+  /** Combines the verdicts of all clients and processes of this instance. */
+  private async sendVerdict(
+    { id, row, text, instance }: ReceivedCheck,
+    signal: AbortSignal,
+  ): Promise<CheckEnding> {
+    const { kv, settings, report } = this.context;
+    const { startedAt } = report;
+    const peers = report.group.all.filter(({ respond }) => respond !== this.respondAsMember);
     const send = async (verdict: Verdict): Promise<void> => {
-      const text = encodeVerdict({ hash: row.hash, ...this.redacted(verdict) });
-      await kv.put(verdictKey(id, instance), text, { lease: row.verdictLease, signal });
+      const encoded = encodeVerdict({ hash: row.hash, ...this.redacted(verdict) });
+      await kv.put(verdictKey(id, instance), encoded, { lease: row.verdictLease, signal });
     };
     const members = (): readonly ReportMember[] => settings.wiring.members?.all ?? [];
     const asked = members().filter(isReady);
     const counters = (row.requests && settings.wiring.members?.counters) ?? [];
     const requests = [
-      ...asked.map((member) => member.request(check, textOf(value))),
-      ...counters.map((counter) => counter.request(check, textOf(value))),
-      ...peers.flatMap((peer) => peer.respond?.(check, textOf(value)) ?? []),
+      ...asked.map((member) => member.request(id.check, text)),
+      ...counters.map((counter) => counter.request(id.check, text)),
+      ...peers.flatMap((peer) => peer.respond?.(id.check, text) ?? []),
     ];
     const own = await this.verdictOn(id, row, signal, row.revisions && send);
     const responses = requests.length === 0 ? [] : await abortable(Promise.all(requests), signal);
     const silent = members().flatMap((member) => (asked.includes(member) ? [] : [undefined]));
     const verdict = own && combinedVerdict(own, [...responses, ...silent]);
-    if (verdict === undefined) return;
+    const hasFinished = !responses.includes(undefined);
+    if (verdict === undefined) return hasFinished ? 'declined' : 'unfinished';
     await send(row.candidates === 0 ? { ...verdict, startedAt } : verdict);
+    return hasFinished ? 'responded' : 'unfinished';
   }
 
   /** The client that reports the instance has received the check, and sends the verdict. */

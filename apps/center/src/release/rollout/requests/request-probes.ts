@@ -1,6 +1,7 @@
 import { type RequestPeriod, type RequestSample } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
-import { CheckExchange, type Verdicts } from '../../../pipeline/preflight/check-exchange.js';
+import { CheckExchange } from '../../../pipeline/preflight/check-exchange.js';
+import { type Verdicts } from '../../../pipeline/preflight/open-check.js';
 import { nameOf, processOf } from '../cohort.js';
 import { type Reader } from '../readers.js';
 import { type Canary, type RolloutProgress } from '../rollout-row.js';
@@ -59,7 +60,6 @@ export class RequestProbes {
       const verdicts = await this.exchange.ask({
         env,
         app,
-        candidates: [],
         requests,
         first: { targets: own.map(targetOf), waitMs },
         second: (first) => (isDone(first) ? undefined : { targets: [], waitMs: canaryWaitMs, isDone }),

@@ -1,0 +1,168 @@
+import { compare } from '@conclave/client';
+import { checkNotesPrefix, type VerdictRow } from '@conclave/config-model';
+import { BehaviorSubject, filter, firstValueFrom, merge, type Observable } from 'rxjs';
+import { type CenterClock } from '../../platform/runtime/runtime.js';
+import { after } from '../../platform/runtime/timing.js';
+import { type BegunChecks, isSameProcess, type Note, noteIdsOf } from './begun-checks.js';
+import { type CheckExchange, type CheckRequest } from './check-exchange.js';
+import { type GroupTarget, type InstanceGroup } from './instance-groups.js';
+import { hasResponded, type OpenCheck } from './open-check.js';
+
+/** An instance that has not begun by then can be replaced. */
+const beginMs = 1_000;
+/** The note of a dry run outlasts the response, because work that a validator has started can still end the process. */
+const dryRunNoteMs = 3_000;
+
+export interface AttemptOptions {
+  readonly waitMs: number;
+  /** The shorter wait for a group of one instance, unless that has sent a provisional verdict. */
+  readonly loneWaitMs?: number;
+  /** The further wait for the report of a silent instance to end. */
+  readonly endingWaitMs: number;
+  readonly isDryRun: boolean;
+  /** Forgets that an instance has ended during an earlier check. */
+  readonly isRepeated: boolean;
+}
+
+export interface AttemptContext extends AttemptOptions {
+  readonly request: CheckRequest;
+  readonly candidateId: string;
+  readonly check: OpenCheck;
+  readonly exchange: CheckExchange;
+  readonly begun: BegunChecks;
+  readonly clock: CenterClock;
+}
+
+export type GroupResponse =
+  | { readonly kind: 'verdict'; readonly target: GroupTarget; readonly verdict: VerdictRow }
+  | { readonly kind: 'silent'; readonly begunBy?: string }
+  | { readonly kind: 'ended'; readonly begunBy: string };
+
+/**
+ * Gets one group's response to a candidate.
+ *
+ * Invariants: one instance has the check at a time. While the group has a note, only the note's process gets the check,
+ * and none does after that process has gone missing.
+ */
+export class GroupAttempt {
+  private readonly noteIds: ReturnType<typeof noteIdsOf>;
+  private readonly noteKey: string;
+  private readonly isOverdue = new BehaviorSubject(false);
+  private readonly overdue$ = this.isOverdue.pipe(filter(Boolean));
+  private untried: readonly GroupTarget[];
+
+  constructor(
+    private readonly context: AttemptContext,
+    private readonly group: InstanceGroup,
+  ) {
+    this.noteIds = noteIdsOf(context.candidateId, group);
+    this.noteKey = checkNotesPrefix(context.request) + this.noteIds.ofGroup;
+    this.untried = group.targets;
+  }
+
+  /** @param notes those of the app. */
+  async run(notes: readonly Note[]): Promise<GroupResponse> {
+    const { begun, request, isRepeated } = this.context;
+    const prefix = checkNotesPrefix(request) + this.noteIds.ofBuild;
+    let first: GroupTarget | undefined;
+    for (const note of notes.filter(({ key }) => key.startsWith(prefix))) {
+      const found = await begun.processOf(note);
+      if (found === 'missing' && !isRepeated) return { kind: 'ended', begunBy: note.instance };
+      if (typeof found === 'string') await begun.remove(note);
+      else if (note.key === this.noteKey) first = found;
+    }
+    const last = await this.askInTurn(first);
+    if (last === undefined) return { kind: 'silent' };
+    return (await this.verdictOf(last)) ?? this.explainSilence(last);
+  }
+
+  /** Returns the instance that had the check last. */
+  private async askInTurn(first: GroupTarget | undefined): Promise<GroupTarget | undefined> {
+    const timer = this.deadline$().subscribe(() => this.isOverdue.next(true));
+    try {
+      let target = first ?? (await this.firstTarget());
+      while (target !== undefined) {
+        const next = await this.ask(target);
+        if (next === undefined) break;
+        target = next;
+      }
+      return target;
+    } finally {
+      timer.unsubscribe();
+    }
+  }
+
+  private deadline$(): Observable<unknown> {
+    const { clock, check, waitMs, loneWaitMs = waitMs } = this.context;
+    const { targets } = this.group;
+    const isLoneAndSilent = (): boolean => targets.length === 1 && !check.verdicts.has(targets[0]!.name);
+    return merge(after(clock, waitMs), after(clock, loneWaitMs).pipe(filter(isLoneAndSilent)));
+  }
+
+  /** An older SDK counts as having begun once it has the check, so it must first show that it runs. */
+  private async firstTarget(): Promise<GroupTarget | undefined> {
+    const { exchange, request } = this.context;
+    const [best] = this.untried;
+    return best?.writesNotes === false ? exchange.ping(request, this.untried, this.overdue$) : best;
+  }
+
+  /** Returns the next instance if it has withdrawn the check from this one. */
+  private async ask(target: GroupTarget): Promise<GroupTarget | undefined> {
+    const { check, begun, clock, isDryRun } = this.context;
+    this.untried = this.untried.filter(({ name }) => name !== target.name);
+    if (target.writesNotes || (await begun.writeFor(this.noteKey, target)))
+      await check.send([target], { id: this.noteIds.ofGroup, keepMs: isDryRun ? dryRunNoteMs : 0 });
+    const over$ = merge(check.response$(target), this.overdue$);
+    const isOver = (): boolean => this.isOverdue.value || hasResponded(check.verdicts, target);
+    for (;;) {
+      await firstValueFrom(merge(over$, after(clock, beginMs)));
+      if (isOver()) return undefined;
+      const note = await this.note();
+      const next = await this.successorOf(target, note, over$);
+      if (isOver()) return undefined;
+      const hasNotBegun = compare.modRevision(this.noteKey).equals(note?.modRevision ?? 0n);
+      if (next !== undefined && (await check.withdraw([target], [hasNotBegun]))) return next;
+    }
+  }
+
+  private async successorOf(
+    target: GroupTarget,
+    note: Note | undefined,
+    limit$: Observable<unknown>,
+  ): Promise<GroupTarget | undefined> {
+    const { exchange, begun, request } = this.context;
+    if (note === undefined)
+      return this.untried.length === 0 ? undefined : exchange.ping(request, this.untried, limit$);
+    if (isSameProcess(note, target)) return undefined;
+    // A concurrent check has chosen another instance.
+    const found = await begun.processOf(note);
+    return typeof found === 'string' ? undefined : found;
+  }
+
+  private async verdictOf(target: GroupTarget): Promise<GroupResponse | undefined> {
+    const { check, begun } = this.context;
+    const verdict = check.verdicts.get(target.name);
+    if (verdict === undefined) return undefined;
+    const note = target.writesNotes || verdict.isProvisional === true ? undefined : await this.note();
+    if (note !== undefined && isSameProcess(note, target)) await begun.remove(note);
+    return { kind: 'verdict', target, verdict };
+  }
+
+  /** Distinguishes a slow validator from a crash, so that the release does not go ahead and end the other instances. */
+  private async explainSilence(target: GroupTarget): Promise<GroupResponse> {
+    const { exchange, begun, check, request, clock, endingWaitMs } = this.context;
+    const note = await this.note();
+    if (note === undefined) return { kind: 'silent' };
+    if (endingWaitMs > 0) {
+      const limit$ = merge(check.response$(target), begun.ending$(note), after(clock, endingWaitMs));
+      await exchange.ping(request, [{ name: note.instance, instanceId: note.instanceId }], limit$);
+    }
+    const kind = (await begun.processOf(note)) === 'missing' ? 'ended' : 'silent';
+    return (await this.verdictOf(target)) ?? { kind, begunBy: note.instance };
+  }
+
+  private note(): Promise<Note | undefined> {
+    const { env, app } = this.context.request;
+    return this.context.begun.get({ env, app }, this.noteKey);
+  }
+}
