@@ -216,6 +216,9 @@ export function reportPreflight(
     (isEnforced === true && state !== 'passed');
   if (options === undefined && !isNotable) return;
   for (const line of preflightLines(preflight)) terminal.tell(line);
-  if (options === undefined && !isBlocked && state === 'rejected')
-    terminal.tell('warning: these instances keep their previous values; add --check to stop such a release');
+  if (options !== undefined || isBlocked || state !== 'rejected') return;
+  const effect = preflight.groups.some(({ isRemembered }) => isRemembered)
+    ? 'these values can end every instance that receives them'
+    : 'these instances keep their previous values';
+  terminal.tell(`warning: ${effect}; add --check to stop such a release`);
 }
