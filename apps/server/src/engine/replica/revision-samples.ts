@@ -1,6 +1,7 @@
 import { Buffer } from 'node:buffer';
-import { type Disk, DiskError } from '../platform/disk.js';
+import { type Disk } from '../platform/disk.js';
 import { type Logger } from '../platform/logger.js';
+import { readSmallFile, replaceSmallFile } from '../platform/small-file.js';
 
 /** The store had reached `revision` at the time `at`, in milliseconds. */
 export interface RevisionSample {
@@ -25,15 +26,10 @@ export class RevisionSampleFile {
 
   async read(): Promise<RevisionSample[]> {
     try {
-      const file = await this.disk.open(this.path, 'read');
-      try {
-        return decode(await file.read(0, await file.size()));
-      } finally {
-        await file.close();
-      }
+      const bytes = await readSmallFile(this.disk, this.path);
+      return bytes === undefined ? [] : decode(bytes);
     } catch (error) {
-      if (!isMissing(error))
-        this.warn('cannot read the compaction schedule; the retention period starts again', error);
+      this.warn('cannot read the compaction schedule; the retention period starts again', error);
       return [];
     }
   }
@@ -42,7 +38,7 @@ export class RevisionSampleFile {
   write(samples: readonly RevisionSample[]): void {
     const bytes = Buffer.from(JSON.stringify({ version: formatVersion, samples }));
     this.writing = this.writing
-      .then(() => this.replace(bytes))
+      .then(() => replaceSmallFile(this.disk, this.path, bytes))
       .catch((error: unknown) =>
         this.warn('cannot save the compaction schedule; a restart may delay compaction', error),
       );
@@ -53,31 +49,12 @@ export class RevisionSampleFile {
     return this.writing;
   }
 
-  private async replace(bytes: Uint8Array): Promise<void> {
-    const temporary = `${this.path}.tmp`;
-    await this.disk.remove(temporary).catch((error: unknown) => {
-      if (!isMissing(error)) throw error;
-    });
-    const file = await this.disk.open(temporary, 'create');
-    try {
-      await file.write(0, bytes);
-      await file.sync();
-    } finally {
-      await file.close();
-    }
-    await this.disk.rename(temporary, this.path);
-  }
-
   private warn(message: string, error: unknown): void {
     this.logger.warn(message, {
       file: this.path,
       reason: error instanceof Error ? error.message : String(error),
     });
   }
-}
-
-function isMissing(error: unknown): boolean {
-  return error instanceof DiskError && error.code === 'ENOENT';
 }
 
 function decode(bytes: Uint8Array): RevisionSample[] {
