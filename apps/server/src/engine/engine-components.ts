@@ -23,6 +23,7 @@ import { CheckedStreams } from './requests/guards/checked-stream.js';
 import { RejectedLogins } from './requests/auth/rejected-logins.js';
 import { ClientList } from './requests/clients/client-list.js';
 import { KeyNotes } from './requests/clients/key-notes.js';
+import { PendingPromotion } from './requests/cluster/pending-promotion.js';
 import { WaitingCalls } from './requests/concurrency/waiting-calls.js';
 import { EarlyRequests } from './requests/guards/early-requests.js';
 import { LeaderlessStreams } from './requests/guards/leaderless-streams.js';
@@ -102,6 +103,7 @@ export function assemble(
     compactor,
     renewal: new LeaseRenewal({ replica, machine, lessor, clock }),
     ...electionTimed(options, platform, replica),
+    ...membershipComponents(options, platform, replica, machine),
     early: new EarlyRequests(clock),
     watches: new OpenWatches(),
     waiting: new WaitingCalls(clock),
@@ -147,12 +149,23 @@ function electionTimed(
   { electionMs }: EngineOptions,
   { clock }: EnginePlatform,
   replica: Replica,
-): Pick<EngineComponents, 'health' | 'transfer' | 'leaderless'> {
+): Pick<EngineComponents, 'transfer' | 'leaderless'> {
   return {
-    health: new MemberHealth(electionMs),
     transfer: new LeadershipTransfer(replica, clock, electionMs),
     leaderless: new LeaderlessStreams(3 * electionMs),
   };
+}
+
+/** The components that a leader needs to change the members. */
+function membershipComponents(
+  { electionMs, promotionFile }: EngineOptions,
+  platform: EnginePlatform,
+  replica: Replica,
+  machine: StateMachine,
+): Pick<EngineComponents, 'health' | 'pendingPromotion'> {
+  const health = new MemberHealth(electionMs);
+  const pendingPromotion = new PendingPromotion({ ...platform, replica, machine, health }, promotionFile);
+  return { health, pendingPromotion };
 }
 
 function recoverLeases(options: EngineOptions, { meter }: EnginePlatform, { backend }: Storage): Lessor {

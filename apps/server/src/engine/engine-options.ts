@@ -55,6 +55,8 @@ export interface EngineOptions {
    * promote them.
    */
   readonly promotesLearners?: boolean | undefined;
+  /** Where the ID of a learner that was added as a second voter is saved. Without it, a restart loses the ID. */
+  readonly promotionFile?: string | undefined;
   /** True to serve nobody while the store has no authentication. */
   readonly requiresAuth?: boolean | undefined;
   /** The pause between two scans for damage. Default: the member checks neither its rows nor its snapshots. */

@@ -20,6 +20,7 @@ import { type Replica } from './replica/replica.js';
 import { RestoreCompletion } from './replica/restore-completion.js';
 import { type ServiceCause } from './replica/service-cause.js';
 import { AutoPromotion } from './requests/cluster/auto-promotion.js';
+import { UnstartedVoterWarning } from './requests/cluster/unstarted-voter-warning.js';
 import { type UserRejections } from './requests/auth/rejected-logins.js';
 import { answerMember } from './requests/clients/list-clients.js';
 import { leaderAnswers } from './requests/leader-answers.js';
@@ -131,6 +132,7 @@ class RunningEngine implements Engine {
   private readonly expiry: LeaseExpiry;
   private readonly autoCompaction: AutoCompaction;
   private readonly promotion: AutoPromotion | undefined;
+  private readonly unstartedVoters: UnstartedVoterWarning;
   private readonly restore: RestoreCompletion;
   private readonly quota: SpaceQuota;
   private readonly parts: EngineComponents;
@@ -164,6 +166,7 @@ class RunningEngine implements Engine {
       options.autoCompaction,
     );
     this.promotion = options.promotesLearners === true ? new AutoPromotion(parts) : undefined;
+    this.unstartedVoters = new UnstartedVoterWarning(parts, options);
     this.restore = new RestoreCompletion(parts, options.restore);
     this.quota = new SpaceQuota(parts, parts.usage, options);
     this.methods = createMethods(parts, this.quota);
@@ -217,6 +220,7 @@ class RunningEngine implements Engine {
       leaderKnown: () => this.serve(),
       ticked: () => {
         this.observeMembers();
+        this.parts.pendingPromotion.tick();
         this.restore.tick();
         this.parts.damage.tick();
         this.parts.service.tick();
@@ -234,6 +238,7 @@ class RunningEngine implements Engine {
       },
       failed: (error) => this.markFailed(error),
       answer: (question, reply) => this.answer(question, reply),
+      awaitsPromotion: (id) => this.parts.pendingPromotion.learner?.ID === id,
       catchUpWanted: () => this.catchUpLater(),
     };
   }
@@ -283,6 +288,7 @@ class RunningEngine implements Engine {
     clients.tick(clock.now());
     keyNotes.tick(clock.now());
     this.quota.tick(clock.now());
+    this.unstartedVoters.tick();
     if (!roster.hasPeers || !replica.leads) return;
     health.observe(replica.status.progress, clock.now());
     this.promotion?.tick();
@@ -382,7 +388,7 @@ class RunningEngine implements Engine {
     this.parts.damage.stop();
     this.replica.stop();
     await this.transport.close();
-    await Promise.all([compactionStopped, quotaStopped]);
+    await Promise.all([compactionStopped, quotaStopped, this.parts.pendingPromotion.idle()]);
     await this.storage.close();
     this.platform.logger.info('member closed');
   }

@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import { GrpcStatus, type ProtocolError } from '@conclave/protocol';
+import { GrpcStatus, type ProtocolError, learnerFirstMetadata } from '@conclave/protocol';
 import {
   type GrpcServer,
   type ServerCall,
@@ -78,6 +78,10 @@ class GrpcContext {
 
   get requireLeader(): boolean {
     return this.call.metadata.get('hasleader') === 'true';
+  }
+
+  get allowsLearnerFirst(): boolean {
+    return this.call.metadata.get(learnerFirstMetadata) === 'true';
   }
 }
 

@@ -40,6 +40,7 @@ describe('LeaderLink of a leader', () => {
         isBehind: () => isBehind,
         answer: () => expect.unreachable('nobody asks'),
         format: () => 1,
+        awaitsPromotion: () => false,
         isMember: (id) => id === follower,
       },
       { requestTimeoutMs: 7_000, leaderlessMs: 2_000 },

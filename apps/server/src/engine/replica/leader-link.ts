@@ -1,5 +1,11 @@
 import { ProtocolError } from '@conclave/protocol';
-import { type CommandFormat, decodeCommand, type Proposer } from '../apply/command.js';
+import {
+  type CommandFormat,
+  CommandKind,
+  commandKind,
+  decodeCommand,
+  type Proposer,
+} from '../apply/command.js';
 import { commandTable, isUrgent } from '../apply/commands/command-table.js';
 import { nobody } from '../auth/caller.js';
 import { assert } from '../platform/assert.js';
@@ -37,6 +43,8 @@ export interface LeaderLinkDependencies {
   readonly isMember: (id: MemberId) => boolean;
   /** True when this member accepts no more work, because its store cannot keep up. */
   readonly isBehind: () => boolean;
+  /** True for a learner that this member will promote once it has caught up. */
+  readonly awaitsPromotion: (id: MemberId) => boolean;
 }
 
 export interface LinkLimits {
@@ -189,6 +197,10 @@ export class LeaderLink {
     if (!this.isWatched(term) || !this.proposals.take(from, boot, sequence)) return;
     if (!this.leads) return refuse('not-leader');
     if (this.host.isBehind() && !isUrgent(command)) return refuse('too-many-uncommitted');
+    // A member is ready once it has published its name, and one that was added as a voter must vote by then. All
+    // releases retry a proposal after this reason.
+    if (commandKind(command) === CommandKind.MemberAttributes && this.host.awaitsPromotion(from))
+      return refuse('transferring');
     const outcome = this.host.propose(command);
     if (outcome.dropped === undefined)
       assert(outcome.term === term, 'a command is taken in the term it was meant for');

@@ -40,6 +40,12 @@ export class MemberHealth {
     }
   }
 
+  /** Stops counting the member's past silence against it. */
+  forgetSilence(member: MemberId): void {
+    const heard = this.members.get(member);
+    if (heard !== undefined) heard.silentAt = undefined;
+  }
+
   /** True when the state of each of these members is known: it was heard, or was silent for too long. */
   isSettled(members: readonly MemberId[], nowMs: number): boolean {
     if (nowMs - this.since > this.silenceMs) return true;

@@ -36,4 +36,6 @@ export interface ReplicaListener {
   readonly failed: (error: Error) => void;
   /** Answers questions of other members while this one leads. */
   readonly answer: Answerer;
+  /** True for a learner that this member will promote once it has caught up. */
+  readonly awaitsPromotion: (id: MemberId) => boolean;
 }

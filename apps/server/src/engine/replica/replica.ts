@@ -73,9 +73,9 @@ export class Replica {
     const { raft, transport, wal, backend, clock, proposer, logger } = parts;
     this.currentTerm = raft.status().term;
     const wake = (): void => this.scheduleTurn();
-    const { answer, noSpace } = listener;
+    const { noSpace } = listener;
     const { disk, spoolDirectory, memberId, machine } = parts;
-    this.submissions = new Submissions({ raft, proposer, machine, clock, wake, answer }, options);
+    this.submissions = new Submissions({ ...listener, raft, proposer, machine, clock, wake }, options);
     transport.onMessage = (message) => this.receive(message);
     transport.onUnreachable = (member) => this.memberUnreachable(member);
     transport.onSendFailed = (member) => this.tell(() => raft.sendFailed(member));

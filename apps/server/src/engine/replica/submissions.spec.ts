@@ -22,6 +22,7 @@ it('refuses all but alarms while the store cannot keep up', () => {
       clock: new ManualClock(),
       wake: () => undefined,
       answer: () => undefined,
+      awaitsPromotion: () => false,
       machine: { chains: { format: 1 } } as unknown as StateMachine,
     },
     { requestTimeoutMs: 7_000, leaderlessMs: 2_000, proposalBytesMax: 1_000 },

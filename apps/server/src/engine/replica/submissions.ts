@@ -21,6 +21,7 @@ export interface SubmissionDependencies {
   readonly machine: Pick<StateMachine, 'chains' | 'cluster'>;
   /** Answers questions of other members to the leader. */
   readonly answer: Answerer;
+  readonly awaitsPromotion: (id: bigint) => boolean;
   /** Called when there is work for the next turn. */
   readonly wake: () => void;
 }
@@ -71,6 +72,7 @@ export class Submissions {
         isBehind: () => this.isBehind,
         wake,
         answer,
+        awaitsPromotion: parts.awaitsPromotion,
         isMember: (id) => machine.cluster.member(id) !== undefined,
         format: () => machine.chains.format,
       },

@@ -22,6 +22,7 @@ import { type RejectedLogins } from './auth/rejected-logins.js';
 import { type CheckedStreams } from './guards/checked-stream.js';
 import { type ClientList } from './clients/client-list.js';
 import { type KeyNotes } from './clients/key-notes.js';
+import { type PendingPromotion } from './cluster/pending-promotion.js';
 import { type WaitingCalls } from './concurrency/waiting-calls.js';
 import { type EarlyRequests } from './guards/early-requests.js';
 import { type LeaderlessStreams } from './guards/leaderless-streams.js';
@@ -58,6 +59,7 @@ export interface MemberComponents {
   readonly compactor: Compactor;
   readonly renewal: LeaseRenewal;
   readonly health: MemberHealth;
+  readonly pendingPromotion: PendingPromotion;
   readonly transfer: LeadershipTransfer;
   readonly early: EarlyRequests;
   readonly leaderless: LeaderlessStreams;

@@ -37,6 +37,8 @@ export interface RequestCaller {
   wasPassedOn?: boolean;
   /** True when the call must fail at once while no leader is known (metadata `hasleader: true`). */
   readonly requireLeader: boolean;
+  /** True when `MemberAdd` may add a second voter as a learner (metadata `conclave-learner-first: true`). */
+  readonly allowsLearnerFirst?: boolean;
   /**
    * Called at most once, when the caller has given up (cancellation, deadline, lost connection). The method
    * sets it.

@@ -12,7 +12,7 @@ import { SimulatedDisk } from '../../platform/simulated-disk.js';
 import { DiskModel } from '../../platform/simulated-disk-model.js';
 import { type Random } from '../../platform/random.js';
 import { SeededRandom } from '../../raft/testing/seeded-random.js';
-import { type RequestStream } from '../../requests/method.js';
+import { type RequestCaller, type RequestStream } from '../../requests/method.js';
 import { type TestNetwork, type TestTransport } from './test-network.js';
 
 /** A generated message class, which encodes requests and decodes responses. */
@@ -44,13 +44,14 @@ const nothing = { add() {}, set() {}, observe() {} };
 export class TestMember {
   /** The messages that it has logged at the level info. */
   readonly infos: string[] = [];
+  readonly warnings: string[] = [];
   engine: Engine | undefined;
   transport: TestTransport | undefined;
   /** The error with which the member stopped by itself. */
   failure: Error | undefined;
   /** How long each effect on the disk takes. */
   diskMs = 0.05;
-  private disk: SimulatedDisk | undefined;
+  disk: SimulatedDisk | undefined;
   private model = new DiskModel();
   private store: MemoryBackend | undefined;
   private starts = 0;
@@ -155,6 +156,7 @@ export class TestMember {
     request: Request,
     responses: Codec<Response>,
     token?: string,
+    caller: Partial<RequestCaller> = {},
   ): Call<Response> {
     const path = method.startsWith('/') ? method : `/etcdserverpb.${method}`;
     const found = this.engine?.methods.get(path);
@@ -164,7 +166,7 @@ export class TestMember {
       error: undefined as string | undefined,
       isDone: false,
     };
-    const context = { token, requireLeader: false, onCancel: undefined };
+    const context = { token, requireLeader: false, onCancel: undefined, ...caller };
     found.call(requests.encode(request).finish(), context, (error, response) => {
       call.isDone = true;
       if (error !== undefined) call.error = nameOf(error);
@@ -219,7 +221,11 @@ export class TestMember {
       clock: this.clock,
       disk,
       random: random(Number(this.id) * 1_000 + this.starts),
-      logger: { ...silent, info: (message) => void this.infos.push(message) },
+      logger: {
+        ...silent,
+        info: (message) => void this.infos.push(message),
+        warn: (message) => void this.warnings.push(message),
+      },
       passwords: quickPasswords,
       meter: {
         counter: () => nothing,

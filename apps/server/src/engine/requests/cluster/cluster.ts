@@ -4,6 +4,7 @@ import { nobody } from '../../auth/caller.js';
 import { decodeRequest } from '../decode.js';
 import { type UnaryMethod } from '../method.js';
 import { type MethodDefinition } from '../method-definition.js';
+import { withLearnerFirst } from './learner-first.js';
 import { checkChanges } from './members-change.js';
 import { type MemberComponents } from '../member-components.js';
 import { unary } from '../unary.js';
@@ -31,7 +32,7 @@ export const clusterMethods: readonly MethodDefinition[] = [
     path: '/etcdserverpb.Cluster/MemberAdd',
     json: ['cluster/member/add'],
     ...change,
-    create: changeMethod('member-add'),
+    create: (parts) => withLearnerFirst(parts, changeMethod('member-add')(parts)),
   },
   {
     path: '/etcdserverpb.Cluster/MemberRemove',
@@ -72,7 +73,7 @@ function listMethod(parts: MemberComponents): UnaryMethod {
 function changeMethod(
   method: QueryMethod,
   check: (bytes: Uint8Array) => void = () => undefined,
-): MethodDefinition['create'] {
+): (parts: MemberComponents) => UnaryMethod {
   return (parts) =>
     unary((bytes, reply, context) => {
       check(bytes);
