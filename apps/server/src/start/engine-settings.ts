@@ -37,6 +37,7 @@ export function engineOptionsOf(
       maxLearners: options.maxLearners,
     },
     promotesLearners: options.promoteLearners,
+    promotionFile: `${memberDirectory(options.dataDir)}/promotion.json`,
     requiresAuth: options.requireAuth,
     autoCompaction: {
       ...compactionOf(options.autoCompaction),
