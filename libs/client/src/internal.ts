@@ -17,3 +17,4 @@ export { fromUrl } from './remote/remote-network.js';
 export { storeTimeOf } from './base/store-time.js';
 export { decodeMessage, floorOf, topicKeys } from './services/message.js';
 export { RequestCounter } from './requests/request-counter.js';
+export { extraMetadata, type InternalCallOptions } from './base/kv-store.js';

@@ -107,3 +107,21 @@ it('confirms the removal of the leader, even when it is the only endpoint', asyn
     { name: 'm2' },
   ]);
 });
+
+it('keeps the last voter serving until a second one runs, also across a crash', async () => {
+  const voter = cluster.members[1];
+  const operator = new Operator(voter.address, root);
+  const joining = await cluster.prepareJoining('m4');
+  const line = `member add m4 --peer-urls=${joining.peerUrl}`;
+  await expect(new Operator(voter.address).run(line)).rejects.toThrow('authentication required');
+  const added = await operator.run(`${line} -w=json`);
+  expect(JSON.parse(added.stdout.toString())).toMatchObject({ isLearner: false, promotionPending: true });
+  expect(added.stderr).toMatch(/^the cluster has one voter, .* promoted automatically .*\n$/);
+
+  await cluster.members[0].stop('SIGKILL');
+  await voter.stop('SIGKILL');
+  await voter.start();
+  await operator.run('put k alone');
+  await joining.start();
+  expect(await operator.json('member list')).toMatchObject([{ isLearner: false }, { isLearner: false }]);
+});

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
+import { createClient } from '@conclave/client';
 import { expect, it, onTestFinished } from 'vitest';
-import { MemberProcess } from '../../members/member-process.js';
+import { hasProgram, MemberProcess } from '../../members/member-process.js';
 import { restoreMember } from '../../members/restore-member.js';
 import { Operator } from './operator.js';
 
@@ -45,12 +46,24 @@ it('names a lost quorum and a pending restore', async () => {
   for (const line of root) await cli.run(line);
   await cli.run(`snapshot save ${file} --user=root:pw`);
   // A second voter that never starts costs the quorum.
-  const added = await cli.run(
-    `member add absent --peer-urls=${(await createMember()).peerUrl} --user=root:pw`,
-  );
-  expect(added.stderr).toMatch(/warning: a new voter raises the quorum to 2 .*--learner/);
+  const client = createClient({ endpoints: [member.address], auth: { username: 'root', password: 'pw' } });
+  onTestFinished(() => client.close());
+  await client.cluster.call('memberAdd', { peerURLs: [(await createMember()).peerUrl], isLearner: false });
   await restoreMember(restored, file);
   void restored.start().catch(() => undefined);
   await expectCause(member, /is reachable, but has no quorum; start a majority/);
   await expectCause(restored, /the cluster is restoring; .*--restore-grace/);
+  await expect.poll(() => member.output).toMatch(/was added but never started.*--recover-member=/);
+});
+
+it.skipIf(!hasProgram('etcd'))('adds a second voter to etcd, and warns that writes stop', async () => {
+  const etcd = await MemberProcess.create('etcd');
+  onTestFinished(() => etcd.remove());
+  await etcd.start();
+  const { peerUrl } = await createMember();
+  const added = await new Operator(etcd.address).run(`member add absent --peer-urls=${peerUrl}`);
+  expect(added.stderr).toMatch(
+    /^warning: a new voter raises the quorum to 2 with only 1 started.*--learner.*\n$/,
+  );
+  await etcd.stop('SIGKILL');
 });

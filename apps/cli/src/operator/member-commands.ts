@@ -1,9 +1,11 @@
+import { type InternalCallOptions } from '@conclave/client/internal';
+import { type etcdserverpb } from '@conclave/protocol';
 import { type Command } from 'commander';
 import { UsageError } from '../exit-codes.js';
 import { tableLines } from '../table.js';
 import { type ConsistencyFlags, consistencyOption, hexId, parseList } from './arguments.js';
 import { type DefineCommand } from './define-command.js';
-import { findMember, knownMembers, memberAddresses, viaOtherVoter } from './members.js';
+import { findMember, memberAddresses, viaOtherVoter } from './members.js';
 import { type OperatorSession } from './session.js';
 
 interface PeerFlags {
@@ -50,28 +52,44 @@ async function add(
 ): Promise<void> {
   if (!/^[^\s,=]+$/.test(name))
     throw new UsageError('a member name must not be empty or contain spaces, commas or equals signs');
-  if (!learner) await warnAboutQuorum(session);
-  const response = await session.client.cluster.call('memberAdd', { peerURLs: peerUrls, isLearner: learner });
+  const request = { peerURLs: peerUrls, isLearner: learner };
+  const response = await session.client.cluster.call('memberAdd', request, await learnerFirst());
+  const isLearnerNow = response.member?.isLearner === true;
+  const promotionPending = isLearnerNow && !learner;
+  if (!isLearnerNow) warnAboutQuorum(session, response.members);
   const id = response.member?.ID ?? 0n;
   const initialCluster = response.members
     .flatMap((member) =>
       member.peerURLs.map((url) => `${member.ID === id ? name : member.name || hexId(member.ID)}=${url}`),
     )
     .join(',');
-  session.show({ id: hexId(id), name, peerUrls, isLearner: learner, initialCluster }, [
+  // `isLearner` is the requested role, from which a script concludes whether it must promote the member.
+  const result = { id: hexId(id), name, peerUrls, isLearner: learner, initialCluster };
+  session.show(promotionPending ? { ...result, promotionPending } : result, [
     `member ${hexId(id)} added; start it with an empty data directory and these flags:`,
     `  --name=${name}`,
     `  --initial-advertise-peer-urls=${peerUrls.join(',')}`,
     `  --initial-cluster=${initialCluster}`,
     '  --initial-cluster-state=existing',
   ]);
+  if (promotionPending)
+    session.terminal.tell(
+      'the cluster has one voter, so the member joins as a learner and is promoted automatically once it has caught up',
+    );
+}
+
+/** Lets a cluster of one voter add a learner instead of a voter. The response shows whether it did. */
+async function learnerFirst(): Promise<InternalCallOptions> {
+  const { extraMetadata } = await import('@conclave/client/internal');
+  const { learnerFirstMetadata } = await import('@conclave/protocol');
+  return { [extraMetadata]: { [learnerFirstMetadata]: 'true' } };
 }
 
 /** A new voter counts toward the quorum before it runs. The server itself rejects it while voters are disconnected. */
-async function warnAboutQuorum(session: OperatorSession): Promise<void> {
-  const voters = (await knownMembers(session)).filter(({ isLearner }) => !isLearner);
+function warnAboutQuorum(session: OperatorSession, members: readonly etcdserverpb.Member[]): void {
+  const voters = members.filter(({ isLearner }) => !isLearner);
   const started = voters.filter(({ name }) => name !== '').length;
-  const quorum = Math.floor((voters.length + 1) / 2) + 1;
+  const quorum = Math.floor(voters.length / 2) + 1;
   if (started >= quorum) return;
   session.terminal.tell(
     `warning: a new voter raises the quorum to ${quorum} with only ${started} started, so writes stop until it runs; ` +

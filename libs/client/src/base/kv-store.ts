@@ -14,8 +14,12 @@ export interface CallOptions {
 /** Marks a write whose caller sends it again after an unknown outcome. It need not wait for a silent member. */
 export const repeatable: unique symbol = Symbol.for('conclave.repeatable');
 
+/** Additional gRPC metadata of a unary call. */
+export const extraMetadata: unique symbol = Symbol.for('conclave.extraMetadata');
+
 export interface InternalCallOptions extends CallOptions {
   readonly [repeatable]?: boolean;
+  readonly [extraMetadata]?: Readonly<Record<string, string>>;
 }
 
 /** Receives the messages of a stream. `error` is the last call. After `cancel`, nothing is delivered. */

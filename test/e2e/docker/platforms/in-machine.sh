@@ -34,8 +34,17 @@ boot_2() {
     env -u CONCLAVE_ENDPOINTS CONCLAVE_URL="$(cat /root/url)" conclave run -- printenv APP_DB_PASSWORD
   log_in
   await_center
-  # A second voter that never starts takes the quorum away.
-  conclave member add b --peer-urls https://127.0.0.1:2480 >/dev/null
+  # A second voter that never starts takes the quorum away. Only etcd's API adds one.
+  node --input-type=module -e '
+    const { CONCLAVE_ENDPOINTS: url, CONCLAVE_USER: name, CONCLAVE_PASSWORD: password } = process.env;
+    async function post(path, request, headers) {
+      const response = await fetch(`${url}/v3/${path}`, { method: "POST", headers, body: JSON.stringify(request) });
+      if (!response.ok) throw new Error(await response.text());
+      return response.json();
+    }
+    const { token } = await post("auth/authenticate", { name, password });
+    await post("cluster/member/add", { peerURLs: [process.argv[1]] }, { authorization: token });
+  ' https://127.0.0.1:2480
 }
 
 boot_3() {

@@ -10,11 +10,16 @@ import {
   TimeoutError,
   TlsError,
 } from '../../base/errors.js';
-import { type CallOptions, type InternalCallOptions, repeatable } from '../../base/kv-store.js';
+import {
+  type CallOptions,
+  extraMetadata,
+  type InternalCallOptions,
+  repeatable,
+} from '../../base/kv-store.js';
 import { type Runtime } from '../../base/runtime.js';
 import { type Steps } from '../../base/sliced-work.js';
 import { whenAborted } from '../../base/stop.js';
-import { TransportError } from '../../base/transport.js';
+import { type Metadata, TransportError } from '../../base/transport.js';
 import { type Authorization, type Tokens } from '../auth/tokens.js';
 import { type ClusterConnection } from './connection.js';
 import { type Link } from './link.js';
@@ -71,6 +76,7 @@ interface Attempts {
   readonly deadline: number;
   readonly signal: AbortSignal | undefined;
   readonly isRepeatable: boolean;
+  readonly metadata: Metadata | undefined;
   /** Undefined until an attempt has failed. */
   backoff: Backoff | undefined;
   renewals: number;
@@ -171,6 +177,7 @@ export class Caller {
       deadline: runtime.clock.monotonic() + (call?.timeoutMs ?? requestTimeoutMs),
       signal: call?.signal,
       isRepeatable: call?.[repeatable] === true,
+      metadata: call?.[extraMetadata],
       backoff: undefined,
       renewals: 0,
     };
@@ -180,9 +187,10 @@ export class Caller {
     codec: MessageCodec<Q, S>,
     request: Q,
     link: Link,
-    { metadata }: Authorization,
-    { deadline, signal, isRepeatable }: Attempts,
+    authorization: Authorization,
+    { deadline, signal, isRepeatable, metadata: extra }: Attempts,
   ): Promise<Uint8Array> {
+    const metadata = extra === undefined ? authorization.metadata : { ...extra, ...authorization.metadata };
     const timeoutMs = Math.max(1, deadline - this.options.runtime.clock.monotonic());
     const options = signal === undefined ? { metadata, timeoutMs } : { metadata, timeoutMs, signal };
     return link.unary(codec.path, codec.encode(request), options, isRepeatable || codec.repeat !== 'write');
