@@ -47,13 +47,19 @@ async function start(member: TestMember): Promise<void> {
   await completed(member.engine!.ready);
 }
 
-/** The roles of the added members by host, as the first voter knows them. */
-function roles(): Record<string, string> {
+/** The added members, as the first voter knows them. */
+function addedMembers(): pb.Member[] {
   const request = { linearizable: false };
   const { answer } = voter.call('Cluster/MemberList', pb.MemberListRequest, request, pb.MemberListResponse);
-  const added = answer!.members.filter(({ ID }) => ID !== voter.id);
+  return answer!.members.filter(({ ID }) => ID !== voter.id);
+}
+
+function roles(): Record<string, string> {
   return Object.fromEntries(
-    added.map(({ peerURLs, isLearner }) => [new URL(peerURLs[0]).hostname, isLearner ? 'learner' : 'voter']),
+    addedMembers().map(({ peerURLs, isLearner }) => [
+      new URL(peerURLs[0]).hostname,
+      isLearner ? 'learner' : 'voter',
+    ]),
   );
 }
 
@@ -83,7 +89,10 @@ it('keeps serving while the new member never starts, and forgets it after its re
 it('promotes the member before it is ready, so that it serves a write and the next addition at once', async () => {
   const second = await add('b');
   await cluster.run(3_000);
-  await start(second);
+  await cluster.restart(second);
+  await cluster.until(() => addedMembers()[0].name !== '');
+  expect(roles()).toEqual({ b: 'voter' });
+  await completed(second.engine!.ready);
   expect(await errorOf(cluster.put(second, 'k'))).toBeUndefined();
   await add('c', { via: second });
   expect(roles()).toEqual({ b: 'voter', c: 'voter' });
