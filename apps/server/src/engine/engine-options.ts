@@ -1,3 +1,5 @@
+import { type etcdserverpb } from '@conclave/protocol';
+import { type PendingRestore } from './apply/restore-state.js';
 import { type Clock } from './platform/clock.js';
 import { type AutoCompactionOptions } from './replica/auto-compaction.js';
 import { type RestoreOptions } from './replica/restore-completion.js';
@@ -8,6 +10,14 @@ export interface FoundingMember {
   readonly id: bigint;
   readonly name: string;
   readonly peerUrls: readonly string[];
+}
+
+/** The cluster as of the store's last flush, before a start changes it. */
+export interface StoredCluster {
+  readonly members: readonly etcdserverpb.Member[];
+  readonly pendingRestore: PendingRestore | undefined;
+  /** True if this start is about to remove the other members. */
+  readonly forcesNewCluster: boolean;
 }
 
 /** The options of a member's engine. The caller has validated them. */
@@ -35,6 +45,8 @@ export interface EngineOptions {
   readonly forcesNewCluster?: boolean | undefined;
   /** Makes a forced new cluster raise its revision, as after a restore: by an amount, or to the time. */
   readonly forcedBump?: number | 'time' | undefined;
+  /** Rejects to prevent the start. It runs before the log is opened, so no data has changed then. */
+  readonly checkCluster?: ((stored: StoredCluster) => Promise<void>) | undefined;
   /** Default: no grace period and no changes. */
   readonly restore?: RestoreOptions | undefined;
   readonly peerUrls: readonly string[];

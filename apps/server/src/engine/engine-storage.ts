@@ -2,11 +2,12 @@ import { type ApplyResult } from './apply/apply-result.js';
 import { ClusterState } from './apply/cluster-state.js';
 import { RestoreState } from './apply/restore-state.js';
 import { type AppliedMark, type Backend } from './backend/backend.js';
-import { checkBeforeStart } from './damage/meta-checks.js';
+import { BackendError } from './backend/backend-error.js';
+import { checkBeforeStart, startError } from './damage/meta-checks.js';
 import { flushDurably, found, refound } from './engine-founding.js';
 import { StorageMismatchError } from './engine-errors.js';
 import { forceNewCluster } from './engine-forced-cluster.js';
-import { type EngineOptions } from './engine-options.js';
+import { type EngineOptions, type StoredCluster } from './engine-options.js';
 import { type Clock } from './platform/clock.js';
 import { type Disk } from './platform/disk.js';
 import { type JsonWebTokens } from './platform/json-web-tokens.js';
@@ -77,6 +78,7 @@ export async function openStorage(options: EngineOptions, platform: EnginePlatfo
     const backend = await platform.openBackend(`${options.directory}/db`, options.clusterId);
     opened.push(backend);
     checkBeforeStart(backend);
+    if (options.checkCluster !== undefined) await options.checkCluster(storedCluster(backend, options));
     const wal = await openWal(options, platform, backend);
     opened.push(wal);
     const identity = { clusterId: options.clusterId, memberId: options.memberId };
@@ -90,6 +92,19 @@ export async function openStorage(options: EngineOptions, platform: EnginePlatfo
   } catch (error) {
     await closeAll();
     throw error;
+  }
+}
+
+function storedCluster(backend: Backend, options: EngineOptions): StoredCluster {
+  try {
+    return {
+      members: new ClusterState(backend).members,
+      pendingRestore: new RestoreState(backend).pending,
+      forcesNewCluster: options.forcesNewCluster === true,
+    };
+  } catch (error) {
+    const isDamaged = error instanceof BackendError && error.code === 'damaged-file';
+    throw isDamaged ? startError(backend, error) : error;
   }
 }
 

@@ -5,6 +5,8 @@ import { openPeerChannel, type PeerDependencies } from './peer-dependencies.js';
 /** A member's answer about its cluster. */
 export interface ClusterView {
   readonly clusterId: bigint;
+  /** The member that responded. */
+  readonly memberId: bigint;
   readonly members: readonly etcdserverpb.Member[];
 }
 
@@ -24,7 +26,7 @@ export async function askMembers(
   try {
     const { message } = await channel.unary(peerPaths.members, new Uint8Array(0), { timeoutMs });
     const { header, members } = etcdserverpb.MemberListResponse.decode(message);
-    return { clusterId: header?.cluster_id ?? 0n, members };
+    return { clusterId: header?.cluster_id ?? 0n, memberId: header?.member_id ?? 0n, members };
   } finally {
     void channel.close();
   }

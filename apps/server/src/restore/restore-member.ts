@@ -81,6 +81,14 @@ async function fill(
   const identity = restoredIdentity(plan, snapshot.digest, contents);
   await foundOnSnapshot({ folder, walDir: plan.walDir, identity, mark: contents.mark, pending }, threads);
   const { clusterId, memberId, members } = identity;
-  writeIdentity(folder, { clusterId, memberId, clusterToken: plan.token, foundingMembers: members });
+  // A clone has no former cluster, and must not contact the original.
+  const formerPeerUrls = plan.clusterId === 'new' ? [] : contents.members.flatMap(({ peerURLs }) => peerURLs);
+  writeIdentity(folder, {
+    clusterId,
+    memberId,
+    clusterToken: plan.token,
+    foundingMembers: members,
+    formerPeerUrls,
+  });
   return { kind: 'restored', contents, identity, backupAt };
 }

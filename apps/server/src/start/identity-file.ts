@@ -17,6 +17,11 @@ export interface StoredIdentity {
    * members that founded a cluster alone.
    */
   readonly foundingMembers?: readonly FoundingMember[];
+  /**
+   * The peer URLs in the snapshot from which this member was restored. Releases up to 0.4.0 neither write nor
+   * read them.
+   */
+  readonly formerPeerUrls?: readonly string[];
 }
 
 /** The data directory belongs to another member, or its owner is unknown. Nothing in it may be changed. */
@@ -36,7 +41,7 @@ const fileName = 'identity.json';
 export function readIdentity(directory: string): StoredIdentity | undefined {
   const path = join(directory, fileName);
   if (!existsSync(path)) return undefined;
-  const { format: found, clusterId, memberId, clusterToken, foundingMembers } = parse(path);
+  const { format: found, clusterId, memberId, clusterToken, foundingMembers, formerPeerUrls } = parse(path);
   if (typeof found === 'number' && found > format) {
     throw new IdentityFileError(
       `${path} has format ${found}; this version reads ${format}. Start the newer version that wrote it.`,
@@ -53,11 +58,16 @@ export function readIdentity(directory: string): StoredIdentity | undefined {
     memberId: BigInt(`0x${memberId}`),
     clusterToken,
     ...(members === undefined ? {} : { foundingMembers: members }),
+    ...(isUrlList(formerPeerUrls) ? { formerPeerUrls } : {}),
   };
 }
 
 function isHex(id: unknown): id is string {
   return typeof id === 'string' && /^[0-9a-f]{1,16}$/.test(id);
+}
+
+function isUrlList(value: unknown): value is string[] {
+  return Array.isArray(value) && value.every((url) => typeof url === 'string');
 }
 
 function readMembers(value: unknown): FoundingMember[] | 'damaged' {
@@ -66,8 +76,7 @@ function readMembers(value: unknown): FoundingMember[] | 'damaged' {
   for (const each of value as unknown[]) {
     if (typeof each !== 'object' || each === null) return 'damaged';
     const { id, name, peerUrls } = each as Record<string, unknown>;
-    if (!isHex(id) || typeof name !== 'string' || !Array.isArray(peerUrls)) return 'damaged';
-    if (!peerUrls.every((url) => typeof url === 'string')) return 'damaged';
+    if (!isHex(id) || typeof name !== 'string' || !isUrlList(peerUrls)) return 'damaged';
     members.push({ id: BigInt(`0x${id}`), name, peerUrls });
   }
   return members;
@@ -87,7 +96,7 @@ function parse(path: string): Record<string, unknown> {
 /** Writes the identity durably. After a crash the file is either complete or absent. */
 export function writeIdentity(
   directory: string,
-  { clusterId, memberId, clusterToken, foundingMembers }: StoredIdentity,
+  { clusterId, memberId, clusterToken, foundingMembers, formerPeerUrls }: StoredIdentity,
 ): void {
   makeFolder(directory, 0o700);
   const path = join(directory, fileName);
@@ -98,6 +107,7 @@ export function writeIdentity(
     memberId: memberId.toString(16),
     clusterToken,
     foundingMembers: foundingMembers?.map(({ id, ...rest }) => ({ id: id.toString(16), ...rest })),
+    formerPeerUrls,
   });
   const file = openSync(temporary, 'w', 0o600);
   writeSync(file, `${text}\n`);

@@ -51,7 +51,11 @@ function member(fields: Partial<etcdserverpb.Member>): etcdserverpb.Member {
   return etcdserverpb.Member.fromPartial(fields);
 }
 
-const view = (...members: etcdserverpb.Member[]): ClusterView => ({ clusterId: 0xc1n, members });
+const view = (...members: etcdserverpb.Member[]): ClusterView => ({
+  clusterId: 0xc1n,
+  memberId: 1n,
+  members,
+});
 
 describe('the membership of a founding member', () => {
   it('follows from the flags, alike on all, and stays when the flags change', async () => {
@@ -79,6 +83,7 @@ describe('the membership of a founding member', () => {
     const { id } = founding.members.find(({ name }) => name === 'b')!;
     const known = {
       clusterId: founding.clusterId,
+      memberId: 1n,
       members: [member({ ID: id, name: 'b', clientURLs: ['x'] })],
     };
     const onlyLast: AskMembers = (url, ms) =>
@@ -94,7 +99,9 @@ describe('the membership of a founding member', () => {
       member({ ID: id, name, peerURLs: [...peerUrls], clientURLs: ['http://10.0.0.1:2379'] }),
     );
     const answer = (members: etcdserverpb.Member[], cluster = clusterId): Promise<unknown> =>
-      resolveMembership(options('a'), logger, () => Promise.resolve({ clusterId: cluster, members }));
+      resolveMembership(options('a'), logger, () =>
+        Promise.resolve({ clusterId: cluster, memberId: 1n, members }),
+      );
     await expect(answer(rows)).rejects.toThrow(/has run before, but --data-dir .*member remove/);
     await expect(answer(rows.slice(1))).rejects.toThrow(/was removed from the cluster/);
     await expect(answer(rows, 1n)).rejects.toThrow(/belongs to cluster 1, but --initial-cluster/);

@@ -26,7 +26,7 @@ export async function viewMembers(engine: Pick<Engine, 'methods'>): Promise<Clus
   const response = await listMembers(engine);
   if (response === undefined) return undefined;
   const { header, members } = decode(response);
-  return { clusterId: header?.cluster_id ?? 0n, members };
+  return { clusterId: header?.cluster_id ?? 0n, memberId: header?.member_id ?? 0n, members };
 }
 
 export async function memberNames(engine: Pick<Engine, 'methods'>): Promise<readonly string[]> {

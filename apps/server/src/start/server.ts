@@ -45,10 +45,12 @@ import { explainDirectoryError } from './directory-error.js';
 import { loadHttpApplication, type LoadedApplication } from './http-loading.js';
 import { memberDirectory } from './member-directory.js';
 import { type MemberHome, openDiskHome, type OpenHome } from './member-home.js';
+import { askOverNetwork } from './membership.js';
 import { type NodePlatform } from './node-platform.js';
 import { listMembers, memberNames, viewMembers } from './own-members.js';
 import { PeerPorts } from './peer-ports.js';
 import { productVersion } from './product-version.js';
+import { RebuildGuard } from './rebuild-guard.js';
 import { RecoveryRecord } from './recovery-record.js';
 import { startMonitor } from './start-monitor.js';
 import { type StorageThreads } from './storage-threads.js';
@@ -119,9 +121,11 @@ export async function startServer(options: ServerOptions, parts: ServerDependenc
     opened.push(transport);
     const recovery = new RecoveryRecord(options, logger);
     const engineOptions = recovery.filter(engineOptionsOf(options, home.membership, ports.advertisedUrls));
+    const ask = askOverNetwork(peerPorts.clientTls);
+    const guard = new RebuildGuard(options, home.membership.identity, ask, logger);
     const retentionClock = new RetentionClock(platform.clock);
     const engine = await createEngine(
-      { ...engineOptions, ...home.storage, retentionClock },
+      { ...engineOptions, ...home.storage, retentionClock, checkCluster: (stored) => guard.check(stored) },
       platform,
       transport,
     );
