@@ -1,3 +1,4 @@
+import { type MemberInfo } from '@conclave/client';
 import { type Command } from 'commander';
 import { exitCodes } from '../exit-codes.js';
 import { tableLines } from '../table.js';
@@ -5,8 +6,9 @@ import { hexId, parseInteger } from './arguments.js';
 import { formatBytes } from './byte-output.js';
 import { type DefineCommand } from './define-command.js';
 import { mayBeOutage } from './failures.js';
-import { knownMembers, memberAddresses } from './members.js';
+import { knownMembers, memberAddress, type RespondingEndpoints, respondingEndpoints } from './members.js';
 import { type OperatorSession } from './session.js';
+import { type EndpointStatus, requireSameCluster } from './split-check.js';
 
 interface EndpointFlags {
   readonly cluster?: boolean;
@@ -18,6 +20,12 @@ interface Report {
   readonly cells: readonly string[];
   /** Fails the command although the endpoint has a row. */
   readonly isFailure?: boolean;
+}
+
+/** The endpoints of `status` and `health`, and a check that throws if one belongs to another cluster. */
+interface StatusTargets {
+  readonly endpoints: readonly string[];
+  readonly verify: (endpoint: string, status: EndpointStatus) => Promise<void>;
 }
 
 export function addEndpointCommands(program: Command, define: DefineCommand): void {
@@ -45,8 +53,10 @@ export function addEndpointCommands(program: Command, define: DefineCommand): vo
 
 async function status(session: OperatorSession, flags: EndpointFlags): Promise<number> {
   const header = ['ID', 'ROLE', 'VERSION', 'IN USE', 'QUOTA', 'REVISION', 'TERM', 'INDEX', 'ERRORS'];
+  const { endpoints, verify } = await statusTargets(session, flags);
   const inspect = async (endpoint: string): Promise<Report> => {
     const response = await session.client.cluster.call('status', {}, { endpoint });
+    await verify(endpoint, response);
     const { leader, version, raftTerm, raftIndex, dbSizeInUse, dbSizeQuota, errors } = response;
     const { member_id: id = 0n, cluster_id: clusterId = 0n, revision = 0n } = response.header ?? {};
     const role = response.isLearner ? 'learner' : leader === id ? 'leader' : 'follower';
@@ -60,7 +70,7 @@ async function status(session: OperatorSession, flags: EndpointFlags): Promise<n
     const counters = [revision, raftTerm, raftIndex].map(String);
     return { fields, cells: [hexId(id), role, version, ...sizes, ...counters, problemsOf(errors)] };
   };
-  return report(session, await endpointsOf(session, flags), header, (endpoint) =>
+  return report(session, endpoints, header, (endpoint) =>
     inspect(endpoint).catch(async (error: unknown) => {
       const row = flags.cluster && mayBeOutage(error) ? await departedStatus(session, endpoint) : undefined;
       if (row === undefined) throw error;
@@ -85,10 +95,11 @@ async function departedStatus(session: OperatorSession, endpoint: string): Promi
 
 async function health(session: OperatorSession, flags: EndpointFlags): Promise<number> {
   const { client, terminal } = session;
-  const endpoints = await endpointsOf(session, flags);
+  const { endpoints, verify } = await statusTargets(session, flags);
   return report(session, endpoints, ['HEALTH', 'LATENCY'], async (endpoint) => {
     const startedAt = terminal.now();
-    const { errors, isLearner } = await client.cluster.call('status', {}, { endpoint });
+    const response = await client.cluster.call('status', {}, { endpoint });
+    const { errors, isLearner } = response;
     if (errors.length > 0) {
       const isLeaderless = errors.some((error) => error.includes('no leader'));
       const outage = isLeaderless
@@ -99,6 +110,7 @@ async function health(session: OperatorSession, flags: EndpointFlags): Promise<n
     // A learner rejects linearizable requests.
     if (!isLearner) await client.cluster.call('memberList', { linearizable: true }, { endpoint });
     const latencyMs = Math.round(terminal.now() - startedAt);
+    await verify(endpoint, response);
     return { fields: { healthy: true, latencyMs }, cells: ['healthy', `${latencyMs} ms`] };
   });
 }
@@ -126,7 +138,7 @@ async function hashKv(
   flags: EndpointFlags & { readonly rev?: bigint },
 ): Promise<number> {
   const { cluster } = session.client;
-  const endpoints = await endpointsOf(session, flags, 'voters');
+  const endpoints = await voterEndpoints(session, flags);
   const revision = flags.rev || (await commonRevision(session, endpoints));
   return report(session, endpoints, ['HASH', 'REVISION', 'COMPACT REVISION'], async (endpoint) => {
     const response = await cluster.call('hashKv', { revision }, { endpoint, ...session.maintenance });
@@ -153,7 +165,7 @@ async function defragment(session: OperatorSession, flags: EndpointFlags): Promi
   const { cluster } = session.client;
   // etcd blocks while it defragments, so only one member at a time does.
   let previous: Promise<unknown> = Promise.resolve();
-  return report(session, await endpointsOf(session, flags, 'voters'), ['IN USE'], async (endpoint) => {
+  return report(session, await voterEndpoints(session, flags), ['IN USE'], async (endpoint) => {
     const done = previous.then(() => cluster.call('defragment', {}, { endpoint, ...session.maintenance }));
     previous = done.catch(() => undefined);
     await done;
@@ -162,14 +174,36 @@ async function defragment(session: OperatorSession, flags: EndpointFlags): Promi
   });
 }
 
-async function endpointsOf(
+async function statusTargets(session: OperatorSession, { cluster }: EndpointFlags): Promise<StatusTargets> {
+  if (!cluster) return { endpoints: session.endpoints, verify: () => Promise.resolve() };
+  const members = await knownMembers(session);
+  const given = await respondingEndpoints(session);
+  const listed = addressesOf(session, members, given);
+  // The list may come from a member that has split off, and then omits the other given endpoints.
+  const unlisted = [...given.byMember.values(), ...given.unidentified].filter(
+    (endpoint) => !listed.includes(endpoint),
+  );
+  return {
+    endpoints: [...listed, ...unlisted],
+    verify: (endpoint, response) => requireSameCluster(session, members, endpoint, response),
+  };
+}
+
+async function voterEndpoints(
   session: OperatorSession,
   { cluster }: EndpointFlags,
-  only?: 'voters',
 ): Promise<readonly string[]> {
   if (!cluster) return session.endpoints;
-  const members = (await knownMembers(session)).filter(({ isLearner }) => only === undefined || !isLearner);
-  const addressOf = await memberAddresses(session);
+  const voters = (await knownMembers(session)).filter(({ isLearner }) => !isLearner);
+  return addressesOf(session, voters, await respondingEndpoints(session));
+}
+
+function addressesOf(
+  session: OperatorSession,
+  members: readonly MemberInfo[],
+  given: RespondingEndpoints,
+): readonly string[] {
+  const addressOf = (member: MemberInfo): string | undefined => memberAddress(member, given);
   for (const { id } of members.filter((member) => addressOf(member) === undefined))
     session.terminal.tell(`warning: member ${hexId(id)} has not started yet`);
   return members.flatMap((member) => addressOf(member) ?? []);

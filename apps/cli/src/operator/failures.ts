@@ -12,6 +12,8 @@ const remedies: Readonly<Partial<Record<Reason, string>>> = {
   FutureRev: '`conclave status` shows the current revision',
   InvalidAuthMgmt:
     'nothing was changed; the user root and its role root are required until you run `conclave auth disable`, and a key range must end after its start',
+  InvalidAuthToken:
+    'if another member accepts your credentials, follow "A cluster is split" in the troubleshooting guide',
   LeaseNotFound: 'it may have expired; see `conclave lease list`',
   LearnerNotReady: 'start the learner, wait until it has caught up, and retry',
   MemberExist: memberRemedy,
@@ -39,6 +41,11 @@ const replacements: Readonly<Partial<Record<Reason, string>>> = {
 /** Checks the shape, so that this module does not load the SDK. */
 export function isSdkError(error: unknown): error is ConclaveError {
   return error instanceof Error && 'retryable' in error;
+}
+
+/** The SDK renews expired tokens, so the endpoint has rejected one that was just issued. */
+export function isTokenRejection(error: unknown): boolean {
+  return isSdkError(error) && error.reason === 'InvalidAuthToken';
 }
 
 /** True for a failure that a lost quorum or a pending restore can cause. */

@@ -1,6 +1,7 @@
 import { type AdminCallOptions, type MemberInfo } from '@conclave/client';
 import { UsageError } from '../exit-codes.js';
 import { hexId } from './arguments.js';
+import { isTokenRejection } from './failures.js';
 import { type OperatorSession } from './session.js';
 
 /** Lists the members that the connected member knows, which also works without quorum. */
@@ -33,14 +34,38 @@ export async function findMember(session: OperatorSession, idOrName: string): Pr
 export async function memberAddresses(
   session: OperatorSession,
 ): Promise<(member: MemberInfo) => string | undefined> {
-  const given = new Map<bigint | undefined, string>();
-  await Promise.allSettled(
+  const given = await respondingEndpoints(session);
+  return (member) => memberAddress(member, given);
+}
+
+/** The given endpoints that respond. */
+export interface RespondingEndpoints {
+  readonly byMember: ReadonlyMap<bigint | undefined, string>;
+  /** These reject the session's token, and so do not reveal their ID. */
+  readonly unidentified: readonly string[];
+}
+
+export async function respondingEndpoints(session: OperatorSession): Promise<RespondingEndpoints> {
+  const byMember = new Map<bigint | undefined, string>();
+  const unidentified: string[] = [];
+  await Promise.all(
     session.endpoints.map(async (endpoint) => {
-      const { header } = await session.client.cluster.call('status', {}, { endpoint });
-      given.set(header?.member_id, endpoint);
+      try {
+        const { header } = await session.client.cluster.call('status', {}, { endpoint });
+        byMember.set(header?.member_id, endpoint);
+      } catch (error) {
+        if (isTokenRejection(error)) unidentified.push(endpoint);
+      }
     }),
   );
-  return ({ id, clientUrls }) => given.get(id) ?? clientUrls[0];
+  return { byMember, unidentified };
+}
+
+export function memberAddress(
+  { id, clientUrls }: MemberInfo,
+  given: RespondingEndpoints,
+): string | undefined {
+  return given.byMember.get(id) ?? clientUrls[0];
 }
 
 /** A member may exit before it confirms its own removal, so another one gets the request if it is reachable. */
