@@ -7,6 +7,7 @@ import { runApplication } from './joined-application.js';
 import { isRunning, type LockProcess, printPids } from './lock-process.js';
 import { cacheTests } from './run-cache-tests.js';
 import { restarting, RunFixture, service } from './run-fixture.js';
+import { repeatTests } from './run-repeat-tests.js';
 
 let fixture: RunFixture;
 beforeAll(async () => void (fixture = await RunFixture.start()));
@@ -304,6 +305,8 @@ describe.concurrent('a file', () => {
     await namespace.reports({ applied: 1 });
     expect(readFileSync(join(folder, 'app.txt'), 'utf8')).toBe('two');
   });
+
+  repeatTests(() => fixture);
 
   it('never keeps a release that was superseded by a rejected one before it had settled', async (test) => {
     const namespace = await fixture.namespace('overtaken', 'one', 'text');

@@ -1,5 +1,6 @@
 import { internal, type InternalConfigOptions } from '@conclave/client/internal';
 import { CommandInstance } from '../../../apps/cli/src/run/command-instance.js';
+import { ConfigFiles } from '../../../apps/cli/src/run/config-files.js';
 import { type RunHost } from '../../../apps/cli/src/run/run-host.js';
 import { planOf } from '../../../apps/cli/src/run/run-plan.js';
 import { type Published } from '../model/published.js';
@@ -36,7 +37,7 @@ export class Wrapper {
     const { env, app, id, hasHealthCheck } = options;
     const { token, appKey } = world.fleet.deployment(env, app);
     const [username, password] = token.split(':');
-    const flags = { env, prefix: 'APP', restart: true, ...(hasHealthCheck && { health: 'probe' }) };
+    const flags = { env, prefix: 'APP', restart: true, ...(hasHealthCheck && { health: ['probe'] }) };
     const plan = planOf(ownNamespaces(app), ['app'], flags, {});
     this.process = new Process(world.time);
     this.connection = new Connection(world.store.nextMember(), this.process);
@@ -51,7 +52,7 @@ export class Wrapper {
       config,
     });
     this.instance = new CommandInstance(client, {
-      ...{ plan, file: undefined, channel: undefined, host: this.host() },
+      ...{ plan, files: ConfigFiles.open([]), channel: undefined, host: this.host() },
       checks: {
         validate: () => Promise.resolve([]),
         health: () => Promise.resolve({ healthy: this.isUp, reason: '--health exited with 1' }),

@@ -42,7 +42,7 @@ describe('CONCLAVE_URL in run and lock', () => {
     expect(plan({}).environment).not.toHaveProperty('CONCLAVE_URL');
     expect(plan({ env: 'test', app: 'pay' })).toMatchObject({ env: 'test', app: 'pay' });
     expect(plan({ vars: ['PORT'] }).variables).toEqual({ only: ['PORT'], keepsNames: true });
-    expect(plan({ file: 'a.json' }).variables).toBeUndefined();
+    expect(plan({ file: ['a.json'] }).variables).toBeUndefined();
   });
 
   it.for([{ prefix: 'CONCLAVE' }, { vars: ['CONCLAVE_URL'] }])(

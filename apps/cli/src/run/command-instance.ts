@@ -11,7 +11,7 @@ import { formatRef, parseRef } from '@conclave/config-model';
 import { basename } from 'node:path';
 import { type Checks } from './checks.js';
 import { hasSucceeded } from './child.js';
-import { type ConfigFile } from './config-file.js';
+import { type ConfigFiles } from './config-files.js';
 import { type Diagnostics } from './diagnostics.js';
 import { Installation } from './installation.js';
 import { ReleaseFollower } from './release-follower.js';
@@ -27,7 +27,7 @@ type Documents = ReadonlyMap<string, DocumentView>;
 
 export interface InstanceParts {
   readonly plan: RunPlan;
-  readonly file: ConfigFile | undefined;
+  readonly files: ConfigFiles;
   readonly checks: Pick<Checks, 'validate' | 'health'>;
   /** Receives the reports of SDKs in the command. */
   readonly channel: InstanceChannel | undefined;
@@ -53,9 +53,9 @@ export class CommandInstance {
     private readonly client: ConclaveClient,
     private readonly parts: InstanceParts,
   ) {
-    const { plan, file, checks, diagnostics, host } = parts;
+    const { plan, files, checks, diagnostics, host } = parts;
     const log = (message: string): void => diagnostics.log(message);
-    const installation = new Installation(plan, file, host, () => this.follower.reconcileSoon());
+    const installation = new Installation(plan, files, host, () => this.follower.reconcileSoon());
     const mutex = client.locks.mutex(`conclave-run/${basename(plan.command[0])}`);
     this.installation = installation;
     this.internals = internalsOf(client.config)!;
@@ -86,7 +86,7 @@ export class CommandInstance {
         purpose === 'preflight'
           ? checks.validate(this.render(documents), installation.current, signal)
           : diagnostics.remember(await this.propose(documents, signal)),
-      { timeout: validatorTimeoutMs, countsAsCheck: plan.check !== undefined },
+      { timeout: validatorTimeoutMs, countsAsCheck: plan.checks.length > 0 },
     );
     for (const namespace of plan.namespaces) config.document$(namespace).subscribe();
     let removeHealthCheck = this.addHealthCheck();
@@ -163,12 +163,11 @@ export class CommandInstance {
 
   private addHealthCheck(): () => void {
     const { plan, checks } = this.parts;
-    const { health } = plan;
-    if (health === undefined) return () => undefined;
+    if (plan.healthChecks.length === 0) return () => undefined;
     return this.client.config.addHealthCheck(() => {
       const { current, isChanging } = this.installation;
       const isTestable = current !== undefined && !isChanging && this.follower.runsAccepted;
-      return isTestable ? checks.health(health, current) : noResult;
+      return isTestable ? checks.health(current) : noResult;
     });
   }
 
@@ -184,9 +183,9 @@ export class CommandInstance {
 
   private awaitUp(rendering: Rendering, signal: AbortSignal): Promise<string | undefined> {
     const { plan, checks, channel, host } = this.parts;
-    const { health, presumedUpMs: presumedMs } = plan;
+    const { healthChecks, presumedUpMs: presumedMs } = plan;
     const elapsedMs = host.now() - this.installation.changedAt;
-    const check = health === undefined ? undefined : () => checks.health(health, rendering);
+    const check = healthChecks.length === 0 ? undefined : () => checks.health(rendering);
     const modules = (): readonly boolean[] => channel?.all.map(isReady) ?? [];
     return untilUp({ ...host, elapsedMs, presumedMs, health: check, modules }, signal);
   }

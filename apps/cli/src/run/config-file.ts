@@ -54,7 +54,11 @@ export class ConfigFile {
 
   /** A reader sees the old or the new content, never a part, unless the file itself is a mount point. */
   replace(content: string): void {
-    const candidate = this.writeCandidate(content);
+    this.commit(this.writeCandidate(content), content);
+  }
+
+  /** Replaces the file with a candidate that has this content. */
+  commit(candidate: string, content: string): void {
     try {
       copyPermissions(this.path, candidate);
       if (!renameUnlessMounted(candidate, this.path)) overwrite(this.path, content);

@@ -20,7 +20,7 @@ import { type Terminal } from '../terminal.js';
 import { Checks } from './checks.js';
 import { hasSucceeded } from './child.js';
 import { CommandInstance } from './command-instance.js';
-import { ConfigFile } from './config-file.js';
+import { ConfigFiles } from './config-files.js';
 import { Diagnostics } from './diagnostics.js';
 import { type Installation } from './installation.js';
 import { runCache } from './run-cache.js';
@@ -37,7 +37,7 @@ const marginMs = 30_000;
 /** Connects this process, with its flags, signals and exit status, to the instance that runs the command. */
 export class ConfiguredRun {
   private readonly plan: RunPlan;
-  private readonly file: ConfigFile | undefined;
+  private readonly files: ConfigFiles;
   private readonly checks: Checks;
   private readonly diagnostics: Diagnostics;
   private readonly log = (message: string): void => this.diagnostics.log(message);
@@ -55,8 +55,8 @@ export class ConfiguredRun {
     private readonly url?: ConnectionUrl,
   ) {
     this.plan = planOf(namespaces, command, flags, terminal.environment, url);
-    this.file = this.plan.file === undefined ? undefined : ConfigFile.open(this.plan.file);
-    this.checks = new Checks(this.plan, this.file, this.log);
+    this.files = ConfigFiles.open(this.plan.files.map(({ path }) => path));
+    this.checks = new Checks(this.plan, this.files, this.log);
     this.diagnostics = new Diagnostics(terminal, url?.token);
   }
 
@@ -92,12 +92,14 @@ export class ConfiguredRun {
 
   /** Undefined when the command gets every key in a file. */
   private onlyVariables(): VariableOptions | undefined {
-    const { file, format, variables } = this.plan;
-    return file === undefined || format === 'dotenv' ? variables : undefined;
+    const { files, variables } = this.plan;
+    return files.every(({ format }) => format === 'dotenv') ? variables : undefined;
   }
 
   private identity(): Pick<SharedInstance, 'app' | 'env' | 'instanceId' | 'labels' | 'build'> {
-    const { app, env, command, variables, format, check, restarts } = this.plan;
+    const { app, env, command, variables, files, checks, restarts } = this.plan;
+    const format = unwrapSingle(files.map((file) => file.format));
+    const check = unwrapSingle(checks);
     const { instanceId = `${hostname()}-${process.pid}`, label: labels = {} } = this.flags;
     // Preflight asks two instances per build, so instances that validate differently need different builds.
     const setup = createHash('sha256').update(
@@ -145,11 +147,11 @@ export class ConfiguredRun {
 
   /** Returns the exit code. */
   async run(client: ConclaveClient): Promise<number> {
-    const { file, checks, channel, diagnostics, log } = this;
+    const { files, checks, channel, diagnostics, log } = this;
     const host = systemHost(() => this.terminal.now());
     const instance = new CommandInstance(client, {
       plan: this.launchPlan(),
-      file,
+      files,
       checks,
       channel,
       diagnostics,
@@ -161,7 +163,7 @@ export class ConfiguredRun {
     const allowSuspending = onSignals(['SIGTSTP'], () => log('cannot suspend; press Ctrl+C to stop'));
     try {
       diagnostics.checkTokenEnv(this.plan.env, this.flags.user);
-      diagnostics.checkSchema(this.plan.check);
+      diagnostics.checkSchema(this.plan.checks);
       diagnostics.observe(client);
       await instance.follow();
       return await this.conclude(installation);
@@ -170,7 +172,7 @@ export class ConfiguredRun {
       return lockExitCodes.failed;
     } finally {
       checks.close();
-      file?.close();
+      files.close();
       channel?.close();
       stopForwarding();
       allowSuspending();
@@ -194,4 +196,9 @@ export class ConfiguredRun {
     );
     return lockExitCodes.failed;
   }
+}
+
+/** A command line without repeated flags has the same build in every version. */
+function unwrapSingle<T>(values: readonly T[]): T | readonly T[] | undefined {
+  return values.length > 1 ? values : values.at(0);
 }

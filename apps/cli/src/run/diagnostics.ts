@@ -28,8 +28,8 @@ export class Diagnostics {
   }
 
   /** The preload is off under this command, so nothing would load the schema. */
-  checkSchema(check: string | undefined): void {
-    if (check !== undefined || !this.terminal.environment['CONCLAVE_SCHEMA']) return;
+  checkSchema(checks: readonly string[]): void {
+    if (checks.length > 0 || !this.terminal.environment['CONCLAVE_SCHEMA']) return;
     this.log(
       "warning: CONCLAVE_SCHEMA is not used; pass --check 'node_modules/.bin/conclave-check --from-env'",
     );

@@ -1,6 +1,6 @@
 import { type Outcome } from '../supervision/messages.js';
 import { Child, describeOutcome, hasSucceeded } from './child.js';
-import { type ConfigFile } from './config-file.js';
+import { type ConfigFiles } from './config-files.js';
 import { environmentWith, type Rendering, sameVariables } from './rendering.js';
 import { type RunHost } from './run-host.js';
 import { type RunPlan } from './run-plan.js';
@@ -20,7 +20,7 @@ export interface Start {
 /** Requests to exit. SIGHUP is not among them, because it makes many servers reload. */
 const stopSignals: readonly NodeJS.Signals[] = ['SIGINT', 'SIGQUIT', 'SIGTERM'];
 
-/** The command and its file, with the configuration that they have now. */
+/** The command and its files, with the configuration that they have now. */
 export class Installation {
   child: Child | undefined;
   current: Rendering | undefined;
@@ -39,7 +39,7 @@ export class Installation {
 
   constructor(
     private readonly plan: RunPlan,
-    private readonly file: ConfigFile | undefined,
+    private readonly files: ConfigFiles,
     private readonly host: RunHost,
     private readonly onExit: () => void,
   ) {}
@@ -60,12 +60,12 @@ export class Installation {
     return restarts && signal === undefined ? 'restart' : 'reload';
   }
 
-  /** If this rejects, the command and the file are unchanged. Calls must not overlap. */
+  /** If this rejects, the command and the files are unchanged. Calls must not overlap. */
   async install(next: Rendering, step: Exclude<Step, 'unavailable'>, awaitUp?: AwaitUp): Promise<void> {
     const { signal, isService } = this.plan;
     const mayFinish = this.child === undefined || !isService;
     if (step === 'reload') {
-      this.writeFile(next);
+      this.writeFiles(next);
       // Workers often die of the signal that makes their parent reload.
       if (signal !== undefined) this.child?.signal(signal, 'leader');
     } else if (!(await this.launch(next))) return;
@@ -83,8 +83,8 @@ export class Installation {
     this.failure = this.untilUp(awaitUp).finally(() => this.changes--);
   }
 
-  writeFile({ content = '' }: Rendering): void {
-    this.file?.replace(content);
+  writeFiles({ contents }: Rendering): void {
+    this.files.replace(contents);
   }
 
   forward(signal: NodeJS.Signals): void {
@@ -103,7 +103,7 @@ export class Installation {
     this.changes++;
     try {
       if (this.stopping.aborted) return false;
-      this.writeFile(next);
+      this.writeFiles(next);
       await previous?.stop();
       if (this.stopping.aborted) return false;
       const launch = { command, graceMs, environment };

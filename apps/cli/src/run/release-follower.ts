@@ -281,7 +281,7 @@ export class ReleaseFollower {
     const { accepted } = this;
     const { installation } = this.context;
     if (typeof accepted === 'object' && installation.current && !isSame(accepted, installation.current))
-      installation.writeFile(accepted);
+      installation.writeFiles(accepted);
     this.finish();
   }
 

@@ -10,6 +10,7 @@ import {
   secretVariablesMark,
 } from '@conclave/config-model';
 import { isDeepStrictEqual } from 'node:util';
+import { type PlannedFile } from './file-plan.js';
 import { type RunPlan } from './run-plan.js';
 
 /** The configuration in the form that the command receives. */
@@ -17,8 +18,8 @@ export interface Rendering {
   readonly variables: Readonly<Record<string, string>>;
   /** The variables that an SDK in the command applies without a restart. */
   readonly live?: readonly string[];
-  /** Undefined without `--file`. */
-  readonly content: string | undefined;
+  /** One for each of the plan's files. */
+  readonly contents: readonly string[];
   /** The decrypted values. */
   readonly secrets: readonly string[];
   /** Names the releases, for messages. */
@@ -48,7 +49,7 @@ export function render(plan: RunPlan, views: readonly DocumentView[]): Rendering
   const tree = mergeNamespaces(views.map((view) => view.tree));
   return {
     variables: variablesOf(plan, tree),
-    content: plan.file && contentOf(plan, views, tree),
+    contents: plan.files.map((file) => contentOf(plan, file, views, tree)),
     secrets: views.flatMap(secretsOf),
     id: views.map(identityOf).join('\n'),
     label: views.map((view, at) => `${plan.namespaces[at]} ${releaseName(view)}`).join(', '),
@@ -81,7 +82,7 @@ export function sameVariables(a: Rendering, b: Rendering): boolean {
 
 /** True if the command cannot tell the two apart. */
 export function isSame(a: Rendering, b: Rendering | undefined): boolean {
-  return b !== undefined && a.content === b.content && sameVariables(a, b);
+  return b !== undefined && isDeepStrictEqual(a.contents, b.contents) && sameVariables(a, b);
 }
 
 function releaseName({ gray, release }: DocumentView): string {
@@ -91,19 +92,24 @@ function releaseName({ gray, release }: DocumentView): string {
   return gray.startsWith('trial:') ? 'trial' : `gray release ${gray}`;
 }
 
-function contentOf(plan: RunPlan, views: readonly DocumentView[], tree: ConfigTree): string {
+function contentOf(
+  plan: RunPlan,
+  file: PlannedFile,
+  views: readonly DocumentView[],
+  tree: ConfigTree,
+): string {
   const [first] = views;
   // `text` would contain the ciphertext of an encrypted namespace.
   if (first?.format === 'text') return String(first.values.get('') ?? '');
-  return renderOutput(plan.format ?? first?.format ?? 'json', tree, plan.variables);
+  return renderOutput(file.format ?? first?.format ?? 'json', tree, plan.variables);
 }
 
 function variablesOf(plan: RunPlan, tree: ConfigTree): Rendering['variables'] {
-  const { variables: options, environment, format } = plan;
+  const { variables: options, environment, exportsVariables } = plan;
   if (options === undefined) return {};
   const released = renderVariables(tree, options);
   const variables = variablesToSet(plan, released, (name) => environment[name] !== undefined);
-  if (format === 'dotenv') return {};
+  if (!exportsVariables) return {};
   for (const [name, value] of variables)
     if (Buffer.byteLength(`${name}=${value}`) > variableMaxBytes)
       throw new Error(`${name} exceeds the limit of 128 KiB for a variable; shorten it, or use --file`);

@@ -7,12 +7,15 @@ import { wordsAfterSeparator } from '../supervision/invocation.js';
 import { canSupervise } from '../supervision/supervisor.js';
 import { type Terminal } from '../terminal.js';
 import { type ConfiguredRun } from './configured-run.js';
+import { trackDroppedFlags } from './dropped-flags.js';
 import { addRunOptions, type RunFlags } from './run-flags.js';
 
 const details = `
 Pass --prefix, --vars, --vars-file or --file. Earlier namespaces take precedence.
 Secrets are decrypted with CONCLAVE_SECRET_KEY. --check receives the candidate's
 variables, and the path of the candidate file in CONCLAVE_CONFIG_FILE.
+With several files, use CONCLAVE_CONFIG_FILE_1, CONCLAVE_CONFIG_FILE_2 and so on.
+Every --check and every --health must pass.
 CONCLAVE_URL supplies the connection, the app key, and defaults for the
 namespaces, --env, --app, --prefix, --vars and --vars-file. Without
 them, the namespace is APP/env, and the names are those in .env.example.
@@ -36,6 +39,8 @@ export function addRunCommand(program: Command, define: DefineCommand): void {
       terminal.tell(
         'warning: waiting for the lock would count as a healthy start; use `conclave lock NAME -- conclave run …` instead',
       );
+    for (const flag of droppedFlags())
+      terminal.tell(`warning: ${flag} has several values, and only the last one is used; pass it once`);
     // Help and the other commands do not wait for the SDK and the parsers to load.
     const { ConfiguredRun } = await import('./configured-run.js');
     configured = new ConfiguredRun(
@@ -58,4 +63,5 @@ export function addRunCommand(program: Command, define: DefineCommand): void {
     .usage('[options] [app/namespace...] -- <command...>')
     .addHelpText('after', details)
     .showHelpAfterError('(put -- before the command and its options; add --help for usage)');
+  const droppedFlags = trackDroppedFlags(run);
 }

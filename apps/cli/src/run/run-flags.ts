@@ -3,6 +3,7 @@ import { constants } from 'node:os';
 import { parseList, parseTimeout, parseTimeoutOrZero } from '../operator/arguments.js';
 
 export const fileFormats = ['json', 'yaml', 'properties', 'dotenv'] as const;
+export type FileFormat = (typeof fileFormats)[number];
 
 /** Durations are in milliseconds. */
 export interface RunFlags {
@@ -11,16 +12,16 @@ export interface RunFlags {
   readonly prefix?: string;
   readonly vars?: readonly string[];
   readonly varsFile?: string;
-  readonly file?: string;
-  readonly format?: (typeof fileFormats)[number];
+  readonly file?: readonly string[];
+  readonly format?: readonly FileFormat[];
   readonly signal?: NodeJS.Signals;
   readonly restart?: boolean;
   readonly stagger?: number;
   readonly settle?: number;
   readonly grace?: number;
-  readonly check?: string;
+  readonly check?: readonly string[];
   readonly checkTimeout?: number;
-  readonly health?: string;
+  readonly health?: readonly string[];
   readonly passCredentials?: boolean;
   readonly instanceId?: string;
   readonly label?: Readonly<Record<string, string>>;
@@ -29,7 +30,10 @@ export interface RunFlags {
 }
 
 export function addRunOptions(command: Command): Command {
-  const format = new Option('--format <format>', "file format (default: by extension, or the namespace's)");
+  const format = new Option(
+    '--format <format>',
+    "format of all files, or one for each --file (default: by extension, or the namespace's)",
+  );
   return command
     .option('--env <env>', 'environment, or set CONCLAVE_ENV (default: dev)')
     .option('--app <app>', "app that this instance belongs to (default: the first namespace's)")
@@ -39,8 +43,12 @@ export function addRunOptions(command: Command): Command {
       '--vars-file <path>',
       'pass the variables that a file such as .env.example lists; each is optional',
     )
-    .option('--file <path>', 'write the configuration to this file; a new file has mode 0600')
-    .addOption(format.choices(fileFormats))
+    .option(
+      '--file <path>',
+      'write the configuration to this file; a new file has mode 0600; repeatable',
+      append,
+    )
+    .addOption(format.choices(fileFormats).argParser(addFormat))
     .option('--signal <signal>', 'send this signal, such as HUP, after the file has changed', parseSignal)
     .option('--restart', 'restart the command after a change')
     .option(
@@ -58,11 +66,16 @@ export function addRunOptions(command: Command): Command {
       'time between SIGTERM and SIGKILL at a restart (default: 10s)',
       parseTimeout,
     )
-    .option('--check <command>', 'shell command that validates a candidate, also for preflight')
-    .option('--check-timeout <duration>', 'time limit for --check (default: 30s)', parseTimeout)
+    .option(
+      '--check <command>',
+      'shell command that validates a candidate, also for preflight; repeatable',
+      append,
+    )
+    .option('--check-timeout <duration>', 'time limit for each --check (default: 30s)', parseTimeout)
     .option(
       '--health <command>',
-      'shell command that checks the running command, after each restart and release',
+      'shell command that checks the running command, after each restart and release; repeatable',
+      append,
     )
     .option(
       '--pass-credentials',
@@ -76,6 +89,16 @@ export function addRunOptions(command: Command): Command {
       'wait for the store before using the cache (default: 5s)',
       parseTimeout,
     );
+}
+
+function append(text: string, earlier: readonly string[] = []): readonly string[] {
+  return [...earlier, text];
+}
+
+function addFormat(text: string, earlier: readonly FileFormat[] = []): readonly FileFormat[] {
+  const format = fileFormats.find((each) => each === text);
+  if (format === undefined) throw new InvalidArgumentError(`Allowed choices are ${fileFormats.join(', ')}.`);
+  return [...earlier, format];
 }
 
 function addNames(text: string, earlier: readonly string[] = []): readonly string[] {

@@ -40,18 +40,45 @@ describe('the command line of conclave run', () => {
     [{ prefix: 'APP', vars: ['PORT'] }, 'use APP_PORT'],
     [{ prefix: 'APP', signal: 'SIGHUP' }, '--signal needs --file'],
     [{ prefix: 'APP', stagger: 1 }, '--stagger needs --restart'],
-    [{ file: 'app.env' }, 'a dotenv file needs --prefix or --vars'],
-    [{ file: 'a', check: ' ' }, '--check is empty'],
-    [{ file: '/etc/a.conf', check: 'nginx -t -c /etc/a.conf' }, 'instead of the candidate'],
+    [{ file: ['app.env'] }, 'a dotenv file needs --prefix or --vars'],
+    [{ file: ['a'], check: [' '] }, '--check is empty'],
+    [{ file: ['/etc/a.conf'], check: ['nginx -t -c /etc/a.conf'] }, 'instead of the candidate'],
+    [{ file: ['a', 'b'], check: ['lint a', 'true'] }, 'replace the path with "$CONCLAVE_CONFIG_FILE_1"'],
+    [{ file: ['a', 'b'], check: ['lint $CONCLAVE_CONFIG_FILE', 'true'] }, '"$CONCLAVE_CONFIG_FILE_1" for a'],
+    [{ file: ['a.json', 'b'], format: ['yaml'] }, 'one --format for each --file'],
+    [{ file: ['a', 'b', 'c'], format: ['json', 'yaml'] }, 'one --format for each --file'],
+    [{ file: ['a', './a'], format: ['json', 'yaml'] }, 'has two formats'],
   ])('rejects %j', ([flags, message]) => expect(() => plan(flags)).toThrow(message));
 
   it('rejects a namespace without an app', () => {
     expect(() => plan({ prefix: 'APP' }, 'web')).toThrow(UsageError);
   });
 
+  it.for<[RunFlags, readonly string[]]>([
+    [{ file: ['a', 'b.yml'], format: ['yaml'] }, ['yaml', 'yaml']],
+    [{ file: ['a', 'b.json'], format: ['json', 'yaml'] }, ['json', 'yaml']],
+    [{ file: ['a.json'], format: ['properties', 'yaml'] }, ['yaml']],
+  ])('assigns the formats of %j', ([flags, formats]) => {
+    expect(plan(flags).files.map(({ format }) => format)).toEqual(formats);
+  });
+
+  it('numbers its own files, and lets the last one decide what a single file would', () => {
+    const flags = { file: ['/a.env', '/b.json'], prefix: 'APP' };
+    const { environment, exportsVariables } = planOf(['shop/web'], ['true'], flags, {
+      CONCLAVE_CONFIG_FILE_3: '/outer',
+    });
+    expect(environment).toEqual({
+      CONCLAVE_CONFIG_FILE: '/b.json',
+      CONCLAVE_CONFIG_FILE_1: '/a.env',
+      CONCLAVE_CONFIG_FILE_2: '/b.json',
+    });
+    expect(exportsVariables).toBe(true);
+    expect(plan({ ...flags, file: ['/b.json', '/a.env'] }).exportsVariables).toBe(false);
+  });
+
   it('takes the format from the file name', () => {
     const names = ['.env', 'a.YML', 'a.json/conf', 'a.properties'];
-    expect(names.map((file) => plan({ file, prefix: 'APP' }).format)).toEqual([
+    expect(plan({ file: names, prefix: 'APP' }).files.map(({ format }) => format)).toEqual([
       'dotenv',
       'yaml',
       undefined,

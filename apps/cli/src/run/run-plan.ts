@@ -6,28 +6,29 @@ import {
   processPlanOf,
 } from '@conclave/client/internal';
 import { type ConnectionUrl, supervisedVariable } from '@conclave/config-model';
-import { extname, resolve } from 'node:path';
 import { UsageError } from '../exit-codes.js';
 import { type Launch } from '../supervision/messages.js';
 import { type Terminal } from '../terminal.js';
 import { credentialsIn, withoutCredentials } from './credential-variables.js';
+import { type PlannedFile, plannedFiles, withFileVariables } from './file-plan.js';
 import { type RunFlags } from './run-flags.js';
 
-/** The checked command line, with its defaults. Variables go into a dotenv file if there is one. */
+/** The checked command line, with its defaults. */
 export interface RunPlan extends ProcessPlan {
   readonly command: Launch['command'];
   /** What the command and the checks inherit. */
   readonly environment: Launch['environment'];
   /** What only the command inherits. */
   readonly credentials: Launch['environment'];
-  readonly file: string | undefined;
-  readonly format: RunFlags['format'];
+  readonly files: readonly PlannedFile[];
+  /** False when the last file is a dotenv file, which gets the variables instead of the environment. */
+  readonly exportsVariables: boolean;
   readonly signal: NodeJS.Signals | undefined;
   readonly restarts: boolean;
   /** False for a command that may be a job, which must never run twice. */
   readonly isService: boolean;
-  readonly check: string | undefined;
-  readonly health: string | undefined;
+  readonly checks: readonly string[];
+  readonly healthChecks: readonly string[];
   readonly staggerMs: number;
   /** False with an explicit `--stagger`. */
   readonly awaitsConfirmation: boolean;
@@ -38,14 +39,6 @@ export interface RunPlan extends ProcessPlan {
   readonly graceMs: number;
   readonly checkTimeoutMs: number;
 }
-
-const formatsByExtension: Readonly<Record<string, RunFlags['format']>> = {
-  '.json': 'json',
-  '.yaml': 'yaml',
-  '.yml': 'yaml',
-  '.properties': 'properties',
-  '.env': 'dotenv',
-};
 
 /** @throws UsageError */
 export function planOf(
@@ -59,31 +52,29 @@ export function planOf(
   const plan = asUsage(() => processPlanOf('run', { url, given, environment, read: filesIn('.') }));
   const { env, variables, varsFile } = plan;
   checkFlags(flags, plan);
-  const { signal, check, health, restart: restarts = false } = flags;
-  const file = flags.file && resolve(flags.file);
-  // The letter gives the file `.env` an extension.
-  const format =
-    flags.format ?? formatsByExtension[extname((file ?? '').replaceAll('/', '/x')).toLowerCase()];
-  if (format === 'dotenv' && variables === undefined)
+  const { signal, check: checks = [], health: healthChecks = [], restart: restarts = false } = flags;
+  const files = plannedFiles(flags);
+  const paths = files.map(({ path }) => path);
+  const exportsVariables = files.at(-1)?.format !== 'dotenv';
+  if (files.some(({ format }) => format === 'dotenv') && variables === undefined)
     throw new UsageError(
       'a dotenv file needs --prefix or --vars, so that a release cannot set variables such as PATH',
     );
   // Commands that predate --vars-file may rely on an SDK that reads the same keys live.
-  const isShared = varsFile !== undefined && format !== 'dotenv';
+  const isShared = varsFile !== undefined && exportsVariables;
   const shared = isShared ? JSON.stringify({ env, namespaces: plan.namespaces, variables }) : undefined;
   return {
     ...plan,
-    ...{ command, file, signal, restarts, check, health },
+    ...{ command, files, signal, restarts, checks, healthChecks },
     environment: {
-      ...withoutCredentials(environment),
-      CONCLAVE_CONFIG_FILE: file,
+      ...withFileVariables(withoutCredentials(environment), paths),
       // The command may be the one that runs with the preload elsewhere.
       ...((url ?? varsFile) !== undefined && { CONCLAVE_PRELOAD: 'off' }),
       [supervisedVariable]: shared,
       [instanceVariable]: undefined,
     },
     credentials: flags.passCredentials ? credentialsIn(environment) : {},
-    format,
+    exportsVariables,
     isService: restarts || (signal ?? flags.settle) !== undefined,
     staggerMs: flags.stagger ?? 60_000,
     awaitsConfirmation: flags.stagger === undefined,
@@ -95,9 +86,9 @@ export function planOf(
 }
 
 function checkFlags(flags: RunFlags, { variables }: ProcessPlan): void {
-  const { file, check } = flags;
+  const { file } = flags;
   for (const name of ['file', 'check', 'health', 'cacheDir'] as const)
-    if (flags[name]?.trim() === '')
+    if ([flags[name]].flat().some((value) => value?.trim() === ''))
       throw new UsageError(`--${name.replace('Dir', '-dir')} is empty; pass a value or omit the flag`);
   if ((file ?? variables) === undefined)
     throw new UsageError(
@@ -107,10 +98,6 @@ function checkFlags(flags: RunFlags, { variables }: ProcessPlan): void {
     throw new UsageError('--signal needs --file; variables change only with --restart');
   if (file === undefined && flags.format !== undefined) throw new UsageError('--format needs --file');
   if (!flags.restart && flags.stagger !== undefined) throw new UsageError('--stagger needs --restart');
-  if (file !== undefined && check?.split(/[\s'"=]/).includes(file) && !check.includes('CONCLAVE_CONFIG_FILE'))
-    throw new UsageError(
-      `--check would validate the current file instead of the candidate; replace the path with "$CONCLAVE_CONFIG_FILE", inside single quotes`,
-    );
 }
 
 function asUsage<T>(parse: () => T): T {
