@@ -1,6 +1,8 @@
 import { CenterError, type CreateRollback, type ReleaseOutcome } from '@conclave/center-api';
 import { center } from '../center.js';
 
+export type RollbackRequest = CreateRollback & { readonly seenRelease: string };
+
 /** By namespace: the release that was current before a rollback that may have been applied. */
 const unconfirmed = new Map<string, string>();
 
@@ -9,11 +11,9 @@ const unconfirmed = new Map<string, string>();
  * itself as the current release. The next attempt therefore repeats the earlier `seenRelease`: it either completes
  * the rollback or fails with a conflict, and never undoes it.
  */
-export async function rollBack(
-  request: CreateRollback & { readonly seenRelease: string },
-): Promise<ReleaseOutcome> {
-  const key = `${request.env}/${request.app}/${request.namespace}`;
-  const seenRelease = unconfirmed.get(key) ?? request.seenRelease;
+export async function rollBack(request: RollbackRequest): Promise<ReleaseOutcome> {
+  const key = keyOf(request);
+  const seenRelease = releaseToUndo(request);
   try {
     const outcome = await center().rollback({ ...request, seenRelease });
     unconfirmed.delete(key);
@@ -25,4 +25,13 @@ export async function rollBack(
     if (code === 'unknown-outcome' || code === 'unavailable') unconfirmed.set(key, seenRelease);
     throw error;
   }
+}
+
+/** The only release that {@link rollBack} would replace. */
+export function releaseToUndo(request: RollbackRequest): string {
+  return unconfirmed.get(keyOf(request)) ?? request.seenRelease;
+}
+
+function keyOf({ env, app, namespace }: RollbackRequest): string {
+  return `${env}/${app}/${namespace}`;
 }

@@ -1,6 +1,6 @@
-import { type CreateRollback, type PreflightOptions } from '@conclave/center-api';
+import { CenterError, type PreflightOptions } from '@conclave/center-api';
 import { type NamespaceRef } from '@conclave/config-model';
-import { useMutation, useQuery } from '@tanstack/react-query';
+import { queryOptions, useMutation, useQuery } from '@tanstack/react-query';
 import { type ReactElement, useState } from 'react';
 import { useIsProtected } from '../approval/approval-queries.js';
 import { DependentRequests } from '../approval/draft-requests.js';
@@ -14,9 +14,9 @@ import { isPreflightFailure } from '../preflight/use-preflight.js';
 import { RolloutNotes } from '../rollout/rollout-links.js';
 import { isActive, rolloutsQuery } from '../rollout/rollout-queries.js';
 import { useTexts } from '../texts/texts.js';
-import { rollBack } from './roll-back.js';
-
-type Request = CreateRollback & { readonly seenRelease: string };
+import { exact } from '../texts/time.js';
+import { releaseToUndo, rollBack, type RollbackRequest as Request } from './roll-back.js';
+import { undoneRelease } from './undone-release.js';
 
 interface RollbackOptions {
   /** The namespaces, for the title of the dialog. */
@@ -34,7 +34,10 @@ interface Rollback {
   readonly dialog: ReactElement | null;
 }
 
-/** A rollback whose dialog opens in production, during a rollout, and after preflight has blocked it. */
+/**
+ * A rollback whose dialog opens in production, during a rollout, after preflight has blocked it, and when it would
+ * bring back a release that was rolled back.
+ */
 export function useRollback(
   request: Request,
   { name, isImmediate = false, onSuccess }: RollbackOptions,
@@ -51,7 +54,11 @@ export function useRollback(
     onSuccess: () => onSuccess?.(),
   });
   const unconfirmed = useMutation({
-    mutationFn: async (sent: Request) => ((await mayAbortRollout(sent)) ? setReviewed(sent) : mutate(sent)),
+    mutationFn: async (sent: Request) => {
+      const risks = await Promise.all([mayAbortRollout(sent), mayBringBack(sent)]);
+      if (risks.includes(true)) setReviewed(sent);
+      else mutate(sent);
+    },
   });
   const checked = { ...request, preflight: { block: true } };
   return {
@@ -79,6 +86,25 @@ async function mayAbortRollout({ env, app }: Request): Promise<boolean> {
   return rollouts.some((each) => isActive(each) && each.documents.some((document) => document.app === app));
 }
 
+/** If the history cannot be read, the user decides. */
+function mayBringBack(request: Request): Promise<boolean> {
+  return queries.fetchQuery(undoneQuery(request)).then(
+    (undone) => undone !== null,
+    () => true,
+  );
+}
+
+function undoneQuery(request: Request) {
+  const { env, app, namespace, to } = request;
+  const before = String(BigInt(releaseToUndo(request)) + 1n);
+  return queryOptions({
+    queryKey: ['release', env, app, namespace, 'undone', before, to],
+    queryFn: async () => undoneRelease(await center().releases(request, { before, limit: 100 }), to) ?? null,
+    staleTime: 0,
+    retry: false,
+  });
+}
+
 interface DialogProps {
   readonly request: Request;
   readonly name: string;
@@ -89,7 +115,7 @@ interface DialogProps {
 
 /** Its button does not wait for the dry run, because an undo must stay immediate during an incident. */
 function RollbackDialog({ request, name, isProduction, confirm, onClose }: DialogProps): ReactElement {
-  const { say } = useTexts();
+  const { say, language } = useTexts();
   const { env, to } = request;
   const isProtected = useIsProtected(env);
   const [options, setOptions] = useState<PreflightOptions>({});
@@ -102,10 +128,25 @@ function RollbackDialog({ request, name, isProduction, confirm, onClose }: Dialo
   const preflight = releaseOptions(check, options);
   const isBlocked = blockingGroups(check).length > 0;
   const undone: readonly NamespaceRef[] = check.data?.documents ?? [request];
+  const returning = useQuery(undoneQuery(request)).data;
+  // After an environment's automatic rollback, the center accepts only a target that was chosen in the history.
+  const cannotReturn =
+    Boolean(returning) && check.error instanceof CenterError && check.error.code === 'conflict';
+  const action = returning ? 'redoConfirm' : 'rollBack';
   return (
-    <Ask title={say('undoConfirmTitle', { name, env })} onClose={onClose}>
+    <Ask title={say(returning ? 'redoConfirmTitle' : 'undoConfirmTitle', { name, env })} onClose={onClose}>
       <div className="rollback">
-        {to !== undefined && <p className="dim">{say('approvalRestores', { number: to })}</p>}
+        {returning && !cannotReturn && (
+          <p className="notice" role="alert">
+            {say('redoConfirmText', {
+              name: `${request.app}/${request.namespace}`,
+              number: returning.release,
+              by: returning.by.release,
+              time: exact(returning.by.releasedAt, language),
+            })}
+          </p>
+        )}
+        {to !== undefined && !returning && <p className="dim">{say('approvalRestores', { number: to })}</p>}
         {isProduction && to === undefined && <p className="dim">{say('undoConfirmText')}</p>}
         {isProtected && <p className="dim">{say('approvalRollback')}</p>}
         {[...new Set(undone.map(({ app }) => app))].map((app) => (
@@ -126,10 +167,10 @@ function RollbackDialog({ request, name, isProduction, confirm, onClose }: Dialo
           </button>
           <WriteButton
             className="button primary"
-            disabled={preflight === undefined}
+            disabled={preflight === undefined || cannotReturn}
             onClick={() => confirm(preflight)}
           >
-            {say(isBlocked ? 'preflightRollBackAnyway' : 'rollBack')}
+            {say(isBlocked ? 'preflightRollBackAnyway' : action)}
           </WriteButton>
         </div>
       </div>

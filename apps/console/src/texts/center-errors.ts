@@ -26,6 +26,8 @@ const messages: Readonly<Record<string, string>> = {
     '{name} 在你检查之后有了新的发布，本次未发布。请重新检查。',
   'the current release of {name} is {current}, not {seen}; nothing was changed; review it again':
     '{name} 的当前版本是 {current}，而不是 {seen}，未做任何更改。请重新检查。',
+  'release {number} of {name} has already been rolled back automatically; …':
+    '{name} 的版本 {number} 已被自动回滚，未做任何更改。如需回到这个失败的版本，请在历史中选择它。',
   '{name} has only one release, so there is nothing to roll back to; release corrected values instead':
     '{name} 只有一个版本，无法回滚。请发布修正后的值。',
   'no changes in {name}: there is nothing to release': '{name} 没有可发布的修改。',

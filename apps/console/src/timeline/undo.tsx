@@ -5,7 +5,7 @@ import { useNeedsAll, WriteButton } from '../parts/write-button.js';
 import { useRollback } from '../release/rollback-dialog.js';
 import { useTexts } from '../texts/texts.js';
 
-/** Restores the previous release, for all namespaces that were released together. In production it asks first. */
+/** Restores the previous release, for all namespaces that were released together. */
 export function Undo({
   env,
   releases,

@@ -93,24 +93,6 @@ describe.skipIf(browserPath === undefined)('releasing in the console', () => {
       await page.reload();
       await page.locator('.panel.empty').waitFor();
     });
-
-    it('of several namespaces is rolled back as a whole', async () => {
-      const { team, name } = billing;
-      const together = ['billing', 'limits'].map((namespace) => ({ ...name, namespace }));
-      const values = async (): Promise<readonly unknown[]> => {
-        const states = await Promise.all(together.map((each) => team.viewer.namespace(each)));
-        return states.map(({ current }) => /^shared: (.*)$/m.exec(current?.content ?? '')?.[1]);
-      };
-      await team.admin.createNamespace('cart', { name: 'limits' });
-      for (const shared of ['old', 'new']) {
-        for (const each of together) await team.editor.editDraft(each, { set: { shared } });
-        await team.release('dev', 'billing', 'limits');
-      }
-      expect(await values()).toEqual(['new', 'new']);
-      await ui.open('/dev');
-      await ui.page.getByRole('button', { name: 'Roll back' }).first().click();
-      await expect.poll(values).toEqual(['old', 'old']);
-    });
   });
 
   it('shows the instances of a release on the Overview when its first namespace has none', async () => {

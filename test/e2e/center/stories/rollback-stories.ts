@@ -25,6 +25,37 @@ export function rollbackStories(ui: ProductionConsole): void {
     await ui.text('This release also changed').getByRole('link', { name: 'vat / billing' }).waitFor();
   });
 
+  it('rolls back several namespaces as a whole, and brings them back only after a confirmation', async () => {
+    const { team, name } = await addBilling(ui.fixture, 'toll');
+    const together = ['billing', 'limits'].map((namespace) => ({ ...name, namespace }));
+    const values = async (): Promise<readonly unknown[]> => {
+      const states = await Promise.all(together.map((each) => team.viewer.namespace(each)));
+      return states.map(({ current }) => /^shared: (.*)$/m.exec(current?.content ?? '')?.[1]);
+    };
+    await team.admin.createNamespace('toll', { name: 'limits' });
+    for (const shared of ['old', 'new']) {
+      for (const each of together) await team.editor.editDraft(each, { set: { shared } });
+      await team.release('dev', 'billing', 'limits');
+    }
+    expect(await values()).toEqual(['new', 'new']);
+    await ui.openAs('toll-releaser', '/dev');
+    await ui.page.getByRole('button', { name: 'Roll back' }).first().click();
+    await expect.poll(values).toEqual(['old', 'old']);
+
+    for (const path of [
+      '/dev',
+      '/dev/toll/limits?view=history&release=%222%22',
+      '/dev/toll/limits/released',
+    ]) {
+      await ui.open(path);
+      await ui.page.getByRole('button', { name: 'Roll back' }).first().click();
+      await ui.dialog.getByText('was rolled back by release').waitFor();
+    }
+    expect(await values()).toEqual(['old', 'old']);
+    await ui.button('Release again').click();
+    await expect.poll(values).toEqual(['new', 'new']);
+  });
+
   it('says that a rollout has no instance, and that a rollback aborts it, also outside production', async () => {
     const { team, name, edit, release } = await addBilling(ui.fixture, 'duty');
     for (const version of [1, 2]) await release({ version });

@@ -44,6 +44,11 @@ export function verdictStories(ui: ProductionConsole): void {
     await page.getByRole('row', { name: /pod-2 ?, pod-3.*not exercised/ }).waitFor();
     expect(await ui.button('Roll back').isDisabled()).toBe(true);
     expect(await obstacles(page)).toEqual([]);
+    ui.expectErrors(/status of 409/);
+    await ui.open('/dev/ledger');
+    await ui.button('Roll back').click();
+    await ui.dialog.getByText('has already been rolled back automatically').waitFor();
+    expect(await ui.button('Release again').isDisabled()).toBe(true);
 
     await compose(5);
     await page.getByLabel('Roll back on failure').uncheck();
@@ -53,6 +58,9 @@ export function verdictStories(ui: ProductionConsole): void {
     await verdict.getByText('The application has worked with this release').waitFor();
     await ui.open('/dev/ledger/billing?view=history&release=%222%22');
     await verdict.getByText('Release 2 has failed').waitFor();
+    await ui.button('Roll back to this release').click();
+    await ui.dialog.getByText('Release 2 of ledger/billing was rolled back by release 3').waitFor();
+    await ui.button('Cancel').click();
     await ui.open('/dev');
     await ui.text('Skipped the automatic rollback for ledger/billing').waitFor();
   });
