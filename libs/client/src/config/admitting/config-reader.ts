@@ -62,7 +62,7 @@ export class ConfigReader {
   /** The rows that the cache gets instead of the accepted ones, until the validators have decided. */
   private candidate: ReadonlyMap<string, StoredRows> | undefined;
   private readonly identity: CacheIdentity | undefined;
-  private readonly files: LocalFiles;
+  readonly files: LocalFiles;
   readonly dataKeys: DataKeys;
   private readonly changes = new Subject<ViewChange>();
   private readonly news = new Subject<void>();
