@@ -65,7 +65,11 @@ const sdkDirections: readonly Direction[] = [
   { folder: `${sdk}/process`, mayImport: sdkFolders('base'), packages: [model, 'node:'] },
   { folder: `${sdk}/requests`, mayImport: sdkFolders('base'), packages: [model, 'node:'] },
   { folder: `${sdk}/memory`, mayImport: sdkFolders('base'), packages: [protocol, 'rxjs', buffer] },
-  { folder: `${sdk}/cache`, mayImport: sdkFolders('base'), packages: [model, 'node:'] },
+  {
+    folder: `${sdk}/cache`,
+    mayImport: sdkFolders('base'),
+    packages: [model, 'strip-json-comments', 'node:'],
+  },
   { folder: `${sdk}/kv`, mayImport: sdkFolders('base'), packages: [protocol, buffer] },
   { folder: `${sdk}/lease`, mayImport: sdkFolders('base'), packages: [protocol, 'rxjs'] },
   {

@@ -8,6 +8,8 @@ export type ConfigWarningCode =
   | 'started-from-cache'
   /** A pinned or an override file cannot be used. */
   | 'pinned-unusable'
+  /** An entry of the override file has no effect, because the process has not requested its namespace. */
+  | 'override-unused'
   /** A release was not applied; the last valid one stays in use. */
   | 'release-rejected'
   /** A stored document violates the current format rules, and was corrected on read. */

@@ -7,7 +7,7 @@ import { type CacheFiles, nodeCacheFiles } from './cache-files.js';
 import { decodeCachedState, encodeCachedState, type SecretHandling } from './cache-format.js';
 import { type CachedState, type CacheStore, type PinnedState } from './cache-store.js';
 import { DefaultFolder, UntrustedFolderError } from './default-folder.js';
-import { decodePinned } from './pinned-format.js';
+import { decodePinned, pinnedText } from './pinned-format.js';
 import { namesOf, processOptionWarnings } from '../base/unknown-options.js';
 
 export interface FileCacheOptions {
@@ -107,7 +107,7 @@ class FileCache implements CacheStore {
     const path = this.pathOf(id, 'pinned.json');
     try {
       const file = await this.read(path);
-      return file === undefined ? undefined : decodePinned(file.toString('utf8'), path);
+      return file === undefined ? undefined : decodePinned(pinnedText(file), path);
     } catch (error) {
       this.warn('pinned-unusable', `${path} is ignored: ${messageOf(error)}`);
       return undefined;

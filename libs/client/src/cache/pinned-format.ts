@@ -1,16 +1,30 @@
+import { decodeText } from '@conclave/config-model';
+import stripJsonComments from 'strip-json-comments';
 import { type PinnedState } from './cache-store.js';
 
 const pinnedVersion = 1;
 
+/** Decodes such a file. Invalid bytes are replaced, so that a comment in a legacy encoding does not disable it. */
+export function pinnedText(bytes: Uint8Array): string {
+  try {
+    return decodeText(bytes);
+  } catch {
+    return new TextDecoder().decode(bytes);
+  }
+}
+
 /**
  * Parses a file that an operator wrote by hand: `{ "version": 1, "entries": { "<name>": <value>, … } }`.
+ * Comments and trailing commas are allowed, and a file that is entirely commented out has no entries.
  *
  * @throws Error that says what is wrong with the file.
  */
 export function decodePinned(text: string, source: string): PinnedState {
+  const json = stripJsonComments(text, { trailingCommas: true });
+  if (json.trim() === '') return { source, entries: new Map() };
   let value: unknown;
   try {
-    value = JSON.parse(text);
+    value = JSON.parse(json);
   } catch (error) {
     throw new Error(`it is not JSON: ${(error as Error).message}`);
   }

@@ -40,6 +40,7 @@ import { type ConfigValidator } from './model/config-validator.js';
 import { type Configs, type LiveOptions } from './configs.js';
 import { InstanceReporter, type ReportingContext } from './reporting/instance-reporter.js';
 import { DocumentStreams } from './serving/document-streams.js';
+import { warnOfUnusedOverrides } from './serving/unused-overrides.js';
 import { ViewDelivery } from './serving/view-delivery.js';
 
 export interface ConfigContext extends ReportingContext {
@@ -313,6 +314,7 @@ export class ClientConfigs implements Configs {
     });
     this.reading = { reader, freezes, streams };
     this.subscriptions.add(reader.changes$.subscribe((change) => delivery.deliver(change)));
+    this.subscriptions.add(warnOfUnusedOverrides(reader, context));
     reporter.start(reader, freezes);
     return this.reading;
   }

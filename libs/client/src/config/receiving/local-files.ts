@@ -8,7 +8,7 @@ import {
 } from '@conclave/config-model';
 import { type Clock, type Timer } from '../../base/runtime.js';
 import { type PinnedState } from '../../cache/cache-store.js';
-import { decodePinned } from '../../cache/pinned-format.js';
+import { decodePinned, pinnedText } from '../../cache/pinned-format.js';
 import { type ConfigSettings, namespaceName } from '../model/config-options.js';
 import { correctionsOf } from './release-content.js';
 
@@ -104,10 +104,11 @@ export class LocalFiles {
     const { overrideFile, files } = this.settings;
     if (overrideFile === undefined) return false;
     try {
-      const seen = (await files.read(overrideFile))?.toString('utf8') ?? '';
+      const bytes = await files.read(overrideFile);
+      const seen = bytes === undefined ? '' : pinnedText(bytes);
       if (seen === this.seenOverride) return false;
       this.seenOverride = seen;
-      this.overrides = seen === '' ? new Map() : this.overrideValues(seen, overrideFile);
+      this.overrides = this.overrideValues(seen, overrideFile);
       return true;
     } catch (error) {
       this.warn(`${overrideFile} is ignored: ${messageOf(error)}`);
@@ -125,6 +126,10 @@ export class LocalFiles {
       for (const [path, value] of values) {
         splitPath(path);
         checkDepth(value, `'${path}' of '${asked}'`);
+        if (JSON.stringify([path, value]).includes('\uFFFD')) {
+          const message = `'${path}' of '${asked}' in ${source} is applied with replacement characters; save the file as UTF-8`;
+          this.settings.warn({ code: 'document-corrected', namespace: asked, message });
+        }
       }
       overrides.set(namespaceName(this.settings, asked), values);
     }
