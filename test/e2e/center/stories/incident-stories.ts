@@ -215,6 +215,7 @@ export function incidentStories(ui: ProductionConsole): void {
     expect(await content()).toBe('max: 4\n');
     await ui.button('Restore values').click();
     await rows().filter({ hasText: '4 → 1' }).getByRole('button', { name: 'Roll back' }).click();
+    await ui.button('Release again').click();
     await expect.poll(content).toBe('max: 4\n');
   });
 
