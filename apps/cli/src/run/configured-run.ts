@@ -101,7 +101,7 @@ export class ConfiguredRun {
     const format = unwrapSingle(files.map((file) => file.format));
     const check = unwrapSingle(checks);
     const { instanceId = `${hostname()}-${process.pid}`, label: labels = {} } = this.flags;
-    // Preflight asks two instances per build, so instances that validate differently need different builds.
+    // Preflight checks one instance per build, so instances that validate differently need different builds.
     const setup = createHash('sha256').update(
       JSON.stringify([basename(command[0]), variables, format, check, restarts]),
     );
