@@ -1,4 +1,4 @@
-import { configClass, type ConfigRef } from '@conclave/client';
+import { type ConfigRef } from '@conclave/client';
 import { type Locator } from 'playwright-core';
 import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { browserPath, obstacles } from '../browser.js';

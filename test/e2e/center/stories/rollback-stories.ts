@@ -26,26 +26,26 @@ export function rollbackStories(ui: ProductionConsole): void {
   });
 
   it('rolls back several namespaces as a whole, and brings them back only after a confirmation', async () => {
-    const { team, name } = await addBilling(ui.fixture, 'toll');
+    const { team, name } = await addBilling(ui.fixture, 'fare');
     const together = ['billing', 'limits'].map((namespace) => ({ ...name, namespace }));
     const values = async (): Promise<readonly unknown[]> => {
       const states = await Promise.all(together.map((each) => team.viewer.namespace(each)));
       return states.map(({ current }) => /^shared: (.*)$/m.exec(current?.content ?? '')?.[1]);
     };
-    await team.admin.createNamespace('toll', { name: 'limits' });
+    await team.admin.createNamespace('fare', { name: 'limits' });
     for (const shared of ['old', 'new']) {
       for (const each of together) await team.editor.editDraft(each, { set: { shared } });
       await team.release('dev', 'billing', 'limits');
     }
     expect(await values()).toEqual(['new', 'new']);
-    await ui.openAs('toll-releaser', '/dev');
+    await ui.openAs('fare-releaser', '/dev');
     await ui.page.getByRole('button', { name: 'Roll back' }).first().click();
     await expect.poll(values).toEqual(['old', 'old']);
 
     for (const path of [
       '/dev',
-      '/dev/toll/limits?view=history&release=%222%22',
-      '/dev/toll/limits/released',
+      '/dev/fare/limits?view=history&release=%222%22',
+      '/dev/fare/limits/released',
     ]) {
       await ui.open(path);
       await ui.page.getByRole('button', { name: 'Roll back' }).first().click();
