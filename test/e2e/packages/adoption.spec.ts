@@ -183,7 +183,10 @@ describe.runIf(hasExample)('an application that has moved from .env', () => {
     writeFileSync(
       app.path('exiting.mjs'),
       `import { exit } from 'node:process';
-       export const validate = (all) => (all.PORT === '70000' ? exit(1) : all);`,
+       export function validate(all) {
+         if (all.JWT_SECRET !== '${firstSecret}') console.error('JWT_SECRET is wrong');
+         return all.PORT === '70000' ? exit(1) : all;
+       }`,
     );
     writeFileSync(
       app.path('validators.mjs'),
@@ -208,8 +211,12 @@ describe.runIf(hasExample)('an application that has moved from .env', () => {
     expect(output).toContain("the validator's output is in the log of");
     await app.release({ PORT: '70000' });
     await app.reports('rejected');
+    await app.set({ DB_FILE: 'other.sqlite' });
+    await app.conclave('config check exiting/env').exits(5);
     running.closeInput();
     await running.exits(0);
+    expect(running.output).toContain('this process keeps running');
+    expect(running.output).not.toContain('JWT_SECRET is wrong');
     expect(await app.preloaded('print.js', { CONCLAVE_SCHEMA }).json()).toMatchObject({ PORT: '0' });
   });
 

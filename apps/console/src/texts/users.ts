@@ -71,7 +71,7 @@ export const usersEn = {
     'A standalone config center cannot see clients, so tokens show no use even when they are in use.',
   redoConfirmTitle: 'Undo the rollback of {{name}} in {{env}}?',
   redoConfirmText:
-    'Release {{number}} of {{name}} was rolled back by release {{by}} ({{time}}). If you continue, its values become current again.',
+    'Release {{number}} of {{name}} was rolled back by release {{by}} ({{time}}). If you continue, the values of release {{number}} become current again.',
   redoConfirm: 'Release again',
   undoConfirmTitle: 'Roll back {{name}} in {{env}}?',
   undoConfirmText:
@@ -164,7 +164,7 @@ export const usersZh: Readonly<Record<keyof typeof usersEn, string>> = {
   clientsUnknown: '独立部署的配置中心无法获取客户端信息。正在使用的令牌也会显示为未使用。',
   redoConfirmTitle: '撤销 {{env}} 环境中 {{name}} 的回滚？',
   redoConfirmText:
-    '{{name}} 的版本 {{number}} 已被版本 {{by}} 回滚（{{time}}）。继续操作会使它的值再次生效。',
+    '{{name}} 的版本 {{number}} 已被版本 {{by}} 回滚（{{time}}）。继续操作会使版本 {{number}} 的值再次生效。',
   redoConfirm: '重新发布',
   undoConfirmTitle: '回滚 {{env}} 环境的 {{name}}？',
   undoConfirmText: '这是生产环境，运行中的实例会立即收到上一个版本，校验通过后即应用。',

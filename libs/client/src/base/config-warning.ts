@@ -10,6 +10,8 @@ export type ConfigWarningCode =
   | 'pinned-unusable'
   /** An entry of the override file has no effect, because the process has not requested its namespace. */
   | 'override-unused'
+  /** A validator called `process.exit` during preflight. The process keeps running. */
+  | 'validator-exited'
   /** A release was not applied; the last valid one stays in use. */
   | 'release-rejected'
   /** A stored document violates the current format rules, and was corrected on read. */

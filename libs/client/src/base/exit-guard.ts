@@ -19,6 +19,13 @@ export class ExitAttempt extends Error {
   }
 }
 
+/** True for the violation of an exit, here or in the schema thread. It quotes no value, and does not identify its cause. */
+export function isExitViolation(message: string): boolean {
+  return /^([\w$]+: )?(the validator|a config file) (called process\.exit\(\d+\)|has exited with \d+)$/.test(
+    message,
+  );
+}
+
 interface Call {
   /** `process.exitCode` before the call. */
   readonly exitCode: typeof process.exitCode;

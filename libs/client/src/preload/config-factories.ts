@@ -2,6 +2,7 @@ import { createRequire } from 'node:module';
 import { basename } from 'node:path';
 import { isDeepStrictEqual, types } from 'node:util';
 import { parentPort } from 'node:worker_threads';
+import { isExitViolation } from '../base/exit-guard.js';
 import { type Environment } from '../process/marks.js';
 import {
   type Exports,
@@ -70,7 +71,13 @@ class FactoryCheck {
       assignDefaults(values);
       this.values = { ...this.values, ...Object.fromEntries(Object.entries(values).filter(isCopyable)) };
     };
-    this.violations.push(...(await schemaIn(others, exported)({ ...process.env }, onValid)));
+    const violations = await schemaIn(others, exported)({ ...process.env }, onValid);
+    // A validator's exit refers users to the instance's log, which does not get this thread's output.
+    this.violations.push(
+      ...violations.map((text) =>
+        isExitViolation(text) ? text.replace('the validator', 'a config file') : text,
+      ),
+    );
   }
 
   private async load(path: string): Promise<Exports> {

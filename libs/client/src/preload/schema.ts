@@ -3,7 +3,7 @@ import { createRequire } from 'node:module';
 import { pathToFileURL } from 'node:url';
 import { stripVTControlCharacters } from 'node:util';
 import { InvalidArgumentError } from '../base/errors.js';
-import { withoutExitAsync } from '../base/exit-guard.js';
+import { isExitViolation, withoutExitAsync } from '../base/exit-guard.js';
 import { redactVariableViolations } from '../config/model/redaction.js';
 import { maskedEnvironment, variableSecrets } from '../config/model/variable-secrets.js';
 import { type Environment } from '../process/marks.js';
@@ -50,7 +50,8 @@ export async function redactedViolations(
 ): Promise<readonly string[]> {
   const violations = await check(variables);
   const secrets = variableSecrets(variables, suspected);
-  if (violations.length === 0 || secrets.length === 0) return violations;
+  // A validator that exits also prints its errors, and would blame the placeholders of a second run.
+  if (violations.every(isExitViolation) || secrets.length === 0) return violations;
   const masked = await check(maskedEnvironment(variables, secrets));
   return redactVariableViolations(violations, masked, Object.keys(variables), secrets);
 }

@@ -7,6 +7,7 @@ import {
   type Violation,
 } from '@conclave/config-model';
 import { createHash } from 'node:crypto';
+import { isExitViolation } from '../../base/exit-guard.js';
 import { type Steps } from '../../base/sliced-work.js';
 import { type ConfigReader } from './config-reader.js';
 import { type DocumentView } from '../model/document-view.js';
@@ -101,13 +102,16 @@ export async function checkCandidates(
     ...changedKeysOf(after.views, current, context),
     ...(resources.length > 0 && { resources }),
   };
-  if (after.found.length > 0 && context.validators.count > 0) {
+  // Two exits have the same message whatever their causes, so an exit is always new.
+  const mayBeKnown = after.found.some(({ message }) => !isExitViolation(message));
+  if (mayBeKnown && context.validators.count > 0) {
     const violations = after.found.map((finding) => ({ ...finding, isNew: true }));
     await sendEarly?.({ ...summary, violations, isProvisional: true });
   }
   // Valid candidates are the common case, and need no second run of slow validators.
-  const before = after.found.length === 0 ? [] : (await findings(affected, current, context, signal)).found;
+  const before = mayBeKnown ? (await findings(affected, current, context, signal)).found : [];
   const isKnown = ({ namespace, message }: Finding): boolean =>
+    !isExitViolation(message) &&
     before.some((known) => known.namespace === namespace && known.message === message);
   const violations = after.found.map((finding) => ({ ...finding, isNew: !isKnown(finding) }));
   return { ...summary, violations };

@@ -111,7 +111,8 @@ export class LocalFiles {
       this.overrides = this.overrideValues(seen, overrideFile);
       return true;
     } catch (error) {
-      this.warn(`${overrideFile} is ignored: ${messageOf(error)}`);
+      const effect = this.overrides.size > 0 ? '; its previous overrides still apply' : '';
+      this.warn(`${overrideFile} is ignored: ${messageOf(error)}${effect}`);
       return false;
     }
   }

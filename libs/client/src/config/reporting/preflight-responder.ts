@@ -16,6 +16,7 @@ import { createHash } from 'node:crypto';
 import { firstValueFrom, Subscription } from 'rxjs';
 import { abortable } from '../../base/cancellation.js';
 import { asConclaveError } from '../../base/error-mapping.js';
+import { isExitViolation } from '../../base/exit-guard.js';
 import { type Clock } from '../../base/runtime.js';
 import { type ReportMember } from '../../base/shared-report.js';
 import { SlicedWork, type Steps } from '../../base/sliced-work.js';
@@ -209,7 +210,14 @@ export class PreflightResponder {
     const candidates = await abortable(this.parsed(texts), signal);
     await this.catchUp(row, signal);
     if (row.connect !== undefined) return tryResources(candidates, row.connect, this.context, signal);
-    return checkCandidates(candidates, this.context, signal, sendEarly);
+    const verdict = await checkCandidates(candidates, this.context, signal, sendEarly);
+    if (verdict.violations.some(({ message }) => isExitViolation(message)))
+      this.context.settings.warn({
+        code: 'validator-exited',
+        message:
+          'a validator tried to exit while it checked unreleased values; this process keeps running with its current values; correct the draft',
+      });
+    return verdict;
   }
 
   /** A verdict that is based on an older release would let two releases pass that are invalid together. */

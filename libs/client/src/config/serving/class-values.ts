@@ -6,7 +6,7 @@ import {
   mergeTrees,
   valueAt,
 } from '@conclave/config-model';
-import { withoutExit } from '../../base/exit-guard.js';
+import { isExitViolation, withoutExit } from '../../base/exit-guard.js';
 import {
   type ConfigClassDefinition,
   type ConfigPropertyOptions,
@@ -73,6 +73,7 @@ function withoutSecrets<C extends object>(
   view: DocumentView,
   { environment, moduleValue }: ValueFallbacks,
 ): readonly string[] {
+  if (violations.every(isExitViolation)) return violations;
   const secrets = [...variableSecrets(environment), ...variableSecrets(process.env)];
   const masked: ValueFallbacks = {
     environment: maskedEnvironment(environment, secrets),
