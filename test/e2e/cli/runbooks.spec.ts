@@ -11,16 +11,17 @@ function commandsOf(page: string, heading: string): string[] {
 }
 
 it.each([
-  ['troubleshooting.md', 'Recover from quorum loss', 'b'],
-  ['cluster.md', 'Add a member', 'd'],
-])('%s, "%s": a single member keeps serving while another joins', async (page, heading, name) => {
+  ['troubleshooting.md', 'Recover from quorum loss', 'b', /^$/],
+  ['cluster.md', 'Add a member', 'd', /^$/],
+  ['cluster.md', 'Add a second voter', 'b', /promoted automatically/],
+])('%s, "%s": a single member keeps serving while another joins', async (page, heading, name, notice) => {
   const cluster = await MemberCluster.create('conclave', 1);
   onTestFinished(() => cluster.remove());
   await cluster.start();
   const cli = new Operator(cluster.members[0].address);
   const joining = await cluster.prepareJoining(name);
   const [add, ...rest] = commandsOf(page, heading);
-  expect((await cli.run(add.replace(/http:\S+/, joining.peerUrl))).stderr).toBe('');
+  expect((await cli.run(add.replace(/http:\S+/, joining.peerUrl))).stderr).toMatch(notice);
   await cli.run('put before start');
   await joining.start();
   for (const command of rest) await vi.waitFor(() => cli.run(command));
