@@ -1,21 +1,35 @@
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
-import { findSpecs, startedFirst, tierOf, tiers } from './scripts/test-tiers.mjs';
+import { specsOf, tiers } from './scripts/test-tiers.mjs';
 
 // Sources are imported directly (condition `conclave-source`); only worker threads load from `dist`,
 // which `npm run check` and `npm test` build first.
 const conditions = ['conclave-source', 'module', 'node', 'import', 'default'];
 const serverConditions = ['conclave-source', 'node'];
-const specs = findSpecs(import.meta.dirname);
+const isFull = process.env['CONCLAVE_FULL'] === '1';
+
+/** With V8's defaults, a worker spends a third of its CPU time on optimizing code and collecting garbage. */
+const workerFlags = [
+  '--min-semi-space-size=64',
+  '--max-semi-space-size=64',
+  '--initial-old-space-size=1000',
+  '--single-threaded-gc',
+  // Later versions have a cheaper compiler, and lack the first of these flags.
+  ...(process.versions.v8.startsWith('11.3.')
+    ? ['--ticks-before-optimization=30', '--max-bytecode-size-for-early-opt=0']
+    : []),
+];
 
 delete process.env['CONCLAVE_CONTEXT'];
 
+/** Vitest starts large files first. A small file that takes minutes would finish alone, so it has a comment with `@slow`. */
 class LongSpecsFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const sorted = await super.sort(files);
-    const rank = ({ moduleId }: TestSpecification): number =>
-      Number(!startedFirst.some((path) => moduleId.endsWith(path)));
+    const slow = new Set(files.filter(({ moduleId }) => readFileSync(moduleId, 'utf8').includes('@slow')));
+    const rank = (file: TestSpecification): number => Number(!slow.has(file));
     // The projects keep their order, because a worker is reused only within one.
     const projects = [...new Set(sorted.map(({ project }) => project))];
     return sorted.sort(
@@ -31,6 +45,9 @@ export default defineConfig({
   oxc: { target: 'node20', decorator: { legacy: true, emitDecoratorMetadata: true } },
   test: {
     pool: 'forks',
+    execArgv: [...workerFlags, '--expose-gc'],
+    // The specs of a worker share their modules, which take longer to load than most specs to run.
+    isolate: false,
     sequence: { sequencer: LongSpecsFirst },
     // Each tier would otherwise transform the same sources again.
     experimental: { fsModuleCache: true },
@@ -45,11 +62,11 @@ export default defineConfig({
       extends: true,
       test: {
         name,
-        include: specs.filter((spec) => tierOf(spec) === name),
-        // Without isolation the specs of a worker share their modules, which take longer to load than most specs to run.
-        isolate: name === 'faults',
-        // A larger young generation needs fewer collections. Some system specs bound the heap's growth, so they keep the default.
-        execArgv: name === 'quick' || name === 'extended' ? ['--max-semi-space-size=64'] : [],
+        include: specsOf(import.meta.dirname, name, isFull),
+        // In CI, simulations get only the CPU time that other tiers leave.
+        ...(name === 'simulation' || name === 'mutants'
+          ? { testTimeout: 3_600_000, hookTimeout: 3_600_000 }
+          : {}),
         globalSetup: name === 'upgrade' ? ['test/members/build-previous-release.ts'] : [],
       },
     })),

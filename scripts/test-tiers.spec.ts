@@ -5,7 +5,7 @@ import { join, resolve } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { expectedSkips } from './expected-skips.mjs';
 import { linkBaseTools, missingPackages, systemTools } from './system-tools.mjs';
-import { findSpecs, groupByLoad, overrides, startedFirst, tierOf } from './test-tiers.mjs';
+import { findSpecs, groupByLoad, specsOf, tierOf, tiers } from './test-tiers.mjs';
 
 const root = resolve(import.meta.dirname, '..');
 const specs = findSpecs(root);
@@ -16,30 +16,40 @@ describe('tiers', () => {
     ['apps/console/src/page.spec.tsx', 'quick'],
     ['test/new/feature.spec.ts', 'system'],
     ['test/robustness/storage-faults/new.spec.ts', 'faults'],
-  ])('assign the unlisted spec %s to %s', (spec, tier) => {
+    ['test/simulator/new.spec.ts', 'simulation'],
+    ['test/simulator/mutants/new.spec.ts', 'mutants'],
+    ['test/upgrade/old.full.spec.ts', 'upgrade'],
+    ['test/e2e/upgrade.spec.ts', 'system'],
+    ['apps/server/src/upgrade/new.spec.ts', 'quick'],
+    ['libs/new/src/parser.system.spec.ts', 'system'],
+    ['test/simulator/new.quick.spec.ts', 'quick'],
+    ['test/new/feature.faults.full.spec.ts', 'faults'],
+  ])('assign %s to %s', (spec, tier) => {
     expect(tierOf(spec)).toBe(tier);
   });
 
-  it('have no stale or overlapping overrides', () => {
-    const prefixes = Object.values(overrides).flat();
-    expect(prefixes.filter((prefix) => !specs.some((spec) => spec.startsWith(prefix)))).toEqual([]);
-    expect(specs.filter((spec) => prefixes.filter((prefix) => spec.startsWith(prefix)).length > 1)).toEqual(
-      [],
-    );
+  it('have every spec once, and omit only the full specs from an ordinary run', () => {
+    const all = (isFull: boolean) => tiers.flatMap((tier) => specsOf(root, tier, isFull)).sort();
+    expect(all(true)).toEqual(specs.toSorted());
+    expect(all(false)).toEqual(specs.filter((spec) => !spec.endsWith('.full.spec.ts')).sort());
   });
 
   it.each([
-    ['system', 'test/e2e/center/stories/releasing.spec.ts', 'test/e2e/center/trial.spec.ts'],
-    ['extended', 'test/e2e/cluster/first-start.spec.ts', 'test/simulator/cluster.spec.ts'],
-  ] as const)('separate the specs of %s that start clusters, and omit none', (tier, cluster, other) => {
-    const { clusters, others } = groupByLoad(root, tier);
-    expect(clusters).toContain(cluster);
-    expect(others).toContain(other);
-    expect([...clusters, ...others].sort()).toEqual(specs.filter((spec) => tierOf(spec) === tier).sort());
+    'engine/raft',
+    'engine/wal',
+    'engine/mvcc',
+    'engine/replica',
+    'engine/snapshot',
+    'client/src/concurrency',
+    'center/src/pipeline',
+  ])('keep all of %s in npm test', (folder) => {
+    const core = specs.filter((spec) => spec.includes(`/${folder}/`));
+    expect(new Set(core.map(tierOf))).toEqual(new Set(['quick']));
   });
 
-  it('start only specs first that exist', () => {
-    expect(specs).toEqual(expect.arrayContaining(startedFirst));
+  it('separate the specs that start clusters', () => {
+    const [cluster, other] = ['test/e2e/cluster/first-start.spec.ts', 'test/compat/errors.spec.ts'];
+    expect(groupByLoad(root, [cluster, other])).toEqual({ clusters: [cluster], others: [other] });
   });
 
   it('expect skips only in specs that exist', () => {

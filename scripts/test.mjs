@@ -7,7 +7,7 @@ import { expectedSkips } from './expected-skips.mjs';
 import { slowestFiles } from './file-times.mjs';
 import { linkBaseTools, missingPackages, systemTools } from './system-tools.mjs';
 import { TestSummary } from './test-summary.mjs';
-import { groupByLoad, tiers } from './test-tiers.mjs';
+import { groupByLoad, specsOf, tiers } from './test-tiers.mjs';
 
 /** @import { Run } from './test-summary.mjs' */
 /** @import { Tier } from './test-tiers.mjs' */
@@ -129,18 +129,13 @@ const clustered = { ...crowded, workers: 2 };
 /** Upgrades mostly wait for elections, leases and restarts. Above a niceness of 5, members of 0.2.0 start only as root. */
 const upgrading = isRoot ? crowded : { ...crowded, niceness: 5 };
 
-/** @param {Tier} tier */
-function runByLoad(tier) {
-  const { clusters, others } = groupByLoad(root, tier);
-  const environment = { ...packed(), ...offline, ...cheapMembers };
-  runVitest([`--project=${tier}`, ...others], environment, crowded);
-  runVitest([`--project=${tier}`, ...clusters], environment, clustered);
-}
-
 function runSystemTier() {
   const missing = missingPackages();
   for (const name of missing) summary.addMissingPackage(name);
-  runByLoad('system');
+  const { clusters, others } = groupByLoad(root, specsOf(root, 'system', isFull));
+  const environment = { ...packed(), ...offline, ...cheapMembers };
+  runVitest(['--project=system', ...others], environment, crowded);
+  runVitest(['--project=system', ...clusters], environment, clustered);
   if (missing.includes(systemTools.nginx)) return;
   const proxied = isFull ? ['test/e2e/sdk', 'test/e2e/client'] : ['test/e2e/sdk/failures/loss.spec.ts'];
   runVitest(proxied, { ...packed(), ...offline, CONCLAVE_THROUGH: 'nginx' });
@@ -151,9 +146,9 @@ const runners = {
   quick: () => runVitest(['--project=quick'], { ...offline, PATH: linkBaseTools(join(folder, 'bin')) }),
   system: runSystemTier,
   faults: () => runVitest(['--project=faults'], { ...packed(), ...offline }),
-  mutants: () => runVitest(['--project=mutants'], offline),
   upgrade: () => runVitest(['--project=upgrade'], { ...packed(), ...offline, ...cheapMembers }, upgrading),
-  extended: () => runByLoad('extended'),
+  simulation: () => runVitest(['--project=simulation'], offline),
+  mutants: () => runVitest(['--project=mutants'], offline),
 };
 
 try {

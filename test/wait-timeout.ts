@@ -30,7 +30,7 @@ vi.waitUntil = (callback, options) => counted(waitUntil(callback, options));
 expect.poll = (actual, options) => {
   const assertion = poll(actual, options);
   const pass = beginPoll();
-  // This flag is internal to Vitest. scripts/test-retry.spec.ts fails if it stops working.
+  // This flag is internal to Vitest. scripts/test-retry.system.spec.ts fails if it stops working.
   chai.util.flag(assertion, '_poll.onSettled', ({ status }: { status: string }) => {
     if (status === 'pass') pass();
   });

@@ -27,11 +27,10 @@ jobs:
           - { node: 20, stages: types lint format patches site }
           - { node: 20, stages: quick }
           - { node: 24, stages: quick }
-          - { node: 20, stages: mutants }
+          - { node: 20, stages: simulation mutants }
           - { node: 20, stages: system, tools: true }
           - { node: 20, stages: faults, tools: true }
           - { node: 20, stages: upgrade, tools: true }
-          - { node: 20, stages: extended, tools: true }
     container:
       image: node:${{ matrix.node }}-bookworm
       # Tests create network namespaces and mounts, and wait until orphaned processes are reaped.

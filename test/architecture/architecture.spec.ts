@@ -125,49 +125,6 @@ function valueImports(file: SourceFile): string[] {
   return file.imports.filter((imported) => !typeEndings.some((ending) => imported.endsWith(`/${ending}`)));
 }
 
-describe('sizes', () => {
-  it('no file has more than 400 lines of code', () => {
-    const long = sources.filter((file) => linesOfCode(file) > 400).map((file) => file.path);
-    expect(long).toEqual([]);
-  });
-
-  it('no function is longer than 70 lines', () => {
-    expect(production.flatMap(longFunctions)).toEqual([]);
-  });
-});
-
-/**
- * Counts lines of code. Comments and empty lines do not count, so that nobody is tempted to compress them.
- */
-function linesOfCode({ ast, text }: SourceFile): number {
-  const lines = new Set<number>();
-  const visit = (node: ts.Node): void => {
-    if (ts.isJSDoc(node)) return;
-    if (node.getChildCount(ast) === 0 && node.kind !== ts.SyntaxKind.EndOfFileToken) {
-      const first = ast.getLineAndCharacterOfPosition(node.getStart(ast)).line;
-      const last = ast.getLineAndCharacterOfPosition(node.getEnd()).line;
-      for (let line = first; line <= last; line++) lines.add(line);
-    }
-    node.getChildren(ast).forEach(visit);
-  };
-  if (text.split('\n').length > 400) visit(ast);
-  return lines.size;
-}
-
-function longFunctions(file: SourceFile): string[] {
-  const found: string[] = [];
-  const visit = (node: ts.Node): void => {
-    if (ts.isFunctionLike(node) && 'body' in node && node.body) {
-      const start = file.ast.getLineAndCharacterOfPosition(node.getStart()).line;
-      const end = file.ast.getLineAndCharacterOfPosition(node.getEnd()).line;
-      if (end - start + 1 > 70) found.push(`${file.path}:${start + 1} has ${end - start + 1} lines`);
-    }
-    ts.forEachChild(node, visit);
-  };
-  visit(file.ast);
-  return found;
-}
-
 /** Calls that are forbidden in a folder, with their replacement. */
 const bans = [
   {

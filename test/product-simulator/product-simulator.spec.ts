@@ -52,7 +52,7 @@ async function writeRoutes(): Promise<readonly string[]> {
 describe('fixed seeds', () => {
   beforeAll(async () => {
     for (const seed of seeds) await runFixed(seed);
-  }, 600_000);
+  });
 
   it.each(seeds)('seed %i violates no invariant', (seed) => {
     expect(

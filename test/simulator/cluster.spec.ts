@@ -24,13 +24,9 @@ describe('clusters in the simulator', () => {
   /** The results of worlds in which the members or the rights change all the time. */
   const changing: RunResult[] = [];
 
-  it.each(worlds)(
-    'finds nothing in $seeds worlds of $members members',
-    async ({ members, seeds }) => {
-      for (let seed = firstSeed; seed < firstSeed + seeds; seed++) results.push(await pass(seed, members));
-    },
-    isFull ? 3_600_000 : undefined,
-  );
+  it.each(worlds)('finds nothing in $seeds worlds of $members members', async ({ members, seeds }) => {
+    for (let seed = firstSeed; seed < firstSeed + seeds; seed++) results.push(await pass(seed, members));
+  });
 
   it('converges after administrators have waited minutes for the first leader', async () => {
     expect((await runSeed(4_400_146, { members: 3 })).violation).toBeUndefined();
@@ -41,19 +37,15 @@ describe('clusters in the simulator', () => {
     ['users lose and get rights', 'rights'],
     ['one member stays sick', 'sick-member'],
     ['bits flip', 'damaged-member'],
-  ])(
-    'finds nothing where %s',
-    async (_what, name) => {
-      const file = new URL(`scenarios/${name}.json`, import.meta.url);
-      const options = optionsOf(parseScenario(readFileSync(file, 'utf8')));
-      for (let seed = firstSeed; seed < firstSeed + (isFull ? 300 : 5); seed++) {
-        const result = await runSeed(seed, options);
-        if (result.violation !== undefined) expect.fail(reportOf(result));
-        changing.push(result);
-      }
-    },
-    isFull ? 1_800_000 : undefined,
-  );
+  ])('finds nothing where %s', async (_what, name) => {
+    const file = new URL(`scenarios/${name}.json`, import.meta.url);
+    const options = optionsOf(parseScenario(readFileSync(file, 'utf8')));
+    for (let seed = firstSeed; seed < firstSeed + (isFull ? 300 : 5); seed++) {
+      const result = await runSeed(seed, options);
+      if (result.violation !== undefined) expect.fail(reportOf(result));
+      changing.push(result);
+    }
+  });
 
   it('has had all kinds of faults there, and work that they could disturb', () => {
     const happened = new Set<string>();
@@ -72,14 +64,10 @@ describe('clusters in the simulator', () => {
     expect(sum(({ leaders }) => leaders)).toBeGreaterThan(2 * length);
   });
 
-  it(
-    'does the same for the same seed',
-    async () => {
-      const some = results.filter((_, at) => at % (isFull ? 100 : 8) === 0);
-      for (const { seed, members, hash } of some) expect((await runSeed(seed, { members })).hash).toBe(hash);
-    },
-    isFull ? 600_000 : undefined,
-  );
+  it('does the same for the same seed', async () => {
+    const some = results.filter((_, at) => at % (isFull ? 100 : 8) === 0);
+    for (const { seed, members, hash } of some) expect((await runSeed(seed, { members })).hash).toBe(hash);
+  });
 });
 
 describe('scenarios', () => {

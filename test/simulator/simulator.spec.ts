@@ -19,13 +19,9 @@ async function pass(seed: number, options: RunOptions = {}): Promise<RunResult> 
 describe('the simulator', () => {
   const results: RunResult[] = [];
 
-  it(
-    `finds nothing in ${freshSeeds} worlds`,
-    async () => {
-      for (let seed = firstSeed; seed < firstSeed + freshSeeds; seed++) results.push(await pass(seed));
-    },
-    isFull ? 1_800_000 : undefined,
-  );
+  it(`finds nothing in ${freshSeeds} worlds`, async () => {
+    for (let seed = firstSeed; seed < firstSeed + freshSeeds; seed++) results.push(await pass(seed));
+  });
 
   it('has had all kinds of faults there, and work that they could disturb', () => {
     const happened = new Set<string>();
@@ -40,16 +36,12 @@ describe('the simulator', () => {
     expect(results.reduce((sum, { expiries }) => sum + expiries, 0)).toBeGreaterThan(length / 4);
   });
 
-  it(
-    'does the same for the same seed',
-    async () => {
-      for (const { seed, hash } of isFull ? results : results.slice(0, 8)) {
-        expect((await runSeed(seed)).hash).toBe(hash);
-      }
-      expect(new Set(results.map(({ hash }) => hash)).size).toBe(results.length);
-    },
-    isFull ? 1_800_000 : undefined,
-  );
+  it('does the same for the same seed', async () => {
+    for (const { seed, hash } of isFull ? results : results.slice(0, 8)) {
+      expect((await runSeed(seed)).hash).toBe(hash);
+    }
+    expect(new Set(results.map(({ hash }) => hash)).size).toBe(results.length);
+  });
 
   const remembered = readFileSync(new URL('seeds.txt', import.meta.url), 'utf8').match(/^\d+/gm) ?? [];
   it.each(remembered)('passes seed %s, which once failed', async (seed) => {
@@ -62,7 +54,7 @@ describe('the simulator', () => {
     let crashAt = 1;
     while ((await pass(11, { profile, crashAt })).crashes > 0) crashAt += step;
     expect(crashAt).toBeGreaterThan(100);
-  }, 300_000);
+  });
 });
 
 describe('planted mistakes', () => {

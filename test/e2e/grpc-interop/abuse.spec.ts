@@ -34,6 +34,7 @@ function memoryInUse(): number {
  * Runs the attack, and checks that another connection is served meanwhile and that the memory stays bounded.
  */
 async function withWitness<T>(attack: () => Promise<T>): Promise<T> {
+  gc!();
   const before = memoryInUse();
   let isOver = false;
   let answers = 0;
@@ -42,6 +43,8 @@ async function withWitness<T>(attack: () => Promise<T>): Promise<T> {
       const { message } = await witness.unary('/interop.T/Echo', Buffer.from('alive'), { timeoutMs: 5_000 });
       expect(Buffer.from(message).toString()).toBe('alive');
       answers++;
+      // Test workers collect garbage late.
+      if (memoryInUse() - before >= memoryMax) gc!();
       expect(memoryInUse() - before).toBeLessThan(memoryMax);
     } while (!isOver);
   })();

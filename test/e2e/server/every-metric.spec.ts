@@ -115,15 +115,15 @@ const elsewhere: Readonly<Record<string, readonly string[]>> = {
   ],
   'test/robustness/storage-faults/stalled-disk.spec.ts': ['conclave_server_out_of_service'],
   'test/robustness/clocks/one-wrong-clock.spec.ts': ['conclave_server_clock_offset_seconds'],
-  'apps/server/src/peer/snapshot-transfer.spec.ts': [
+  'apps/server/src/peer/snapshot-transfer.system.spec.ts': [
     ...['etcd_network_snapshot_receive_success', 'etcd_network_snapshot_send_failures'],
     ...['etcd_network_snapshot_send_success', 'etcd_snap_db_fsync_duration_seconds'],
     ...['etcd_snap_db_save_total_duration_seconds', 'etcd_network_peer_received_failures_total'],
   ],
-  'apps/server/src/peer/grpc-peer-transport.spec.ts': [
+  'apps/server/src/peer/grpc-peer-transport.system.spec.ts': [
     ...['etcd_network_peer_sent_failures_total', 'etcd_server_heartbeat_send_failures_total'],
   ],
-  'apps/server/src/http-api/http-api.spec.ts': [
+  'apps/server/src/http-api/http-api.system.spec.ts': [
     ...['etcd_server_health_failures', 'etcd_server_health_success'],
     ...['etcd_server_healthcheck', 'etcd_server_healthchecks_total'],
   ],
@@ -144,7 +144,7 @@ const elsewhere: Readonly<Record<string, readonly string[]>> = {
     'conclave_center_instances',
   ],
   'apps/center/src/application/metrics/state-samples.spec.ts': ['conclave_center_instance_outcomes'],
-  'apps/center/src/fleet/scheduled-jobs/scheduled-jobs.spec.ts': ['conclave_center_scheduled_jobs'],
+  'apps/center/src/fleet/scheduled-jobs/scheduled-jobs.system.spec.ts': ['conclave_center_scheduled_jobs'],
   'test/security/certificate-renewal.spec.ts': ['conclave_certificate_expiry_timestamp_seconds'],
   'test/e2e/server/scheduled-backups.spec.ts': [
     ...['conclave_backup_enabled', 'conclave_backup_failures_total'],

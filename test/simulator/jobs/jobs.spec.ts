@@ -25,7 +25,6 @@ describe('scheduled jobs of the production client in the simulator', () => {
         left--;
       }
     },
-    900_000,
   );
 
   it('do the same for the same seed', async () => {

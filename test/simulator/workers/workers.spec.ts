@@ -28,19 +28,15 @@ describe('locks and elections of the production client in the simulator', () => 
     expect(sum('holderTurns')).toBeGreaterThanOrEqual(8 * results.length);
   });
 
-  it.each([1, 2] as const)(
-    'keep them with two keys in deployment %i of a migration',
-    async (deployment) => {
-      const workers = { ...profile.workers, deployment };
-      const seeds = process.env.CONCLAVE_FULL === '1' ? 40 : 1;
-      for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
-        const result = await runSeed(seed, { members: 3, profile: { workers } });
-        if (result.violation !== undefined) expect.fail(reportOf(result));
-        expect(result.workers.holderTurns).toBeGreaterThanOrEqual(8);
-      }
-    },
-    900_000,
-  );
+  it.each([1, 2] as const)('keep them with two keys in deployment %i of a migration', async (deployment) => {
+    const workers = { ...profile.workers, deployment };
+    const seeds = process.env.CONCLAVE_FULL === '1' ? 40 : 1;
+    for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
+      const result = await runSeed(seed, { members: 3, profile: { workers } });
+      if (result.violation !== undefined) expect.fail(reportOf(result));
+      expect(result.workers.holderTurns).toBeGreaterThanOrEqual(8);
+    }
+  });
 
   it.each([undefined, 1, 2] as const)(
     'keep them with several names, a semaphore and overlapping callers (deployment: %s)',
@@ -54,7 +50,6 @@ describe('locks and elections of the production client in the simulator', () => 
         expect(result.workers.semaphoreTurns).toBeGreaterThanOrEqual(9);
       }
     },
-    900_000,
   );
 
   it('keep them with simultaneous claims while members drain', async () => {
@@ -67,7 +62,7 @@ describe('locks and elections of the production client in the simulator', () => 
         totals[kind] += result.workers[kind] ?? 0;
     }
     for (const [kind, total] of Object.entries(totals)) expect(total, kind).toBeGreaterThan(0);
-  }, 900_000);
+  });
 
   it('keep them while a mutex changes hands quickly, and waiters lose their keys', async () => {
     const seeds = process.env.CONCLAVE_FULL === '1' ? 200 : 3;
@@ -78,7 +73,7 @@ describe('locks and elections of the production client in the simulator', () => 
       turns += result.workers.holderTurns ?? 0;
     }
     expect(turns).toBeGreaterThan(12 * seeds);
-  }, 900_000);
+  });
 
   it('keep them while they revoke the leases that they lost in an outage', async () => {
     let revoked = 0;
@@ -89,7 +84,7 @@ describe('locks and elections of the production client in the simulator', () => 
       revoked += result.workers.lostLeasesRevoked ?? 0;
     }
     expect(revoked).toBeGreaterThan(0);
-  }, 900_000);
+  });
 
   it('do the same for the same seed', async () => {
     const [{ seed, hash }] = results;

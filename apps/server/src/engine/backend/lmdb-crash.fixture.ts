@@ -1,5 +1,5 @@
 /**
- * The program that `lmdb-crash.spec.ts` kills: it applies numbered entries without end and prints what is
+ * The program that `lmdb-crash.system.spec.ts` kills: it applies numbered entries without end and prints what is
  * flushed. Entry i sets head "k<i % 97>" and meta "last" to i and appends log row i/0, whose predecessor it
  * deletes when i is even.
  */

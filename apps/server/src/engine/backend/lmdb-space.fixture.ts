@@ -1,5 +1,5 @@
 /**
- * The program of `lmdb-space.spec.ts`, run with a limited file size: it applies 40 entries, prints "no space"
+ * The program of `lmdb-space.system.spec.ts`, run with a limited file size: it applies 40 entries, prints "no space"
  * when a flush is postponed, and "durable <index>" once everything is flushed.
  */
 import { NodeClock } from '../platform/node-clock.js';

@@ -1,10 +1,9 @@
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { MemoryBackend } from '../backend/memory-backend.js';
 import { KeyPages } from './key-pages.js';
-import { KvParts } from './kv-parts.js';
 import { MvccStore } from './mvcc-store.js';
 import { PageReader } from './page-reader.js';
 import { type RangeQuery } from './range-query.js';
@@ -57,44 +56,15 @@ describe('KeyPages', () => {
 });
 
 describe('the memory of KeyPages', () => {
-  setFlagsFromString('--expose-gc');
-  const collectGarbage = runInNewContext('gc') as () => void;
-  const usedBytes = (): number => {
-    // The second collection waits until the first one's buffers are freed.
-    collectGarbage();
-    collectGarbage();
-    const { heapUsed, arrayBuffers } = process.memoryUsage();
-    return heapUsed + arrayBuffers;
-  };
-  const median = (values: number[]): number => values.sort((a, b) => a - b)[values.length >> 1]!;
-  /** Like a decoded key, and unlike a concatenation, it shares no memory with other strings. */
-  const flat = (text: string): string => Buffer.from(text, 'latin1').toString('latin1');
+  const program = join(import.meta.dirname, '../../../dist/engine/mvcc/key-pages-memory.fixture.js');
 
   it.each([
     { shape: 'empty ranges', ranges: 10_000, rows: 0, nameBytes: 20, writes: 1 },
     { shape: 'ranges with one key', ranges: 5_000, rows: 1, nameBytes: 20, writes: 1 },
     { shape: 'long bounds', ranges: 1_000, rows: 0, nameBytes: 4_000, writes: 0 },
     { shape: 'long keys that are written later', ranges: 300, rows: 0, nameBytes: 4_000, writes: 8 },
-  ])('stays within the limit with $shape', ({ ranges, rows, nameBytes, writes }) => {
-    const bytesMax = 4 * 1024 * 1024;
-    const { store, pages, reader } = partsWith(0, bytesMax);
-    const name = (at: number, suffix: string): string => flat(String(at).padStart(nameBytes, '0') + suffix);
-    const txn = store.begin();
-    for (let at = 0; at < ranges * rows; at++) txn.put(name(at, '/holder'), Buffer.alloc(50), 0n);
-    txn.end();
-    const fillAndClear = (): number => {
-      for (let at = 0; at < ranges; at++) {
-        const page = reader.read(name(at, '/'), name(at, '0'), store.currentRevision, 100);
-        if (rows > 0) page.addValues(new KvParts(), store.view, 0, rows);
-        pages.keep(page);
-      }
-      for (let at = 0; at < ranges * writes; at++) pages.changed(name(at % ranges, `/${at}`));
-      const filled = usedBytes();
-      pages.clear();
-      return (filled - usedBytes()) / bytesMax;
-    };
-    // The closure keeps the store alive. A collection can still free what earlier tests have left, hence the median.
-    const ratio = median(Array.from({ length: 5 }, fillAndClear));
+  ])('stays within the limit with $shape', (shape) => {
+    const ratio = Number(execFileSync(process.execPath, ['--expose-gc', program, JSON.stringify(shape)]));
     expect(ratio).toBeGreaterThan(0.2);
     // The margin allows for other versions of V8.
     expect(ratio).toBeLessThan(1.2);

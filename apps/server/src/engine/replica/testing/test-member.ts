@@ -212,6 +212,7 @@ export class TestMember {
       // Tests isolate a member to make it need a snapshot.
       maxRetainedEntries: 0,
       walSegmentBytes: 1 << 16,
+      walBatchBytes: 1 << 16,
       ...this.overrides,
     };
   }

@@ -9,9 +9,9 @@ import { tiers } from './test-tiers.mjs';
 /** Each tier reports one test and five files, and the tier in FAILING fails. Later tiers have slower files. */
 const npm = `
 tier=\${5#--tier=}
-echo "$tier" >>tiers
-for file in 1 2 3 4 5; do echo "   $(wc -l <tiers)$file.0 s  $tier  test/$file.spec.ts"; done
-[ "$(wc -l <tiers)" -gt "$FLAKY_TIERS" ] || echo "FLAKY $tier.spec.ts: Test timed out"
+number=$(printf '%s\\n' ${tiers.join(' ')} | grep -nx "$tier" | cut -d: -f1)
+for file in 1 2 3 4 5; do echo "   $number$file.0 s  $tier  test/$file.spec.ts"; done
+[ "$number" -gt "$FLAKY_TIERS" ] || echo "FLAKY $tier.spec.ts: Test timed out"
 echo "0 skipped, 0 of them unexpected"
 [ "$tier" != "$FAILING" ] || { echo "0 passed, 1 failed"; exit 1; }
 echo "1 passed, 0 failed"`;
@@ -54,7 +54,7 @@ it('runs every tier, however long the run has taken', () => {
   expect([status, lines.at(-1)]).toEqual([0, `${tiers.length} passed, 0 failed`]);
 });
 
-it.each(['quick', 'extended'])('fails if the %s tier fails, and still runs the others', (tier) => {
+it.each(['quick', 'simulation'])('fails if the %s tier fails, and still runs the others', (tier) => {
   const { status, lines } = runCi(tier);
   expect([status, lines.at(-1)]).toEqual([1, `${tiers.length - 1} passed, 1 failed`]);
 });

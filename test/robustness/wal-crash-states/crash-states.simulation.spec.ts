@@ -26,17 +26,12 @@ describe('every crash state of a recorded run', () => {
       expect(run.reusedFiles).toBeGreaterThan(0);
       expect(garbageStates).toBeGreaterThan(run.moments.length);
     },
-    full ? 3_600_000 : undefined,
   );
 
-  it(
-    'also recovers on a full disk',
-    async () => {
-      const run = await recordRun(full ? 60 : 25, 1);
-      expect((await checkRun(run, effort, recoverOnFullDisk)).violations).toEqual([]);
-    },
-    full ? 3_600_000 : undefined,
-  );
+  it('also recovers on a full disk', async () => {
+    const run = await recordRun(full ? 60 : 25, 1);
+    expect((await checkRun(run, effort, recoverOnFullDisk)).violations).toEqual([]);
+  });
 });
 
 describe('planted bugs are found by the same checker', () => {
