@@ -1,5 +1,5 @@
 import { etcdserverpb } from '@conclave/protocol';
-import { beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { TestCluster } from './testing/test-cluster.js';
 import { type Call, type TestMember, type TestStream } from './testing/test-member.js';
 
@@ -84,6 +84,21 @@ describe('a member that lags behind the log', () => {
     }
     cluster.network.rejoin(lagging.id);
     await cluster.until(() => attempts >= 2);
+    expect(await cluster.read(lagging, 'k99')).toBe(`6499@65`);
+  });
+
+  it('drops a snapshot that arrives while it installs another', async () => {
+    cluster.network.isolate(lagging.id);
+    await putMany();
+    const install = vi.spyOn(lagging.engine!.snapshotSource.backend, 'install');
+    const { transport } = cluster.leader;
+    const send = transport!.sendSnapshot.bind(transport);
+    transport!.sendSnapshot = async (...state) => {
+      await Promise.all([send(...state), send(...state)]);
+    };
+    cluster.network.rejoin(lagging.id);
+    await cluster.run(3_000);
+    expect(install).toHaveBeenCalledOnce();
     expect(await cluster.read(lagging, 'k99')).toBe(`6499@65`);
   });
 
