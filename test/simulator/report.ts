@@ -54,8 +54,14 @@ export function reportOf(result: RunResult, given: Planted = {}): string {
   ].join('\n');
 }
 
-/** One line that tells that a mutant was found, after `seeds` seeds. */
-export function foundLine({ seed, violation }: RunResult, seeds: number): string {
+/** The engine reports an exception in a request handler as an internal error, without its class. */
+const programmingError =
+  /\b(?:(?:Type|Reference|Range|Syntax)Error\b|internal error: (?!invariant broken)).*/;
+
+/** Reports whether a violation found the mutant, after `seeds` seeds. A programming error proves nothing about the checks. */
+export function foundLine({ seed, violation, tail }: RunResult, seeds: number): string {
+  const error = programmingError.exec([violation?.message, ...tail].join('\n'));
+  if (error !== null) return `not found: the mutant has a programming error in seed ${seed}: ${error[0]}`;
   const { user, system } = process.cpuUsage();
   const cpu = ((user + system) / 1e6).toFixed(1);
   return `found in seed ${seed}, number ${seeds}, by ${violation?.property}, after ${cpu} CPU seconds`;

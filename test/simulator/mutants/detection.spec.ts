@@ -4,22 +4,30 @@ import { describe, expect, it } from 'vitest';
 import { plantedBugs } from '../planted/planted-bugs.js';
 import { parseScenario } from '../scenario.js';
 import { search } from './mutant-table.js';
-import { mutate, readMutants, repository } from './mutants.js';
+import { mutate, readMutant, readMutants, repository } from './mutants.js';
+import { typeErrors } from './type-check.js';
 
 /** How a mutant was found in the last search for all of them. */
 interface Measured {
   readonly name: string;
   readonly cpuSeconds: number;
+  readonly property: string;
 }
 
 /** Reads the rows of the table in the README beside this file. */
 function readTable(): Measured[] {
   const text = readFileSync(join(repository, 'test/simulator/mutants/README.md'), 'utf8');
-  const rows = text.matchAll(/^\| ([a-z-]+)(?: \(directed\))? \| \d+ \| ([\d.]+) \| [A-Z]\d+ \|$/gm);
-  return [...rows].map(([, name, cpuSeconds]) => ({ name, cpuSeconds: Number(cpuSeconds) }));
+  const rows = text.matchAll(/^\| ([a-z-]+)(?: \(directed\))? \| \d+ \| ([\d.]+) \| ([A-Z]\d+) \|$/gm);
+  return [...rows].map(([, name, cpuSeconds, property]) => ({
+    name,
+    cpuSeconds: Number(cpuSeconds),
+    property,
+  }));
 }
 
 const mutants = readMutants();
+/** A search of a few seeds ends before optimized code pays off. */
+const shortRun = ['--no-opt', '--max-semi-space-size=64'];
 
 describe('mutants', () => {
   it.each(mutants)('$name still applies', (mutant) => {
@@ -32,8 +40,9 @@ describe('mutants', () => {
   });
 
   const cpuSecondsMax = process.env['CONCLAVE_FULL'] === '1' ? 7 : 3.5;
-  // No cheaper mutant shows that the checks of R14, S8 and W12 can fail.
+  // No cheaper mutant shows that the checks of E5, R14, S8 and W12 can fail.
   const always = [
+    'expiry-of-a-former-leader',
     'sick-member-keeps-its-streams',
     'damaged-member-repairs-from-any-leader',
     'early-compaction-keeps-no-history',
@@ -41,10 +50,27 @@ describe('mutants', () => {
   const quick = readTable().filter(
     ({ name, cpuSeconds }) => cpuSeconds <= cpuSecondsMax || always.includes(name),
   );
-  it.each(quick)('$name is found', ({ name }) => {
+  it.each(quick)('$name is found', ({ name, property }) => {
     const mutant = mutants.find((each) => each.name === name)!;
-    const { found } = search(mutant, '1..40', 30);
-    expect(found, `${name} was not found within 40 seeds`).toBeDefined();
+    const { found, output } = search(mutant, '1..40', 30, shortRun);
+    expect(found, output).toBeDefined();
+    if (always.includes(name)) expect(found?.property, output).toBe(property);
+  });
+});
+
+describe('an invalid mutant', () => {
+  const invalid = (name: string) => readMutant(join(import.meta.dirname, 'invalid', `${name}.patch`));
+
+  it('fails the type check, which blames no other mutant', () => {
+    expect(typeErrors([mutants[0], invalid('throws-in-a-timer')])).toEqual([
+      expect.stringMatching(/^throws-in-a-timer: .*lease-expiry\.ts.*'missing' does not exist/),
+    ]);
+  });
+
+  it.each(['throws-in-a-timer', 'throws-in-a-request'])('%s does not count as found', (name) => {
+    const { found, output } = search(invalid(name), '1', 30, shortRun);
+    expect(output).toMatch(/^not found: the mutant has a programming error.*missing is not/m);
+    expect(found).toBeUndefined();
   });
 });
 

@@ -4,7 +4,8 @@ import { type Mutant, readMutants, repository } from './mutants.js';
 
 /** The result of the search for one mutant. */
 export interface Search {
-  readonly name: string;
+  /** The output of the simulator. */
+  readonly output: string;
   /** Undefined when no seed showed the mutant. */
   readonly found:
     | { readonly seeds: number; readonly property: string; readonly cpuSeconds: number }
@@ -15,14 +16,20 @@ export interface Search {
 const program = join(repository, 'test/dist/simulator/main.js');
 
 /** Searches for a mutant in its own process, seed by seed, for at most `within` CPU seconds. */
-export function search({ name, world }: Mutant, seeds: string, within: number): Search {
-  const args = [program, '--members=3', `--seeds=${seeds}`, `--mutant=${name}`, `--within=${within}`];
+export function search(
+  { file, world }: Mutant,
+  seeds: string,
+  within: number,
+  nodeArguments: readonly string[] = [],
+): Search {
+  const args = [program, '--members=3', `--seeds=${seeds}`, `--mutant=${file}`, `--within=${within}`];
   if (world !== undefined)
     args.push(`--scenario=${join(repository, 'test/simulator/scenarios', world)}.json`);
-  const { stdout } = spawnSync(process.execPath, args, { encoding: 'utf8' });
+  const { stdout, stderr } = spawnSync(process.execPath, [...nodeArguments, ...args], { encoding: 'utf8' });
+  const output = stdout + stderr;
   const found = /^found in seed \d+, number (\d+), by (\w+), after ([\d.]+) CPU seconds$/m.exec(stdout);
-  if (found === null) return { name, found: undefined };
-  return { name, found: { seeds: Number(found[1]), property: found[2], cpuSeconds: Number(found[3]) } };
+  if (found === null) return { output, found: undefined };
+  return { output, found: { seeds: Number(found[1]), property: found[2], cpuSeconds: Number(found[3]) } };
 }
 
 /** Searches for every mutant and prints a row for each. @returns the number of mutants not found */

@@ -15,12 +15,20 @@ const repeatedShare = 100;
 
 export async function runJob(
   seed: number,
-  { planted, members, profile, twice }: Pick<Arguments, 'planted' | 'members' | 'profile' | 'twice'>,
+  {
+    planted,
+    mutant,
+    members,
+    profile,
+    twice,
+  }: Pick<Arguments, 'planted' | 'mutant' | 'members' | 'profile' | 'twice'>,
   print?: (line: string) => void,
 ): Promise<SeedOutcome> {
   const started = performance.now();
   const before = process.cpuUsage();
-  const result = await withoutStacks(() => runSeed(seed, { planted, members, profile, print }));
+  const run = (): Promise<RunResult> => runSeed(seed, { planted, members, profile, print });
+  // A mutant is expected to fail, so repeating its run would cost more than the stack traces do.
+  const result = await (mutant === undefined ? withoutStacks(run) : run());
   const wallMs = performance.now() - started;
   const isRepeated = twice || (seed % repeatedShare === 0 && result.violation === undefined);
   const secondHash = isRepeated ? (await runSeed(seed, { planted, members, profile })).hash : undefined;

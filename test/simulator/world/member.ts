@@ -6,6 +6,7 @@ import { SimulatedDisk, type DiskEffect } from '../../../apps/server/src/engine/
 import { DiskModel } from '../../../apps/server/src/engine/platform/simulated-disk-model.js';
 import { NoPeers, type PeerTransport } from '../../../apps/server/src/engine/replica/peer-transport.js';
 import { foundingIndex } from '../checks/committed-log.js';
+import { checkExpiryTerm } from '../checks/expiry-check.js';
 import { MemberLog } from '../checks/member-log.js';
 import { SimulatedTransport } from '../network/simulated-transport.js';
 import { spoolDirectory } from '../network/state-transfer.js';
@@ -317,7 +318,11 @@ export class Member {
       openBackend: (directory) => this.openStore(process, directory),
       lockDirectory: () => Promise.resolve({ release: () => Promise.resolve() }),
       onApplied: (entry, result) => {
-        this.check(() => this.log.appliedEntry(entry, result));
+        const store = process.engine?.snapshotSource.backend;
+        this.check(() => {
+          if (store !== undefined) checkExpiryTerm(entry, this.parts.log, store);
+          this.log.appliedEntry(entry, result);
+        });
       },
     };
   }
