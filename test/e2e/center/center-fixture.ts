@@ -2,8 +2,9 @@ import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
-import { type ClientOptions, type ConclaveClient, createClient } from '@conclave/client';
+import { type ClientOptions, type ConclaveClient } from '@conclave/client';
 import { type MemberKind, MemberProcess, conclaveProgram } from '../../members/member-process.js';
+import { StoreFixture } from '../../members/store-fixture.js';
 import { type CommandResult, runCommand } from '../server/command.js';
 import { CenterProcess } from './center-process.js';
 
@@ -19,8 +20,7 @@ export interface InterruptibleCommand {
 /**
  * A store with its config center. The center runs beside our own member, or as a separate process for etcd.
  */
-export class CenterFixture {
-  private readonly clients: ConclaveClient[] = [];
+export class CenterFixture extends StoreFixture {
   /** A folder with the program under its real name, for scripts. */
   private readonly path = mkdtempSync(join(tmpdir(), 'conclave-path-'));
 
@@ -30,19 +30,14 @@ export class CenterFixture {
     readonly url: string,
     private readonly center: CenterProcess | undefined,
   ) {
+    super();
     symlinkSync(program, join(this.path, 'conclave'));
   }
 
   /** Resolves when the config center responds. */
   static async start(kind: MemberKind, standaloneFlags: readonly string[] = []): Promise<CenterFixture> {
     const fixture = await CenterFixture.startLazily(kind, standaloneFlags);
-    try {
-      if (kind === 'conclave') await fixture.member.waitForCenter();
-    } catch (error) {
-      await fixture.end();
-      throw error;
-    }
-    return fixture;
+    return kind === 'conclave' ? fixture.started(fixture.member.waitForCenter()) : fixture;
   }
 
   /** Sends no request to the config center, for tests in which the member must start it. */
@@ -59,9 +54,7 @@ export class CenterFixture {
 
   /** Makes a client of the store, such as an instance of an application. */
   client(options: Partial<ClientOptions> = {}): ConclaveClient {
-    const client = createClient({ endpoints: [this.member.address], ...options });
-    this.clients.push(client);
-    return client;
+    return this.connect({ endpoints: [this.member.address], ...options });
   }
 
   /** Runs `conclave config …` to its end. */
@@ -95,8 +88,7 @@ export class CenterFixture {
     return { PATH: path, CONCLAVE_CENTER_URL: this.url, CONCLAVE_AUTHOR: 'Ann' };
   }
 
-  async end(): Promise<void> {
-    await Promise.all(this.clients.map((client) => client.close()));
+  protected async remove(): Promise<void> {
     await this.center?.end();
     await this.member.stop();
     await this.member.remove();

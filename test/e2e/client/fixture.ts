@@ -1,16 +1,16 @@
-import { type ClientOptions, type ConclaveClient, createClient } from '@conclave/client';
+import { type ClientOptions, type ConclaveClient } from '@conclave/client';
 import { MemberProcess, type MemberKind, type MemberProcessOptions } from '../../members/member-process.js';
+import { StoreFixture } from '../../members/store-fixture.js';
 
 /** One running member with its clients. `end` stops everything. */
-export class Fixture {
-  private readonly clients: ConclaveClient[] = [];
-
-  private constructor(readonly member: MemberProcess) {}
+export class Fixture extends StoreFixture {
+  private constructor(readonly member: MemberProcess) {
+    super();
+  }
 
   static async start(kind: MemberKind, options: MemberProcessOptions = {}): Promise<Fixture> {
     const member = await MemberProcess.create(kind, options);
-    await member.start();
-    return new Fixture(member);
+    return new Fixture(member).started(member.start());
   }
 
   get address(): string {
@@ -18,9 +18,7 @@ export class Fixture {
   }
 
   client(options: Partial<ClientOptions> = {}): ConclaveClient {
-    const client = createClient({ endpoints: [this.member.url], ...options });
-    this.clients.push(client);
-    return client;
+    return this.connect({ endpoints: [this.member.url], ...options });
   }
 
   /** Kills the member like a crash, and starts it again with the same data. */
@@ -30,8 +28,17 @@ export class Fixture {
     await this.member.start();
   }
 
-  async end(): Promise<void> {
-    await Promise.all(this.clients.map((client) => client.close({ drain: '2s' })));
+  /** Closes the clients, and deletes all leases and keys. */
+  async clear(): Promise<void> {
+    await this.closeClients();
+    const { kv, leases } = this.client({ requestTimeout: '30s' });
+    // A lease may expire first.
+    await Promise.allSettled((await leases.list()).map((id) => leases.revoke(id)));
+    await kv.delete('', { prefix: true });
+    await this.closeClients();
+  }
+
+  protected async remove(): Promise<void> {
     await this.member.remove();
   }
 }

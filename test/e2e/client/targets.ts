@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { hasProgram, type MemberKind, repositoryRoot } from '../../members/member-process.js';
 
-/** The servers for the tests in this folder. CLIENT_TARGETS=etcd,conclave selects them. */
+/** The servers for end-to-end tests. CLIENT_TARGETS=etcd,conclave selects them. */
 export const targets: readonly MemberKind[] = chosen();
 
 /**

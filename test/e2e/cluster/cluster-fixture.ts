@@ -1,4 +1,4 @@
-import { type ClientOptions, type ConclaveClient, createClient } from '@conclave/client';
+import { type ClientOptions, type ConclaveClient } from '@conclave/client';
 import { etcdserverpb } from '@conclave/protocol';
 import { RpcClient } from '../../compat/rpc-client.js';
 import { MemberCluster } from '../../members/member-cluster.js';
@@ -7,15 +7,17 @@ import {
   type MemberProcess,
   type MemberProcessOptions,
 } from '../../members/member-process.js';
+import { StoreFixture } from '../../members/store-fixture.js';
 
 const { StatusRequest, StatusResponse } = etcdserverpb;
 
 /** A running cluster with its clients. `end` stops everything. */
-export class ClusterFixture {
-  private readonly clients: ConclaveClient[] = [];
+export class ClusterFixture extends StoreFixture {
   private readonly rpcClients = new Map<MemberProcess, RpcClient>();
 
-  private constructor(readonly cluster: MemberCluster) {}
+  private constructor(readonly cluster: MemberCluster) {
+    super();
+  }
 
   static async start(
     size: number,
@@ -26,13 +28,7 @@ export class ClusterFixture {
   ): Promise<ClusterFixture> {
     const fixture = new ClusterFixture(await MemberCluster.create(kind, size, options));
     if (program !== undefined) for (const member of fixture.members) member.program = program;
-    try {
-      await fixture.cluster.start();
-    } catch (error) {
-      await fixture.end();
-      throw error;
-    }
-    return fixture;
+    return fixture.started(fixture.cluster.start());
   }
 
   get members(): MemberProcess[] {
@@ -44,9 +40,7 @@ export class ClusterFixture {
     members: readonly MemberProcess[] = this.members,
     options: Partial<ClientOptions> = {},
   ): ConclaveClient {
-    const client = createClient({ endpoints: members.map(({ url }) => url), ...options });
-    this.clients.push(client);
-    return client;
+    return this.connect({ endpoints: members.map(({ url }) => url), ...options });
   }
 
   async status(member: MemberProcess): Promise<etcdserverpb.StatusResponse> {
@@ -67,8 +61,7 @@ export class ClusterFixture {
     return member;
   }
 
-  async end(): Promise<void> {
-    await Promise.all(this.clients.map((client) => client.close({ drain: '1s' })));
+  protected async remove(): Promise<void> {
     for (const rpc of this.rpcClients.values()) rpc.close();
     await this.cluster.remove();
   }

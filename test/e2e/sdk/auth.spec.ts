@@ -3,50 +3,32 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type ClientWarning, createClient, type RevisionBatch } from '@conclave/client';
-import { afterAll, afterEach, describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it, vi } from 'vitest';
 import { hasProgram } from '../../members/member-process.js';
-import { Fixture } from '../client/fixture.js';
+import { etcdctl } from '../client/etcdctl.js';
+import { type Fixture } from '../client/fixture.js';
 import { hasEtcdctl, targets } from '../client/targets.js';
+import { ownMember } from './test-members.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'conclave-auth-'));
-const started: Fixture[] = [];
-afterEach(async () => {
-  for (const fixture of started.splice(0)) await fixture.end();
-});
 afterAll(() => rmSync(folder, { recursive: true }));
-
-async function start(kind: 'etcd' | 'conclave', flags: readonly string[]): Promise<Fixture> {
-  const fixture = await Fixture.start(kind, { flags });
-  started.push(fixture);
-  return fixture;
-}
-
-function etcdctl(fixture: Fixture, ...args: string[]): string {
-  const all = ['--endpoints', fixture.address, ...args];
-  return execFileSync('etcdctl', all, { env: { ...process.env, ETCDCTL_API: '3' }, encoding: 'utf8' });
-}
 
 /**
  * Creates the users root and app, where app may do everything under `app/`, and enables authentication. From
  * now on calls need a token.
  */
 function enableAuth(fixture: Fixture): void {
-  etcdctl(fixture, 'user', 'add', 'root:secret');
-  etcdctl(fixture, 'user', 'grant-role', 'root', 'root');
-  etcdctl(fixture, 'role', 'add', 'app');
-  etcdctl(fixture, 'role', 'grant-permission', '--prefix=true', 'app', 'readwrite', 'app/');
-  etcdctl(fixture, 'user', 'add', 'app:one');
-  etcdctl(fixture, 'user', 'grant-role', 'app', 'app');
-  etcdctl(fixture, 'auth', 'enable');
+  etcdctl(fixture.address, 'user', 'add', 'root:secret');
+  etcdctl(fixture.address, 'user', 'grant-role', 'root', 'root');
+  etcdctl(fixture.address, 'role', 'add', 'app');
+  etcdctl(fixture.address, 'role', 'grant-permission', '--prefix=true', 'app', 'readwrite', 'app/');
+  etcdctl(fixture.address, 'user', 'add', 'app:one');
+  etcdctl(fixture.address, 'user', 'grant-role', 'app', 'app');
+  etcdctl(fixture.address, 'auth', 'enable');
 }
 
 const asRoot = ['--user', 'root:secret'];
 const auth = { username: 'app', password: 'one' };
-
-/** Polls until the condition is true, or the test reaches its time limit. */
-async function until(isSo: () => boolean | Promise<boolean>, everyMs = 20): Promise<void> {
-  while (!(await isSo())) await new Promise((resolve) => setTimeout(resolve, everyMs));
-}
 
 async function post(
   fixture: Fixture,
@@ -75,11 +57,14 @@ async function logIn(fixture: Fixture): Promise<string> {
 async function tokensExpired(fixture: Fixture): Promise<void> {
   const witnesses = await Promise.all(Array.from({ length: 50 }, () => logIn(fixture)));
   const key = Buffer.from('app/').toString('base64');
-  await until(async () => {
-    const token = witnesses.pop();
-    if (token === undefined) throw new Error('the tokens do not expire');
-    return (await post(fixture, 'kv/range', { key }, token))['code'] === 16;
-  }, 200);
+  await vi.waitUntil(
+    async () => {
+      const token = witnesses.pop();
+      if (token === undefined) throw new Error('the tokens do not expire');
+      return (await post(fixture, 'kv/range', { key }, token))['code'] === 16;
+    },
+    { interval: 200, timeout: 120_000 },
+  );
 }
 
 function jwtFlags(): string {
@@ -91,10 +76,9 @@ function jwtFlags(): string {
 
 const quick = ['--bcrypt-cost=4'];
 
-// Our own server has no users yet, so these tests need etcd.
 describe.runIf(hasProgram('etcd') && hasEtcdctl)('authentication on etcd', () => {
   it('goes on over the expiry of its token, with a watch and a lock, and over a restart that forgets it', async () => {
-    const fixture = await start('etcd', [...quick, '--auth-token-ttl=1']);
+    const fixture = await ownMember('etcd', [...quick, '--auth-token-ttl=1']);
     enableAuth(fixture);
     const client = fixture.client({ auth, requestTimeout: '20s', keyPrefix: 'app/' });
     const batches: RevisionBatch[] = [];
@@ -105,13 +89,13 @@ describe.runIf(hasProgram('etcd') && hasEtcdctl)('authentication on etcd', () =>
       );
     const lock = await client.locks.mutex('m').acquire({ wait: '10s' });
     await client.kv.put('k1', '1');
-    await until(() => seen().length === 1);
+    await expect.poll(seen).toHaveLength(1);
     await tokensExpired(fixture);
     await client.kv.put('k2', '2');
-    await until(() => seen().length === 2);
+    await expect.poll(seen).toHaveLength(2);
     await fixture.crashAndRestart();
     await client.kv.put('k3', '3');
-    await until(() => seen().length === 3);
+    await expect.poll(seen).toHaveLength(3);
     expect(seen()).toEqual(['k1', 'k2', 'k3']);
     lock.assertHeld();
     const guarded = await lock.guardTxn((txn) => txn).catch((error: unknown) => error);
@@ -120,12 +104,12 @@ describe.runIf(hasProgram('etcd') && hasEtcdctl)('authentication on etcd', () =>
   });
 
   it('a waiter for a lock gets it although its token expired while it waited', async () => {
-    const fixture = await start('etcd', [...quick, '--auth-token-ttl=1']);
+    const fixture = await ownMember('etcd', [...quick, '--auth-token-ttl=1']);
     enableAuth(fixture);
     const [first, second] = [0, 1].map(() => fixture.client({ auth, keyPrefix: 'app/' }));
     const held = await first?.locks.mutex('m').acquire();
     const waiting = second?.locks.mutex('m').acquire({ wait: 'forever' });
-    await until(async () => (await first?.locks.mutex('m').queue())?.length === 2);
+    await expect.poll(() => first?.locks.mutex('m').queue()).toHaveLength(2);
     await tokensExpired(fixture);
     await held?.release();
     const granted = await waiting;
@@ -134,7 +118,7 @@ describe.runIf(hasProgram('etcd') && hasEtcdctl)('authentication on etcd', () =>
   });
 
   it('says what it may not do, at once and for ever, for calls and for watches', async () => {
-    const fixture = await start('etcd', quick);
+    const fixture = await ownMember('etcd', quick);
     enableAuth(fixture);
     const client = fixture.client({ auth });
     await client.kv.put('app/k', '1');
@@ -149,7 +133,7 @@ describe.runIf(hasProgram('etcd') && hasEtcdctl)('authentication on etcd', () =>
   });
 
   it('without credentials, or with wrong ones, every call says so', async () => {
-    const fixture = await start('etcd', quick);
+    const fixture = await ownMember('etcd', quick);
     enableAuth(fixture);
     const nobody = fixture.client();
     await expect(nobody.kv.get('app/k')).rejects.toMatchObject({
@@ -164,7 +148,7 @@ describe.runIf(hasProgram('etcd') && hasEtcdctl)('authentication on etcd', () =>
   });
 
   it('a changed password locks out clients with the old one, but not those with the new one', async () => {
-    const fixture = await start('etcd', quick);
+    const fixture = await ownMember('etcd', quick);
     enableAuth(fixture);
     let password = 'one';
     const told = fixture.client({ auth: { username: 'app', password: () => Promise.resolve(password) } });
@@ -187,12 +171,12 @@ describe.runIf(hasProgram('etcd') && hasEtcdctl)('authentication on etcd', () =>
   });
 
   it('takes a new signed token when the users and roles have changed', async () => {
-    const fixture = await start('etcd', [...quick, jwtFlags()]);
+    const fixture = await ownMember('etcd', [...quick, jwtFlags()]);
     enableAuth(fixture);
     const client = fixture.client({ auth });
     await client.kv.put('app/k', '1');
     for (const role of ['r1', 'r2', 'r3']) {
-      etcdctl(fixture, ...asRoot, 'role', 'add', role);
+      etcdctl(fixture.address, ...asRoot, 'role', 'add', role);
       const results = await Promise.all([client.kv.put('app/k', role), client.kv.get('app/k')]);
       expect(results).toHaveLength(2);
     }
@@ -200,7 +184,7 @@ describe.runIf(hasProgram('etcd') && hasEtcdctl)('authentication on etcd', () =>
   });
 
   it('uses tokens that a function gives', async () => {
-    const fixture = await start('etcd', [...quick, jwtFlags()]);
+    const fixture = await ownMember('etcd', [...quick, jwtFlags()]);
     enableAuth(fixture);
     let asked = 0;
     const token = (): Promise<string> => {
@@ -209,7 +193,7 @@ describe.runIf(hasProgram('etcd') && hasEtcdctl)('authentication on etcd', () =>
     };
     const client = fixture.client({ auth: { token } });
     await client.kv.put('app/k', '1');
-    etcdctl(fixture, ...asRoot, 'role', 'add', 'another');
+    etcdctl(fixture.address, ...asRoot, 'role', 'add', 'another');
     await client.kv.put('app/k', '2');
     expect(asked).toBe(2);
   });
@@ -217,7 +201,7 @@ describe.runIf(hasProgram('etcd') && hasEtcdctl)('authentication on etcd', () =>
 
 describe.each(targets)('credentials for %s without authentication', (kind) => {
   it('are not needed, which the application is told', async () => {
-    const fixture = await start(kind, []);
+    const fixture = await ownMember(kind);
     const warnings: ClientWarning[] = [];
     const client = createClient({
       endpoints: [fixture.member.url],

@@ -1,14 +1,14 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import { repositoryRoot } from '../../members/member-process.js';
+import { sdkFolder } from './sdk-folder.js';
 
 /**
- * Acquires the lock, reports that, and then computes for ever, like a process that will never answer again.
+ * Acquires the lock, reports that, and then blocks for ever, like a process that will never answer again.
  */
 const program = `
   import { createClient } from '@conclave/client';
   const client = createClient({ endpoints: [process.argv[1]] });
   const handle = await client.locks.mutex('m', { ttl: '2s' }).acquire();
-  process.stdout.write(String(handle.token) + '\\n', () => { for (;;); });
+  process.stdout.write(String(handle.token) + '\\n', () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0));
 `;
 
 /** A process that holds the lock `m` and whose event loop is blocked. */
@@ -20,7 +20,7 @@ export class BlockedHolder {
 
   static async start(url: string): Promise<BlockedHolder> {
     const child = spawn(process.execPath, ['--input-type=module', '-e', program, url], {
-      cwd: repositoryRoot,
+      cwd: sdkFolder,
       stdio: ['ignore', 'pipe', 'inherit'],
     });
     const token = await new Promise<bigint>((resolve, reject) => {

@@ -6,29 +6,24 @@ import {
   MaybeAppliedError,
 } from '@conclave/client';
 import { BehaviorSubject, filter, firstValueFrom, map } from 'rxjs';
-import { afterEach, describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { MemberCluster } from '../../members/member-cluster.js';
 import { type MemberKind } from '../../members/member-process.js';
 import { etcdctl } from '../client/etcdctl.js';
-import { Fixture } from '../client/fixture.js';
 import { hasEtcdctl, quickTargets, targets } from '../client/targets.js';
 import { SilentLine } from './silent-line.js';
-
-const toEnd: (() => Promise<void>)[] = [];
-afterEach(async () => {
-  for (const end of toEnd.splice(0).reverse()) await end();
-});
+import { ownMember } from './test-members.js';
 
 async function start(kind: MemberKind): Promise<MemberCluster> {
   const cluster = await MemberCluster.create(kind, 3);
-  toEnd.push(() => cluster.remove());
+  onTestFinished(() => cluster.remove());
   await cluster.start();
   return cluster;
 }
 
 function connect(options: ClientOptions): ConclaveClient {
   const client = createClient({ requestTimeout: '30s', ...options });
-  toEnd.push(() => client.close({ drain: '1s' }));
+  onTestFinished(() => client.close({ drain: '1s' }));
   return client;
 }
 
@@ -57,18 +52,6 @@ async function putUntilAcknowledged(client: ConclaveClient, key: string, value: 
   }
 }
 
-/** Repeats the removal, because etcd refuses it until its members have been connected for some seconds. */
-async function remove(address: string, id: bigint): Promise<void> {
-  for (;;) {
-    try {
-      return void etcdctl(address, 'member', 'remove', id.toString(16));
-    } catch (error) {
-      if (!(error as Error).message.includes('unhealthy cluster')) throw error;
-      await new Promise((resolve) => setTimeout(resolve, 200));
-    }
-  }
-}
-
 it('a stopping member moves its clients, which keep their locks', async () => {
   const cluster = await start('conclave');
   const { leaderId, memberId } = await connect({ endpoints: cluster.urls }).cluster.status(cluster.urls[0]);
@@ -87,23 +70,13 @@ it('a stopping member moves its clients, which keep their locks', async () => {
 });
 
 describe.each(quickTargets)('a cluster of %s', (kind) => {
-  it('is found through one of its members, and used without that one', async () => {
+  it('is found through one member, reports the status of each, and is used without the first', async () => {
     const cluster = await start(kind);
     const [first] = cluster.members;
     if (first === undefined) throw new Error('no members');
     const client = connect({ endpoints: [first.url], discovery: { every: '500ms' } });
     await client.kv.put('k', '1');
     await endpointsAre(client, cluster.urls);
-    await first.stop('SIGKILL');
-    await putUntilAcknowledged(client, 'k', '2');
-    expect((await client.kv.get('k'))?.text).toBe('2');
-    expect(cluster.urls.slice(1)).toContain(await connectedTo(client));
-  });
-
-  it('tells its members, and each of them its own status', async () => {
-    const cluster = await start(kind);
-    const client = connect({ endpoints: cluster.urls });
-    await client.kv.put('k', '1');
     const members = await client.cluster.members();
     expect(
       members
@@ -119,8 +92,11 @@ describe.each(quickTargets)('a cluster of %s', (kind) => {
       expect(status).toMatchObject({ isLearner: false, errors: [] });
       expect(status.databaseBytes).toBeGreaterThan(0n);
     }
-    await cluster.members[2]?.stop('SIGKILL');
-    const gone = client.cluster.status(cluster.urls[2] ?? '', { timeoutMs: 2_000 });
+    await first.stop('SIGKILL');
+    await putUntilAcknowledged(client, 'k', '2');
+    expect((await client.kv.get('k'))?.text).toBe('2');
+    expect(cluster.urls.slice(1)).toContain(await connectedTo(client));
+    const gone = client.cluster.status(first.url, { timeoutMs: 2_000 });
     await expect(gone).rejects.toMatchObject({ code: 'unavailable' });
   });
 
@@ -132,7 +108,8 @@ describe.each(quickTargets)('a cluster of %s', (kind) => {
     const members = await client.cluster.members();
     const leaving = members.find((member) => member.clientUrls.includes(used));
     const rest = cluster.urls.filter((url) => url !== used);
-    await remove(rest[0] ?? '', leaving?.id ?? 0n);
+    // etcd rejects a removal until its members have been connected for some seconds.
+    await vi.waitFor(() => etcdctl(rest[0], 'member', 'remove', leaving!.id.toString(16)), { interval: 200 });
     await endpointsAre(client, rest);
     await putUntilAcknowledged(client, 'k', '1');
     expect(rest).toContain(await connectedTo(client));
@@ -144,7 +121,7 @@ describe.runIf(hasEtcdctl)('a learner', () => {
     'of %s is used only for serializable reads, and only by clients that know no other member',
     async (kind) => {
       const cluster = await MemberCluster.create(kind, 1);
-      toEnd.push(() => cluster.remove());
+      onTestFinished(() => cluster.remove());
       await cluster.start();
       const [voter] = cluster.members;
       if (voter === undefined) throw new Error('no member');
@@ -154,9 +131,10 @@ describe.runIf(hasEtcdctl)('a learner', () => {
       etcdctl(voter.address, 'member', 'add', 'learner', '--learner', `--peer-urls=${learner.peerUrl}`);
       await learner.start();
       const reader = connect({ endpoints: [learner.url] });
-      const known = async (): Promise<boolean> =>
-        (await reader.kv.get('k', { serializable: true }))?.text === '1';
-      while (!(await known())) await new Promise((resolve) => setTimeout(resolve, 50));
+      await vi.waitUntil(
+        async () => (await reader.kv.get('k', { serializable: true }))?.text === '1',
+        60_000,
+      );
       await expect(reader.kv.put('k', '2', { timeoutMs: 1_000 })).rejects.toMatchObject({
         code: 'unavailable',
         reason: 'NotSupportedForLearner',
@@ -175,10 +153,9 @@ describe.runIf(hasEtcdctl)('a learner', () => {
 
 describe.each(targets)('a connection to %s', (kind) => {
   it('P28 that stays open and gives no sign of life is left, with its watch and its lease, for another', async () => {
-    const fixture = await Fixture.start(kind);
-    toEnd.push(() => fixture.end());
+    const fixture = await ownMember(kind);
     const lines = await Promise.all([0, 1].map(() => SilentLine.to(fixture.member.clientPort)));
-    for (const line of lines) toEnd.push(() => line.close());
+    for (const line of lines) onTestFinished(() => line.close());
     const client = connect({
       endpoints: lines.map((line) => line.url),
       keepalive: { time: '500ms', timeout: '500ms' },
@@ -199,7 +176,7 @@ describe.each(targets)('a connection to %s', (kind) => {
     await fixture.client().kv.put('k', '2');
     await client.kv.put('k', '3');
     expect((await client.kv.get('k'))?.version).toBe(3n);
-    while (changes.length < 3) await new Promise((resolve) => setTimeout(resolve, 20));
+    await expect.poll(() => changes).toHaveLength(3);
     expect(
       changes.map((change) => (change.type === 'put' ? Buffer.from(change.value).toString() : '-')),
     ).toEqual(['1', '2', '3']);

@@ -1,21 +1,13 @@
 import { type ElectionState, type Leadership, memoryFencingGate, type Waiter } from '@conclave/client';
 import { BehaviorSubject, filter, firstValueFrom, ReplaySubject, Subject } from 'rxjs';
-import { afterEach, describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { RunningEtcdctl } from '../client/etcdctl.js';
-import { Fixture } from '../client/fixture.js';
-import { hasEtcdctl, quickTargets } from '../client/targets.js';
+import { type Fixture } from '../client/fixture.js';
+import { hasEtcdctl, quickTargets, targets } from '../client/targets.js';
 import { BlockedHolder } from './blocked-holder.js';
+import { ownMember, shareMembers } from './test-members.js';
 
-const started: { stop(): Promise<void> }[] = [];
-afterEach(async () => {
-  for (const item of started.splice(0).reverse()) await item.stop();
-});
-
-async function start(kind: (typeof quickTargets)[number]): Promise<Fixture> {
-  const fixture = await Fixture.start(kind);
-  started.push({ stop: () => fixture.end() });
-  return fixture;
-}
+const sharedMember = shareMembers();
 
 function queueOf(queue$: { subscribe(observer: Subject<readonly Waiter[]>): unknown }) {
   const seen = new ReplaySubject<readonly Waiter[]>(1);
@@ -24,9 +16,63 @@ function queueOf(queue$: { subscribe(observer: Subject<readonly Waiter[]>): unkn
     firstValueFrom(seen.pipe(filter((queue) => queue.length === wanted)));
 }
 
+describe.each(targets)('mutex on %s', (kind) => {
+  it('never lets two clients overlap, and keeps a held lock, while the member is killed and restarted', async () => {
+    const fixture = await ownMember(kind);
+    let inside = 0;
+    let overlaps = 0;
+    const tokens: bigint[] = [];
+    const progress = new Subject<number>();
+    let last = false;
+    const worker = async (): Promise<void> => {
+      const client = fixture.client({ requestTimeout: '30s' });
+      while (!last) {
+        const handle = await client.locks.mutex('m', { ttl: '10s' }).acquire();
+        // A holder that has lost the lock meanwhile, by its own clock, does not count as inside.
+        if (handle.isHeld()) {
+          inside += 1;
+          if (inside > 1) overlaps += 1;
+          tokens.push(handle.token);
+          progress.next(tokens.length);
+          await client.kv.get('x').catch(() => undefined);
+          inside -= 1;
+        }
+        await handle.release();
+      }
+    };
+    /** Resolves when the workers have entered this many more times. */
+    const entered = (more: number): Promise<unknown> => {
+      const wanted = tokens.length + more;
+      return firstValueFrom(progress.pipe(filter((count) => count >= wanted)));
+    };
+    const kept = await fixture
+      .client({ requestTimeout: '30s' })
+      .locks.mutex('kept', { ttl: '20s' })
+      .acquire();
+    const workers = [worker(), worker(), worker()];
+    await entered(10);
+    await fixture.crashAndRestart();
+    await kept.verify();
+    expect(kept.isHeld()).toBe(true);
+    await kept.release();
+    expect(await fixture.client().locks.mutex('kept').tryAcquire()).not.toBeNull();
+    for (let round = 0; round < 2; round += 1) {
+      await entered(10);
+      await fixture.crashAndRestart();
+    }
+    await entered(10);
+    last = true;
+    await Promise.all(workers);
+    expect(overlaps).toBe(0);
+    expect(tokens.length).toBeGreaterThanOrEqual(40);
+    expect(new Set(tokens).size).toBe(tokens.length);
+    expect(tokens).toEqual([...tokens].sort((a, b) => (a < b ? -1 : 1)));
+  });
+});
+
 describe.each(quickTargets)('read-write lock on %s', (kind) => {
   it('serves readers and writers in the order of asking, over a crash of the member', async () => {
-    const fixture = await start(kind);
+    const fixture = await ownMember(kind);
     const lockOf = () => fixture.client({ requestTimeout: '30s' }).locks.rwlock('rw', { ttl: '30s' });
     const until = queueOf(lockOf().queue$());
     const first = await lockOf().read.acquire();
@@ -57,7 +103,7 @@ describe.each(quickTargets)('read-write lock on %s', (kind) => {
   });
 
   it('never lets a writer in with anybody else, while the history is compacted under those who wait', async () => {
-    const fixture = await start(kind);
+    const fixture = await sharedMember(kind);
     let [reading, writing, wrong, done] = [0, 0, 0, 0];
     const check = (): void => {
       if (writing > 1 || (writing === 1 && reading > 0)) wrong += 1;
@@ -94,16 +140,16 @@ describe.each(quickTargets)('read-write lock on %s', (kind) => {
 
 describe.each(quickTargets)('holders on %s', (kind) => {
   it('P8 a process whose event loop is blocked for ever loses the lock', async () => {
-    const fixture = await start(kind);
+    const fixture = await sharedMember(kind);
     const holder = await BlockedHolder.start(fixture.member.url);
-    started.push({ stop: () => holder.stop() });
+    onTestFinished(() => holder.stop());
     const next = await fixture.client().locks.mutex('m').acquire();
     expect(holder.isRunning).toBe(true);
     expect(next.token).toBeGreaterThan(holder.token);
   });
 
   it('P5 a token of before is refused by a gate, and the guarded transaction by the store', async () => {
-    const fixture = await start(kind);
+    const fixture = await sharedMember(kind);
     const gate = memoryFencingGate();
     const client = fixture.client();
     const first = await client.locks.mutex('m').acquire();
@@ -122,7 +168,7 @@ describe.each(quickTargets)('holders on %s', (kind) => {
   });
 
   it('P16 refuses what the same chain of calls holds, through another client', async () => {
-    const fixture = await start(kind);
+    const fixture = await sharedMember(kind);
     const inner = fixture.client().locks.mutex('m');
     await expect(
       fixture
@@ -137,7 +183,7 @@ describe.each(quickTargets)('holders on %s', (kind) => {
 
 describe.each(quickTargets)('taking part in elections on %s', (kind) => {
   it('P21 hands over from process to process, each told once, while the member crashes', async () => {
-    const fixture = await start(kind);
+    const fixture = await ownMember(kind);
     const leaders: string[] = [];
     let [leading, overlaps] = [0, 0];
     const changed = new Subject<number>();
@@ -170,7 +216,7 @@ describe.each(quickTargets)('taking part in elections on %s', (kind) => {
   });
 
   it('P20 leaves and comes back with its health, and P19 drains before its key goes', async () => {
-    const fixture = await start(kind);
+    const fixture = await sharedMember(kind);
     const healthy = new BehaviorSubject(true);
     const states = new ReplaySubject<ElectionState>();
     const election = fixture.client().elections.election('e');
@@ -197,7 +243,7 @@ describe.each(quickTargets)('taking part in elections on %s', (kind) => {
   });
 
   it('P22 resumes the leadership of a crashed process, and only with its record', async () => {
-    const fixture = await start(kind);
+    const fixture = await sharedMember(kind);
     const former = fixture.client();
     const session = await former.locks.session({ ttl: '20s' });
     const leadership = await former.elections.election('e', { session }).campaign({ value: 'name' });
@@ -214,7 +260,7 @@ describe.each(quickTargets)('taking part in elections on %s', (kind) => {
   });
 
   it('resigns in favour of a waiter further behind, but not of one that is gone', async () => {
-    const fixture = await start(kind);
+    const fixture = await sharedMember(kind);
     const leaders: string[] = [];
     const campaign = async (value: string): Promise<Leadership> => {
       const leadership = await fixture.client().elections.election('e').campaign({ value });
@@ -242,7 +288,7 @@ describe.each(quickTargets)('taking part in elections on %s', (kind) => {
   });
 
   it.runIf(hasEtcdctl)('runs its function while `etcdctl elect` contends, one at a time', async () => {
-    const fixture = await start(kind);
+    const fixture = await sharedMember(kind);
     const election = fixture.client().elections.election('boss', { raw: true });
     const stop = new AbortController();
     const began = new ReplaySubject<Leadership>();
@@ -255,7 +301,7 @@ describe.each(quickTargets)('taking part in elections on %s', (kind) => {
     );
     await firstValueFrom(began);
     const theirs = new RunningEtcdctl(fixture.address, 'elect', 'boss', 'theirs');
-    started.push({ stop: () => theirs.stop('SIGKILL') });
+    onTestFinished(() => theirs.stop('SIGKILL'));
     await firstValueFrom(queueSizes(fixture, 'boss/').pipe(filter((names) => names.includes('theirs'))));
     expect(theirs.output).toBe('');
     stop.abort();

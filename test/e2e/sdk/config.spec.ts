@@ -11,10 +11,13 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { filter, firstValueFrom, type Observable } from 'rxjs';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { Fixture } from '../client/fixture.js';
+import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { type Fixture } from '../client/fixture.js';
 import { quickTargets } from '../client/targets.js';
 import { release } from './release.js';
+import { ownMember, shareMembers } from './test-members.js';
+
+const sharedMember = shareMembers();
 
 interface Billing {
   max: number;
@@ -35,16 +38,17 @@ describe.each(quickTargets)('configuration on %s', (kind) => {
   let publisher: ConclaveClient;
   let directory: string;
   let warnings: ClientWarning[];
-  beforeEach(async () => {
-    fixture = await Fixture.start(kind);
-    publisher = fixture.client();
+  beforeEach(() => {
     directory = mkdtempSync(join(tmpdir(), 'sdk-config-'));
     warnings = [];
+    // This runs after the clients have closed and written their caches.
+    onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   });
-  afterEach(async () => {
-    await fixture.end();
-    rmSync(directory, { recursive: true, force: true });
-  });
+
+  function use(member: Fixture): void {
+    fixture = member;
+    publisher = member.client();
+  }
 
   const onWarning = (warning: ClientWarning): void => void warnings.push(warning);
   const instance = (options: Partial<ConfigOptions> = {}): ConclaveClient =>
@@ -60,6 +64,7 @@ describe.each(quickTargets)('configuration on %s', (kind) => {
     });
 
   it('follows releases, gray ones and the public documents below, and reports what it runs', async () => {
+    use(await sharedMember(kind));
     await release(publisher, 1n, { 'base/defaults': { content: 'max: 1\nlow: 2' } });
     await release(publisher, 1n, {
       'shop/billing': { content: '{"name": "x"}', format: 'json', extends: ['base/defaults'] },
@@ -92,6 +97,7 @@ describe.each(quickTargets)('configuration on %s', (kind) => {
   });
 
   it('shows releases of several namespaces in one piece, also when their documents are too long to stand in one transaction', async () => {
+    use(await sharedMember(kind));
     const names = ['shop/a', 'shop/b', 'shop/c'];
     const drafts = (version: number, length: number) =>
       Object.fromEntries(
@@ -119,6 +125,7 @@ describe.each(quickTargets)('configuration on %s', (kind) => {
   });
 
   it('starts from the cache while the store is down, and is live again when it is back', async () => {
+    use(await ownMember(kind));
     await release(publisher, 1n, { 'shop/billing': { content: 'max: 1' } });
     const first = instance();
     await first.config.ref(Billing);
@@ -140,6 +147,7 @@ describe.each(quickTargets)('configuration on %s', (kind) => {
   });
 
   it('keeps the last good value over an invalid release, a crash and a compaction', async () => {
+    use(await ownMember(kind));
     await release(publisher, 1n, { 'shop/billing': { content: 'max: 1' } });
     const client = instance();
     const ref = await client.config.ref(Billing);
@@ -155,6 +163,7 @@ describe.each(quickTargets)('configuration on %s', (kind) => {
   });
 
   it('an operator pins a document by hand', async () => {
+    use(await sharedMember(kind));
     await release(publisher, 1n, { 'shop/billing': { content: 'max: 1' } });
     const entries = { billing: { format: 'json', content: { max: 500 } } };
     writeFileSync(join(directory, 'config+dev+shop.pinned.json'), JSON.stringify({ version: 1, entries }));

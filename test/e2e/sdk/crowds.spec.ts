@@ -28,7 +28,7 @@ it('observers of an election cost nothing when further candidates join', async (
   const before = await metric('etcd_debugging_mvcc_events_total');
   const others = Array.from({ length: 30 }, () => fixture.client());
   const candidates = others.map((other, at) => other.elections.election('e', { value: `${at}` }).campaign());
-  while ((await client.elections.election('e').candidates()).length < 31);
+  await expect.poll(() => client.elections.election('e').candidates()).toHaveLength(31);
   // One event for each observer and candidate would be 900.
   expect((await metric('etcd_debugging_mvcc_events_total')) - before).toBeLessThan(100);
   await leader.resign();

@@ -1,8 +1,8 @@
 import { execFile } from 'node:child_process';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import ts from 'typescript';
+import { buildSync } from 'esbuild';
 import { afterAll, beforeAll, describe, it, type TestContext } from 'vitest';
 import { MemberProcess, repositoryRoot } from '../../members/member-process.js';
 import { postgresPrograms, PostgresServer } from './postgres-server.js';
@@ -10,11 +10,16 @@ import { postgresPrograms, PostgresServer } from './postgres-server.js';
 /** Compiles only this example, without the type check that `npm run example` spends most of its time on. */
 function compileInto(folder: string): void {
   const sources = join(repositoryRoot, 'examples/money-transfer/src');
-  const options = { module: ts.ModuleKind.ES2022, target: ts.ScriptTarget.ES2022 };
-  for (const name of readdirSync(sources)) {
-    const code = ts.transpile(readFileSync(join(sources, name), 'utf8'), options);
-    writeFileSync(join(folder, name.replace(/\.ts$/, '.js')), code);
-  }
+  // A bundle starts faster than the SDK's modules, and the example starts many workers.
+  buildSync({
+    entryPoints: [join(sources, '*.ts')],
+    outdir: folder,
+    bundle: true,
+    platform: 'node',
+    format: 'esm',
+    target: 'node20',
+    external: ['pg', 'rxjs', 'yaml'],
+  });
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
   symlinkSync(join(repositoryRoot, 'node_modules'), join(folder, 'node_modules'));
 }

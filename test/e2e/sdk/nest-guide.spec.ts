@@ -3,24 +3,21 @@ import { jobRows } from '@conclave/config-model';
 import { FastifyAdapter, type NestFastifyApplication } from '@nestjs/platform-fastify';
 import { ScheduleModule } from '@nestjs/schedule';
 import { Test } from '@nestjs/testing';
-import { afterEach, describe, expect, it } from 'vitest';
-import { Fixture } from '../client/fixture.js';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { targets } from '../client/targets.js';
 import { PageFiles } from './page-files.js';
 import { stubService } from './stub-service.js';
+import { shareMembers } from './test-members.js';
+
+const sharedMember = shareMembers();
 
 type Class<T = object> = new (...parameters: never[]) => T;
 
-const started: { stop(): Promise<unknown> }[] = [];
-afterEach(async () => {
-  for (const item of started.splice(0).reverse()) await item.stop();
-});
-
 describe('docs/guides/jobs.md', () => {
   it.each(targets)('shows jobs that keep a record and run for a request, on %s', async (kind) => {
-    const fixture = await Fixture.start(kind);
+    const fixture = await sharedMember(kind);
     const files = new PageFiles('docs/guides/jobs.md', kind);
-    started.push({ stop: () => fixture.end() }, { stop: () => Promise.resolve(files.remove()) });
+    onTestFinished(() => files.remove());
     files.place();
     const requests = stubService(() => new Response());
     const { Statements } = await files.load<{ Statements: Class }>('statements.ts');
@@ -33,7 +30,7 @@ describe('docs/guides/jobs.md', () => {
     const app = await (
       await Test.createTestingModule({ imports, providers: [Statements, Purge] }).compile()
     ).init();
-    started.push({ stop: () => app.close() });
+    onTestFinished(() => app.close());
     const client = fixture.client();
     startReports(client, () => Promise.resolve());
     for (const name of ['statements', 'purge', 'reports']) {
@@ -60,10 +57,9 @@ describe('docs/guides/jobs.md', () => {
 
 describe('docs/guides/nest-locks.md', () => {
   it.each(targets)('shows an application that does what the page says, on %s', async (kind) => {
-    const fixture = await Fixture.start(kind);
-    started.push({ stop: () => fixture.end() });
+    const fixture = await sharedMember(kind);
     const files = new PageFiles('docs/guides/nest-locks.md', kind);
-    started.push({ stop: () => Promise.resolve(files.remove()) });
+    onTestFinished(() => files.remove());
     files.place((code) => code.replace('127.0.0.1:2379', fixture.address));
     const { AppModule } = await files.load<{ AppModule: Class }>('app.module.ts');
     const { Indexer } = await files.load<{ Indexer: Class<{ search(word: string): Promise<string[]> }> }>(
@@ -76,7 +72,7 @@ describe('docs/guides/nest-locks.md', () => {
     const app = module.createNestApplication<NestFastifyApplication>(new FastifyAdapter(), { logger: false });
     await app.init();
     await app.getHttpAdapter().getInstance().ready();
-    started.push({ stop: () => app.close() });
+    onTestFinished(() => app.close());
     const paid = await app.inject({ method: 'POST', url: '/invoices/7/pay' });
     expect([paid.statusCode, paid.body]).toEqual([201, 'paid']);
     const charge = requests.find(({ url }) => url.endsWith('/invoices/7/charge'));

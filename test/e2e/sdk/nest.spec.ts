@@ -1,22 +1,14 @@
-import { afterEach, describe, expect, it } from 'vitest';
-import { Fixture } from '../client/fixture.js';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { type Fixture } from '../client/fixture.js';
 import { quickTargets } from '../client/targets.js';
 import { NestWorkerProcess } from './nest-worker-process.js';
+import { shareMembers } from './test-members.js';
 
-const started: { stop(): Promise<unknown> }[] = [];
-afterEach(async () => {
-  for (const item of started.splice(0).reverse()) await item.stop();
-});
-
-async function start(kind: (typeof quickTargets)[number]): Promise<Fixture> {
-  const fixture = await Fixture.start(kind);
-  started.push({ stop: () => fixture.end() });
-  return fixture;
-}
+const sharedMember = shareMembers();
 
 function work(fixture: Fixture): NestWorkerProcess {
   const worker = NestWorkerProcess.start(fixture.member.url);
-  started.push({ stop: () => worker.end('SIGKILL') });
+  onTestFinished(async () => void (await worker.end('SIGKILL')));
   return worker;
 }
 
@@ -31,7 +23,7 @@ async function leaderFirst(
 
 describe.each(quickTargets)('Nest applications in processes of their own, on %s', (kind) => {
   it('one leads and runs what leaders run; when it is killed, the other one does', async () => {
-    const fixture = await start(kind);
+    const fixture = await sharedMember(kind);
     const [leader, follower] = await leaderFirst([work(fixture), work(fixture)]);
     await leader.until('leader-cron', 2);
     expect(follower.count('leader-cron') + follower.count('elected')).toBe(0);
@@ -45,7 +37,7 @@ describe.each(quickTargets)('Nest applications in processes of their own, on %s'
   });
 
   it('each due time has one run, and each lock one holder, over both', async () => {
-    const fixture = await start(kind);
+    const fixture = await sharedMember(kind);
     const client = fixture.client();
     const claims: string[] = [];
     // A claim's key begins with its year.
@@ -75,7 +67,7 @@ describe.each(quickTargets)('Nest applications in processes of their own, on %s'
   });
 
   it('SIGTERM lets the work of the leader end, then resigns; a second one changes nothing', async () => {
-    const fixture = await start(kind);
+    const fixture = await sharedMember(kind);
     const [leader, follower] = await leaderFirst([work(fixture), work(fixture)]);
     const next = follower.until('elected');
     const ended = leader.end('SIGTERM');

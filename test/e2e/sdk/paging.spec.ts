@@ -1,20 +1,11 @@
 import { type ConclaveClient, op } from '@conclave/client';
 import { etcdserverpb as pb } from '@conclave/protocol';
-import { afterEach, describe, expect, it } from 'vitest';
-import { Fixture } from '../client/fixture.js';
+import { describe, expect, it } from 'vitest';
 import { quickTargets } from '../client/targets.js';
 import { SilentLine } from './silent-line.js';
+import { ownMember, shareMembers } from './test-members.js';
 
-const started: Fixture[] = [];
-afterEach(async () => {
-  for (const fixture of started.splice(0)) await fixture.end();
-});
-
-async function start(kind: (typeof quickTargets)[number]): Promise<Fixture> {
-  const fixture = await Fixture.start(kind);
-  started.push(fixture);
-  return fixture;
-}
+const sharedMember = shareMembers();
 
 const nameOf = (number: number): string => `k${String(number).padStart(5, '0')}`;
 
@@ -44,7 +35,8 @@ const count = 3_000;
 
 describe.each(quickTargets)('large ranges on %s', (kind) => {
   it('come in pages, and as a stream, at one revision while everything changes', async () => {
-    const fixture = await start(kind);
+    // This test comes first, because it counts the member's streams.
+    const fixture = await sharedMember(kind);
     const client = fixture.client({ keyPrefix: 'app/' });
     await fill(client, count, () => 'before');
     const expected = Array.from({ length: count }, (_, i) => nameOf(i));
@@ -80,7 +72,7 @@ describe.each(quickTargets)('large ranges on %s', (kind) => {
   });
 
   it('end with CompactedError when their revision is compacted before the last page', async () => {
-    const fixture = await start(kind);
+    const fixture = await sharedMember(kind);
     const client = fixture.client();
     await fill(client, 300, () => 'v');
     const reading = async (): Promise<void> => {
@@ -94,7 +86,7 @@ describe.each(quickTargets)('large ranges on %s', (kind) => {
   });
 
   it('go on over a crash of the member', async () => {
-    const fixture = await start(kind);
+    const fixture = await ownMember(kind);
     const client = fixture.client({ requestTimeout: '30s' });
     await fill(client, count, (i) => String(i));
     const values: string[] = [];
@@ -106,7 +98,7 @@ describe.each(quickTargets)('large ranges on %s', (kind) => {
   });
 
   it('wait at the server while the consumer is busy', async () => {
-    const fixture = await start(kind);
+    const fixture = await sharedMember(kind);
     const client = fixture.client();
     const large = 'x'.repeat(100_000);
     const total = 400;

@@ -1,22 +1,19 @@
 import { type ConclaveClient, type ConnectionState } from '@conclave/client';
-import { afterEach, describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { GrpcProxyProcess } from '../../members/grpc-proxy-process.js';
 import { hasProgram } from '../../members/member-process.js';
 import { NginxProcess } from '../../members/nginx-process.js';
-import { Fixture } from '../client/fixture.js';
 import { quickTargets } from '../client/targets.js';
+import { shareMembers } from './test-members.js';
 
-const toEnd: (() => Promise<void>)[] = [];
-afterEach(async () => {
-  for (const end of toEnd.splice(0).reverse()) await end();
-});
+const sharedMember = shareMembers();
 
 async function behind(kind: (typeof quickTargets)[number], start: (member: string) => Promise<Proxy>) {
-  const fixture = await Fixture.start(kind);
-  toEnd.push(() => fixture.end());
+  const fixture = await sharedMember(kind);
   const proxy = await start(fixture.address);
-  toEnd.push(() => proxy.stop());
+  onTestFinished(() => proxy.stop());
   const client = fixture.client({ endpoints: [proxy.address] });
+  onTestFinished(() => client.close());
   const states: ConnectionState['kind'][] = [];
   client.connection$.subscribe(({ kind: state }) => states.push(state));
   return { fixture, client, direct: fixture.client(), states };
@@ -28,12 +25,15 @@ interface Proxy {
 }
 
 /** Opens watches on different keys. Returns the number of events of each. */
-function watched(client: ConclaveClient, count: number): number[] {
+async function watched(client: ConclaveClient, count: number): Promise<number[]> {
+  const { revision } = await client.kv.put('start', '');
   const seen = Array.from({ length: count }, () => 0);
   for (const index of seen.keys()) {
-    client.watch.events(`w/${index}`, { fromRevision: 1n, trackKeys: false }).subscribe(({ changes }) => {
-      seen[index] = (seen[index] ?? 0) + changes.length;
-    });
+    client.watch
+      .events(`w/${index}`, { fromRevision: revision, trackKeys: false })
+      .subscribe(({ changes }) => {
+        seen[index] = (seen[index] ?? 0) + changes.length;
+      });
   }
   return seen;
 }
@@ -43,7 +43,7 @@ const within = { timeout: 20_000 };
 describe.runIf(hasProgram('nginx')).each(quickTargets)('behind nginx, %s', (kind) => {
   it('answers while more watches run than a connection may have streams, and tells each what is its own', async () => {
     const { client, direct } = await behind(kind, (member) => NginxProcess.start({ members: [member] }));
-    const seen = watched(client, 300);
+    const seen = await watched(client, 300);
     await client.kv.get('x');
     await Promise.all(seen.map((_, index) => direct.kv.put(`w/${index}`, 'x')));
     await expect.poll(() => seen.every((events) => events === 1), within).toBe(true);
@@ -54,7 +54,7 @@ describe.runIf(hasProgram('nginx')).each(quickTargets)('behind nginx, %s', (kind
     const { client, states } = await behind(kind, (member) =>
       NginxProcess.start({ members: [member], directives }),
     );
-    const seen = watched(client, 3);
+    const seen = await watched(client, 3);
     for (let round = 0; round < 50; round += 1) {
       await Promise.all([0, 1, 2].map((index) => client.kv.put(`w/${index}`, String(round))));
     }
@@ -84,7 +84,7 @@ describe.runIf(hasProgram('etcd')).each(quickTargets)('behind etcd’s gRPC prox
     const { client, direct, states } = await behind(kind, (member) => GrpcProxyProcess.start(member));
     const replaced: unknown[] = [];
     client.store.replaced$.subscribe((replacement) => replaced.push(replacement));
-    const seen = watched(client, 20);
+    const seen = await watched(client, 20);
     for (const index of seen.keys()) await client.kv.put(`w/${index}`, 'x');
     await expect.poll(() => seen.every((events) => events === 1), within).toBe(true);
     const handle = await client.locks.mutex('m', { ttl: '5s' }).acquire();

@@ -19,7 +19,7 @@ async function paste(commands: string): Promise<void> {
 }
 
 beforeAll(async () => {
-  fixture = await Fixture.start('conclave');
+  fixture = await Fixture.start('conclave', { flags: ['--bcrypt-cost=4'] });
   const { cluster } = fixture.client();
   for (const name of ['root', username]) {
     await cluster.call('roleAdd', { name });

@@ -1,23 +1,12 @@
 import { type Message, type ServiceInstance } from '@conclave/client';
 import { filter, firstValueFrom, ReplaySubject, take, toArray } from 'rxjs';
-import { afterEach, describe, expect, it } from 'vitest';
-import { Fixture } from '../client/fixture.js';
+import { describe, expect, it } from 'vitest';
 import { quickTargets } from '../client/targets.js';
-
-const started: Fixture[] = [];
-afterEach(async () => {
-  for (const fixture of started.splice(0)) await fixture.end();
-});
-
-async function start(kind: (typeof quickTargets)[number]): Promise<Fixture> {
-  const fixture = await Fixture.start(kind);
-  started.push(fixture);
-  return fixture;
-}
+import { ownMember } from './test-members.js';
 
 describe.each(quickTargets)('services, topics and schedules on %s', (kind) => {
   it('lists an instance as long as it lives, over a crash of the member', async () => {
-    const fixture = await start(kind);
+    const fixture = await ownMember(kind);
     const lists = new ReplaySubject<readonly ServiceInstance[]>(1);
     fixture.client().services.instances$('api').subscribe(lists);
     const until = (ids: string): Promise<unknown> =>
@@ -36,7 +25,7 @@ describe.each(quickTargets)('services, topics and schedules on %s', (kind) => {
   });
 
   it('gives every message once and in order, over a crash and a compaction, and again from a cursor', async () => {
-    const fixture = await start(kind);
+    const fixture = await ownMember(kind);
     const client = fixture.client({ requestTimeout: '30s' });
     const total = 60;
     const heard = fixture.client().topics.subscribe('t', { after: 'beginning' }).pipe(take(total), toArray());
@@ -55,7 +44,7 @@ describe.each(quickTargets)('services, topics and schedules on %s', (kind) => {
   });
 
   it('gives a due time to one of many', async () => {
-    const fixture = await start(kind);
+    const fixture = await ownMember(kind);
     const clients = Array.from({ length: 8 }, () => fixture.client());
     const dueAt = new Date(Date.UTC(2026, 0, 1));
     const claims = await Promise.all(clients.map((client) => client.schedules.claim('nightly', dueAt)));

@@ -7,7 +7,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, type TestContext, vi } from 'vitest';
-import { MemberProcess } from '../../members/member-process.js';
+import { conclaveProgram, MemberProcess } from '../../members/member-process.js';
+import { sdkFolder } from './sdk-folder.js';
 
 const env = 'dev';
 const folder = mkdtempSync(join(tmpdir(), 'conclave-stops-'));
@@ -38,7 +39,7 @@ const sdk = (atEnd: string): string[] =>
     process.stdin.on('end', () => { ${atEnd} })`);
 const preload = ['--import', '@conclave/client/register'];
 const run = (status: number, settle = '1ms'): string[] => [
-  'bin/conclave',
+  conclaveProgram,
   'run',
   `--settle=${settle}`,
   '--',
@@ -65,6 +66,7 @@ async function start({ onTestFinished }: TestContext, args: readonly string[], s
   });
   const url = `conclave://${member.address}?env=${env}&app=${id.app}&namespaces=${id.app}/main&prefix=APP`;
   const child = spawn(process.execPath, args, {
+    cwd: sdkFolder,
     env: {
       PATH: process.env['PATH'],
       XDG_CACHE_HOME: folder,
@@ -81,8 +83,9 @@ async function start({ onTestFinished }: TestContext, args: readonly string[], s
     watching.unsubscribe();
     child.kill('SIGKILL');
   });
-  await vi.waitFor(async () =>
-    expect(await center.instances(env, id.app), stderr).toMatchObject([{ state }]),
+  await vi.waitFor(
+    async () => expect(await center.instances(env, id.app), stderr).toMatchObject([{ state }]),
+    { interval: 250 },
   );
   /** Resolves to whether every row that the process has had was last marked as stopping. */
   const stop = async (signal?: NodeJS.Signals): Promise<boolean> => {

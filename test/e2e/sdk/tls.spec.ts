@@ -10,7 +10,7 @@ import {
   createClient,
 } from '@conclave/client';
 import { firstValueFrom, filter } from 'rxjs';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { freePorts, type MemberKind, MemberProcess } from '../../members/member-process.js';
 import { quickTargets } from '../client/targets.js';
 import { type KeyPair, TestAuthority } from '../grpc-interop/certificates.js';
@@ -27,11 +27,6 @@ beforeAll(() => {
   client = trusted.issue('client');
 });
 afterAll(() => rmSync(folder, { recursive: true }));
-
-const toEnd: (() => Promise<void>)[] = [];
-afterEach(async () => {
-  for (const end of toEnd.splice(0).reverse()) await end();
-});
 
 /** A member with TLS for clients. `install` writes its certificate files. */
 class TlsMember {
@@ -50,7 +45,7 @@ class TlsMember {
       clientScheme: 'https',
       flags: [`--cert-file=${certFile}`, `--key-file=${keyFile}`, ...flags],
     });
-    toEnd.push(() => member.remove());
+    onTestFinished(() => member.remove());
     const started = new TlsMember(member, clientPort);
     started.install(pair);
     await member.start();
@@ -79,7 +74,7 @@ const warnings: ClientWarning[] = [];
 function connect(options: Partial<ClientOptions> & Pick<ClientOptions, 'endpoints'>): ConclaveClient {
   warnings.length = 0;
   const connected = createClient({ onWarning: (warning) => warnings.push(warning), ...options });
-  toEnd.push(() => connected.close({ drain: '1s' }));
+  onTestFinished(() => connected.close({ drain: '1s' }));
   return connected;
 }
 
@@ -94,16 +89,6 @@ async function failureOf(
 }
 
 describe.each(quickTargets)('TLS with %s', (kind) => {
-  it('is used for https:// and, where there are TLS options, for endpoints without a scheme', async () => {
-    const member = await TlsMember.start(kind, trusted.issue('server'));
-    const tls = { ca: trusted.certificate };
-    await connect({ endpoints: [member.url], tls }).kv.put('k', '1');
-    await connect({ endpoints: [`localhost:${member.port}`], tls }).kv.put('k', '2');
-    const got = await connect({ endpoints: [member.url], tls }).kv.get('k');
-    expect(got?.text).toBe('2');
-    expect(warnings).toEqual([]);
-  });
-
   it('names what is wrong with a certificate, and the remedy', async () => {
     const tls = { ca: trusted.certificate };
     const unknown = await TlsMember.start(kind, other.issue('server'));
@@ -144,8 +129,15 @@ describe.each(quickTargets)('TLS with %s', (kind) => {
     expect(stranger).toMatchObject(kind === 'etcd' ? wanted : { code: 'timeout' });
   });
 
-  it('connects with the files that are there after a replacement, and goes on with the last good ones until then', async () => {
+  it('is used with and without https://, and keeps the last valid files until they are replaced', async () => {
     const member = await TlsMember.start(kind, trusted.issue('server'));
+    const tls = { ca: trusted.certificate };
+    await connect({ endpoints: [member.url], tls }).kv.put('plain', '1');
+    await connect({ endpoints: [`localhost:${member.port}`], tls }).kv.put('plain', '2');
+    const got = await connect({ endpoints: [member.url], tls }).kv.get('plain');
+    expect(got?.text).toBe('2');
+    expect(warnings).toEqual([]);
+
     const caFile = join(folder, 'ca-in-use.pem');
     const replace = (content: string): void => {
       writeFileSync(`${caFile}.new`, content);
@@ -180,7 +172,7 @@ describe('TLS', () => {
       socket.once('data', () => socket.end('HTTP/1.1 400 Bad Request\r\n\r\n'));
     });
     await new Promise<void>((listening) => server.listen(0, '127.0.0.1', listening));
-    toEnd.push(async () => void (await new Promise((closed) => server.close(closed))));
+    onTestFinished(async () => void (await new Promise((closed) => server.close(closed))));
     const { port } = server.address() as AddressInfo;
     const failure = await failureOf({ endpoints: [`https://127.0.0.1:${port}`] });
     expect(failure).toMatchObject({ code: 'tls', problem: 'not-tls' });
@@ -188,7 +180,7 @@ describe('TLS', () => {
 
   it.each(quickTargets)('gives %s up in time when it does not speak it', async (kind) => {
     const member = await MemberProcess.create(kind);
-    toEnd.push(() => member.remove());
+    onTestFinished(() => member.remove());
     await member.start();
     // The URL leads to the member itself. A proxy in front of it would answer in clear, which is the error
     // that the test above covers.

@@ -15,26 +15,18 @@ import {
   type TransportFactory,
 } from '@conclave/client';
 import { etcdserverpb } from '@conclave/protocol';
-import { filter, firstValueFrom, type Observable, ReplaySubject, Subject } from 'rxjs';
-import { afterEach, describe, expect, it } from 'vitest';
-import { CuttableLine } from '../client/cuttable-line.js';
-import { Fixture } from '../client/fixture.js';
+import { filter, firstValueFrom, type Observable, ReplaySubject, Subject, take, toArray } from 'rxjs';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { type Fixture } from '../client/fixture.js';
 import { quickTargets } from '../client/targets.js';
+import { CuttableLine } from './cuttable-line.js';
+import { ownMember, shareMembers } from './test-members.js';
 
-const started: { end(): Promise<void> }[] = [];
-afterEach(async () => {
-  for (const item of started.splice(0).reverse()) await item.end();
-});
-
-async function start(kind: (typeof quickTargets)[number], flags: readonly string[] = []): Promise<Fixture> {
-  const fixture = await Fixture.start(kind, { flags });
-  started.push(fixture);
-  return fixture;
-}
+const sharedMember = shareMembers();
 
 async function lineTo(fixture: Fixture): Promise<CuttableLine> {
   const line = await CuttableLine.to(fixture.member.clientPort);
-  started.push({ end: () => line.close() });
+  onTestFinished(() => line.close());
   return line;
 }
 
@@ -64,6 +56,7 @@ function listening(show: (response: etcdserverpb.WatchResponse) => void): Transp
   };
 }
 
+const names = (batch: RevisionBatch) => batch.changes.map((change) => `${change.type} ${change.key}`);
 const text = { decode: (bytes: Uint8Array) => Buffer.from(bytes).toString() };
 const show = (view: StateView<string>): string =>
   `${view.cause} ${view.freshness.kind} ${[...view.entries.values()].map((e) => `${e.key}=${e.value}`).join(' ')} (${[...view.changed].sort().join(' ')})`;
@@ -84,8 +77,75 @@ class MemoryCache implements CacheStore {
 }
 
 describe.each(quickTargets)('watch of the SDK on %s', (kind) => {
+  it('delivers a transaction as one batch, deletes with their old values, from a past revision on', async () => {
+    const client = (await sharedMember(kind)).client();
+    const { revision } = await client.kv.put('w/a', '1');
+    await client.kv.txn().do(op.put('w/a', '2'), op.put('w/b', '1'), op.put('other', '1')).commit();
+    await client.kv.delete('w/a');
+    const batches = await firstValueFrom(
+      client.watch
+        .events('w/', { prefix: true, fromRevision: revision, prevKv: true })
+        .pipe(take(3), toArray()),
+    );
+    expect(batches.map((batch) => batch.revision)).toEqual([revision, revision + 1n, revision + 2n]);
+    expect(batches.map(names)).toEqual([['put w/a'], ['put w/a', 'put w/b'], ['delete w/a']]);
+    expect(batches[2]?.changes[0]).toMatchObject({ prev: Buffer.from('2') });
+    expect(batches[1]?.changes.map((change) => change.type === 'put' && change.created)).toEqual([
+      false,
+      true,
+    ]);
+  });
+
+  it('errors on what no server accepts', async () => {
+    const client = (await sharedMember(kind)).client();
+    const bad$ = client.watch.events('b', { rangeEnd: 'a', fromRevision: 1n, trackKeys: false });
+    await expect(firstValueFrom(bad$)).rejects.toMatchObject({ code: 'invalid-argument' });
+  });
+
+  it('P24 resumes over kill -9 and restart without a gap and without a duplicate', async () => {
+    const fixture = await ownMember(kind);
+    const client = fixture.client({ requestTimeout: '30s' });
+    const { revision } = await client.kv.put('n', '0');
+    const watch = record(client.watch.events('n', { fromRevision: revision }));
+    const state = record(client.watch.state('n', { codec: text }));
+    for (let round = 0; round < 3; round += 1) {
+      for (let i = 0; i < 20; i += 1) await client.kv.put('n', `${round}.${i}`);
+      const shows = (freshness: string) =>
+        state.until((view) => show(view).includes(`${freshness} n=${round}.19 `));
+      // Later rounds crash while events may still be in flight.
+      if (round === 0) await shows('live');
+      await fixture.crashAndRestart(async () => {
+        if (round === 0) await shows('stale');
+      });
+      await client.kv.get('n');
+    }
+    const last = await client.kv.put('n', 'last');
+    await watch.until((batch) => batch.revision === last.revision);
+    const revisions = watch.all.map((batch) => batch.revision);
+    expect(revisions).toEqual(
+      Array.from({ length: Number(last.revision - revision) + 1 }, (_, i) => revision + BigInt(i)),
+    );
+    expect(watch.all.every((batch) => batch.cause === 'change')).toBe(true);
+    await client.kv.put('n2', 'new');
+    await state.until((view) => show(view).includes('live n=last n2=new '));
+  });
+
+  it('P25 puts fragmented responses together by revision', async () => {
+    const client = (await sharedMember(kind)).client();
+    const value = Buffer.alloc(900_000, 7);
+    const { revision } = await client.kv.put('f/0', value);
+    for (let i = 1; i < 5; i += 1) await client.kv.put(`f/${i}`, value);
+    const half = value.subarray(0, 600_000);
+    await client.kv.txn().do(op.put('f/5', half), op.put('f/6', half)).commit();
+    const batches = await firstValueFrom(
+      client.watch.events('f/', { prefix: true, fromRevision: revision }).pipe(take(6), toArray()),
+    );
+    expect(batches.map((batch) => batch.changes.length)).toEqual([1, 1, 1, 1, 1, 2]);
+    expect(batches.map((batch) => batch.revision)).toEqual([0n, 1n, 2n, 3n, 4n, 5n].map((i) => revision + i));
+  });
+
   it('P25 delivers one big revision whole, although its answer comes in fragments, over lost connections', async () => {
-    const fixture = await start(kind, ['--max-request-bytes=4194304']);
+    const fixture = await ownMember(kind, ['--max-request-bytes=4194304']);
     const line = await lineTo(fixture);
     const near = fixture.client({ requestTimeout: '30s' });
     let fragments = 0;
@@ -130,28 +190,53 @@ describe.each(quickTargets)('watch of the SDK on %s', (kind) => {
     }
   });
 
+  it('P27 starts from a compacted revision with a list', async () => {
+    const client = (await sharedMember(kind)).client();
+    await client.kv.put('k', '1');
+    await client.kv.put('k', '2');
+    const { revision } = await client.kv.put('j', '3');
+    await client.kv.compact(revision);
+    const watch = record(client.watch.events('', { prefix: true, fromRevision: 2n }));
+    const batch = await watch.until(() => true);
+    expect(batch).toMatchObject({ cause: 'resync', complete: true, revision });
+    expect(names(batch).sort()).toEqual(['put j', 'put k']);
+    const next = await client.kv.delete('k');
+    expect(names(await watch.until((other) => other.revision === next.revision))).toEqual(['delete k']);
+  });
+
   it('P27 leads a state over a compaction that it missed, deletes included, and tells what changed', async () => {
-    const fixture = await start(kind);
+    const fixture = await sharedMember(kind);
     const line = await lineTo(fixture);
     const near = fixture.client();
     const far = fixture.client({ endpoints: [line.address] });
     for (const key of ['s/gone', 's/kept', 's/same']) await near.kv.put(key, '1');
     const state = record(far.watch.state('s/', { codec: text }));
     await state.until((view) => view.entries.size === 3);
+    const watch = record(far.watch.events('s/', { prefix: true, initial: true }));
+    await watch.until((batch) => batch.cause === 'initial');
+    const { revision } = await near.kv.put('s/seen', '1');
+    await watch.until((batch) => batch.revision === revision);
+    await state.until((view) => view.revision === revision);
     line.cut();
     await near.kv.delete('s/gone');
     await near.kv.put('s/kept', '2');
     await near.kv.put('s/new', '1');
-    await near.kv.compact((await near.kv.put('other', '1')).revision);
+    const last = await near.kv.put('other', '1');
+    await near.kv.compact(last.revision);
     line.mend();
     const resync = await state.until((view) => view.cause === 'resync');
-    expect(show(resync)).toBe('resync live s/kept=2 s/new=1 s/same=1 (s/gone s/kept s/new)');
+    expect(show(resync)).toBe('resync live s/kept=2 s/new=1 s/same=1 s/seen=1 (s/gone s/kept s/new)');
     expect(resync.entries.get('s/same')).toBe(state.all[0]?.entries.get('s/same'));
     expect(state.all.map((view) => view.freshness.kind)).toContain('stale');
+    const missed = await watch.until((batch) => batch.revision > revision);
+    expect(missed).toMatchObject({ cause: 'resync', complete: false, revision: last.revision });
+    expect(names(missed)).toEqual(['delete s/gone', 'put s/kept', 'put s/new']);
+    const next = await near.kv.delete('s/new');
+    expect(names(await watch.until((batch) => batch.revision === next.revision))).toEqual(['delete s/new']);
   });
 
   it('P26 leads a state to a wiped store, and shows no cache of the old one afterwards', async () => {
-    const fixture = await start(kind);
+    const fixture = await ownMember(kind);
     const cache = new MemoryCache();
     const warnings: ClientWarning[] = [];
     const onWarning = (warning: ClientWarning): void => void warnings.push(warning);
@@ -159,7 +244,15 @@ describe.each(quickTargets)('watch of the SDK on %s', (kind) => {
     for (let n = 0; n < 5; n += 1) await client.kv.put('s/old', String(n));
     const state = record(client.watch.state('s/', { codec: text, cache }));
     await state.until((view) => view.entries.size === 1);
+    const holder = fixture.client({ requestTimeout: '30s' });
+    const handle = await holder.locks.mutex('m', { ttl: '60s' }).acquire();
+    const watch = record(holder.watch.events('s/', { prefix: true, initial: true }));
+    await watch.until((batch) => batch.cause === 'initial');
     await fixture.crashAndRestart(() => rm(fixture.member.dataDirectory, { recursive: true }));
+    const batch = await watch.until(({ cause }) => cause !== 'initial');
+    expect(batch).toMatchObject({ cause: 'store-replaced', complete: true });
+    expect(names(batch)).toEqual(['delete s/old']);
+    expect(handle.isHeld()).toBe(false);
     const replaced = await state.until((view) => view.cause === 'store-replaced');
     expect(show(replaced)).toBe('store-replaced live  (s/old)');
     await client.kv.put('s/new', '1');
@@ -176,9 +269,9 @@ describe.each(quickTargets)('watch of the SDK on %s', (kind) => {
   });
 
   it('starts a state from the cache while no member answers', async () => {
-    const fixture = await start(kind);
+    const fixture = await sharedMember(kind);
     const directory = mkdtempSync(join(tmpdir(), 'sdk-state-'));
-    started.push({ end: () => rm(directory, { recursive: true }) });
+    onTestFinished(() => rm(directory, { recursive: true }));
     const cache = fileCache({ directory });
     const first = fixture.client();
     await first.kv.put('s/a', '1');
@@ -186,20 +279,21 @@ describe.each(quickTargets)('watch of the SDK on %s', (kind) => {
     await before.until((view) => view.entries.size === 1);
     await first.close();
     const id = ['state', 's/*'];
-    const saved = await eventually(() => cache.load(id));
+    const saved = await vi.waitUntil(() => cache.load(id), 30_000);
     expect(saved.entries.map(({ key }) => key)).toEqual(['s/a']);
-    await fixture.crashAndRestart(async () => {
-      const second = fixture.client({ requestTimeout: '30s' });
-      const state = record(second.watch.state('s/', { codec: text, cache }));
-      expect(show(await state.until(() => true))).toBe('initial cached s/a=1 (s/a)');
-      started.push({ end: async () => void (await state.until((view) => view.freshness.kind === 'live')) });
-    });
-    // The members are stopped in reverse order, so that the state becomes live before its member stops.
-    await started.pop()?.end();
+    const line = await lineTo(fixture);
+    line.cut();
+    const second = fixture.client({ endpoints: [line.address], requestTimeout: '30s' });
+    // A late write would race with the removal of the directory.
+    const readOnly: CacheStore = { load: (key) => cache.load(key), save: () => Promise.resolve() };
+    const state = record(second.watch.state('s/', { codec: text, cache: readOnly }));
+    expect(show(await state.until(() => true))).toBe('initial cached s/a=1 (s/a)');
+    line.mend();
+    await state.until((view) => view.freshness.kind === 'live');
   });
 
   it('P33 gives a slow loop the newest change of each key, and a slow subscriber the newest state', async () => {
-    const fixture = await start(kind);
+    const fixture = await sharedMember(kind);
     const client = fixture.client();
     const { revision } = await client.kv.put('i/a', '0');
     const state = client.watch.state('i/', { codec: text });
@@ -235,7 +329,7 @@ describe.each(quickTargets)('watch of the SDK on %s', (kind) => {
   });
 
   it('finds nothing lost where nothing was lost, however often it looks, under writes', async () => {
-    const fixture = await start(kind);
+    const fixture = await sharedMember(kind);
     const warnings: ClientWarning[] = [];
     let reads = 0;
     const looked = new Subject<void>();
@@ -263,7 +357,7 @@ describe.each(quickTargets)('watch of the SDK on %s', (kind) => {
   });
 
   it('shows ten thousand keys as one state, and each change of it alone', async () => {
-    const fixture = await start(kind);
+    const fixture = await sharedMember(kind);
     const client = fixture.client({ requestTimeout: '30s' });
     for (let page = 0; page < 100; page += 1) {
       const keys = Array.from({ length: 100 }, (_, n) => `n/${String(page * 100 + n).padStart(5, '0')}`);
@@ -283,11 +377,3 @@ describe.each(quickTargets)('watch of the SDK on %s', (kind) => {
     );
   });
 });
-
-/** Polls until the function returns a value. */
-async function eventually<T>(look: () => Promise<T | undefined>): Promise<T> {
-  for (;;) {
-    const found = await look();
-    if (found !== undefined) return found;
-  }
-}

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
-import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { etcdserverpb } from '@conclave/protocol';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { RpcClient } from '../../compat/rpc-client.js';
 import { hasProgram, MemberProcess, type MemberProcessOptions } from '../../members/member-process.js';
 
@@ -49,13 +49,24 @@ async function header(member: MemberProcess): Promise<etcdserverpb.ResponseHeade
   return outcome.ok.header!;
 }
 
+const ourToken = '--initial-cluster-token=ours';
+let original: MemberProcess;
+let originalHeader: etcdserverpb.ResponseHeader;
+
+beforeAll(async () => {
+  original = await MemberProcess.create('conclave', { flags: [ourToken] });
+  await original.start();
+  originalHeader = await header(original);
+  expect(await put(clientOf(original), 'kept')).toBe(true);
+  await original.stop('SIGTERM');
+  expect(await original.ended()).toBe(0);
+});
+afterAll(() => original.remove());
+
 /** A stopped member with one key in its data. */
-async function stoppedMember(): Promise<MemberProcess> {
-  const member = await create();
-  await member.start();
-  expect(await put(clientOf(member), 'kept')).toBe(true);
-  await member.stop('SIGTERM');
-  expect(await member.ended()).toBe(0);
+async function stoppedMember(token = ourToken): Promise<MemberProcess> {
+  const member = await create({ flags: [token] });
+  cpSync(original.dataDirectory, member.dataDirectory, { recursive: true });
   return member;
 }
 
@@ -69,13 +80,6 @@ async function refusal(member: MemberProcess): Promise<string> {
 }
 
 describe('conclave server', () => {
-  it('says what supervisors and scripts wait for', async () => {
-    const member = await create();
-    await member.start();
-    for (const line of ['published', 'ready to serve client requests']) expect(member.output).toContain(line);
-    while (!member.output.includes('enabled capabilities for version')) await put(clientOf(member), 'wait');
-  });
-
   it('reports all mistakes in its flags at once', async () => {
     const member = await create({
       flags: [
@@ -94,9 +98,11 @@ describe('conclave server', () => {
     expect(member.output).not.toContain('starting a member');
   });
 
-  it('refuses a data directory that another process uses, and does not disturb that one', async () => {
+  it('logs what supervisors wait for, and keeps serving when a second process wants its data directory', async () => {
     const member = await create();
     await member.start();
+    for (const line of ['published', 'ready to serve client requests']) expect(member.output).toContain(line);
+    await expect.poll(() => member.output).toContain('enabled capabilities for version');
     const second = await create({ directory: member.directory });
     const diagnosis = await refusal(second);
     expect(diagnosis).toContain(member.dataDirectory);
@@ -149,27 +155,16 @@ describe('conclave server', () => {
   );
 
   it('keeps its data and ids over a restart, whatever the flags of its first start say now', async () => {
-    const member = await create();
-    await member.start();
-    const first = await header(member);
-    expect(await put(clientOf(member), 'kept')).toBe(true);
-    await member.stop('SIGTERM');
-    await member.start();
-    expect(await keys(clientOf(member))).toEqual(new Set(['kept']));
-    await member.stop('SIGTERM');
-    // The new process has other ports, so its peer URLs differ from those with which the cluster was founded.
-    const moved = await create({ directory: member.directory });
+    // The copy has other ports, so its peer URLs differ from those with which the cluster was founded.
+    const moved = await stoppedMember();
     await moved.start();
-    const { cluster_id, member_id } = await header(moved);
-    expect({ cluster_id, member_id }).toEqual({ cluster_id: first.cluster_id, member_id: first.member_id });
+    const { cluster_id, member_id } = originalHeader;
+    expect(await header(moved)).toMatchObject({ cluster_id, member_id });
     expect(await keys(clientOf(moved))).toEqual(new Set(['kept']));
   });
 
   it('refuses the data of another cluster than the one it is told', async () => {
-    const member = await create({ flags: ['--initial-cluster-token=ours'] });
-    await member.start();
-    await member.stop('SIGTERM');
-    const other = await create({ directory: member.directory, flags: ['--initial-cluster-token=theirs'] });
+    const other = await stoppedMember('--initial-cluster-token=theirs');
     expect(await refusal(other)).toMatch(/holds data of cluster [0-9a-f]+ .token .*ours.*theirs/);
   });
 

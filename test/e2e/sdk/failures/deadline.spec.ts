@@ -1,7 +1,7 @@
 import { firstValueFrom } from 'rxjs';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, type TestContext } from 'vitest';
 import { Fixture } from '../../client/fixture.js';
-import { targets } from '../../client/targets.js';
+import { quickTargets, targets } from '../../client/targets.js';
 import { Belief } from './belief.js';
 import { ClientLine } from '../../../robustness/mutual-exclusion/client-line.js';
 import { expectDocumented } from './failure-table.js';
@@ -9,33 +9,14 @@ import { HolderProcess } from './holder-process.js';
 import { KeyWitness } from './key-witness.js';
 import { monotonicMs } from '../../../robustness/mutual-exclusion/monotonic.js';
 
-const full = process.env['CONCLAVE_FULL'] === '1';
-/** Each of these tests takes as long as a lease, so a quick run uses only one server. */
-const servers = full ? targets : targets.filter((kind) => kind === 'conclave');
 const ttlMs = 2_000;
 
-describe.each(servers)('a holder that can say nothing to %s', (kind) => {
-  const started: { stop(): unknown }[] = [];
-  let fixture: Fixture;
-  let named = 0;
-  const freshName = (): string => `m${(named += 1)}`;
-
-  beforeAll(async () => {
-    fixture = await Fixture.start(kind);
-  });
-  afterEach(async () => {
-    for (const item of started.splice(0).reverse()) await item.stop();
-  });
-  afterAll(() => fixture.end());
-
-  const witnessOf = (key: string): KeyWitness => {
-    const witness = new KeyWitness(fixture.client({ requestTimeout: '30s' }), key);
-    started.push(witness);
-    return witness;
-  };
-
-  it('stops believing while the server is frozen, before it can give the lock away', async () => {
-    const handle = await fixture.client().locks.mutex(freshName(), { ttl: ttlMs }).acquire();
+it.concurrent.for(targets)(
+  'P1 stops believing while the server is frozen, before it can give the lock away (%s)',
+  async (kind, test) => {
+    const fixture = await Fixture.start(kind);
+    test.onTestFinished(() => fixture.end());
+    const handle = await fixture.client().locks.mutex('m', { ttl: ttlMs }).acquire();
     const belief = new Belief(handle);
     const { pid } = fixture.member;
     process.kill(pid, 'SIGSTOP');
@@ -46,22 +27,41 @@ describe.each(servers)('a holder that can say nothing to %s', (kind) => {
       thawedAt = monotonicMs();
       process.kill(pid, 'SIGCONT');
     }
-    await witnessOf(handle.key).goneAt;
+    const next = await fixture.client({ requestTimeout: '30s' }).locks.mutex('m').acquire();
+    expect(next.token).toBeGreaterThan(handle.token);
+    expect(await fixture.client().kv.get(handle.key)).toBeNull();
     // A frozen server deletes nothing, so the key existed until the server continued.
     expect(belief.until).toBeLessThan(thawedAt);
     expect(belief.kinds).toEqual(['held', 'suspect', 'lost']);
     expectDocumented('server frozen');
-  });
+  },
+);
 
-  it.each(['toServer', 'toClient'] as const)(
+describe.each(quickTargets)('a holder that can say nothing to %s', (kind) => {
+  let fixture: Fixture;
+  let named = 0;
+  const freshName = (): string => `m${(named += 1)}`;
+
+  beforeAll(async () => {
+    fixture = await Fixture.start(kind);
+  });
+  afterAll(() => fixture.end());
+
+  const witnessOf = (test: TestContext, key: string): KeyWitness => {
+    const witness = new KeyWitness(fixture.client({ requestTimeout: '30s' }), key);
+    test.onTestFinished(() => witness.stop());
+    return witness;
+  };
+
+  it.concurrent.for(['toServer', 'toClient'] as const)(
     'stops believing when one direction is cut (%s), before the key goes',
-    async (direction) => {
+    async (direction, test) => {
       const line = await ClientLine.to(fixture.member.clientPort);
-      started.push(line);
+      test.onTestFinished(() => line.stop());
       const client = fixture.client({ endpoints: [line.url], onWarning: () => undefined });
       const handle = await client.locks.mutex(freshName(), { ttl: ttlMs }).acquire();
       const belief = new Belief(handle);
-      const witness = witnessOf(handle.key);
+      const witness = witnessOf(test, handle.key);
       line[direction].condition = { kind: 'lost' };
       expect(await belief.lost).toBe('lease-expired-local');
       await witness.goneAt;
@@ -71,12 +71,12 @@ describe.each(servers)('a holder that can say nothing to %s', (kind) => {
     },
   );
 
-  it('does not believe any more when the process goes on after it was frozen for longer than the TTL', async () => {
+  it.concurrent('does not believe any more when the process goes on after it was frozen for longer than the TTL', async (test) => {
     const name = freshName();
     const holder = await HolderProcess.start(fixture.member.url, name, `${ttlMs}ms`);
-    started.push(holder);
+    test.onTestFinished(() => holder.stop());
     const { key = '' } = await holder.report('acquired');
-    const witness = witnessOf(key);
+    const witness = witnessOf(test, key);
     holder.signal('SIGSTOP');
     const next = await fixture.client().locks.mutex(name).acquire();
     await witness.goneAt;
@@ -89,12 +89,12 @@ describe.each(servers)('a holder that can say nothing to %s', (kind) => {
     expectDocumented('client frozen');
   });
 
-  it('knows by the clock after a computation of twice the TTL, in the same turn of the event loop', async () => {
+  it.concurrent('knows by the clock after a computation of twice the TTL, in the same turn of the event loop', async (test) => {
     const name = freshName();
     const holder = await HolderProcess.start(fixture.member.url, name, `${ttlMs}ms`);
-    started.push(holder);
+    test.onTestFinished(() => holder.stop());
     const { key = '' } = await holder.report('acquired');
-    const witness = witnessOf(key);
+    const witness = witnessOf(test, key);
     holder.look(2 * ttlMs);
     const next = await fixture.client().locks.mutex(name).acquire();
     const nextAt = monotonicMs();
@@ -108,15 +108,15 @@ describe.each(servers)('a holder that can say nothing to %s', (kind) => {
     expectDocumented('event loop stalls');
   });
 
-  it('says the error of the function when the release cannot be sent, and leaves the rest to the TTL', async () => {
+  it.concurrent('says the error of the function when the release cannot be sent, and leaves the rest to the TTL', async (test) => {
     const line = await ClientLine.to(fixture.member.clientPort);
-    started.push(line);
+    test.onTestFinished(() => line.stop());
     const client = fixture.client({ endpoints: [line.url], onWarning: () => undefined });
     const name = freshName();
     let witness: KeyWitness | undefined;
     let belief: Belief | undefined;
     const running = client.locks.mutex(name, { ttl: ttlMs }).run((handle) => {
-      witness = witnessOf(handle.key);
+      witness = witnessOf(test, handle.key);
       belief = new Belief(handle);
       line.condition = { kind: 'lost' };
       return Promise.reject(new Error('of the function'));
@@ -129,12 +129,12 @@ describe.each(servers)('a holder that can say nothing to %s', (kind) => {
     expectDocumented('release fails');
   });
 
-  it('repeats a release until it gets through', async () => {
+  it.concurrent('repeats a release until it gets through', async (test) => {
     const line = await ClientLine.to(fixture.member.clientPort);
-    started.push(line);
+    test.onTestFinished(() => line.stop());
     const client = fixture.client({ endpoints: [line.url], requestTimeout: '30s' });
     const handle = await client.locks.mutex(freshName(), { ttl: '30s' }).acquire();
-    const witness = witnessOf(handle.key);
+    const witness = witnessOf(test, handle.key);
     line.toClient.condition = { kind: 'lost' };
     const releasing = handle.release();
     // The key is deleted, but the answer is lost. The second attempt finds that nothing is left to do.

@@ -2,9 +2,10 @@ import { type RevisionBatch } from '@conclave/client';
 import { type Etcd3, type IKeyValue, type IWatchResponse } from 'etcd3';
 import { once } from 'node:events';
 import { filter, firstValueFrom, ReplaySubject } from 'rxjs';
-import { afterEach, describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { hasProgram } from '../../../members/member-process.js';
-import { Fixture } from '../../client/fixture.js';
+import { type Fixture } from '../../client/fixture.js';
+import { ownMember } from '../test-members.js';
 import { Belief } from './belief.js';
 import { ClientLine } from '../../../robustness/mutual-exclusion/client-line.js';
 import { KeyWitness } from './key-witness.js';
@@ -15,14 +16,8 @@ import { monotonicMs } from '../../../robustness/mutual-exclusion/monotonic.js';
  * shows a defect, and the same scenario with the SDK if no other test has it.
  */
 describe.runIf(hasProgram('etcd'))('the npm package etcd3 on etcd', () => {
-  const started: { stop(): unknown }[] = [];
-  afterEach(async () => {
-    for (const item of started.splice(0).reverse()) await item.stop();
-  });
-
   async function start(): Promise<Fixture> {
-    const fixture = await Fixture.start('etcd');
-    started.push({ stop: () => fixture.end() });
+    const fixture = await ownMember('etcd');
     // The protobuf library of etcd3 looks for the package `long` here, and would silently round ids without
     // it.
     Object.assign(globalThis, { Long: (await import('long')).default });
@@ -31,13 +26,13 @@ describe.runIf(hasProgram('etcd'))('the npm package etcd3 on etcd', () => {
 
   async function lineTo(fixture: Fixture): Promise<ClientLine> {
     const line = await ClientLine.to(fixture.member.clientPort);
-    started.push(line);
+    onTestFinished(() => line.stop());
     return line;
   }
 
   async function etcd3(url: string): Promise<Etcd3> {
     const client = new (await import('etcd3')).Etcd3({ hosts: url });
-    started.push({ stop: () => client.close() });
+    onTestFinished(() => client.close());
     return client;
   }
 
@@ -53,14 +48,14 @@ describe.runIf(hasProgram('etcd'))('the npm package etcd3 on etcd', () => {
     const renewedAt = monotonicMs();
     const direct = fixture.client({ requestTimeout: '30s' });
     const witness = new KeyWitness(direct, 'theirs');
-    started.push(witness);
+    onTestFinished(() => witness.stop());
     const ours = await fixture
       .client({ endpoints: [line.url], onWarning: () => undefined })
       .locks.mutex('ours', { ttl: ttlMs })
       .acquire();
     const belief = new Belief(ours);
     const ourWitness = new KeyWitness(direct, ours.key);
-    started.push(ourWitness);
+    onTestFinished(() => ourWitness.stop());
     line.condition = { kind: 'lost' };
 
     const goneAt = await witness.goneAt;

@@ -1,23 +1,21 @@
-import { type Leadership } from '@conclave/client';
+import { type LeaderInfo, type Leadership } from '@conclave/client';
 import { spawn } from 'node:child_process';
 import { appendFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { filter, firstValueFrom, ReplaySubject } from 'rxjs';
-import { afterEach, describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { RunningEtcdctl } from '../../client/etcdctl.js';
-import { Fixture } from '../../client/fixture.js';
+import { type Fixture } from '../../client/fixture.js';
 import { hasEtcdctl, targets } from '../../client/targets.js';
+import { shareMembers } from '../test-members.js';
 
-const started: { stop(): unknown }[] = [];
-afterEach(async () => {
-  for (const item of started.splice(0).reverse()) await item.stop();
-});
+const sharedMember = shareMembers();
 
-async function start(kind: (typeof targets)[number]): Promise<Fixture> {
-  const fixture = await Fixture.start(kind);
-  started.push({ stop: () => fixture.end() });
-  return fixture;
+function running(address: string, ...args: string[]): RunningEtcdctl {
+  const command = new RunningEtcdctl(address, ...args);
+  onTestFinished(() => command.stop('SIGKILL'));
+  return command;
 }
 
 /** Runs `etcdctl lock` around a command that records its beginning and end. Resolves when it has ended. */
@@ -41,10 +39,32 @@ function valuesUnder(fixture: Fixture, prefix: string): ReplaySubject<string[]> 
 }
 
 describe.runIf(hasEtcdctl).each(targets)('contending with etcdctl on %s', (kind) => {
+  it('stands in one queue with `etcdctl lock`, both ways', async () => {
+    const fixture = await sharedMember(kind);
+    const mutex = fixture.client().locks.mutex('job', { raw: true });
+    const theirs = running(fixture.address, 'lock', 'job');
+    const [theirKey] = await theirs.lines(1);
+    expect(theirKey).toMatch(/^job\/[0-9a-f]+$/);
+    expect(await mutex.tryAcquire()).toBeNull();
+    let queued: (ahead: number) => void = () => undefined;
+    const isQueued = new Promise<number>((resolve) => (queued = resolve));
+    const acquiring = mutex.acquire({ onQueued: (ahead) => queued(ahead) });
+    expect(await isQueued).toBe(1);
+    await theirs.stop();
+    const ours = await acquiring;
+    expect(ours.isHeld()).toBe(true);
+
+    const next = running(fixture.address, 'lock', 'job');
+    await expect.poll(() => mutex.queue()).toHaveLength(2);
+    expect(next.output).toBe('');
+    await ours.release();
+    expect((await next.lines(1))[0]).not.toBe(ours.key);
+  });
+
   it('gives one lock to one at a time, theirs and ours', async () => {
-    const fixture = await start(kind);
+    const fixture = await sharedMember(kind);
     const folder = mkdtempSync(join(tmpdir(), 'contention-'));
-    started.push({ stop: () => rmSync(folder, { recursive: true, force: true }) });
+    onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
     const file = join(folder, 'turns');
     const rounds = process.env['CONCLAVE_FULL'] === '1' ? 8 : 4;
     // From this moment on, a client of ours always holds the lock or waits in front of etcdctl.
@@ -82,8 +102,32 @@ describe.runIf(hasEtcdctl).each(targets)('contending with etcdctl on %s', (kind)
     expect(changes).toBeGreaterThan(3);
   });
 
+  it('stands in one queue with `etcdctl elect`, both ways', async () => {
+    const fixture = await sharedMember(kind);
+    const election = fixture.client().elections.election('boss', { raw: true });
+    const theirs = running(fixture.address, 'elect', 'boss', 'theirs');
+    await theirs.lines(2);
+    expect((await election.leader())?.text).toBe('theirs');
+    const leaders = new ReplaySubject<LeaderInfo | null>();
+    election.observe().subscribe(leaders);
+    const campaign = election.campaign({ value: 'ours' });
+    await theirs.stop();
+    const leadership = await campaign;
+    await firstValueFrom(leaders.pipe(filter((leader) => leader?.text === 'ours')));
+    expect((await election.leader())?.term).toBe(leadership.term);
+
+    const listener = running(fixture.address, 'elect', '--listen', 'boss');
+    expect((await listener.lines(2)).slice(0, 2)).toEqual([leadership.key, 'ours']);
+    await leadership.proclaim('ours, again');
+    expect((await listener.lines(4)).slice(2, 4)).toEqual([leadership.key, 'ours, again']);
+    const next = running(fixture.address, 'elect', 'boss', 'next');
+    await leadership.resign();
+    expect(await leadership.done).toBe('resigned');
+    expect((await next.lines(2))[1]).toBe('next');
+  });
+
   it('elects in the order of asking, one at a time, theirs and ours in turn', async () => {
-    const fixture = await start(kind);
+    const fixture = await sharedMember(kind);
     const election = fixture.client().elections.election('boss', { raw: true });
     const candidates = valuesUnder(fixture, 'boss/');
     const queued = (value: string): Promise<unknown> =>
@@ -92,8 +136,7 @@ describe.runIf(hasEtcdctl).each(targets)('contending with etcdctl on %s', (kind)
     const ours: Promise<Leadership>[] = [];
     const elected = { theirs: 0, ours: 0 };
     for (let round = 0; round < 4; round += 1) {
-      const command = new RunningEtcdctl(fixture.address, 'elect', 'boss', `theirs ${round}`);
-      started.push({ stop: () => command.stop('SIGKILL') });
+      const command = running(fixture.address, 'elect', 'boss', `theirs ${round}`);
       theirs.push(command);
       await queued(`theirs ${round}`);
       const campaign = fixture

@@ -1,5 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import { repositoryRoot } from '../../../members/member-process.js';
+import { sdkFolder } from '../sdk-folder.js';
 
 /** A report of the process. Times are milliseconds on the monotonic clock of the machine. */
 export interface HolderReport {
@@ -40,7 +40,7 @@ const program = `
   };
   process.stdin.on('data', (bytes) => {
     const computeMs = Number(bytes);
-    for (const end = now() + computeMs; now() < end; );
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, computeMs);
     void look();
   });
 `;
@@ -62,7 +62,7 @@ export class HolderProcess {
 
   static async start(url: string, name: string, ttl: string): Promise<HolderProcess> {
     const child = spawn(process.execPath, ['--input-type=module', '-e', program, url, name, ttl], {
-      cwd: repositoryRoot,
+      cwd: sdkFolder,
       stdio: ['pipe', 'pipe', 'inherit'],
     });
     const holder = new HolderProcess(child);

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { repositoryRoot } from '../../../members/member-process.js';
-import { CuttableLine } from '../../client/cuttable-line.js';
+import { CuttableLine } from '../cuttable-line.js';
 import { idles, idlesAway } from './idles.js';
 import { publicWaits } from './public-waits.js';
 import { WaitingProcess } from './waiting-process.js';
