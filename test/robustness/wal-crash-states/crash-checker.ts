@@ -1,7 +1,8 @@
+import { SeededRandom } from '../../../apps/server/src/engine/platform/seeded-random.js';
 import { type DiskModel } from '../../../apps/server/src/engine/platform/simulated-disk-model.js';
 import { type CrashChoice } from '../../../apps/server/src/engine/platform/simulated-disk-inode.js';
 import { type RecoveredLog } from '../../../apps/server/src/engine/wal/state.js';
-import { SeededRandom, walFixture } from '../../../apps/server/src/engine/wal/wal-fixture.js';
+import { walFixture } from '../../../apps/server/src/engine/wal/wal-fixture.js';
 import { type Wal } from '../../../apps/server/src/engine/wal/wal.js';
 import { nextState, type ExpectedState, type Moment, type RecordedRun } from './recorded-run.js';
 

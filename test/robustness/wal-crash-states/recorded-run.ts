@@ -1,10 +1,11 @@
 import { baseName, parentPath } from '../../../apps/server/src/engine/platform/disk.js';
+import { SeededRandom } from '../../../apps/server/src/engine/platform/seeded-random.js';
 import { type DiskModel } from '../../../apps/server/src/engine/platform/simulated-disk-model.js';
 import { type SimulatedDisk } from '../../../apps/server/src/engine/platform/simulated-disk.js';
 import { type Entry, type HardState } from '../../../apps/server/src/engine/raft/message.js';
 import { type LogMark } from '../../../apps/server/src/engine/wal/state.js';
 import { temporarySuffix } from '../../../apps/server/src/engine/wal/segment-name.js';
-import { SeededRandom, fixtureEntry, walFixture } from '../../../apps/server/src/engine/wal/wal-fixture.js';
+import { fixtureEntry, walFixture } from '../../../apps/server/src/engine/wal/wal-fixture.js';
 import { type Wal } from '../../../apps/server/src/engine/wal/wal.js';
 
 /** The right content of a log after the updates 1 to n of a run. */

@@ -1,4 +1,5 @@
 import { type Random } from '../../../apps/server/src/engine/platform/random.js';
+import { Chance } from '../../compat/chance.js';
 
 function mix(a: number, b: number): number {
   let mixed = Math.imul(a ^ b, 0x9e3779b1);
@@ -45,33 +46,11 @@ export class Fate {
   }
 }
 
-/** The stream of random numbers of one address (mulberry32). */
-export class Draw implements Random {
-  constructor(private state: number) {}
-
-  /** A number in [0, 1). */
-  next(): number {
-    this.state = (this.state + 0x6d2b79f5) | 0;
-    let mixed = Math.imul(this.state ^ (this.state >>> 15), 1 | this.state);
-    mixed = (mixed + Math.imul(mixed ^ (mixed >>> 7), 61 | mixed)) ^ mixed;
-    return ((mixed ^ (mixed >>> 14)) >>> 0) / 2 ** 32;
-  }
-
-  below(bound: number): number {
-    return Math.floor(this.next() * bound);
-  }
-
-  chance(probability: number): boolean {
-    return this.next() < probability;
-  }
-
+/** The stream of random numbers of one address. */
+export class Draw extends Chance implements Random {
   /** A whole number from `low` to `high`, both included. */
   between(low: number, high: number): number {
     return low + this.below(high - low + 1);
-  }
-
-  pick<T>(choices: readonly T[]): T {
-    return choices[this.below(choices.length)];
   }
 
   uint64(): bigint {

@@ -3,13 +3,14 @@ import { describe, expect, it } from 'vitest';
 import { ClusterState } from './apply/cluster-state.js';
 import { MemoryBackend } from './backend/memory-backend.js';
 import { forceNewCluster } from './engine-forced-cluster.js';
+import { SeededRandom } from './platform/seeded-random.js';
 import { applyChange } from './raft/confchange/apply-change.js';
 import { decodeConfChange, encodeConfChange } from './raft/confchange/conf-change.js';
 import { type ConfState, type Entry } from './raft/message.js';
 import { type RecoveredState } from './raft/raw-node.js';
 import { TestCluster } from './replica/testing/test-cluster.js';
 import { emptyConfState } from './wal/state.js';
-import { appendNow, fixtureEntries, SeededRandom, silentLogger, walFixture } from './wal/wal-fixture.js';
+import { appendNow, fixtureEntries, silentLogger, walFixture } from './wal/wal-fixture.js';
 
 const own = 1n;
 const platform = { random: new SeededRandom(5), logger: silentLogger };

@@ -4,16 +4,10 @@ import { quickPasswords } from './auth/testing/quick-passwords.js';
 import { MemoryBackend } from './backend/memory-backend.js';
 import { type EngineOptions } from './engine-options.js';
 import { type EnginePlatform, openStorage } from './engine-storage.js';
+import { SeededRandom } from './platform/seeded-random.js';
 import { type SimulatedDisk } from './platform/simulated-disk.js';
 import { emptyConfState, emptyHardState } from './wal/state.js';
-import {
-  appendNow,
-  fixtureEntries,
-  SeededRandom,
-  silentLogger,
-  silentMeter,
-  walFixture,
-} from './wal/wal-fixture.js';
+import { appendNow, fixtureEntries, silentLogger, silentMeter, walFixture } from './wal/wal-fixture.js';
 
 /** The snapshot that a joining member gets: that of entry 30, term 3. Before that its log is empty. */
 const sent = { index: 30, term: 3 };

@@ -10,7 +10,7 @@ import { AuthState } from '../engine/auth/auth-state.js';
 import { MemoryBackend } from '../engine/backend/memory-backend.js';
 import { attachedKeys } from '../engine/lease/attached-keys.js';
 import { MvccStore } from '../engine/mvcc/mvcc-store.js';
-import { SeededRandom } from '../engine/raft/testing/seeded-random.js';
+import { SeededRandom } from '../engine/platform/seeded-random.js';
 import { runSnapshotCommand } from '../restore/snapshot-command.js';
 import { type BoltRow, EtcdSnapshotError } from './bolt-format.js';
 import { BoltReader } from './bolt-reader.js';

@@ -7,7 +7,7 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { type ConclaveClient, createClient } from '@conclave/client';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { startEmbedded } from '../embed.js';
-import { SeededRandom } from '../engine/raft/testing/seeded-random.js';
+import { SeededRandom } from '../engine/platform/seeded-random.js';
 import { SavedSnapshot } from './saved-snapshot.js';
 import { runSnapshotCommand } from './snapshot-command.js';
 

@@ -1,7 +1,7 @@
 import { etcdserverpb, KvOperationReader } from '@conclave/protocol';
 import { describe, expect, it } from 'vitest';
 import { type KeySeek } from '../mvcc/interval-set.js';
-import { SeededRandom } from '../raft/testing/seeded-random.js';
+import { SeededRandom } from '../platform/seeded-random.js';
 import { AccessCheck } from './access-check.js';
 import { MemoryBackend } from '../backend/memory-backend.js';
 import { type Permission, type PermissionType } from './account.js';

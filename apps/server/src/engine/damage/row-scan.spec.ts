@@ -5,7 +5,7 @@ import { MemoryBackend } from '../backend/memory-backend.js';
 import { Lessor } from '../lease/lessor.js';
 import { encodeLeaseId } from '../lease/lease-row.js';
 import { MvccStore } from '../mvcc/mvcc-store.js';
-import { SeededRandom } from '../raft/testing/seeded-random.js';
+import { SeededRandom } from '../platform/seeded-random.js';
 import { type RowDigest } from '../replica/peer-transport.js';
 import { digestRows, isSameDigest } from './row-digest.js';
 import { findDamage, RowScan } from './row-scan.js';

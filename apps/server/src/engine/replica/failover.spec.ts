@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { SeededRandom } from '../raft/testing/seeded-random.js';
+import { SeededRandom } from '../platform/seeded-random.js';
 import { type PeerMessage } from './peer-message.js';
 import { TestCluster } from './testing/test-cluster.js';
 import { type TestMember } from './testing/test-member.js';

@@ -1,12 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { type Backend } from '../backend/backend.js';
 import { MemoryBackend } from '../backend/memory-backend.js';
+import { SeededRandom } from '../platform/seeded-random.js';
 import { type SimulatedDisk } from '../platform/simulated-disk.js';
 import { type DiskModel } from '../platform/simulated-disk-model.js';
 import { type HardState } from '../raft/message.js';
 import { interruptedRestart, restartLog } from '../wal/log-restart.js';
 import { emptyConfState } from '../wal/state.js';
-import { fixtureEntries, SeededRandom, silentLogger, walFixture } from '../wal/wal-fixture.js';
+import { fixtureEntries, silentLogger, walFixture } from '../wal/wal-fixture.js';
 import { Wal } from '../wal/wal.js';
 
 /**

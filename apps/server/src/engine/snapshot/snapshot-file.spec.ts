@@ -1,7 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { SeededRandom } from '../platform/seeded-random.js';
 import { type SimulatedDisk } from '../platform/simulated-disk.js';
-import { SeededRandom, silentLogger, walFixture } from '../wal/wal-fixture.js';
+import { silentLogger, walFixture } from '../wal/wal-fixture.js';
 import { SnapshotDirectory } from './snapshot-directory.js';
 import { copyContent, describeSnapshotFile, writeSnapshotFile } from './snapshot-file.js';
 import { sealBytes, SnapshotKind } from './snapshot-seal.js';

@@ -1,16 +1,10 @@
 import { describe, expect, it } from 'vitest';
+import { SeededRandom } from '../platform/seeded-random.js';
 import { type DiskModel } from '../platform/simulated-disk-model.js';
 import { readSegmentHead, writeAppend, writeSegmentHead } from './payload.js';
 import { headerBytes, readHeader, RecordChain, recordBytes, recordSize, RecordType } from './record.js';
 import { WalCorruptionError, WalError } from './wal-error.js';
-import {
-  appendNow,
-  fixtureDirectory,
-  fixtureEntries,
-  fixtureMetadata,
-  SeededRandom,
-  walFixture,
-} from './wal-fixture.js';
+import { appendNow, fixtureDirectory, fixtureEntries, fixtureMetadata, walFixture } from './wal-fixture.js';
 
 /** A closed log of 5 or more segments with entries 1 to 60. */
 async function closedLog(): Promise<DiskModel> {

@@ -1,7 +1,7 @@
 import { type Logger } from '../platform/logger.js';
 import { ManualClock } from '../platform/manual-clock.js';
 import { type Meter } from '../platform/meter.js';
-import { type Random } from '../platform/random.js';
+import { SeededRandom } from '../platform/seeded-random.js';
 import { SimulatedDisk, type DiskEffect } from '../platform/simulated-disk.js';
 import { type DiskModel } from '../platform/simulated-disk-model.js';
 import { type Entry } from '../raft/message.js';
@@ -24,26 +24,6 @@ export const silentMeter: Meter = {
   observed: () => {},
   observedCounter: () => {},
 };
-
-/** A small random generator with a seed (mulberry32), for repeatable tests. */
-export class SeededRandom implements Random {
-  constructor(private state: number) {}
-
-  below(bound: number): number {
-    return Math.floor((this.next() / 2 ** 32) * bound);
-  }
-
-  uint64(): bigint {
-    return (BigInt(this.next()) << 32n) | BigInt(this.next());
-  }
-
-  private next(): number {
-    this.state = (this.state + 0x6d2b79f5) | 0;
-    let mixed = Math.imul(this.state ^ (this.state >>> 15), 1 | this.state);
-    mixed = (mixed + Math.imul(mixed ^ (mixed >>> 7), 61 | mixed)) ^ mixed;
-    return (mixed ^ (mixed >>> 14)) >>> 0;
-  }
-}
 
 export interface WalFixture {
   readonly disk: SimulatedDisk;

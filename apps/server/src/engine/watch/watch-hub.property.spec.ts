@@ -5,7 +5,7 @@ import { installSnapshot, memoryBackend } from '../backend/memory-backend.fixtur
 import { type ChangeSet, MvccStore } from '../mvcc/mvcc-store.js';
 import { isInRange, rangeBounds, type RangeBounds } from '../mvcc/range-bounds.js';
 import { encodeKeyValue, type NaiveEvent, NaiveStore, type NaiveWrite } from '../mvcc/testing/naive-store.js';
-import { ManualClock } from './testing/manual-clock.js';
+import { ManualClock } from '../platform/manual-clock.js';
 import { WatchClient } from './testing/watch-client.js';
 import { WatchHub } from './watch-hub.js';
 

@@ -166,13 +166,13 @@ describe('canceling a watch', () => {
     const client = bench.open({ capacity: 1 });
     client.create({ key: bytes('a'), progress_notify: true });
     bench.put('a');
-    expect(bench.clock.timers).toBe(1);
+    expect(bench.clock.pending).toBe(1);
     client.stream.close();
     client.stream.close();
     client.drain();
     bench.put('a');
     bench.catchUp();
-    expect(bench.clock.timers).toBe(0);
+    expect(bench.clock.pending).toBe(0);
     expect(bench.hub.stats).toMatchObject({ watchers: 0, streams: 0, slowWatchers: 0 });
     expect(shown(client)).toEqual(['0 r1 created']);
   });

@@ -1,7 +1,7 @@
+import { SeededRandom } from '../../platform/seeded-random.js';
 import { type RaftConfig } from '../config.js';
 import { type ConfState, type Entry, type HardState } from '../message.js';
 import { RawNode } from '../raw-node.js';
-import { SeededRandom } from './seeded-random.js';
 
 const testConfig: RaftConfig = {
   id: 1n,

@@ -1,6 +1,6 @@
+import { type SeededRandom } from '../../platform/seeded-random.js';
 import { type ConfChange, type ConfTransition, type SingleChange } from '../confchange/conf-change.js';
 import { type ConfState, type MemberId } from '../message.js';
-import { type SeededRandom } from './seeded-random.js';
 
 /** No voters are added above this number, so that small quorums stay common. */
 const maxVoters = 5;

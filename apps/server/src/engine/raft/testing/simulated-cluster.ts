@@ -1,10 +1,10 @@
+import { SeededRandom } from '../../platform/seeded-random.js';
 import { noFigures } from './run-figures.js';
 import { encodeConfChange } from '../confchange/conf-change.js';
 import { type RaftConfig } from '../config.js';
 import { type ConfState, type MemberId, type Message } from '../message.js';
 import { Checker, type Property, Violation } from './checker.js';
 import { randomChange } from './random-change.js';
-import { SeededRandom } from './seeded-random.js';
 import { type HostFlaws, SimulatedMember } from './simulated-member.js';
 import { SimulatedNetwork, type SnapshotTransfer } from './simulated-network.js';
 

@@ -1,6 +1,6 @@
+import { type SeededRandom } from '../../platform/seeded-random.js';
 import { type Entry, type HardState, noMember } from '../message.js';
 import { type PersistBatch } from '../work.js';
-import { type SeededRandom } from './seeded-random.js';
 
 /** One record of a write-ahead log. */
 type DiskRecord = { readonly entry: Entry } | { readonly hardState: HardState };

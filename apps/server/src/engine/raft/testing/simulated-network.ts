@@ -1,5 +1,5 @@
+import { type SeededRandom } from '../../platform/seeded-random.js';
 import { type MemberId, type Message } from '../message.js';
-import { type SeededRandom } from './seeded-random.js';
 import { type SimulatedMember } from './simulated-member.js';
 
 /** A snapshot on its way to a member. */

@@ -8,10 +8,9 @@ import { createEngine, type Engine } from '../../engine.js';
 import { type EngineOptions, type FoundingMember } from '../../engine-options.js';
 import { type EnginePlatform } from '../../engine-storage.js';
 import { type ManualClock } from '../../platform/manual-clock.js';
+import { SeededRandom } from '../../platform/seeded-random.js';
 import { SimulatedDisk } from '../../platform/simulated-disk.js';
 import { DiskModel } from '../../platform/simulated-disk-model.js';
-import { type Random } from '../../platform/random.js';
-import { SeededRandom } from '../../raft/testing/seeded-random.js';
 import { type RequestCaller, type RequestStream } from '../../requests/method.js';
 import { type TestNetwork, type TestTransport } from './test-network.js';
 
@@ -72,7 +71,7 @@ export class TestMember {
     const disk = new SimulatedDisk({
       schedule: (_effect, callback) =>
         this.clock.after(this.diskMs, () => this.stalledEffects?.push(callback) ?? callback()),
-      random: random(Number(this.id) * 100 + this.starts),
+      random: new SeededRandom(Number(this.id) * 100 + this.starts),
       model: this.model,
     });
     this.disk = disk;
@@ -220,7 +219,7 @@ export class TestMember {
     return {
       clock: this.clock,
       disk,
-      random: random(Number(this.id) * 1_000 + this.starts),
+      random: new SeededRandom(Number(this.id) * 1_000 + this.starts),
       logger: {
         ...silent,
         info: (message) => void this.infos.push(message),
@@ -246,14 +245,6 @@ export class TestMember {
       lockDirectory: () => Promise.resolve({ release: () => Promise.resolve() }),
     };
   }
-}
-
-function random(seed: number): Random {
-  const seeded = new SeededRandom(seed);
-  return {
-    below: (bound) => seeded.below(bound),
-    uint64: () => (BigInt(seeded.below(2 ** 32)) << 32n) | BigInt(seeded.below(2 ** 32)),
-  };
 }
 
 function nameOf(error: ProtocolError): string {

@@ -2,8 +2,8 @@ import { Buffer } from 'node:buffer';
 import { installSnapshot, memoryBackend } from '../../backend/memory-backend.fixture.js';
 import { MvccStore, type WriteTxn } from '../../mvcc/mvcc-store.js';
 import { rangeBounds } from '../../mvcc/range-bounds.js';
+import { ManualClock } from '../../platform/manual-clock.js';
 import { WatchHub, type WatchHubOptions } from '../watch-hub.js';
-import { ManualClock } from './manual-clock.js';
 import { WatchClient, type WatchClientOptions } from './watch-client.js';
 
 /** A store with its hub, driven by hand. */

@@ -1,7 +1,7 @@
-import { type RaftRandom } from '../config.js';
+import { type Random } from './random.js';
 
 /** A small generator with a seed (xorshift on 32 bits): the same seed gives the same run on every machine. */
-export class SeededRandom implements RaftRandom {
+export class SeededRandom implements Random {
   private state: number;
 
   constructor(seed: number) {
@@ -12,6 +12,10 @@ export class SeededRandom implements RaftRandom {
   below(bound: number): number {
     if (bound <= 2 ** 32) return Math.floor((this.next() / 2 ** 32) * bound);
     return Math.floor(((this.next() * 2 ** 21 + (this.next() >>> 11)) / 2 ** 53) * bound);
+  }
+
+  uint64(): bigint {
+    return (BigInt(this.next()) << 32n) | BigInt(this.next());
   }
 
   /** True in one of `times` calls on average. */
