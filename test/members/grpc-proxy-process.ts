@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { until } from '../production/until.js';
 import { freePorts } from './member-process.js';
 
 /**
@@ -23,7 +24,7 @@ export class GrpcProxyProcess {
     const flags = [`--endpoints=${member}`, `--listen-addr=127.0.0.1:${port}`, `--data-dir=${folder}`];
     const child = spawn('etcd', ['grpc-proxy', 'start', ...flags], { stdio: 'ignore' });
     const proxy = new GrpcProxyProcess(child, port, folder);
-    while (child.exitCode === null && !(await proxy.isListening())) await new Promise(setImmediate);
+    await until('the gRPC proxy', () => child.exitCode !== null || proxy.isListening());
     return proxy;
   }
 

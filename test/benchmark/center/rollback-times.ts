@@ -1,10 +1,13 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import { CenterClient } from '@conclave/center-api';
 import { type ConclaveClient, createClient } from '@conclave/client';
 import { decodeInstance, instanceKey } from '@conclave/config-model';
 import { MemberCluster } from '../../members/member-cluster.js';
+import { until } from '../../production/until.js';
 import { type Limit } from '../cluster/limit.js';
 import { fleetNamespace } from './fleet.js';
+
+/** Polling must not load the center during a measurement. */
+const rarely = { intervalMs: 250 };
 
 const { env, ...document } = fleetNamespace;
 
@@ -77,12 +80,16 @@ interface RollbackTimes {
 async function rollBackOnce(center: CenterClient, fleet: Fleet): Promise<RollbackTimes> {
   const size = fleet.clients.length;
   const request = { env, documents: [document], plan: { steps: ['100%'], manual: true } };
-  await until(async () => (await center.rollouts.preview(request)).eligible === size);
+  await until('the fleet', async () => (await center.rollouts.preview(request)).eligible === size, rarely);
   const rollout = await center.rollouts.start(request);
-  await until(async () => {
-    const { healthy, hold } = await center.rollouts.get(rollout);
-    return healthy === size && hold === undefined;
-  });
+  await until(
+    'the canaries',
+    async () => {
+      const { healthy, hold } = await center.rollouts.get(rollout);
+      return healthy === size && hold === undefined;
+    },
+    rarely,
+  );
   let reportedAt: number | undefined;
   const key = instanceKey({ env, app: document.app, instance: 'pod-0' });
   const watching = fleet.clients[0]!.watch.state(key, {
@@ -92,17 +99,9 @@ async function rollBackOnce(center: CenterClient, fleet: Fleet): Promise<Rollbac
   });
   fleet.firstRestoredAt = undefined;
   fleet.isFirstSick = true;
-  await until(() => fleet.canaries.size === 0);
+  await until('the rollback', () => fleet.canaries.size === 0, rarely);
   fleet.isFirstSick = false;
   watching.unsubscribe();
   if (reportedAt === undefined) throw new Error('the rollout ended without a failure report');
   return { firstMs: fleet.firstRestoredAt! - reportedAt, lastMs: fleet.restoredAt - reportedAt };
-}
-
-async function until(condition: () => boolean | Promise<boolean>): Promise<void> {
-  const deadline = performance.now() + 120_000;
-  while (!(await condition())) {
-    if (performance.now() > deadline) throw new Error('the rollout benchmark made no progress for 2 minutes');
-    await delay(250);
-  }
 }

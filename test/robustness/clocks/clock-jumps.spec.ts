@@ -3,7 +3,7 @@ import { MemberProcess } from '../../members/member-process.js';
 import { stopInOrder } from '../traffic/campaign.js';
 import { MemberClient } from '../traffic/member-client.js';
 import { Traffic } from '../traffic/traffic.js';
-import { delay, within } from '../traffic/within.js';
+import { within } from '../traffic/within.js';
 import { canShiftClocks, ShiftedClock } from './shifted-clock.js';
 
 const possible = canShiftClocks();
@@ -40,7 +40,7 @@ describe.skipIf(!possible)(`the wall clock of a member jumps${note}`, () => {
       const grantedMs = performance.now();
       await client.grant(lease, ttlSeconds);
       await within(traffic.recorder.moreAcknowledged(100), `writes ${hours} hours ahead`);
-      await within(untilGone(client), 'the end of the lease');
+      await expect.poll(() => client.timeToLive(lease), { interval: 20 }).toBeLessThan(0);
       expect(performance.now() - grantedMs).toBeGreaterThanOrEqual(1_000 * ttlSeconds);
     }
     isOver = true;
@@ -56,7 +56,3 @@ describe.skipIf(!possible)(`the wall clock of a member jumps${note}`, () => {
     expect(report.unknown).toBe(0);
   });
 });
-
-async function untilGone(client: MemberClient): Promise<void> {
-  while ((await client.timeToLive(lease)) >= 0) await delay(20);
-}

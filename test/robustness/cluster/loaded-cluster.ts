@@ -1,5 +1,6 @@
 import { type MemberProcess } from '../../members/member-process.js';
-import { delay, within } from '../traffic/within.js';
+import { until } from '../../production/until.js';
+import { within } from '../traffic/within.js';
 import { agree } from './agreement.js';
 import { ClusterTraffic } from './cluster-traffic.js';
 import { TestedCluster } from './tested-cluster.js';
@@ -58,8 +59,6 @@ function warnings({ output }: MemberProcess): string[] {
 
 /** Resolves when a member has logged such a warning. */
 export async function untilWarned(member: MemberProcess, text: RegExp): Promise<void> {
-  const isThere = async (): Promise<void> => {
-    while (!warnings(member).some((warning) => text.test(warning))) await delay(50);
-  };
-  await within(isThere(), `a warning of ${member.name} like ${text.source}`);
+  const isLogged = (): boolean => warnings(member).some((warning) => text.test(warning));
+  await until(`a warning of ${member.name} like ${text.source}`, isLogged, { timeoutMs: 30_000 });
 }

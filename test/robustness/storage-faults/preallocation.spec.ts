@@ -7,17 +7,13 @@ import { MemberProcess } from '../../members/member-process.js';
 import { stopInOrder } from '../traffic/campaign.js';
 import { MemberClient } from '../traffic/member-client.js';
 import { Traffic } from '../traffic/traffic.js';
-import { delay, within } from '../traffic/within.js';
+import { within } from '../traffic/within.js';
 import { canInject, tracedEnvironment, tracing } from './tracer.js';
 
 const traced = canInject();
 const note = traced ? '' : ' (left out: needs strace and the right to trace)';
 /** The second segment of the log, while it is being filled with zeros. */
 const nextSegment = 'data/member/wal/0000000000000002.tmp';
-
-async function untilAlarm(client: MemberClient): Promise<void> {
-  while (!(await client.alarms()).includes(etcdserverpb.AlarmType.NOSPACE)) await delay(20);
-}
 
 describe.skipIf(!traced)(`no space for the next segment of the log${note}`, () => {
   it('raises NOSPACE and is no failed write, so everything but growth goes on', async () => {
@@ -34,7 +30,7 @@ describe.skipIf(!traced)(`no space for the next segment of the log${note}`, () =
     try {
       await within(member.start(), 'a start');
       const client = new MemberClient(member);
-      await within(untilAlarm(client), 'the alarm');
+      await expect.poll(() => client.alarms()).toContain(etcdserverpb.AlarmType.NOSPACE);
       const put = await traffic.run(client, { kind: 'put', key: 'k', lease: 0n, padding: 0 });
       expect(put).toMatchObject({
         kind: 'failed',

@@ -22,11 +22,6 @@ afterEach(async () => {
 const post = (path: string, body: string, headers: Record<string, string> = {}): Promise<Response> =>
   fetch(harness.url + path, { method: 'POST', body, headers });
 
-/** Polls until the condition is true. */
-async function until(condition: () => boolean): Promise<void> {
-  while (!condition()) await new Promise((resolve) => setTimeout(resolve, 2));
-}
-
 /** Sends a raw request, because `fetch` refuses some headers. */
 function raw(
   path: string,
@@ -136,10 +131,10 @@ describe('unary calls', () => {
       body: '{}',
       signal: controller.signal,
     });
-    await until(() => harness.methods.waiting === 1);
+    await expect.poll(() => harness.methods.waiting).toBe(1);
     controller.abort();
     await expect(waiting).rejects.toThrow();
-    await until(() => harness.methods.cancelled === 1);
+    await expect.poll(() => harness.methods.cancelled).toBe(1);
     const late = await post('/v3/lock/lock', '{}', { 'grpc-timeout': '20m' });
     expect([late.status, harness.methods.cancelled]).toEqual([504, 2]);
   });
@@ -178,13 +173,13 @@ describe('streams', () => {
     expect((await answers.next()).value).toMatchObject({ result: { created: true } });
     expect((await answers.next()).value).toMatchObject({ result: { watch_id: '1', created: true } });
     expect((await answers.next()).value).toMatchObject({ result: { watch_id: '1', canceled: true } });
-    await until(() => harness.methods.halfClosed === 1);
+    await expect.poll(() => harness.methods.halfClosed).toBe(1);
     const [watch] = harness.methods.watches;
     if (watch === undefined) throw new Error('the watch is open');
     sendWatch(watch, { events: [{ kv: { key: Buffer.from('foo') } }] });
     expect((await answers.next()).value).toEqual({ result: { events: [{ kv: { key: 'Zm9v' } }] } });
     controller.abort();
-    await until(() => harness.methods.cancelled === 1);
+    await expect.poll(() => harness.methods.cancelled).toBe(1);
   });
 
   it('ends a keep-alive with the body', async () => {
@@ -236,9 +231,9 @@ describe('streams', () => {
     expect(sendWatch(watch, event)).toBe(false);
     expect(drained).toBe(0);
     response.resume();
-    await until(() => drained > 0);
+    await expect.poll(() => drained).toBeGreaterThan(0);
     request.destroy();
-    await until(() => harness.methods.cancelled === 1);
+    await expect.poll(() => harness.methods.cancelled).toBe(1);
   });
 });
 
@@ -375,7 +370,7 @@ describe('HttpFront', () => {
     const [near, far] = duplexPair();
     front.accept(far);
     near.write('GET / HTTP/1.1\r\nhost: loc');
-    await until(() => far.destroyed);
+    await expect.poll(() => far.destroyed).toBe(true);
     await front.close();
   });
 
@@ -387,12 +382,12 @@ describe('HttpFront', () => {
     const [busy] = pairs[0]!;
     front.accept(pairs[0]![1]);
     busy.write('GET /busy HTTP/1.1\r\nhost: localhost\r\n\r\n');
-    await until(() => requests === 1);
+    await expect.poll(() => requests).toBe(1);
     for (const [near, far] of pairs.slice(1)) {
       front.accept(far);
       near.write('GET / HTTP/1.1\r\nhost: loc');
     }
-    await until(() => pairs[1]![1].destroyed);
+    await expect.poll(() => pairs[1]![1].destroyed).toBe(true);
     expect(pairs.map(([, far]) => far.destroyed)).toEqual([false, true, false, false]);
     await front.close();
   });
@@ -410,10 +405,10 @@ describe('HttpFront', () => {
     idle.resume();
     busy.write('GET /busy HTTP/1.1\r\nhost: localhost\r\n\r\n');
     idle.write('GET /idle HTTP/1.1\r\nhost: localhost\r\n\r\n');
-    await until(() => answers.size === 2);
+    await expect.poll(() => answers.size).toBe(2);
     answers.get('/idle')?.();
     const closed = front.close(60_000);
-    await until(() => idleFar.destroyed);
+    await expect.poll(() => idleFar.destroyed).toBe(true);
     expect(busyFar.destroyed).toBe(false);
     answers.get('/busy')?.();
     await closed;
@@ -425,7 +420,7 @@ describe('before the application is loaded', () => {
   it('lets connections wait and then answers them', async () => {
     const early = await startHttpHarness();
     const answer = fetch(`${early.url}/version`);
-    await until(() => early.front.waitingCount === 1);
+    await expect.poll(() => early.front.waitingCount).toBe(1);
     await early.install();
     expect((await answer).status).toBe(200);
     await early.close();
