@@ -1,9 +1,9 @@
-import { SeededRandom } from '../../../apps/server/src/engine/platform/seeded-random.js';
 import { type DiskModel } from '../../../apps/server/src/engine/platform/simulated-disk-model.js';
 import { type CrashChoice } from '../../../apps/server/src/engine/platform/simulated-disk-inode.js';
 import { type RecoveredLog } from '../../../apps/server/src/engine/wal/state.js';
 import { walFixture } from '../../../apps/server/src/engine/wal/wal-fixture.js';
 import { type Wal } from '../../../apps/server/src/engine/wal/wal.js';
+import { Draw } from '../../simulator/world/fate.js';
 import { nextState, type ExpectedState, type Moment, type RecordedRun } from './recorded-run.js';
 
 /** Opens a log after a crash and returns what it recovered. Planted bugs replace this function. */
@@ -166,7 +166,7 @@ function* crashModels(moment: Moment, effort: Effort, seed: number): Generator<[
   const isExhaustive = combinations <= effort.exhaustiveStates;
   if (isExhaustive) yield* allCrashes(model);
   for (let i = 0; i < effort.samples; i++) {
-    const random = new SeededRandom(seed * 1000 + i);
+    const random = new Draw(seed * 1000 + i);
     const bias = random.below(4);
     const choose: CrashChoice = (options) => (random.below(4) < bias ? options - 1 : random.below(options));
     const withGarbage = isExhaustive || i % 2 === 0;

@@ -1,5 +1,4 @@
 import { baseName, parentPath } from '../../../apps/server/src/engine/platform/disk.js';
-import { SeededRandom } from '../../../apps/server/src/engine/platform/seeded-random.js';
 import { type DiskModel } from '../../../apps/server/src/engine/platform/simulated-disk-model.js';
 import { type SimulatedDisk } from '../../../apps/server/src/engine/platform/simulated-disk.js';
 import { type Entry, type HardState } from '../../../apps/server/src/engine/raft/message.js';
@@ -7,6 +6,7 @@ import { type LogMark } from '../../../apps/server/src/engine/wal/state.js';
 import { temporarySuffix } from '../../../apps/server/src/engine/wal/segment-name.js';
 import { fixtureEntry, walFixture } from '../../../apps/server/src/engine/wal/wal-fixture.js';
 import { type Wal } from '../../../apps/server/src/engine/wal/wal.js';
+import { Draw } from '../../simulator/world/fate.js';
 
 /** The right content of a log after the updates 1 to n of a run. */
 export interface ExpectedState {
@@ -76,7 +76,7 @@ export function nextState(state: ExpectedState, update: Update): ExpectedState {
  * Makes updates like those of a Raft member: appends, conflicting appends, votes, marks of applied entries,
  * and restarts behind snapshots.
  */
-export function makeUpdates(count: number, random: SeededRandom): Update[] {
+export function makeUpdates(count: number, random: Draw): Update[] {
   const updates: Update[] = [];
   let state = start;
   let term = 1;
@@ -89,7 +89,7 @@ export function makeUpdates(count: number, random: SeededRandom): Update[] {
   return updates;
 }
 
-function makeUpdate(state: ExpectedState, term: number, random: SeededRandom): Update {
+function makeUpdate(state: ExpectedState, term: number, random: Draw): Update {
   const last = lastIndexOf(state);
   const kind = random.below(20);
   if (kind === 0 && state.entries.length > 2) {
@@ -139,7 +139,7 @@ export async function recordRun(
   seed: number,
   openLog: OpenLog = (_disk, open) => open(),
 ): Promise<RecordedRun> {
-  const random = new SeededRandom(seed);
+  const random = new Draw(seed);
   const updates = makeUpdates(count, random);
   const states = [start];
   for (const update of updates) states.push(nextState(states.at(-1)!, update));
