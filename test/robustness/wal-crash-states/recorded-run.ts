@@ -4,8 +4,9 @@ import { type SimulatedDisk } from '../../../apps/server/src/engine/platform/sim
 import { type Entry, type HardState } from '../../../apps/server/src/engine/raft/message.js';
 import { type LogMark } from '../../../apps/server/src/engine/wal/state.js';
 import { temporarySuffix } from '../../../apps/server/src/engine/wal/segment-name.js';
-import { SeededRandom, fixtureEntry, walFixture } from '../../../apps/server/src/engine/wal/wal-fixture.js';
+import { fixtureEntry, walFixture } from '../../../apps/server/src/engine/wal/wal-fixture.js';
 import { type Wal } from '../../../apps/server/src/engine/wal/wal.js';
+import { Draw } from '../../simulator/world/fate.js';
 
 /** The right content of a log after the updates 1 to n of a run. */
 export interface ExpectedState {
@@ -75,7 +76,7 @@ export function nextState(state: ExpectedState, update: Update): ExpectedState {
  * Makes updates like those of a Raft member: appends, conflicting appends, votes, marks of applied entries,
  * and restarts behind snapshots.
  */
-export function makeUpdates(count: number, random: SeededRandom): Update[] {
+export function makeUpdates(count: number, random: Draw): Update[] {
   const updates: Update[] = [];
   let state = start;
   let term = 1;
@@ -88,7 +89,7 @@ export function makeUpdates(count: number, random: SeededRandom): Update[] {
   return updates;
 }
 
-function makeUpdate(state: ExpectedState, term: number, random: SeededRandom): Update {
+function makeUpdate(state: ExpectedState, term: number, random: Draw): Update {
   const last = lastIndexOf(state);
   const kind = random.below(20);
   if (kind === 0 && state.entries.length > 2) {
@@ -138,7 +139,7 @@ export async function recordRun(
   seed: number,
   openLog: OpenLog = (_disk, open) => open(),
 ): Promise<RecordedRun> {
-  const random = new SeededRandom(seed);
+  const random = new Draw(seed);
   const updates = makeUpdates(count, random);
   const states = [start];
   for (const update of updates) states.push(nextState(states.at(-1)!, update));
