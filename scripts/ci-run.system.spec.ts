@@ -21,7 +21,7 @@ const oxlint = resolve(import.meta.dirname, '../node_modules/oxlint/bin/oxlint')
 /** Each check fails if FAILING names its stage. The linter is the real one. */
 const commands = {
   npm,
-  node: 'echo; case "$FAILING $*" in patches*readMutants* | build*bootstrap.mjs) exit 1 ;; esac',
+  node: 'echo; case "$FAILING $*" in patches*check-patches* | build*bootstrap.mjs) exit 1 ;; esac',
   oxfmt: '[ "$FAILING" != format ]',
   oxlint: `"${process.execPath}" "${oxlint}" --deny no-debugger`,
   tsc: '[ "$FAILING" != types ]',

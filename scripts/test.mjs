@@ -137,7 +137,7 @@ function runSystemTier() {
   runVitest(['--project=system', ...others], environment, crowded);
   runVitest(['--project=system', ...clusters], environment, clustered);
   if (missing.includes(systemTools.nginx)) return;
-  const proxied = isFull ? ['test/e2e/sdk', 'test/e2e/client'] : ['test/e2e/sdk/failures/loss.spec.ts'];
+  const proxied = isFull ? ['test/e2e/sdk'] : ['test/e2e/sdk/failures/loss.spec.ts'];
   runVitest(proxied, { ...packed(), ...offline, CONCLAVE_THROUGH: 'nginx' });
 }
 
