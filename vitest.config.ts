@@ -3,24 +3,13 @@ import { join } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { specsOf, tiers } from './scripts/test-tiers.mjs';
+import { economicalFlags } from './scripts/v8-flags.mjs';
 
 // Sources are imported directly (condition `conclave-source`); only worker threads load from `dist`,
 // which `npm run check` and `npm test` build first.
 const conditions = ['conclave-source', 'module', 'node', 'import', 'default'];
 const serverConditions = ['conclave-source', 'node'];
 const isFull = process.env['CONCLAVE_FULL'] === '1';
-
-/** With V8's defaults, a worker spends a third of its CPU time on optimizing code and collecting garbage. */
-const workerFlags = [
-  '--min-semi-space-size=64',
-  '--max-semi-space-size=64',
-  '--initial-old-space-size=1000',
-  '--single-threaded-gc',
-  // Later versions have a cheaper compiler, and lack the first of these flags.
-  ...(process.versions.v8.startsWith('11.3.')
-    ? ['--ticks-before-optimization=30', '--max-bytecode-size-for-early-opt=0']
-    : []),
-];
 
 delete process.env['CONCLAVE_CONTEXT'];
 
@@ -45,7 +34,7 @@ export default defineConfig({
   oxc: { target: 'node20', decorator: { legacy: true, emitDecoratorMetadata: true } },
   test: {
     pool: 'forks',
-    execArgv: [...workerFlags, '--expose-gc'],
+    execArgv: [...economicalFlags, '--expose-gc'],
     // The specs of a worker share their modules, which take longer to load than most specs to run.
     isolate: false,
     sequence: { sequencer: LongSpecsFirst },
@@ -57,7 +46,7 @@ export default defineConfig({
     expect: { poll: { timeout: 30_000 } },
     // No command that a test starts may find the developer's own contexts and sessions.
     env: { XDG_CONFIG_HOME: join(import.meta.dirname, 'node_modules/.cache/test-config') },
-    setupFiles: ['test/wait-timeout.ts', 'test/property-seed.ts'],
+    setupFiles: ['test/wait-timeout.ts', 'test/property-seed.ts', 'test/async-storages.ts'],
     projects: tiers.map((name) => ({
       extends: true,
       test: {

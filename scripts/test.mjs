@@ -8,6 +8,7 @@ import { slowestFiles } from './file-times.mjs';
 import { linkBaseTools, missingPackages, systemTools } from './system-tools.mjs';
 import { TestSummary } from './test-summary.mjs';
 import { groupByLoad, specsOf, tiers } from './test-tiers.mjs';
+import { economicalFlags } from './v8-flags.mjs';
 
 /** @import { Run } from './test-summary.mjs' */
 /** @import { Tier } from './test-tiers.mjs' */
@@ -56,7 +57,7 @@ function spawnVitest(selection, environment, { workers, niceness }) {
   );
   const options = [...reporters, ...vitestOptions];
   if (!forwarded.some((arg) => arg.startsWith('--maxWorkers'))) options.push(`--maxWorkers=${workers}`);
-  const vitest = ['node_modules/vitest/vitest.mjs', 'run', ...selection, ...options];
+  const vitest = [...economicalFlags, 'node_modules/vitest/vitest.mjs', 'run', ...selection, ...options];
   const { status } = spawnSync(
     niceness === 0 ? process.execPath : 'nice',
     niceness === 0 ? vitest : ['-n', String(niceness), process.execPath, ...vitest],

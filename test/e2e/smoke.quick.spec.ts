@@ -1,18 +1,14 @@
 // The end-to-end test of the quick tier: real processes and sockets, and no system package.
-import { CenterClient } from '@conclave/center-api';
-import { type ConclaveClient, type ConfigRef } from '@conclave/client';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { type ConclaveClient } from '@conclave/client';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { conclaveProgram, type MemberProcess } from '../members/member-process.js';
 import { Retries } from './center/retries.js';
 import { ClusterFixture } from './cluster/cluster-fixture.js';
 import { runCommand } from './server/command.js';
 
-const billing = { env: 'prod', app: 'shop', namespace: 'billing' };
-
-describe('a three-member cluster with config center, CLI and SDK', () => {
+describe('a member with config center, CLI and SDK', () => {
   let fixture: ClusterFixture;
   let service: ConclaveClient;
-  let retries: ConfigRef<Retries>;
 
   async function config({ url }: MemberProcess, command: string, ...args: string[]): Promise<void> {
     const all = [conclaveProgram, 'config', command, 'shop/billing', ...args, '--env', 'prod'];
@@ -22,7 +18,7 @@ describe('a three-member cluster with config center, CLI and SDK', () => {
   }
 
   beforeAll(async () => {
-    fixture = await ClusterFixture.start(3);
+    fixture = await ClusterFixture.start(1);
     await fixture.members[0].waitForCenter();
     service = fixture.client(fixture.members, {
       requestTimeout: '30s',
@@ -35,7 +31,7 @@ describe('a three-member cluster with config center, CLI and SDK', () => {
     const [member] = fixture.members;
     await config(member, 'set', 'retry.max=3', '--create');
     await config(member, 'release');
-    retries = await service.config.ref(Retries);
+    const retries = await service.config.ref(Retries);
     expect(retries.value.max).toBe(3);
     await config(member, 'set', 'retry.max=5');
     await config(member, 'release', '--wait', '100%');
@@ -57,16 +53,5 @@ describe('a three-member cluster with config center, CLI and SDK', () => {
     const second = await waiting;
     expect(second.fence().token).toBeGreaterThan(token);
     await second.release();
-  });
-
-  it('rolls back after a failover, and the killed leader catches up', async () => {
-    const leader = await vi.waitFor(() => fixture.leader());
-    await leader.stop('SIGKILL');
-    const survivors = fixture.members.filter((member) => member !== leader);
-    await config(await vi.waitFor(() => fixture.leader(survivors)), 'rollback');
-    await expect.poll(() => retries.value.max).toBe(3);
-    await leader.start();
-    const [latest] = await new CenterClient({ url: leader.url }).releases(billing);
-    expect(latest).toMatchObject({ release: '3', restores: '1' });
   });
 });

@@ -18,7 +18,12 @@ let root: CenterClient;
 
 beforeAll(async () => {
   users = await startUsers();
-  center = await openTestCenter(store, { wall: () => now, member: users.member, providers: issuer });
+  center = await openTestCenter(store, {
+    hasRoutes: true,
+    wall: () => now,
+    member: users.member,
+    providers: issuer,
+  });
   await center.app.listen(0, '127.0.0.1');
   url = await center.app.getUrl();
   root = consoleClient(url);

@@ -76,7 +76,7 @@ export class World {
       providers: new TokenIssuer(() => clock.wall()),
       onDefect,
     };
-    const center = await openTestCenter(client, options);
+    const center = await openTestCenter(client, { ...options, hasRoutes: true });
     await center.app.listen(0, '127.0.0.1');
     await createCatalogue(center, fake);
     return new World(fake, store, center, member, defects, folder, [...new Set([store, client])]);

@@ -60,6 +60,7 @@ export class Center {
     const { process, connection } = center;
     const draw = world.newRandom('center');
     center.application = await openTestCenter(connection.client(draw), {
+      hasRoutes: true,
       wall: () => process.wall(),
       clock: process,
       random: { bytes: (count) => Buffer.from(Array.from({ length: count }, () => draw.below(256))) },

@@ -16,6 +16,7 @@ let ann: CenterClient;
 beforeAll(async () => {
   client = fakeConclave().client();
   center = await openTestCenter(client, {
+    hasRoutes: true,
     wall: () => 1,
     version: '1.2.3',
     onDefect: (error) => defects.push(error),

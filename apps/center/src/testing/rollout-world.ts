@@ -79,9 +79,9 @@ export class RolloutWorld {
   onReceive: (instance: WorldInstance) => void = () => undefined;
 
   /** Both namespaces have version 1, and `pod-1` and its peers run it. */
-  static async open(instances: number, centers = 1): Promise<RolloutWorld> {
+  static async open(instances: number, centers = 1, { hasRoutes = false } = {}): Promise<RolloutWorld> {
     const world = new RolloutWorld();
-    for (let count = 0; count < centers; count += 1) await world.startCenter();
+    for (let count = 0; count < centers; count += 1) await world.startCenter({ hasRoutes });
     const { catalogue } = world.any.center;
     await catalogue.createEnv(ann, { name: 'prod', isProduction: true });
     await catalogue.createApp(ann, { name: 'shop' });
@@ -99,11 +99,12 @@ export class RolloutWorld {
     return this.centers.find(({ clock }) => !clock.isSuspended)!;
   }
 
-  async startCenter(): Promise<void> {
+  async startCenter({ hasRoutes = false } = {}): Promise<void> {
     const clock = new ProcessClock(this.conclave.clock);
     const options = {
       wall: () => clock.wall(),
       clock,
+      hasRoutes,
       onDefect: (error: unknown) => this.defects.push(error),
     };
     const center = await openTestCenter(this.conclave.client({ clock }), options);

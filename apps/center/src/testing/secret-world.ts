@@ -66,9 +66,9 @@ export class SecretWorld {
     return this.center.app.get(DataKeyService);
   }
 
-  async openCenter(file: string | undefined): Promise<TestCenter> {
+  async openCenter(file: string | undefined, { hasRoutes = false } = {}): Promise<TestCenter> {
     const keyring = file === undefined ? undefined : { file };
-    const center = await openTestCenter(this.client, { ...this.time, keyring });
+    const center = await openTestCenter(this.client, { ...this.time, keyring, hasRoutes });
     this.closers.push(center);
     return center;
   }

@@ -29,6 +29,8 @@ export interface TestCenterOptions extends Partial<CenterOptions> {
   readonly random?: CenterRandom;
   readonly member?: Member;
   readonly providers?: ProviderNetwork;
+  /** Registers the HTTP routes, which doubles the cost of a center. Without them, every request gets a 404. */
+  readonly hasRoutes?: boolean;
   readonly onDefect?: (error: unknown) => void;
 }
 
@@ -72,12 +74,14 @@ export async function openTestCenter(
     random = systemRandom,
     member = noMember,
     providers,
+    hasRoutes = false,
     onDefect = () => undefined,
     ...options
   } = testOptions;
   const clock: CenterClock = { wall, setTimer: (ms, callback) => timers.setTimer(ms, callback) };
   const runtime = { client, clock, random, member, providers, defects: { report: onDefect } };
   const { app, openApi } = await createCenterApplication(runtime, { version: '1', ...options });
+  if (!hasRoutes) Object.defineProperty(app, 'registerRouter', { value: () => Promise.resolve() });
   await app.init();
   return {
     app,

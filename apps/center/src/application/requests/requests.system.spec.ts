@@ -17,7 +17,11 @@ async function twoCenters() {
   const open = async (own: Interception[]) => {
     const client = conclave.client();
     interceptWrites(client, (send) => own.shift()?.(send) ?? send());
-    const center = await openTestCenter(client, { wall: () => conclave.clock.wall(), clock: conclave.clock });
+    const center = await openTestCenter(client, {
+      hasRoutes: true,
+      wall: () => conclave.clock.wall(),
+      clock: conclave.clock,
+    });
     onTestFinished(() => center.close());
     const post = async (path: string, payload: object, requestId?: string) => {
       const headers = { [authorHeader]: 'person Ann', ...(requestId && { [requestIdHeader]: requestId }) };

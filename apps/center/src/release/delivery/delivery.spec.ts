@@ -26,6 +26,7 @@ describe('the configuration endpoint', () => {
     [client, defects] = [fake.client(), []];
     const { clock } = fake;
     center = await openTestCenter(client, {
+      hasRoutes: true,
       wall: () => clock.wall(),
       clock,
       onDefect: (e) => defects.push(e),
@@ -99,7 +100,7 @@ describe('the configuration endpoint', () => {
       expect((await get(`namespace=extra&${query}`)).body).toContain('shop/extra is plain text');
   });
 
-  it.each([
+  const badQueries = [
     ['', 400, '"name at least one namespace, as in ?namespace=billing; nothing'],
     ['namespace=main&wait=30s', 400, '"wait must be an integer number; nothing'],
     ['namespace=main&format=dotenv&variable=RETRY_MS&variable=NOPE', 400, 'no value for NOPE;'],
@@ -115,9 +116,13 @@ describe('the configuration endpoint', () => {
     ['namespace=main&label=a=b', 400, 'instance=ID'],
     ['namespace=main&instance=a&label=b', 400, 'label=zone=eu'],
     ['namespace=main&instance=a&address=b', 400, 'IP address'],
-  ])('rejects ?%s', async (query, status, message) => {
-    const { statusCode, body } = await get(query);
-    expect([statusCode, body]).toEqual([status, expect.stringContaining(message)]);
+  ] as const;
+
+  it('rejects each bad query, and names the remedy', async () => {
+    for (const [query, status, message] of badQueries) {
+      const { statusCode, body } = await get(query);
+      expect.soft([statusCode, body], query).toEqual([status, expect.stringContaining(message)]);
+    }
   });
 
   it('names a value that the format cannot hold, and reports a damaged release', async () => {
@@ -197,7 +202,8 @@ describe('the configuration endpoint', () => {
     onTestFinished(() => world.close());
     await world.set(billing, 'password', 'hunter2');
     await world.center.releases.release(root, { env: 'prod', documents: [billing] });
-    const response = await world.center.app.inject({ url: `${path}?namespace=billing` });
+    const serving = await world.openCenter(world.keyring, { hasRoutes: true });
+    const response = await serving.app.inject({ url: `${path}?namespace=billing` });
     expect(isSealed(response.json<{ password: string }>().password)).toBe(true);
   });
 

@@ -16,7 +16,7 @@ afterEach(async () => {
 
 /** Two instances are enough for shards. */
 async function open(instances: number): Promise<void> {
-  world = await RolloutWorld.open(instances);
+  world = await RolloutWorld.open(instances, 1, { hasRoutes: true });
   world.any.center.app.get(CohortWrites).shardSize = 2;
 }
 
@@ -40,7 +40,7 @@ function failShardReads(error: Error, fromRevision = 0n) {
 
 describe('a cohort in shards', () => {
   it('reaches exactly its canaries with all namespaces at once, and the center knows what they should run', async () => {
-    world = await RolloutWorld.open(40);
+    world = await RolloutWorld.open(40, 1, { hasRoutes: true });
     const seen = new Set<string>();
     world.onReceive = ({ versions }) => seen.add(versions.join());
     const rollout = await world.rollOut({ steps: ['1', '50%', '100%'], bakeMs: 5_000 });

@@ -1,6 +1,6 @@
+import { createHash } from 'node:crypto';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { SeededRandom } from '../platform/seeded-random.js';
 import { type SimulatedDisk } from '../platform/simulated-disk.js';
 import { silentLogger, walFixture } from '../wal/wal-fixture.js';
 import { SnapshotDirectory } from './snapshot-directory.js';
@@ -23,8 +23,7 @@ function bytesOf(disk: SimulatedDisk, file: string): Uint8Array {
 }
 
 function content(bytes: number): Uint8Array {
-  const random = new SeededRandom(bytes);
-  return Uint8Array.from({ length: bytes }, () => random.below(256));
+  return new Uint8Array(createHash('shake128', { outputLength: bytes }).update(String(bytes)).digest());
 }
 
 describe('a snapshot file', () => {
