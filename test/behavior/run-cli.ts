@@ -1,0 +1,119 @@
+import { setTimeout } from 'node:timers/promises';
+import { type Command } from 'commander';
+import { configCommand } from '../../apps/cli/src/config/config-command.js';
+import { coordinationCommand } from '../../apps/cli/src/coordination/center-commands.js';
+import { parseCommandLine } from '../../apps/cli/src/failure-report.js';
+import { addLoginCommands } from '../../apps/cli/src/login/login-program.js';
+import { runOperatorCommand } from '../../apps/cli/src/operator/program.js';
+import { programFor } from '../../apps/cli/src/program.js';
+import { visible } from '../../apps/cli/src/table.js';
+import { type InteractiveTerminal } from '../../apps/cli/src/terminal.js';
+import { type CommandResult } from '../e2e/server/command.js';
+
+export type CliTime = Pick<InteractiveTerminal, 'wait' | 'now' | 'wallClock'>;
+
+export interface CliOptions {
+  /** All variables of the command. It inherits none. */
+  readonly environment?: NodeJS.ProcessEnv;
+  readonly input?: Buffer | string;
+  /** Makes input and output a terminal, at which the user types these lines. */
+  readonly typed?: readonly string[];
+  /** Default: real time, in UTC. */
+  readonly time?: CliTime;
+}
+
+const realTime: CliTime = {
+  wait: (milliseconds) => setTimeout(milliseconds),
+  now: () => performance.now(),
+  wallClock: { now: () => Date.now(), offsetMsAt: () => 0 },
+};
+
+/**
+ * Runs a command of apps/cli to its end in this process. The result has the form of `runCommand`.
+ * Start a process instead for `run`, `lock`, `--help` and the commands of apps/server.
+ *
+ * @param words the command line after `conclave`, beginning with the command.
+ */
+export async function runCli(words: readonly string[], options?: CliOptions): Promise<CommandResult> {
+  const run = new CliRun(words, options);
+  const code = await run.exitCode;
+  return { code, stdout: run.stdout, stderr: run.stderr };
+}
+
+/** A running command, with its output so far. */
+export class CliRun {
+  readonly exitCode: Promise<number>;
+  stdout = Buffer.alloc(0);
+  stderr = '';
+  private output = '';
+  private readonly interruptHandlers: (() => void)[] = [];
+
+  constructor(words: readonly string[], options: CliOptions = {}) {
+    this.exitCode = dispatch(words, this.terminal(options));
+  }
+
+  /** Both stdout and stderr, in the order of writing. */
+  printed(): string {
+    return this.output;
+  }
+
+  /** Presses Ctrl+C. Resolves with the exit code. */
+  interrupt(): Promise<number> {
+    for (const handler of this.interruptHandlers.splice(0)) handler();
+    return this.exitCode;
+  }
+
+  private terminal({
+    environment = {},
+    input = '',
+    typed,
+    time = realTime,
+  }: CliOptions): InteractiveTerminal {
+    const lines = [...(typed ?? [])];
+    const write = (bytes: Uint8Array): void => {
+      this.stdout = Buffer.concat([this.stdout, bytes]);
+      this.output += Buffer.from(bytes).toString();
+    };
+    const tell = (line: string): void => {
+      this.stderr += `${visible(line)}\n`;
+      this.output += `${visible(line)}\n`;
+    };
+    return {
+      ...time,
+      environment,
+      userName: 'test',
+      write,
+      tell,
+      print: (line) => write(Buffer.from(`${visible(line)}\n`)),
+      printDocument: (text) => write(Buffer.from(`${text}\n`)),
+      isOutputClosed: false,
+      isInputTerminal: typed !== undefined,
+      isOutputTerminal: typed !== undefined,
+      showProgress: typed && tell,
+      readInput: () => Promise.resolve(Buffer.from(input)),
+      askSecret: () => Promise.resolve(lines.shift() ?? ''),
+      interruption: () => new Promise((resolve) => this.interruptHandlers.push(() => resolve(true))),
+    };
+  }
+}
+
+/** Follows `runClientCommand`, which is bound to the terminal and the exit code of the process. */
+async function dispatch(words: readonly string[], terminal: InteractiveTerminal): Promise<number> {
+  const [name = ''] = words;
+  let exitCode = 0;
+  const done = (code: number): void => void (exitCode = code);
+  const parse = async (program: Command): Promise<number> =>
+    (await parseCommandLine(program, words, terminal)) ?? exitCode;
+
+  if (/^(login|logout|context)$/.test(name)) {
+    const program = programFor(`help ${name}`);
+    addLoginCommands(program, terminal, done);
+    return parse(program);
+  }
+  const group = name === 'config' ? configCommand(terminal, done) : coordinationCommand(name, terminal, done);
+  if (group === undefined) return runOperatorCommand(words, terminal);
+  const program = programFor(`${name} help`);
+  const commands = group.commands.flatMap((command) => [command, ...command.commands]);
+  for (const command of [group, ...commands]) command.copyInheritedSettings(program);
+  return parse(program.addCommand(group));
+}
