@@ -46,6 +46,7 @@ export class CliRun {
   stdout = Buffer.alloc(0);
   stderr = '';
   private output = '';
+  private readonly pipe = { isClosed: false };
   private readonly interruptHandlers: (() => void)[] = [];
 
   constructor(words: readonly string[], options: CliOptions = {}) {
@@ -63,12 +64,19 @@ export class CliRun {
     return this.exitCode;
   }
 
+  /** Ends a command such as `config watch`, which has no handler for Ctrl+C. */
+  closeOutput(): Promise<number> {
+    this.pipe.isClosed = true;
+    return this.exitCode;
+  }
+
   private terminal({
     environment = {},
     input = '',
     typed,
     time = realTime,
   }: CliOptions): InteractiveTerminal {
+    const { pipe } = this;
     const lines = [...(typed ?? [])];
     const write = (bytes: Uint8Array): void => {
       this.stdout = Buffer.concat([this.stdout, bytes]);
@@ -86,7 +94,9 @@ export class CliRun {
       tell,
       print: (line) => write(Buffer.from(`${visible(line)}\n`)),
       printDocument: (text) => write(Buffer.from(`${text}\n`)),
-      isOutputClosed: false,
+      get isOutputClosed() {
+        return pipe.isClosed;
+      },
       isInputTerminal: typed !== undefined,
       isOutputTerminal: typed !== undefined,
       showProgress: typed && tell,

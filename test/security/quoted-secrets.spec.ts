@@ -9,7 +9,7 @@ const secret = 'Zq7wK2pXv9Lm4TbY6d';
 /** It is released as cleartext, so the search must find it. */
 const decoy = 'Gx5uW1fNs8Jy3VkQ0e';
 
-const patience = { timeout: 90_000, interval: 100 };
+const patience = { timeout: 90_000, interval: 300 };
 const env = 'dev';
 const main = { env, app: 'shop', namespace: 'main' };
 const variables = { ...main, namespace: 'env' };
@@ -85,7 +85,7 @@ async function expectQuotes(search: SecretSearch, role: string, kinds: readonly 
 }
 
 async function rejectInPreflight(search: SecretSearch): Promise<void> {
-  expect(await search.config('set shop/main --secret password', secret)).toMatchObject({ code: 0 });
+  expect(await search.configProcess('set shop/main --secret password', secret)).toMatchObject({ code: 0 });
   await search.center.editDraft(variables, { set: { DB_PASSWORD: secret } });
   // A slow instance can miss the deadline of one preflight.
   const rejections = async () => {
@@ -176,7 +176,7 @@ async function rejectInCenter(search: SecretSearch): Promise<void> {
   mkdirSync(join(folder, 'files'));
   for (const [at, [format, content]] of texts.entries())
     writeFileSync(join(folder, `files/file-${at}.${format}`), content);
-  const { code, text } = await search.config('import files --app shop --create');
+  const { code, text } = await search.configProcess('import files --app shop --create');
   expect(code, text).toBe(2);
   expect(text).toContain(`fix ${texts.length} rejected files`);
 }
@@ -205,6 +205,6 @@ async function readEverything(search: SecretSearch): Promise<void> {
 /** The decoy takes the secret's paths. Webhooks contain no values, so it is also the author's name. */
 async function releaseDecoy(search: SecretSearch): Promise<void> {
   await search.center.editDraft(main, { set: { password: decoy }, cleartext: true });
-  const { code, text } = await search.config('release shop/main --override-check test', '', decoy);
+  const { code, text } = await search.config('release shop/main --override-check test', decoy);
   expect(code, text).toBe(0);
 }

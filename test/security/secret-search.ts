@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { CenterClient } from '@conclave/center-api';
 import { WebhookReceiver } from '../../apps/center/src/testing/webhook-receiver.js';
+import { CliRun } from '../behavior/run-cli.js';
 import { CenterFixture } from '../e2e/center/center-fixture.js';
 import { conclaveProgram } from '../members/member-process.js';
 import { digestOf } from './quoting/quote.js';
@@ -63,9 +64,16 @@ export class SecretSearch {
     return response;
   };
 
-  /** Runs `conclave config` to its end. */
-  config(words: string, input = '', author = 'Ann'): Promise<{ code: unknown; text: string }> {
-    const variables = { CONCLAVE_CENTER_URL: this.fixture.url, CONCLAVE_AUTHOR: author };
+  /** Runs `conclave config` in this process. */
+  async config(words: string, author = 'Ann'): Promise<{ code: unknown; text: string }> {
+    const environment = { CONCLAVE_CENTER_URL: this.fixture.url, CONCLAVE_AUTHOR: author };
+    const run = new CliRun(['config', ...words.split(' ')], { environment });
+    return { code: await run.exitCode, text: this.record('commands', run.printed()).text };
+  }
+
+  /** For a command that sees cleartext, which a library could print without the CLI's terminal. */
+  configProcess(words: string, input = ''): Promise<{ code: unknown; text: string }> {
+    const variables = { CONCLAVE_CENTER_URL: this.fixture.url, CONCLAVE_AUTHOR: 'Ann' };
     const args = [conclaveProgram, 'config', ...words.split(' ')];
     return this.node('commands', 'cli', args, { ...variables, CONCLAVE_URL: undefined }, input);
   }

@@ -3,11 +3,11 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { type CenterClient, CenterError } from '@conclave/center-api';
-import { ImportFixture } from '../../e2e/center/import-fixture.js';
 import { runCommand } from '../../e2e/server/command.js';
 import { conclaveProgram } from '../../members/member-process.js';
 import { type Limit } from '../cluster/limit.js';
 import { median } from '../rounds.js';
+import { ImportFixture } from './import-fixture.js';
 
 const namespace = { env: 'dev', app: 'shop', namespace: 'billing' };
 const rejectionMsMax = 1_000;

@@ -1,45 +1,30 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { copyFileSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { copyFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { CenterClient } from '@conclave/center-api';
 import { expect, it, onTestFinished } from 'vitest';
+import { password, startFixture } from '../../behavior/behavior-fixture.js';
 import { codeBlocks, textOf } from '../../docs/markdown.js';
 import { conclaveProgram, freePorts } from '../../members/member-process.js';
-import { CenterFixture } from './center-fixture.js';
 import { startReceiver } from './webhook-receiver.js';
 
 const billing = { env: 'prod', app: 'shop', namespace: 'billing' };
-const author = { kind: 'person', name: 'Ann' } as const;
-const password = 'the earlier password';
 
 /** Saves a backup with authentication, two namespaces and an event that still waits for delivery. */
 async function saveBackup(folder: string, webhookUrl: string): Promise<void> {
-  const source = await CenterFixture.start('conclave');
-  try {
-    const center = new CenterClient({ url: source.url, author });
-    await center.createEnv({ name: 'prod' });
-    await center.createApp({ name: 'shop' });
-    const documents = ['billing', 'mail'].map((namespace) => ({ app: 'shop', namespace }));
-    for (const { namespace } of documents) {
-      await center.createNamespace('shop', { name: namespace });
-      await center.editDraft({ ...billing, namespace }, { set: { retries: 3 } });
-    }
-    await center.secrets.set(billing, [{ path: 'db.password', value: 'hunter2' }]);
-    await center.webhooks.create({ name: 'ci', url: webhookUrl });
-    await center.release({ env: 'prod', documents });
-    await center.createAdministrator({ password });
-    await center.enableAuthentication({ mayShutOut: 10 });
-    const saved = await source.script(
-      `conclave snapshot save ${folder}/backup.db --endpoints ${source.url} --user 'root:${password}'`,
-    );
-    expect(saved.code, saved.stderr).toBe(0);
-    copyFileSync(join(source.member.dataDirectory, 'center/master.keys'), join(folder, 'master.keys'));
-  } finally {
-    await source.end();
-  }
+  const source = await startFixture({ isOnDisk: true });
+  const center = source.api;
+  const documents = ['billing', 'mail'].map((namespace) => ({ app: 'shop', namespace }));
+  for (const { namespace } of documents)
+    await source.run(`config set shop/${namespace} retries=3 --create --env prod`);
+  await center.secrets.set(billing, [{ path: 'db.password', value: 'hunter2' }]);
+  await center.webhooks.create({ name: 'ci', url: webhookUrl });
+  await center.release({ env: 'prod', documents });
+  await source.enableAuthentication();
+  await source.run(`snapshot save ${folder}/backup.db --user root:${password}`);
+  copyFileSync(join(source.member.dataDirectory, 'center/master.keys'), join(folder, 'master.keys'));
+  await source.end();
 }
 
 async function runPage(folder: string, centerUrl: string): Promise<string> {
@@ -61,26 +46,19 @@ async function runPage(folder: string, centerUrl: string): Promise<string> {
   return output;
 }
 
-it(
-  'the runbook recovers a namespace with its secret, and sends no webhook',
-  { timeout: 240_000 },
-  async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'conclave-recovery-'));
-    onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-    const receiver = await startReceiver();
-    await saveBackup(folder, receiver.url);
-    // Like a cluster after a purge, this one has none of the backup's data keys.
-    const live = await CenterFixture.start('conclave');
-    onTestFinished(() => live.end());
-    receiver.ids.length = 0;
+it('the runbook recovers a namespace with its secret, and sends no webhook', async () => {
+  // Like a cluster after a purge, this one has none of the backup's data keys.
+  const live = await startFixture();
+  const folder = live.folder();
+  const receiver = await startReceiver();
+  await saveBackup(folder, receiver.url);
+  receiver.ids.length = 0;
 
-    expect(await runPage(folder, live.url)).not.toContain('hunter2');
+  expect(await runPage(folder, live.url)).not.toContain('hunter2');
 
-    const center = new CenterClient({ url: live.url, author });
-    expect(await center.secrets.reveal(billing, { path: 'db.password' })).toMatchObject({ value: 'hunter2' });
-    const { entries } = await live.client().kv.range('/conclave/config/prod/shop/', { prefix: true });
-    expect(entries.map((entry) => entry.text).join()).toContain('retries: 3');
-    expect(entries.map(({ key }) => key).join()).not.toContain('/mail');
-    expect(receiver.ids).toEqual([]);
-  },
-);
+  expect(await live.api.secrets.reveal(billing, { path: 'db.password' })).toMatchObject({ value: 'hunter2' });
+  const { entries } = await live.client().kv.range('/conclave/config/prod/shop/', { prefix: true });
+  expect(entries.map((entry) => entry.text).join()).toContain('retries: 3');
+  expect(entries.map(({ key }) => key).join()).not.toContain('/mail');
+  expect(receiver.ids).toEqual([]);
+});

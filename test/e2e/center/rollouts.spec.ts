@@ -2,10 +2,10 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CenterClient, type Rollout } from '@conclave/center-api';
 import { type ConclaveClient, createClient } from '@conclave/client';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { useFixture } from '../../behavior/behavior-fixture.js';
 import { MemberCluster } from '../../members/member-cluster.js';
 import { quickTargets } from '../client/targets.js';
-import { CenterFixture } from './center-fixture.js';
 import { Retries } from './retries.js';
 
 const author = { kind: 'person', name: 'Ann' } as const;
@@ -44,18 +44,11 @@ async function startFleet(center: CenterClient, connect: (config: { app: string 
 }
 
 describe.each(quickTargets)('rollout commands on %s', (kind) => {
-  let fixture: CenterFixture;
-  beforeAll(async () => void (fixture = await CenterFixture.start(kind)));
-  afterAll(() => fixture.end());
-
-  async function run(command: string, expectedCode = 0): Promise<string> {
-    const { code, stdout, stderr } = await fixture.config(...command.split(' '), '--env', 'prod');
-    expect(code, stderr).toBe(expectedCode);
-    return stdout.toString() + stderr;
-  }
+  const fixture = useFixture({ kind });
+  const run = (command: string, code = 0) => fixture.run(`config ${command} --env prod`, code);
 
   it('promote a healthy change, and control a gray release', { timeout: 240_000 }, async () => {
-    const center = new CenterClient({ url: fixture.url, author });
+    const center = fixture.api;
     const values = await startFleet(center, (config) => fixture.client({ config }));
     await center.editDraft(billing, { set: { 'retry.max': 4 } });
     expect(await run('release shop/billing --rollout 50%,10%', 2)).toContain('ascending order');

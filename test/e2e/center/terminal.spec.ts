@@ -1,19 +1,17 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
-import { CenterClient } from '@conclave/center-api';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { beforeAll, expect, it } from 'vitest';
+import { useFixture } from '../../behavior/behavior-fixture.js';
 import { conclaveProgram } from '../../members/member-process.js';
-import { CenterFixture } from './center-fixture.js';
 
 const control = '\x1b[31m\x9b\n';
 const name = { env: 'dev', app: 'shop', namespace: `x${control}forged` };
 const ref = `shop/${name.namespace}`;
-let fixture: CenterFixture;
+const fixture = useFixture();
 
 beforeAll(async () => {
-  fixture = await CenterFixture.start('conclave');
-  const center = new CenterClient({ url: fixture.url, author: { kind: 'program', name: 'test' } });
+  const center = fixture.api;
   await center.createEnv({ name: 'dev' });
   await center.createApp({ name: 'shop' });
   await center.createNamespace('shop', { name: name.namespace, format: 'json', isImported: true });
@@ -22,19 +20,18 @@ beforeAll(async () => {
     await center.release({ env: 'dev', documents: [{ app: 'shop', namespace: name.namespace }] });
   }
 });
-afterAll(() => fixture.end());
 
 it.each(['rollback --dry-run', 'rollback --to 9', 'release', 'history --output json'])(
   'escapes control characters in the output of %s',
   async (line) => {
-    const { stdout, stderr } = await fixture.config(...line.split(' '), ref);
+    const { stdout, stderr } = await fixture.script(`conclave config ${line} '${ref}'`);
     expect(stdout.toString() + stderr).toContain('x\\u001b[31m\\u009b\\nforged');
     expect(stdout.toString() + stderr).not.toContain('\x1b');
   },
 );
 
 it('writes a value unchanged into a pipe', async () => {
-  expect((await fixture.config('get', ref, 'value')).stdout.toString()).toBe(`${control}\n`);
+  expect((await fixture.script(`conclave config get '${ref}' value`)).stdout.toString()).toBe(`${control}\n`);
 });
 
 it('keeps the password of CONCLAVE_USER out of the help', async () => {

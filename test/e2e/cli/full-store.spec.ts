@@ -1,10 +1,10 @@
-import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { createClient } from '@conclave/client';
 import { expect, it, onTestFinished } from 'vitest';
-import { conclaveProgram, MemberProcess, type MemberProcessOptions } from '../../members/member-process.js';
+import { startFixture } from '../../behavior/behavior-fixture.js';
+import { createMembers } from '../../behavior/in-process-member.js';
+import { MemberProcess, type MemberProcessOptions } from '../../members/member-process.js';
 import { Operator } from './operator.js';
 
 const quotaBytes = 2 * 1024 * 1024;
@@ -22,8 +22,12 @@ async function startMember(
 }
 
 it('warns, lets root log in to a full store, and recovers with one command', async () => {
-  const member = await startMember([`--quota-backend-bytes=${quotaBytes}`, '--bcrypt-cost=4']);
-  expect(member.output).toMatch(/"warn".*--auto-compaction-retention/);
+  const fixture = await startFixture({
+    flags: [`--quota-backend-bytes=${quotaBytes}`],
+    isOnDisk: true,
+    isLazy: true,
+  });
+  const { member } = fixture;
   const cli = new Operator(member.address, { CONCLAVE_TOKEN: 'root:secret' });
   for (const line of ['user add root:secret', 'user grant-role root root', 'auth enable'])
     await cli.run(line);
@@ -42,7 +46,7 @@ it('warns, lets root log in to a full store, and recovers with one command', asy
 
   let cookie = '';
   const api = (method: string, path: string, body?: object): Promise<Response> =>
-    fetch(`${member.ownUrl}/api/v1${path}`, {
+    fetch(`${member.url}/api/v1${path}`, {
       method,
       headers: { cookie, 'content-type': 'application/json', 'conclave-author': 'person root' },
       ...(body && { body: JSON.stringify(body) }),
@@ -51,8 +55,7 @@ it('warns, lets root log in to a full store, and recovers with one command', asy
   [cookie] = login.headers.getSetCookie()[0].split(';');
   expect((await api('GET', '/envs')).status).toBe(200);
   expect(await (await api('POST', '/envs', { name: 'dev' })).text()).toContain('conclave alarm recover');
-  const set = [conclaveProgram, 'config', 'set', 'shop/main', 'a=1', '--create', '--center', member.ownUrl];
-  await expect(promisify(execFile)(process.execPath, [...set, '--user=root:secret'])).rejects.toMatchObject({
+  expect(await fixture.cli('config set shop/main a=1 --create --user=root:secret')).toMatchObject({
     code: 1,
     stderr: expect.stringContaining('conclave alarm recover') as string,
   });
@@ -66,17 +69,17 @@ it('warns, lets root log in to a full store, and recovers with one command', asy
 });
 
 it('keeps the alarm when live keys fill the store, until some are deleted', async () => {
-  const member = await startMember([`--quota-backend-bytes=${quotaBytes}`]);
+  const [member] = await createMembers('full');
+  await member.start(`--quota-backend-bytes=${quotaBytes}`);
   const cli = new Operator(member.address);
   await cli.run('put a', { input: 'x'.repeat(1_000_000) });
   await member.stop();
-  const smaller = await startMember(['--quota-backend-bytes=900000'], { directory: member.directory });
-  const again = new Operator(smaller.address);
-  await expect(again.run('put b v')).rejects.toThrow('space exceeded');
-  await expect(again.run('alarm recover')).rejects.toThrow(/still full .*conclave del/);
-  expect(await again.json('alarm disarm')).toMatchObject([{ alarm: 'NOSPACE' }]);
-  await expect(again.run('put b v')).rejects.toThrow('space exceeded');
-  for (const line of ['del a', 'alarm recover', 'put b v']) await again.run(line);
+  await member.start('--quota-backend-bytes=900000');
+  await expect(cli.run('put b v')).rejects.toThrow('space exceeded');
+  await expect(cli.run('alarm recover')).rejects.toThrow(/still full .*conclave del/);
+  expect(await cli.json('alarm disarm')).toMatchObject([{ alarm: 'NOSPACE' }]);
+  await expect(cli.run('put b v')).rejects.toThrow('space exceeded');
+  for (const line of ['del a', 'alarm recover', 'put b v']) await cli.run(line);
 });
 
 it(
@@ -114,6 +117,7 @@ it(
 it('compacts history that expired while the member was stopped', async () => {
   const flags = ['--auto-compaction-retention=1h'];
   const first = await startMember([]);
+  expect(first.output).toMatch(/"warn".*--auto-compaction-retention/);
   for (const value of ['1', '2']) await new Operator(first.address).run(`put k ${value}`);
   await first.stop();
   const sampling = await startMember(flags, { directory: first.directory });

@@ -1,28 +1,19 @@
 import { readFileSync } from 'node:fs';
-import { type ConclaveClient, createClient } from '@conclave/client';
-import { afterAll, beforeAll, describe, it, type TestContext } from 'vitest';
+import { type ConclaveClient } from '@conclave/client';
+import { beforeAll, describe, it, type TestContext } from 'vitest';
+import { useFixture } from '../../behavior/behavior-fixture.js';
 import { MemberProcess } from '../../members/member-process.js';
 import { isRunning, LockProcess, printPids, stubborn } from './lock-process.js';
 
-let member: MemberProcess;
+const fixture = useFixture({ flags: ['--center=off'] });
 let client: ConclaveClient;
-
-beforeAll(async () => {
-  member = await MemberProcess.create('conclave');
-  await member.start();
-  client = createClient({ endpoints: [member.address] });
-});
-
-afterAll(async () => {
-  await client.close();
-  await member.remove();
-});
+beforeAll(() => void (client = fixture.client()));
 
 /** For tests that wait for the deadline. The others use a TTL that outlasts the test. */
 const shortTtl = '--ttl=6s';
 const longTtl = '--ttl=1h --grace=1s';
 
-async function hold(test: TestContext, flags: string, script = stubborn, address = member.address) {
+async function hold(test: TestContext, flags: string, script = stubborn, address = fixture.member.address) {
   const run = new LockProcess(test, `--endpoints=${address} ${flags}`, script);
   return { run, ...(await run.pids()) };
 }

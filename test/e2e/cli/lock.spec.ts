@@ -1,22 +1,13 @@
 import { type ClientOptions, type ConclaveClient, createClient } from '@conclave/client';
-import { afterAll, beforeAll, describe, expect, it, type TestContext } from 'vitest';
-import { freePorts, hasProgram, MemberProcess } from '../../members/member-process.js';
+import { beforeAll, describe, expect, it, type TestContext } from 'vitest';
+import { startFixture, useFixture } from '../../behavior/behavior-fixture.js';
+import { freePorts, hasProgram } from '../../members/member-process.js';
 import { isRunning, LockProcess, type LockSetting, printPids } from './lock-process.js';
 import { Operator } from './operator.js';
 
-let member: MemberProcess;
+const fixture = useFixture({ flags: ['--center=off'] });
 let client: ConclaveClient;
-
-beforeAll(async () => {
-  member = await MemberProcess.create('conclave');
-  await member.start();
-  client = createClient({ endpoints: [member.address] });
-});
-
-afterAll(async () => {
-  await client.close();
-  await member.remove();
-});
+beforeAll(() => void (client = fixture.client()));
 
 function lock(
   test: TestContext,
@@ -24,7 +15,7 @@ function lock(
   command: string | string[],
   setting?: LockSetting,
 ): LockProcess {
-  return new LockProcess(test, `--endpoints=${member.address} ${flags}`, command, setting);
+  return new LockProcess(test, `--endpoints=${fixture.member.address} ${flags}`, command, setting);
 }
 
 const queueOf = (name: string) => client.locks.mutex(name).queue();
@@ -130,7 +121,7 @@ it("shares a semaphore's limit with the SDK", async (test) => {
   await using held = await client.locks.semaphore('export', { limit: 2 }).acquire();
   const run = lock(test, 'export --limit=2', 'echo ran; cat');
   await run.prints('ran');
-  const third = new Operator(member.address).start('lock export --limit=2 -- false');
+  const third = new Operator(fixture.member.address).start('lock export --limit=2 -- false');
   expect([await third.exitCode, third.stderr]).toEqual([
     75,
     expect.stringContaining(`(token ${held.token}) and 1 more`),
@@ -154,9 +145,11 @@ describe('a busy lock', () => {
   ];
 
   it.for(names)("is the SDK's lock with %s", async ([flags, options]) => {
-    await using sdk = createClient({ endpoints: [member.address], ...options });
+    await using sdk = createClient({ endpoints: [fixture.member.address], ...options });
     const held = await sdk.locks.mutex('a/b', { raw: flags.includes('--raw'), value: 'web-1' }).acquire();
-    const run = new Operator(member.address, { CONCLAVE_ENV: 'prod' }).start(`lock a/b ${flags} -- false`);
+    const run = new Operator(fixture.member.address, { CONCLAVE_ENV: 'prod' }).start(
+      `lock a/b ${flags} -- false`,
+    );
     expect(await run.exitCode).toBe(75);
     expect(run.stderr).toContain(`is held by web-1 (token ${held.token}); the command was not started`);
     expect(run.stderr.includes('warning: without --scope')).toBe(flags === '--wait=0');
@@ -164,7 +157,7 @@ describe('a busy lock', () => {
 
   it('is described by its key if the holder has no value', async () => {
     await using held = await client.locks.mutex('etcd', { raw: true, value: '' }).acquire();
-    await expect(new Operator(member.address).run('lock etcd --raw -- false')).rejects.toThrow(
+    await expect(new Operator(fixture.member.address).run('lock etcd --raw -- false')).rejects.toThrow(
       `exit 75: lock 'etcd' is held by ${held.key} (token`,
     );
   });
@@ -212,7 +205,7 @@ describe('a failure before the command starts', () => {
     ['job --scope=env -- true', 'pass --env'],
     ['job --scope=app --env=prod -- true', 'pass --app'],
   ])('is a usage error for "%s"', async ([line, message]) => {
-    const run = new Operator(member.address).start(`lock ${line}`);
+    const run = new Operator(fixture.member.address).start(`lock ${line}`);
     expect([await run.exitCode, run.stderr]).toEqual([2, expect.stringContaining(message!)]);
   });
 
@@ -226,9 +219,7 @@ describe('a failure before the command starts', () => {
   );
 
   it("is denied outside the token's scope", async (test) => {
-    const secured = await MemberProcess.create('conclave', { flags: ['--bcrypt-cost=4'] });
-    test.onTestFinished(() => secured.remove());
-    await secured.start();
+    const { member: secured } = await startFixture({ isLazy: true });
     const grant = 'role grant-permission shop readwrite --prefix /conclave/scopes/prod/shop/';
     const shop = ['role add shop', grant, 'user add shop:secret', 'user grant-role shop shop'];
     for (const line of [...shop, 'user add root:pw', 'user grant-role root root', 'auth enable'])

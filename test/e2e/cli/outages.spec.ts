@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { createClient } from '@conclave/client';
 import { expect, it, onTestFinished } from 'vitest';
+import { startFixture } from '../../behavior/behavior-fixture.js';
 import { hasProgram, MemberProcess } from '../../members/member-process.js';
 import { restoreMember } from '../../members/restore-member.js';
 import { Operator } from './operator.js';
@@ -27,8 +28,7 @@ async function expectCause(member: MemberProcess, cause: RegExp): Promise<void> 
 }
 
 it('fails at once until the first administrator exists', async () => {
-  const member = await createMember('--require-auth');
-  await member.start();
+  const { member } = await startFixture({ flags: ['--require-auth'], isLazy: true });
   const cli = new Operator(member.address);
   for (const line of ['auth status', 'user add root:pw', 'auth enable', 'watch k', 'status --user=root:pw'])
     await expect(cli.run(`${line} --command-timeout=10m`), line).rejects.toThrow(

@@ -1,41 +1,39 @@
-import { CenterClient, type NamespaceName } from '@conclave/center-api';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { type CenterClient, type NamespaceName } from '@conclave/center-api';
 import { join } from 'node:path';
 import { expect, type TestContext, vi } from 'vitest';
-import { freePorts, MemberProcess } from '../../members/member-process.js';
-import { runCommand } from '../server/command.js';
+import { BehaviorFixture, password } from '../../behavior/behavior-fixture.js';
+import { freePorts } from '../../members/member-process.js';
 import { LockProcess, type LockSetting } from './lock-process.js';
 
 /** Crashes at its start for the mode `bad`, and otherwise runs until stdin closes. */
 export const service = 'echo "start $APP_MODE"; [ "$APP_MODE" != bad ] || exit 9; read x; exit 6';
 export const restarting = '--prefix APP --restart --settle 1s';
 
-const root = { name: 'root', password: 'a long root password' };
-
 /** A member with authentication enabled, and the app `shop` with a default app token. */
 export class RunFixture {
-  readonly folder = mkdtempSync(join(tmpdir(), 'conclave-run-'));
+  readonly member: BehaviorFixture['member'];
+  readonly center: CenterClient;
+  readonly folder: string;
 
   private constructor(
-    readonly member: MemberProcess,
-    readonly center: CenterClient,
+    private readonly store: BehaviorFixture,
     readonly credentials: Readonly<Record<string, string>>,
-  ) {}
+  ) {
+    this.member = store.member;
+    this.center = store.as('root');
+    this.folder = store.folder();
+  }
 
   static async start(): Promise<RunFixture> {
-    const member = await MemberProcess.create('conclave', { flags: ['--bcrypt-cost=4'] });
-    await member.startWithCenter();
-    const options = { url: member.url, author: { kind: 'program', name: 'test' } } as const;
-    const open = new CenterClient(options);
-    await open.createEnv({ name: 'dev' });
-    await open.createApp({ name: 'shop' });
-    await open.createAdministrator({ password: root.password });
-    const center = new CenterClient({ ...options, user: root });
-    await center.enableAuthentication();
-    const { token } = await center.createAppToken({ app: 'shop', env: 'dev', rights: [] });
-    const { value } = await center.secrets.revealAppKey({ app: 'shop', env: 'dev' });
-    return new RunFixture(member, center, { CONCLAVE_TOKEN: token, CONCLAVE_SECRET_KEY: value });
+    const store = new BehaviorFixture();
+    await store.start();
+    await store.api.createEnv({ name: 'dev' });
+    await store.api.createApp({ name: 'shop' });
+    await store.enableAuthentication();
+    const root = store.as('root');
+    const { token } = await root.createAppToken({ app: 'shop', env: 'dev', rights: [] });
+    const { value } = await root.secrets.revealAppKey({ app: 'shop', env: 'dev' });
+    return new RunFixture(store, { CONCLAVE_TOKEN: token, CONCLAVE_SECRET_KEY: value });
   }
 
   async namespace(name: string, content: string, format: 'yaml' | 'text' = 'yaml'): Promise<Namespace> {
@@ -64,14 +62,9 @@ export class RunFixture {
   /** A token like those of early releases, which cannot take locks. */
   async tokenWithoutScope(): Promise<string> {
     const { name, token } = await this.center.createAppToken({ app: 'shop', env: 'dev', rights: [] });
-    const connection = [`--endpoints=${this.member.address}`, `--user=${root.name}:${root.password}`];
-    const words = ['role', 'revoke-permission', name, '--prefix', '/conclave/scopes/dev/shop/'];
-    const { code, stderr } = await runCommand(process.execPath, [
-      this.member.program,
-      ...words,
-      ...connection,
-    ]);
-    expect(code, stderr).toBe(0);
+    await this.store.run(
+      `role revoke-permission ${name} --prefix /conclave/scopes/dev/shop/ --user root:${password}`,
+    );
     return token;
   }
 
@@ -81,19 +74,8 @@ export class RunFixture {
     return [`--endpoints=127.0.0.1:${port}`, '--start-timeout=50ms'];
   }
 
-  /** Returns a function that resumes the store. */
-  pauseStore(): () => void {
-    process.kill(this.member.pid, 'SIGSTOP');
-    return () => void process.kill(this.member.pid, 'SIGCONT');
-  }
-
-  async stopStore(): Promise<void> {
-    await this.member.stop();
-  }
-
-  async end(): Promise<void> {
-    await this.member.remove();
-    rmSync(this.folder, { recursive: true, force: true });
+  end(): Promise<void> {
+    return this.store.end();
   }
 }
 
@@ -125,6 +107,8 @@ export class Namespace {
   }
 
   async reports(counts: { applied?: number; pending?: number; rejected?: number }): Promise<void> {
-    await vi.waitFor(async () => expect(await this.center.progress(this.name)).toMatchObject(counts));
+    await vi.waitFor(async () => expect(await this.center.progress(this.name)).toMatchObject(counts), {
+      interval: 200,
+    });
   }
 }

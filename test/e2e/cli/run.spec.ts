@@ -1,13 +1,13 @@
+import { once } from 'node:events';
 import { mkdirSync, readdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { spawnSync } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { freePorts, hasProgram } from '../../members/member-process.js';
 import { runApplication } from './joined-application.js';
 import { isRunning, type LockProcess, printPids } from './lock-process.js';
-import { cacheTests } from './run-cache-tests.js';
 import { restarting, RunFixture, service } from './run-fixture.js';
-import { repeatTests } from './run-repeat-tests.js';
 
 let fixture: RunFixture;
 beforeAll(async () => void (fixture = await RunFixture.start()));
@@ -103,7 +103,53 @@ describe.concurrent('variables', () => {
 });
 
 describe.concurrent('restarts', () => {
-  cacheTests(() => fixture);
+  it('returns to the last good configuration, also after its own restart and without the store', async (test) => {
+    const namespace = await fixture.namespace('crash', 'mode: one');
+    const first = fixture.run(test, `shop/crash ${restarting}`, service);
+    await namespace.reports({ applied: 1 });
+    await namespace.release('mode: two');
+    await namespace.reports({ applied: 1 });
+    await namespace.release('mode: bad');
+    await namespace.reports({ rejected: 1 });
+    await first.prints('start one\nstart two\nstart bad\nstart two\n');
+    first.child.stdin.end();
+    expect(await first.status).toBe(6);
+
+    const second = fixture.run(test, `shop/crash ${restarting}`, service);
+    await namespace.reports({ rejected: 1 });
+    await second.prints('start bad\nstart two\n');
+    await second.prints("the newest release of 'crash' was rejected: using the configuration");
+    second.child.stdin.end();
+    expect(await second.status).toBe(6);
+
+    const offline = fixture.run(test, ['shop/crash', '--prefix=APP', ...(await fixture.outage())], service);
+    offline.child.stdin.end();
+    expect(await offline.result()).toMatchObject({ status: 6, stdout: 'start two\n' });
+
+    const job = fixture.run(test, 'shop/crash --prefix APP', service);
+    expect(await job.result()).toEqual({ status: 9, stdout: 'start bad\n', stderr: '' });
+  });
+
+  it.for([
+    ['two', 'start two\n'],
+    ['bad', 'start bad\nstart one\n'],
+  ])(
+    'tries the pending release %s without the store, and then the last that ran',
+    async ([mode, stdout], test) => {
+      const namespace = await fixture.namespace(`pending-${mode}`, 'mode: one');
+      const flags = [`shop/pending-${mode}`, '--prefix=APP', '--settle=1s'];
+      const first = fixture.run(test, flags, service);
+      await namespace.reports({ applied: 1 });
+      await namespace.release(`mode: ${mode}`);
+      await first.prints('takes effect at the next start');
+      first.child.kill('SIGTERM');
+      await first.status;
+      const offline = fixture.run(test, [...flags, ...(await fixture.outage())], service);
+      await offline.prints(stdout);
+      offline.child.kill('SIGTERM');
+      expect(await offline.result()).toMatchObject({ stdout });
+    },
+  );
 
   it('restarts one instance at a time with a default app token', async (test) => {
     const namespace = await fixture.namespace('fleet', 'mode: one');
@@ -306,7 +352,29 @@ describe.concurrent('a file', () => {
     expect(readFileSync(join(folder, 'app.txt'), 'utf8')).toBe('two');
   });
 
-  repeatTests(() => fixture);
+  it('writes every --file, and requires every --check and --health to pass', async (test) => {
+    const namespace = await fixture.namespace('repeated', 'mode: one');
+    const folder = join(fixture.folder, 'repeated');
+    const contents = () => readdirSync(folder).map((name) => readFileSync(join(folder, name), 'utf8'));
+    const files = [`--file=${folder}/a.json`, `--file=${folder}/b.yaml`];
+    const checks = [1, 2].map((number) => `--check=! grep -H bad "$CONCLAVE_CONFIG_FILE_${number}"`);
+    const health = ['--health=! grep sick "$CONCLAVE_CONFIG_FILE_1"', '--health=true'];
+    const flags = ['shop/repeated', ...files, ...checks, ...health, '--settle=1s', '--settle=50ms'];
+    const run = fixture.run(test, flags, 'read x');
+    await run.prints('--settle has several values');
+    await namespace.reports({ applied: 1 });
+    await namespace.release('mode: bad');
+    await run.prints(`--check 1 of 2 exited with 1: ${folder}/a.json: "mode": "bad"`);
+    await run.prints(`--check 2 of 2 exited with 1: ${folder}/b.yaml:`);
+    test.expect(contents()).toEqual(Array(2).fill(test.expect.stringContaining('one')));
+    await namespace.release('mode: sick');
+    await test.expect
+      .poll(async () => JSON.stringify(await fixture.center.instances('dev')))
+      .toContain('--health 1 of 2 exited with 1');
+    test
+      .expect(contents())
+      .toEqual(['{\n  "mode": "sick"\n}\n', test.expect.stringMatching(/^"?mode"?: "?sick/)]);
+  });
 
   it('never keeps a release that was superseded by a rejected one before it had settled', async (test) => {
     const namespace = await fixture.namespace('overtaken', 'one', 'text');
@@ -360,9 +428,21 @@ it.skipIf(!canUnshare)('passes SIGTERM and the status as PID 1, and runs without
 
 it('exits without waiting for a store that does not respond', async (test) => {
   const namespace = await fixture.namespace('frozen', 'mode: one');
-  const run = fixture.run(test, 'shop/frozen --prefix APP --settle 50ms', 'read x');
+  const sockets: Socket[] = [];
+  const relay = createServer((socket) => {
+    const member = connect(Number(new URL(fixture.member.url).port), '127.0.0.1');
+    for (const each of [socket, member]) sockets.push(each.on('error', () => undefined));
+    socket.pipe(member).pipe(socket);
+  });
+  test.onTestFinished(() => {
+    relay.close();
+    for (const socket of sockets) socket.destroy();
+  });
+  await once(relay.listen(0, '127.0.0.1'), 'listening');
+  const environment = { CONCLAVE_ENDPOINTS: `127.0.0.1:${(relay.address() as AddressInfo).port}` };
+  const run = fixture.run(test, 'shop/frozen --prefix APP --settle 50ms', 'read x', { environment });
   await namespace.reports({ applied: 1 });
-  test.onTestFinished(fixture.pauseStore());
+  for (const socket of sockets) socket.unpipe().pause();
   const start = performance.now();
   run.child.kill('SIGTERM');
   expect(await run.status).toBe('SIGTERM');
@@ -418,7 +498,7 @@ it.skipIf(!hasProgram('nginx') || !hasProgram('python3'))(
       stderr: '',
     });
 
-    await fixture.stopStore();
+    await fixture.member.stop();
     const offline = fixture.run(test, [...flags, '--start-timeout=50ms'], nginx);
     expect(
       await fixture.run(test, 'shop/job --vars DB_PASSWORD --start-timeout=50ms', python).result(),

@@ -1,0 +1,122 @@
+import { readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { configClass, type ConfigRef } from '@conclave/client';
+import { type ReleaseOutcome } from '@conclave/client/admin';
+import { strToU8, zipSync } from 'fflate';
+import { beforeAll, describe, expect, it } from 'vitest';
+import { Retries } from '../../e2e/center/retries.js';
+import { quickTargets } from '../../e2e/client/targets.js';
+import { freePorts, repositoryRoot } from '../../members/member-process.js';
+import { useFixture } from '../behavior-fixture.js';
+
+const Application = configClass<Retries>({
+  name: 'Application',
+  namespace: 'application',
+  properties: { max: { path: 'retry.max', default: 1, parse: Number } },
+  validate: ({ max }) => ({ value: { max: Number(max) } }),
+});
+
+describe.each(quickTargets)('conclave config on %s', (kind) => {
+  const fixture = useFixture({ kind });
+  let retries: ConfigRef<Retries>;
+
+  beforeAll(async () => {
+    await fixture.config('set', 'shop/billing', 'retry.max=3', '--create', '--env', 'prod');
+    await fixture.config('release', 'shop/billing', '--env', 'prod', '-m', 'first');
+    retries = await fixture.instance({ app: 'shop', env: 'prod', instanceId: 'pod-1' }).config.ref(Retries);
+  });
+
+  it('releases to running instances from a pipeline, and waits for them', async () => {
+    const guide = readFileSync(join(repositoryRoot, 'docs/guides/pipelines.md'), 'utf8');
+    const pipeline = /```sh\n(.*?)```/s.exec(guide)?.[1] ?? '';
+    expect(retries.value.max).toBe(3);
+    const { code, stdout, stderr } = await fixture.script(pipeline);
+    expect(stderr + stdout.toString()).toMatch(/applied 1 of 1/);
+    expect(code).toBe(0);
+    expect(retries.value.max).toBe(5);
+  });
+
+  it('tells who refuses a release and why, and rolls back', async () => {
+    await fixture.config('set', 'shop/billing', 'retry.max=50', '--env', 'prod');
+    const words = ['shop/billing', '--env', 'prod', '--wait', '100%', '--timeout', '30s'];
+    const refused = await fixture.config('release', ...words);
+    expect(refused.stdout.toString()).toMatch(/rejected {2}pod-1: .*must not be greater than 10/);
+    expect(refused.code).toBe(4);
+    expect(retries.value.max).toBe(5);
+    const back = await fixture.config('rollback', ...words, '--output', 'json');
+    const outcome = JSON.parse(back.stdout.toString()) as ReleaseOutcome;
+    expect(outcome.documents).toMatchObject([{ changes: [{ path: 'retry.max', before: 50, after: 5 }] }]);
+    expect(back.code).toBe(0);
+  });
+
+  it('writes what is in force into a folder, and makes drafts of it elsewhere', async () => {
+    const folder = fixture.folder();
+    const exported = await fixture.config('export', folder, '--env', 'prod');
+    expect(exported.stdout.toString()).toMatch(/^shop\/prod\/billing\.yaml\n1 file/);
+    renameSync(join(folder, 'shop/prod'), join(folder, 'shop/dev'));
+    const imported = await fixture.config('import', folder, '--create');
+    expect(imported.stdout.toString()).toMatch(/^dev {2}shop\/billing {2}\w+\n1 document drafted/m);
+    writeFileSync(join(folder, 'shop/dev/billing.yaml'), Uint8Array.of(0x61, 0xe4));
+    const refused = await fixture.config('import', folder);
+    expect(refused).toMatchObject({
+      code: 2,
+      stderr: expect.stringMatching(/nothing was imported/) as string,
+    });
+  });
+
+  it("makes drafts of another config center's export, with names as they were", async () => {
+    const folder = fixture.folder();
+    const archive = join(folder, 'apollo_config_export.zip');
+    const items = [{ key: 'retry.max', value: '7', comment: '', lineNum: 1 }];
+    const path = 'apollo/SampleApp/DEV/SampleApp+default+application.properties';
+    writeFileSync(archive, zipSync({ [path]: strToU8(JSON.stringify(items)) }));
+    const tried = await fixture.config('import', archive, '--create', '--dry-run');
+    expect(tried.stdout.toString()).toMatch(
+      /dev {2}SampleApp\/application {2}new +not released\n1 document would be/,
+    );
+    await fixture.config('import', archive, '--create');
+    const released = await fixture.config('release', 'SampleApp/application', '--env', 'dev');
+    expect(released.code).toBe(0);
+    const application = await fixture.instance({ app: 'SampleApp', env: 'dev' }).config.ref(Application);
+    expect(application.value.max).toBe(7);
+  });
+
+  it.each([
+    [['history', 'shop/billing', '--env', 'nope'], /no environment 'nope'/],
+    [['history', 'shop/biling', '--env', 'prod'], /no namespace 'shop\/biling'/],
+    [['instances', '--env', 'nope'], /no environment 'nope'/],
+    [['diff', 'shop/billing', '--env', 'prod', '--with', 'nope'], /no environment 'nope'/],
+    [['set', 'shop/billing', '--env', 'prod', 'a={"id":12345678901234567890}'], /quote the number/],
+  ])('exits with 2 for %j', async (args, message) => {
+    const { code, stderr } = await fixture.config(...args);
+    expect([code, stderr]).toEqual([2, expect.stringMatching(message)]);
+  });
+
+  it('names an invalid draft as the cause in diff and set', async () => {
+    await fixture.config('set', 'shop/twice', 'a=1', '--create', '--env', 'prod');
+    const name = { env: 'prod', app: 'shop', namespace: 'twice' };
+    const { api } = fixture;
+    const { draft } = await api.namespace(name);
+    await api.saveDraft(name, { content: 'a: 1\na: 2\n', seen: draft?.revision ?? '0' });
+    for (const args of [
+      ['diff', 'shop/twice'],
+      ['set', 'shop/twice', 'b=1'],
+    ]) {
+      const { code, stderr } = await fixture.config(...args, '--env', 'prod');
+      expect([code, stderr]).toEqual([2, expect.stringMatching(/the draft is invalid \(line 2.*duplicate/)]);
+    }
+  });
+
+  it('says with its exit code and in words what is wrong', async () => {
+    const missing = await fixture.config('get', 'shop/biling', '--env', 'prod');
+    expect(missing).toMatchObject({
+      code: 2,
+      stderr: expect.stringMatching(/no namespace 'shop\/biling'/) as string,
+    });
+    const [unusedPort] = await freePorts(1);
+    const away = await fixture.config('get', 'shop/billing', '--center', `http://127.0.0.1:${unusedPort}`);
+    expect(away).toMatchObject({ code: 1, stderr: expect.stringMatching(/cannot be reached/) as string });
+    const value = await fixture.config('get', 'shop/billing', 'retry.max', '--env', 'prod');
+    expect(value.stdout.toString()).toBe('5\n');
+  });
+});
