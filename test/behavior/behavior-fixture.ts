@@ -5,6 +5,7 @@ import { delimiter, dirname, join } from 'node:path';
 import { CenterClient, type CenterClientOptions, type NamespaceName } from '@conclave/center-api';
 import { type ClientOptions, type ConclaveClient, createClient } from '@conclave/client';
 import { afterAll, beforeAll, expect, onTestFinished, vi } from 'vitest';
+import { servingRequests } from '../e2e/center/served-requests.js';
 import { type CommandResult, runCommand } from '../e2e/server/command.js';
 import { conclaveProgram, type MemberKind, MemberProcess } from '../members/member-process.js';
 import { password } from '../production/team.js';
@@ -14,6 +15,9 @@ import { type CliOptions, CliRun, runCli } from './run-cli.js';
 
 export { password };
 export const rootAuth = { username: 'root', password };
+
+/** An instance counts the HTTP requests of its process, which here are those of the center. */
+const withoutRequests = servingRequests(() => 200, 0);
 
 export type Files = Readonly<Record<string, string | Uint8Array>>;
 
@@ -87,7 +91,8 @@ export class BehaviorFixture {
   }
 
   client(options: Partial<ClientOptions> = {}): ConclaveClient {
-    const client = createClient({ endpoints: [this.member.address], ...options });
+    const config = options.config && { ...withoutRequests, ...options.config };
+    const client = createClient({ endpoints: [this.member.address], ...options, config });
     // A client that has lost its access would wait in vain for the release of its locks.
     this.cleanups.push(() => client.close({ drain: '200ms' }));
     return client;

@@ -72,6 +72,9 @@ export class InProcessMember {
   }
 
   async remove(): Promise<void> {
+    // A leader would wait in vain for a removed member to take over.
+    const { engine = {} } = (this.server ?? {}) as { engine?: object };
+    Object.assign(engine, { stepDown: () => Promise.resolve() });
     await this.stop();
     rmSync(this.dataDirectory, { recursive: true, force: true });
   }

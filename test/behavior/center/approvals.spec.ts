@@ -1,19 +1,13 @@
-import { type ApprovalRequest, CenterClient } from '@conclave/center-api';
+import { type ApprovalRequest } from '@conclave/center-api';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { password, rootAuth, useFixture } from '../behavior-fixture.js';
 
-const author = { kind: 'person', name: 'Ann' } as const;
 const name = { env: 'prod', app: 'shop', namespace: 'main' };
 
 const fixture = useFixture();
 const root = fixture.as('root');
 const as = (user: string, ...words: string[]) =>
-  fixture.config(
-    ...words,
-    '--user',
-    `${user}:${password}`,
-    ...(words[1] === 'enable' ? [] : ['--env', 'prod']),
-  );
+  fixture.config(...words, '--user', `${user}:${password}`, '--env', 'prod');
 const newest = async (): Promise<ApprovalRequest> => (await root.approvals.list('prod')).requests[0]!;
 
 beforeAll(async () => {
@@ -24,9 +18,8 @@ beforeAll(async () => {
 
 describe('approvals in the CLI', () => {
   it('exits with 5 until a second user approves, and shows no secret', async () => {
-    expect((await as('root', 'approval', 'enable', 'prod')).stderr).toContain(
-      'would undo the previous release',
-    );
+    const enabled = await fixture.cli(`config approval enable prod --user root:${password}`);
+    expect(enabled.stderr).toContain('would undo the previous release');
     await root.editDraft(name, { set: { max: 2 } });
     await root.secrets.set(name, [{ path: 'token', value: 'hunter2' }]);
     const held = await as('root', 'release', 'shop/main', '-m', 'more retries');
@@ -82,7 +75,7 @@ describe('approvals in the CLI', () => {
   });
 
   it('denies writes and reveal on a center without login', async () => {
-    const open = new CenterClient({ url: await fixture.startStandalone(rootAuth), author });
+    const open = fixture.admin({ url: await fixture.startStandalone(rootAuth), fetch });
     const attempts = [
       () => open.editDraft(name, { set: { max: 9 } }),
       () => open.rollback(name),

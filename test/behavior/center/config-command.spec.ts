@@ -2,12 +2,11 @@ import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { configClass, type ConfigRef } from '@conclave/client';
 import { type ReleaseOutcome } from '@conclave/client/admin';
-import { strToU8, zipSync } from 'fflate';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { Retries } from '../../e2e/center/retries.js';
 import { quickTargets } from '../../e2e/client/targets.js';
 import { freePorts, repositoryRoot } from '../../members/member-process.js';
-import { useFixture } from '../behavior-fixture.js';
+import { ImportFixture } from '../import-fixture.js';
 
 const Application = configClass<Retries>({
   name: 'Application',
@@ -17,12 +16,11 @@ const Application = configClass<Retries>({
 });
 
 describe.each(quickTargets)('conclave config on %s', (kind) => {
-  const fixture = useFixture({ kind });
+  const fixture = new ImportFixture().use({ kind });
   let retries: ConfigRef<Retries>;
 
   beforeAll(async () => {
-    await fixture.config('set', 'shop/billing', 'retry.max=3', '--create', '--env', 'prod');
-    await fixture.config('release', 'shop/billing', '--env', 'prod', '-m', 'first');
+    await fixture.publish({ env: 'prod', app: 'shop', namespace: 'billing' }, 'retry.max=3');
     retries = await fixture.instance({ app: 'shop', env: 'prod', instanceId: 'pod-1' }).config.ref(Retries);
   });
 
@@ -65,11 +63,9 @@ describe.each(quickTargets)('conclave config on %s', (kind) => {
   });
 
   it("makes drafts of another config center's export, with names as they were", async () => {
-    const folder = fixture.folder();
-    const archive = join(folder, 'apollo_config_export.zip');
     const items = [{ key: 'retry.max', value: '7', comment: '', lineNum: 1 }];
     const path = 'apollo/SampleApp/DEV/SampleApp+default+application.properties';
-    writeFileSync(archive, zipSync({ [path]: strToU8(JSON.stringify(items)) }));
+    const archive = fixture.zip({ [path]: JSON.stringify(items) });
     const tried = await fixture.config('import', archive, '--create', '--dry-run');
     expect(tried.stdout.toString()).toMatch(
       /dev {2}SampleApp\/application {2}new +not released\n1 document would be/,
@@ -84,6 +80,7 @@ describe.each(quickTargets)('conclave config on %s', (kind) => {
   it.each([
     [['history', 'shop/billing', '--env', 'nope'], /no environment 'nope'/],
     [['history', 'shop/biling', '--env', 'prod'], /no namespace 'shop\/biling'/],
+    [['get', 'shop/biling', '--env', 'prod'], /no namespace 'shop\/biling'/],
     [['instances', '--env', 'nope'], /no environment 'nope'/],
     [['diff', 'shop/billing', '--env', 'prod', '--with', 'nope'], /no environment 'nope'/],
     [['set', 'shop/billing', '--env', 'prod', 'a={"id":12345678901234567890}'], /quote the number/],
@@ -108,11 +105,6 @@ describe.each(quickTargets)('conclave config on %s', (kind) => {
   });
 
   it('says with its exit code and in words what is wrong', async () => {
-    const missing = await fixture.config('get', 'shop/biling', '--env', 'prod');
-    expect(missing).toMatchObject({
-      code: 2,
-      stderr: expect.stringMatching(/no namespace 'shop\/biling'/) as string,
-    });
     const [unusedPort] = await freePorts(1);
     const away = await fixture.config('get', 'shop/billing', '--center', `http://127.0.0.1:${unusedPort}`);
     expect(away).toMatchObject({ code: 1, stderr: expect.stringMatching(/cannot be reached/) as string });

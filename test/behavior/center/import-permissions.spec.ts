@@ -1,6 +1,5 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { type CenterClient } from '@conclave/center-api';
 import { planImport, readExport, readSource, singleFile, writeImport } from '@conclave/center-api/archive';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { password } from '../behavior-fixture.js';
@@ -16,16 +15,14 @@ const roles = {
 type User = keyof typeof roles | 'root';
 const fixture = new ImportFixture().use();
 
-const as = (name: User): CenterClient => fixture.as(name);
-
 async function plan(user: User, files: Readonly<Record<string, string>>, create = true) {
   const listed = Object.entries(files).map(([path, text]) => singleFile(path, new Blob([text])));
-  const { documents } = await readSource(as(user), listed, { env });
-  return planImport(as(user), documents, { env, create });
+  const { documents } = await readSource(fixture.as(user), listed, { env });
+  return planImport(fixture.as(user), documents, { env, create });
 }
 
 const run = async (user: User, files: Readonly<Record<string, string>>) =>
-  writeImport(as(user), await plan(user, files));
+  writeImport(fixture.as(user), await plan(user, files));
 
 beforeAll(async () => {
   for (const name of [env, 'prod']) await fixture.api.createEnv({ name });
@@ -55,7 +52,7 @@ describe("an override of another team's public namespace", () => {
     };
     expect((await plan('ann', files)).documents).toMatchObject([unchanged, unchanged]);
     await run('ann', { ...files, 'shop+default+PUB.db.properties': apolloItems({ x: '8' }) });
-    const { draft } = await as('ann').namespace(north);
+    const { draft } = await fixture.as('ann').namespace(north);
     expect(draft).toMatchObject({ content: 'x=8\n', extends: ['pay/%50%55%42.db%2Bnorth'] });
   });
 
@@ -63,24 +60,26 @@ describe("an override of another team's public namespace", () => {
     const cluster = { env, app: 'shop', namespace: 'application+north' };
     const empty = { 'shop+default+application': apolloItems({ a: '1' }), 'shop+north+application': '[]' };
     await run('ann', empty);
-    const seen = (await as('ann').namespace(cluster)).draft?.revision ?? '0';
-    await as('ann').saveDraft(cluster, { content: '', extends: ['shop/application', 'shop/base'], seen });
+    const seen = (await fixture.as('ann').namespace(cluster)).draft?.revision ?? '0';
+    await fixture
+      .as('ann')
+      .saveDraft(cluster, { content: '', extends: ['shop/application', 'shop/base'], seen });
     expect((await plan('ann', empty)).documents[1]?.outcome).toBe('same');
     const { documents } = await run('ann', { ...empty, 'shop+north+application': apolloItems({ a: '2' }) });
     expect(documents[1]?.notices).toContain('no longer extends shop/application');
-    expect((await as('ann').namespace(cluster)).draft?.extends).toEqual(['shop/base']);
+    expect((await fixture.as('ann').namespace(cluster)).draft?.extends).toEqual(['shop/base']);
   });
 
   it('rejects a private base before it creates the namespace', async () => {
     const document = { file: 'f', app: 'shop', namespace: 'a', format: 'yaml', content: '' } as const;
-    const planned = await planImport(as('ann'), [{ ...document, extends: ['pay/main'] }], {
+    const planned = await planImport(fixture.as('ann'), [{ ...document, extends: ['pay/main'] }], {
       env,
       create: true,
     });
-    expect((await writeImport(as('ann'), planned)).rejected[0]?.reason).toMatch(
+    expect((await writeImport(fixture.as('ann'), planned)).rejected[0]?.reason).toMatch(
       /pay\/main, which is not public/,
     );
-    expect(await as('ann').namespaces(env, 'shop')).not.toContainEqual(
+    expect(await fixture.as('ann').namespaces(env, 'shop')).not.toContainEqual(
       expect.objectContaining({ namespace: 'a' }),
     );
   });
@@ -125,8 +124,8 @@ describe('a .env file', () => {
     cleartext = false,
   ) {
     const options = { ...name(namespace), secrets, isSingleFile: true };
-    const { documents } = await readSource(as(user), [singleFile('.env', new Blob([file]))], options);
-    return planImport(as(user), documents, {
+    const { documents } = await readSource(fixture.as(user), [singleFile('.env', new Blob([file]))], options);
+    return planImport(fixture.as(user), documents, {
       env,
       create: true,
       compareReleases: isReadOnly,
@@ -135,15 +134,16 @@ describe('a .env file', () => {
     });
   }
   const importEnv = async (...given: Parameters<typeof planEnv>) =>
-    (await writeImport(as(given[0]), await planEnv(...given))).documents[0];
+    (await writeImport(fixture.as(given[0]), await planEnv(...given))).documents[0];
   const drift = async (user: User, namespace: string, file: string, secrets: readonly string[] = []) =>
     (await planEnv(user, namespace, file, secrets, true)).documents[0]?.release;
-  const release = (namespace: string) => as('root').release({ env, documents: [{ app: 'shop', namespace }] });
+  const release = (namespace: string) =>
+    fixture.as('root').release({ env, documents: [{ app: 'shop', namespace }] });
 
   it.each(['yaml', 'json', 'properties'] as const)(
     'encrypts the chosen values in %s, and can be repeated',
     async (format) => {
-      await as('ann').createNamespace('shop', { name: format, format });
+      await fixture.as('ann').createNamespace('shop', { name: format, format });
       const first = await importEnv('editor', format, text, ['DB_PASSWORD']);
       expect(first).toMatchObject({
         outcome: 'new',
@@ -151,9 +151,9 @@ describe('a .env file', () => {
         encrypt: ['DB_PASSWORD', 'API_TOKEN'],
         cleartextSecrets: [],
       });
-      expect(JSON.stringify(await as('root').namespace(name(format)))).not.toContain('hunter');
+      expect(JSON.stringify(await fixture.as('root').namespace(name(format)))).not.toContain('hunter');
       await release(format);
-      expect(await as('root').secrets.reveal(name(format), { path: 'DB_PASSWORD' })).toEqual({
+      expect(await fixture.as('root').secrets.reveal(name(format), { path: 'DB_PASSWORD' })).toEqual({
         value: 'hunter2',
       });
       expect((await planEnv('ann', format, text, ['DB_PASSWORD'])).documents).toMatchObject([
@@ -166,7 +166,9 @@ describe('a .env file', () => {
       const { notices } = (await importEnv('editor', format, 'ZIP=007'))!;
       expect(notices).toContain('keeps the secrets that the file omits: DB_PASSWORD, API_TOKEN');
       expect(notices).toContain('removes the keys that the file omits: DEBUG');
-      const kept = await as('root').secrets.reveal(name(format), { path: 'DB_PASSWORD', from: 'draft' });
+      const kept = await fixture
+        .as('root')
+        .secrets.reveal(name(format), { path: 'DB_PASSWORD', from: 'draft' });
       expect(kept).toEqual({ value: 'hunter3' });
     },
   );
@@ -215,9 +217,14 @@ describe('an export', () => {
   });
 
   it('distinguishes an empty environment from a forbidden or partly visible one', async () => {
-    await expect(readExport(as('viewer'), { env: 'prod' })).rejects.toMatchObject({ code: 'forbidden' });
-    expect(await readExport(as('root'), { env: 'prod' })).toMatchObject({ documents: [], isPartial: false });
-    expect(await readExport(as('bob'), { env })).toMatchObject({ isPartial: true });
-    expect(await readExport(as('bob'), { env, app: 'pay' })).toMatchObject({ isPartial: false });
+    await expect(readExport(fixture.as('viewer'), { env: 'prod' })).rejects.toMatchObject({
+      code: 'forbidden',
+    });
+    expect(await readExport(fixture.as('root'), { env: 'prod' })).toMatchObject({
+      documents: [],
+      isPartial: false,
+    });
+    expect(await readExport(fixture.as('bob'), { env })).toMatchObject({ isPartial: true });
+    expect(await readExport(fixture.as('bob'), { env, app: 'pay' })).toMatchObject({ isPartial: false });
   });
 });

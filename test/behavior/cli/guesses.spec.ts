@@ -11,9 +11,7 @@ const center = fixture.api;
 beforeAll(async () => {
   for (const name of ['prod', 'staging', 'old']) await center.createEnv({ name });
   await center.lifecycle.delete({ kind: 'env', env: 'old' });
-  await center.createApp({ name: 'shop' });
-  await center.createNamespace('shop', { name: 'main', format: 'yaml' });
-  await center.editDraft({ env: 'prod', app: 'shop', namespace: 'main' }, { set: { retries: 3 } });
+  await fixture.run('config set shop/main retries=3 --create --env prod');
 });
 
 type Outcome = [code: number | string, stdout: string, stderr: string];

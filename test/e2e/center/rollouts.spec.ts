@@ -87,15 +87,12 @@ describe.each(quickTargets)('rollout commands on %s', (kind) => {
 describe.skipIf(process.platform !== 'linux')('a rollout whose driving member is killed', () => {
   it('continues on a center that never got a request', { timeout: 240_000 }, async () => {
     const cluster = await MemberCluster.create('conclave', 3);
-    const clients: ConclaveClient[] = [];
-    onTestFinished(async () => {
-      await Promise.all(clients.map((client) => client.close()));
-      await cluster.remove();
-    });
+    onTestFinished(() => cluster.remove());
     await cluster.start();
     const connect = (config?: { app: string }): ConclaveClient => {
-      clients.push(createClient({ endpoints: cluster.addresses.split(','), config }));
-      return clients.at(-1)!;
+      const client = createClient({ endpoints: cluster.addresses.split(','), config });
+      onTestFinished(() => client.close({ drain: '1s' }));
+      return client;
     };
     const { kv, elections } = connect();
     const center = new CenterClient({ url: cluster.urls[0]!, author });

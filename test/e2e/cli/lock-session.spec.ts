@@ -1,5 +1,6 @@
-import { type ConclaveClient, createClient } from '@conclave/client';
+import { type ConclaveClient } from '@conclave/client';
 import { afterAll, beforeAll, describe, it, type TestContext } from 'vitest';
+import { password } from '../../behavior/behavior-fixture.js';
 import { conclaveProgram, hasProgram } from '../../members/member-process.js';
 import { isRunning, type LockProcess, printPids, stubborn } from './lock-process.js';
 import { RunFixture } from './run-fixture.js';
@@ -16,13 +17,10 @@ beforeAll(async () => {
   const [username = '', password = ''] = token.split(':');
   url = `conclave://${address}?env=dev&app=shop&scope=app&token=${token}`;
   const config = { app: 'shop', env: 'dev', cache: false, report: false } as const;
-  client = createClient({ endpoints: [address], auth: { username, password }, scope: 'app', config });
+  client = fixture.store.client({ auth: { username, password }, scope: 'app', config });
 });
 
-afterAll(async () => {
-  await client.close();
-  await fixture.end();
-});
+afterAll(() => fixture.end());
 
 const conclave = `'${process.execPath}' '${conclaveProgram}'`;
 const job = 'sh -c "$JOB"';

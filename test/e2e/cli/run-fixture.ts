@@ -1,39 +1,38 @@
 import { type CenterClient, type NamespaceName } from '@conclave/center-api';
 import { join } from 'node:path';
 import { expect, type TestContext, vi } from 'vitest';
-import { BehaviorFixture, password } from '../../behavior/behavior-fixture.js';
+import { password } from '../../behavior/behavior-fixture.js';
+import { SecuredFixture } from '../../behavior/secured-fixture.js';
 import { freePorts } from '../../members/member-process.js';
 import { LockProcess, type LockSetting } from './lock-process.js';
 
 /** Crashes at its start for the mode `bad`, and otherwise runs until stdin closes. */
 export const service = 'echo "start $APP_MODE"; [ "$APP_MODE" != bad ] || exit 9; read x; exit 6';
 export const restarting = '--prefix APP --restart --settle 1s';
+/** Several tests poll the center at once. */
+export const interval = 200;
 
 /** A member with authentication enabled, and the app `shop` with a default app token. */
 export class RunFixture {
-  readonly member: BehaviorFixture['member'];
+  readonly member: SecuredFixture['member'];
   readonly center: CenterClient;
   readonly folder: string;
 
   private constructor(
-    private readonly store: BehaviorFixture,
+    readonly store: SecuredFixture,
     readonly credentials: Readonly<Record<string, string>>,
   ) {
     this.member = store.member;
-    this.center = store.as('root');
+    this.center = store.root;
     this.folder = store.folder();
   }
 
   static async start(): Promise<RunFixture> {
-    const store = new BehaviorFixture();
+    const store = new SecuredFixture();
     await store.start();
-    await store.api.createEnv({ name: 'dev' });
-    await store.api.createApp({ name: 'shop' });
-    await store.enableAuthentication();
-    const root = store.as('root');
-    const { token } = await root.createAppToken({ app: 'shop', env: 'dev', rights: [] });
-    const { value } = await root.secrets.revealAppKey({ app: 'shop', env: 'dev' });
-    return new RunFixture(store, { CONCLAVE_TOKEN: token, CONCLAVE_SECRET_KEY: value });
+    await store.root.createApp({ name: 'shop' });
+    const { token, appKey } = await store.deploy('dev', 'shop');
+    return new RunFixture(store, { CONCLAVE_TOKEN: token, CONCLAVE_SECRET_KEY: appKey });
   }
 
   async namespace(name: string, content: string, format: 'yaml' | 'text' = 'yaml'): Promise<Namespace> {
@@ -108,7 +107,7 @@ export class Namespace {
 
   async reports(counts: { applied?: number; pending?: number; rejected?: number }): Promise<void> {
     await vi.waitFor(async () => expect(await this.center.progress(this.name)).toMatchObject(counts), {
-      interval: 200,
+      interval,
     });
   }
 }

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { freePorts, hasProgram } from '../../members/member-process.js';
 import { runApplication } from './joined-application.js';
 import { isRunning, type LockProcess, printPids } from './lock-process.js';
-import { restarting, RunFixture, service } from './run-fixture.js';
+import { interval, restarting, RunFixture, service } from './run-fixture.js';
 
 let fixture: RunFixture;
 beforeAll(async () => void (fixture = await RunFixture.start()));
@@ -73,7 +73,6 @@ describe.concurrent('variables', () => {
         },
       );
     expect(await start().status).toBe(0);
-    await fixture.center.createEnv({ name: 'prod' });
     const { token } = await fixture.center.createAppToken({ app: 'shop', env: 'prod', rights: [] });
     const results = await Promise.all(['shop:wrong', '', token].map((each) => start(each).result()));
     for (const { stdout, stderr } of results) {
@@ -188,7 +187,7 @@ describe.concurrent('restarts', () => {
     await namespace.reports({ applied: 2 });
     await namespace.release('mode: typo');
     await test.expect
-      .poll(() => fixture.center.progress(namespace.name))
+      .poll(() => fixture.center.progress(namespace.name), { interval })
       .toMatchObject({
         failed: 1,
         pending: 1,
@@ -222,7 +221,7 @@ describe.concurrent('restarts', () => {
     run.child.stdin.end();
     test.expect(await run.status).toBe(6);
     await test.expect
-      .poll(() => fixture.center.progress(namespace.name))
+      .poll(() => fixture.center.progress(namespace.name), { interval })
       .toMatchObject({ applied: 0, missing: [{ crashed: true }] });
   });
 
@@ -233,7 +232,7 @@ describe.concurrent('restarts', () => {
     await namespace.draft('mode: bad');
     const rollout = await fixture.center.rollouts.start({ ...namespace.selection, plan: { steps: ['1'] } });
     await test.expect
-      .poll(() => fixture.center.rollouts.get(rollout))
+      .poll(() => fixture.center.rollouts.get(rollout), { interval })
       .toMatchObject({ state: 'aborted', reason: { detail: expect.stringContaining('exited with 9') } });
     await run.prints('start one\nstart bad\nstart one\n');
     expect(run.stderr).toContain(`restarting for shop/canary rollout ${rollout.id}`);
@@ -253,7 +252,7 @@ describe.concurrent('restarts', () => {
     const rollout = await fixture.center.rollouts.start({ ...namespace.selection, plan });
     // Three slow checks fail first, and a busy machine can add a hold of 30 s.
     await test.expect
-      .poll(() => fixture.center.rollouts.get(rollout), { timeout: 120_000 })
+      .poll(() => fixture.center.rollouts.get(rollout), { timeout: 120_000, interval })
       .toMatchObject({ endedAt: expect.any(Number) });
     expect(await fixture.center.rollouts.get(rollout)).toMatchObject({ state: 'aborted' });
   });
@@ -270,13 +269,15 @@ describe.concurrent('ConclaveModule under conclave run', () => {
     await run.prints('launched two');
     const reported = async () => JSON.stringify(await fixture.center.instances('dev', 'shop'));
     await test.expect
-      .poll(reported)
+      .poll(reported, { interval })
       .toMatch(/"namespace":"slow","state":"pending","outcome":{"state":"in-progress"/);
     expect(run.stderr).not.toContain('applied shop/slow rollout');
 
     run.child.stdin.write('restarted\n');
     await run.prints('restarted second');
-    await test.expect.poll(() => fixture.center.rollouts.get(rollout)).toMatchObject({ state: 'promoted' });
+    await test.expect
+      .poll(() => fixture.center.rollouts.get(rollout), { interval })
+      .toMatchObject({ state: 'promoted' });
     await namespace.reports({ applied: 1 });
   });
 
@@ -401,7 +402,7 @@ describe.concurrent('a file', () => {
     await namespace.reports({ applied: 1 });
     await fixture.center.secrets.set(namespace.name, [{ path: 'password', value: 'zq-77-xv' }]);
     await test.expect
-      .poll(() => namespace.preflight())
+      .poll(() => namespace.preflight(), { interval })
       .toContain("--check exited with 3; see the instance's log");
     expect(await namespace.preflight()).not.toMatch(/zq-77|77-qz/);
     await run.prints('printed: 600 { "mode": "one", "password": "[secret]" }');
@@ -478,7 +479,9 @@ it.skipIf(!hasProgram('nginx') || !hasProgram('python3'))(
     await expect.poll(page).toBe('two');
     await namespace.reports({ applied: 1 });
     await namespace.draft(configuration('retrun 200 three'));
-    await expect.poll(() => namespace.preflight()).toContain(`unknown directive \\"retrun\\" in ${file}:3`);
+    await expect
+      .poll(() => namespace.preflight(), { interval })
+      .toContain(`unknown directive \\"retrun\\" in ${file}:3`);
     await namespace.release();
     await namespace.reports({ rejected: 1 });
     expect(await page()).toBe('two');
