@@ -25,7 +25,7 @@ export interface FixtureOptions extends MemberOptions {
   /** etcd runs as a process, and gets a standalone center. */
   readonly kind?: MemberKind;
   /** A running member to use instead of a new one. */
-  readonly member?: InProcessMember;
+  readonly member?: InProcessMember | MemberProcess;
   /** Further flags of our own member. */
   readonly flags?: readonly string[];
   /** Starts no center. Our own member still does so on demand. */

@@ -10,23 +10,13 @@ import { visible } from '../../apps/cli/src/table.js';
 import { type InteractiveTerminal } from '../../apps/cli/src/terminal.js';
 import { type CommandResult } from '../e2e/server/command.js';
 
-export type CliTime = Pick<InteractiveTerminal, 'wait' | 'now' | 'wallClock'>;
-
 export interface CliOptions {
   /** All variables of the command. It inherits none. */
   readonly environment?: NodeJS.ProcessEnv;
   readonly input?: Buffer | string;
   /** Makes input and output a terminal, at which the user types these lines. */
   readonly typed?: readonly string[];
-  /** Default: real time, in UTC. */
-  readonly time?: CliTime;
 }
-
-const realTime: CliTime = {
-  wait: (milliseconds) => setTimeout(milliseconds),
-  now: () => performance.now(),
-  wallClock: { now: () => Date.now(), offsetMsAt: () => 0 },
-};
 
 /**
  * Runs a command of apps/cli to its end in this process. The result has the form of `runCommand`.
@@ -70,12 +60,7 @@ export class CliRun {
     return this.exitCode;
   }
 
-  private terminal({
-    environment = {},
-    input = '',
-    typed,
-    time = realTime,
-  }: CliOptions): InteractiveTerminal {
+  private terminal({ environment = {}, input = '', typed }: CliOptions): InteractiveTerminal {
     const { pipe } = this;
     const lines = [...(typed ?? [])];
     const write = (bytes: Uint8Array): void => {
@@ -87,7 +72,9 @@ export class CliRun {
       this.output += `${visible(line)}\n`;
     };
     return {
-      ...time,
+      wait: (milliseconds) => setTimeout(milliseconds),
+      now: () => performance.now(),
+      wallClock: { now: () => Date.now(), offsetMsAt: () => 0 },
       environment,
       userName: 'test',
       write,

@@ -1,5 +1,5 @@
 import { configClass } from '@conclave/client';
-import { beforeAll, describe, expect, it, vi } from 'vitest';
+import { beforeAll, expect, it, vi } from 'vitest';
 import { useFixture } from '../behavior-fixture.js';
 
 const Billing = configClass({
@@ -30,30 +30,26 @@ beforeAll(async () => {
   await client.close();
 });
 
-describe('declared keys in the CLI', () => {
-  it('lists the keys, and warns without failing', async () => {
-    const listed = await fixture.config('declared', 'shop/billing');
-    expect(listed.stdout.toString()).toMatch(/db\.password +string +\(secret\)\n.*\nretry\.max +number +3\n/);
-    expect(listed.stderr).toContain("the secret 'db.password' is stored in cleartext");
-    const warnings =
-      'environment: dev (the default; select another with --env)\n' +
-      "warning: shop/billing: 'retry.max' does not have the declared type number\n" +
-      "warning: shop/billing: no config class reads 'retry.maxx'; did you mean retry.max?\n";
-    const saved = await fixture.config('set', 'shop/billing', 'retry.max=seven', 'retry.maxx=7');
-    const released = await fixture.config('release', 'shop/billing', '--dry-run');
-    expect([saved, released].map(({ code, stderr }) => [code, stderr])).toEqual([
-      [0, warnings],
-      [0, warnings],
-    ]);
-  });
+it('lists the keys, and warns without failing', async () => {
+  const listed = await fixture.config('declared', 'shop/billing');
+  expect(listed.stdout.toString()).toMatch(/db\.password +string +\(secret\)\n.*\nretry\.max +number +3\n/);
+  expect(listed.stderr).toContain("the secret 'db.password' is stored in cleartext");
+  const warnings =
+    'environment: dev (the default; select another with --env)\n' +
+    "warning: shop/billing: 'retry.max' does not have the declared type number\n" +
+    "warning: shop/billing: no config class reads 'retry.maxx'; did you mean retry.max?\n";
+  const saved = await fixture.config('set', 'shop/billing', 'retry.max=seven', 'retry.maxx=7');
+  const released = await fixture.config('release', 'shop/billing', '--dry-run');
+  expect([saved, released].map(({ code, stderr }) => [code, stderr])).toEqual([
+    [0, warnings],
+    [0, warnings],
+  ]);
+});
 
-  it('masks comparisons, but prints and promotes the stored value', async () => {
-    expect(await output('diff', 'shop/billing', '--with', 'prod')).toContain('db.password  secret changed');
-    const compared = await output('compare', 'shop/billing', '--with', 'prod');
-    const promoted = await output('promote', 'shop/billing', '--to', 'prod');
-    for (const text of [compared, promoted]) expect(text).toContain('db.password  "••••••••" → "••••••••"');
-    expect(await output('get', 'shop/billing', 'db.password', '--draft', '--env', 'prod')).toBe(
-      'hunter-dev\n',
-    );
-  });
+it('masks comparisons, but prints and promotes the stored value', async () => {
+  expect(await output('diff', 'shop/billing', '--with', 'prod')).toContain('db.password  secret changed');
+  const compared = await output('compare', 'shop/billing', '--with', 'prod');
+  const promoted = await output('promote', 'shop/billing', '--to', 'prod');
+  for (const text of [compared, promoted]) expect(text).toContain('db.password  "••••••••" → "••••••••"');
+  expect(await output('get', 'shop/billing', 'db.password', '--draft', '--env', 'prod')).toBe('hunter-dev\n');
 });

@@ -3,7 +3,7 @@ import { type ClientOptions, type ConclaveClient, createClient, type DocumentVie
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { openTestCenter, person, type TestCenter } from '../../../apps/center/src/testing/test-center.js';
 import { Operator } from '../../e2e/cli/operator.js';
-import { clusterFlag, createMembers, InProcessMember } from '../in-process-member.js';
+import { clusterFlag, createMembers, type InProcessMember } from '../in-process-member.js';
 
 const isFull = process.env['CONCLAVE_FULL'] === '1';
 const releases = isFull ? 1_000 : 12;

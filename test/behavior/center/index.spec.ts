@@ -16,7 +16,6 @@ import { PostgresServer, postgresPrograms } from '../../e2e/sdk/postgres-server.
 const ann = person('Ann');
 const li = person('Li');
 const databases = ['SQLite', ...(postgresPrograms === undefined ? [] : ['PostgreSQL'])];
-const within = { timeout: 20_000 };
 
 describe.each(databases)('search and audit on %s', (kind) => {
   let postgres: PostgresServer | undefined;
@@ -82,7 +81,7 @@ describe.each(databases)('search and audit on %s', (kind) => {
       .poll(async () => {
         const { isIndexing, missing } = await searched.search.find(ann, { text });
         return isIndexing ? 'indexing' : missing;
-      }, within)
+      })
       .toBeUndefined();
     return (await searched.search.find(ann, { text })).found;
   }
@@ -106,7 +105,7 @@ describe.each(databases)('search and audit on %s', (kind) => {
     const storedAfter = async (reports: number): Promise<bigint> => {
       for (let at = 0; at < reports; at++) await client.kv.put('/conclave/instances/prod/shop/a', `${at}`);
       const { revision } = await client.kv.range('any');
-      await expect.poll(() => projector.position$.value, within).toBe(revision);
+      await expect.poll(() => projector.position$.value).toBe(revision);
       return BigInt((await database.writing.manager.findOneByOrFail(IndexPosition, { id: 1 })).revision);
     };
     const first = await storedAfter(0);

@@ -5,7 +5,7 @@ import { CenterClient } from '@conclave/center-api';
 import { expect, it } from 'vitest';
 import { quickTargets } from '../../e2e/client/targets.js';
 import { startFixture } from '../behavior-fixture.js';
-import { clusterFlag, createMembers, InProcessMember } from '../in-process-member.js';
+import { clusterFlag, createMembers, type InProcessMember } from '../in-process-member.js';
 import { runCli } from '../run-cli.js';
 
 function addKey(...members: readonly InProcessMember[]): void {

@@ -1,5 +1,5 @@
 import { configClass } from '@conclave/client';
-import { beforeAll, describe, expect, it, vi } from 'vitest';
+import { beforeAll, expect, it, vi } from 'vitest';
 import { useFixture } from '../behavior-fixture.js';
 
 const Retries = configClass<{ max: number }>({
@@ -22,25 +22,23 @@ beforeAll(async () => {
   await vi.waitFor(async () => expect(await fixture.api.instances('dev')).toHaveLength(1));
 });
 
-describe('preflight in the CLI', () => {
-  it('exits with 5 for check, --rollback-on-failure and an enforcing environment, and releases nothing', async () => {
-    await fixture.config('set', 'shop/billing', 'retry.max=seven');
-    const checked = await fixture.config('check', 'shop/billing');
-    expect([checked.code, checked.stdout.toString()]).toEqual([
-      5,
-      'preflight: rejected\n  rejected  shop, build v1.4.0, 1 instance\n    shop/billing: retry.max: must be a number, is "seven"\n',
-    ]);
-    const waited = await fixture.config('release', 'shop/billing', '--wait', '100%', '--rollback-on-failure');
-    expect([waited.code, waited.stderr]).toEqual([5, expect.stringContaining('--override-check REASON')]);
-    const enforced = await fixture.config('env', 'edit', 'dev', '--enforce-preflight');
-    expect(enforced.stderr).toContain('would undo the previous release');
-    expect((await fixture.config('release', 'shop/billing')).code).toBe(5);
-    expect(await current()).toBe('3');
-  });
+it('exits with 5 for check, --rollback-on-failure and an enforcing environment, and releases nothing', async () => {
+  await fixture.config('set', 'shop/billing', 'retry.max=seven');
+  const checked = await fixture.config('check', 'shop/billing');
+  expect([checked.code, checked.stdout.toString()]).toEqual([
+    5,
+    'preflight: rejected\n  rejected  shop, build v1.4.0, 1 instance\n    shop/billing: retry.max: must be a number, is "seven"\n',
+  ]);
+  const waited = await fixture.config('release', 'shop/billing', '--wait', '100%', '--rollback-on-failure');
+  expect([waited.code, waited.stderr]).toEqual([5, expect.stringContaining('--override-check REASON')]);
+  const enforced = await fixture.config('env', 'edit', 'dev', '--enforce-preflight');
+  expect(enforced.stderr).toContain('would undo the previous release');
+  expect((await fixture.config('release', 'shop/billing')).code).toBe(5);
+  expect(await current()).toBe('3');
+});
 
-  it('releases with a reason', async () => {
-    expect((await fixture.config('release', 'shop/billing', '--override-check', ' ')).code).toBe(2);
-    expect((await fixture.config('release', 'shop/billing', '--override-check', 'v2 needs it')).code).toBe(0);
-    expect((await fixture.config('rollback', 'shop/billing')).code).toBe(0);
-  });
+it('releases with a reason', async () => {
+  expect((await fixture.config('release', 'shop/billing', '--override-check', ' ')).code).toBe(2);
+  expect((await fixture.config('release', 'shop/billing', '--override-check', 'v2 needs it')).code).toBe(0);
+  expect((await fixture.config('rollback', 'shop/billing')).code).toBe(0);
 });

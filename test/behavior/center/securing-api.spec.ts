@@ -46,9 +46,8 @@ describe('the token of an app', () => {
   });
 
   function clientOf({ token: text }: NewAppToken): ConclaveClient {
-    const config = { app: 'shop', env, cache: false, environment: {} } as const;
     const [username = '', secret = ''] = text.split(/:(.*)/s);
-    return fixture.client({ auth: { username, password: secret }, config });
+    return fixture.instance({ app: 'shop', env }, { auth: { username, password: secret } });
   }
 
   it('makes an administrator once only, and lets nobody else make tokens', async () => {

@@ -1,4 +1,4 @@
-import { beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, expect, it } from 'vitest';
 import { password, useFixture } from '../behavior-fixture.js';
 
 const env = 'dev';
@@ -26,33 +26,31 @@ beforeAll(async () => {
   await fixture.enableAuthentication({ ann: ['config:admin:*/shop/*'], bob: ['config:admin:*/pay/*'] });
 });
 
-describe('two teams in the shell', () => {
-  it('read inherited values, while the stored document stays as it is', async () => {
-    const [own, value, merged, json] = await Promise.all(
-      [[], ['level'], ['--effective'], ['--output', 'json']].map((words) =>
-        config('ann', 'get', 'shop/main', ...words),
-      ),
-    );
-    expect([own?.stdout, value?.stdout, merged?.stdout]).toEqual([
-      '# own\nport: 2\n',
-      'info\n',
-      'level: info\nport: 2\n',
-    ]);
-    expect(own?.stderr).toMatch(/pay\/db are left out.*inherits 1 value from pay\/Logs; add --effective/s);
-    const logs = { app: 'pay', namespace: 'Logs' };
-    expect(JSON.parse(json!.stdout)).toMatchObject({
-      current: { extends: ['pay/%4Cogs', 'pay/db'] },
-      bases: [logs, { namespace: 'db' }],
-      inherited: [{ path: 'level', value: 'info', origin: logs }],
-    });
+it('read inherited values, while the stored document stays as it is', async () => {
+  const [own, value, merged, json] = await Promise.all(
+    [[], ['level'], ['--effective'], ['--output', 'json']].map((words) =>
+      config('ann', 'get', 'shop/main', ...words),
+    ),
+  );
+  expect([own?.stdout, value?.stdout, merged?.stdout]).toEqual([
+    '# own\nport: 2\n',
+    'info\n',
+    'level: info\nport: 2\n',
+  ]);
+  expect(own?.stderr).toMatch(/pay\/db are left out.*inherits 1 value from pay\/Logs; add --effective/s);
+  const logs = { app: 'pay', namespace: 'Logs' };
+  expect(JSON.parse(json!.stdout)).toMatchObject({
+    current: { extends: ['pay/%4Cogs', 'pay/db'] },
+    bases: [logs, { namespace: 'db' }],
+    inherited: [{ path: 'level', value: 'info', origin: logs }],
   });
+});
 
-  it('decide on a private link', async () => {
-    expect((await config('bob', 'links', 'pay/db', '--reject', 'shop')).stdout).toBe(
-      "rejected  shop → pay/db in 'dev'\n",
-    );
-    expect((await config('ann', 'links')).stdout).toBe("rejected  shop/main → pay/db in 'dev'\n");
-    expect((await config('bob', 'links', 'pay/db', '--make-public')).code).toBe(0);
-    expect((await config('ann', 'get', 'shop/main', 'password')).stdout).toBe('only-for-pay\n');
-  });
+it('decide on a private link', async () => {
+  expect((await config('bob', 'links', 'pay/db', '--reject', 'shop')).stdout).toBe(
+    "rejected  shop → pay/db in 'dev'\n",
+  );
+  expect((await config('ann', 'links')).stdout).toBe("rejected  shop/main → pay/db in 'dev'\n");
+  expect((await config('bob', 'links', 'pay/db', '--make-public')).code).toBe(0);
+  expect((await config('ann', 'get', 'shop/main', 'password')).stdout).toBe('only-for-pay\n');
 });

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { GrpcChannel } from '@conclave/grpc';
 import { etcdserverpb as pb, withRandomPassword } from '@conclave/protocol';
 import { expect, it, onTestFinished } from 'vitest';
-import { password, startFixture } from '../behavior-fixture.js';
+import { startFixture } from '../behavior-fixture.js';
 
 /** The user and the bcrypt cost of each hash in the write-ahead log, in order. A tag and a length precede a hash. */
 function loggedCosts(dataDirectory: string): string[] {

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { type ConfigRef } from '@conclave/client';
-import { beforeAll, describe, expect, it, vi } from 'vitest';
+import { beforeAll, expect, it, vi } from 'vitest';
 import { Retries } from '../../e2e/center/retries.js';
 import { conclaveProgram } from '../../members/member-process.js';
 import { useFixture } from '../behavior-fixture.js';
@@ -18,26 +18,24 @@ beforeAll(async () => {
   await vi.waitFor(async () => expect(await fixture.run('config instances')).toMatch(/pod-1[^]*pod-2/));
 });
 
-describe('conclave config try', () => {
-  it('runs the draft on one instance until it is interrupted', async (test) => {
-    await fixture.config('set', 'shop/billing', 'retry.max=5');
-    // The command is a process, because it must handle SIGINT.
-    const words = ['config', 'try', 'shop/billing', '--on', 'pod-1', '--center', fixture.url];
-    const trying = spawn(process.execPath, [conclaveProgram, ...words]);
-    test.onTestFinished(() => void trying.kill());
-    let printed = '';
-    for (const stream of [trying.stdout, trying.stderr]) stream.on('data', (text) => (printed += text));
-    await expect.poll(() => printed).toMatch(/pod-1 {2}shop\/billing {2}applied/);
-    expect(running()).toEqual([5, 3]);
-    trying.kill('SIGINT');
-    await expect.poll(() => trying.exitCode).toBe(0);
-    await expect.poll(running).toEqual([3, 3]);
-  });
+it('runs the draft on one instance until it is interrupted', async (test) => {
+  await fixture.config('set', 'shop/billing', 'retry.max=5');
+  // The command is a process, because it must handle SIGINT.
+  const words = ['config', 'try', 'shop/billing', '--on', 'pod-1', '--center', fixture.url];
+  const trying = spawn(process.execPath, [conclaveProgram, ...words]);
+  test.onTestFinished(() => void trying.kill());
+  let printed = '';
+  for (const stream of [trying.stdout, trying.stderr]) stream.on('data', (text) => (printed += text));
+  await expect.poll(() => printed).toMatch(/pod-1 {2}shop\/billing {2}applied/);
+  expect(running()).toEqual([5, 3]);
+  trying.kill('SIGINT');
+  await expect.poll(() => trying.exitCode).toBe(0);
+  await expect.poll(running).toEqual([3, 3]);
+});
 
-  it('says which instances there are', async () => {
-    expect(await fixture.config('try', 'shop/billing', '--on', 'pod-9')).toMatchObject({
-      code: 2,
-      stderr: expect.stringMatching(/choose from shop\/pod-1/) as string,
-    });
+it('says which instances there are', async () => {
+  expect(await fixture.config('try', 'shop/billing', '--on', 'pod-9')).toMatchObject({
+    code: 2,
+    stderr: expect.stringMatching(/choose from shop\/pod-1/) as string,
   });
 });

@@ -5,7 +5,7 @@ import * as centerFetch from '../../../apps/cli/src/connection/center-fetch.js';
 import { Retries } from '../../e2e/center/retries.js';
 import { Operator } from '../../e2e/cli/operator.js';
 import { useFixture } from '../behavior-fixture.js';
-import { InProcessMember } from '../in-process-member.js';
+import { type InProcessMember } from '../in-process-member.js';
 import { runCli } from '../run-cli.js';
 import { type Loss, LossyProxy } from './lossy-proxy.js';
 

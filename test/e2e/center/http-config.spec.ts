@@ -1,14 +1,13 @@
 import { spawn } from 'node:child_process';
-import { CenterClient } from '@conclave/center-api';
-import { type ConclaveClient, createClient } from '@conclave/client';
+import { type ConclaveClient } from '@conclave/client';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { BehaviorFixture, password, rootAuth } from '../../behavior/behavior-fixture.js';
 import { readSection } from '../../docs/markdown.js';
 import { hasProgram, MemberProcess } from '../../members/member-process.js';
 import { runCommand } from '../server/command.js';
 import { CenterProcess } from './center-process.js';
 
 const guide = readSection('docs/guides/run.md', 'Read over HTTP');
-const password = 'first password';
 const env = 'prod';
 const billing = { app: 'shop', namespace: 'billing' };
 const common = { app: 'platform', namespace: 'common' };
@@ -18,11 +17,11 @@ describe.each([
   { title: 'center --login on etcd', kind: 'etcd' },
 ] as const)('configuration over HTTP from $title', ({ kind }) => {
   describe.skipIf(kind === 'etcd' && !hasProgram('etcd'))('with authentication', () => {
+    const fixture = new BehaviorFixture();
+    const center = fixture.as('root');
     let member: MemberProcess;
     let standalone: CenterProcess | undefined;
     let store: ConclaveClient;
-    let center: CenterClient;
-    let url: string;
     let rate = 0;
 
     async function releaseBase(): Promise<void> {
@@ -32,11 +31,13 @@ describe.each([
 
     const newToken = () => center.createAppToken({ env, app: 'shop', rights: [] });
     const get = (token: string, query = 'namespace=billing', etag = '', inEnv = env): Promise<Response> =>
-      fetch(`${url}/api/v1/envs/${inEnv}/apps/shop/config?${query}`, {
+      fetch(`${fixture.url}/api/v1/envs/${inEnv}/apps/shop/config?${query}`, {
         headers: { authorization: `Bearer ${token}`, 'if-none-match': etag },
       });
     const example = (language: string): string =>
-      new RegExp(`\`\`\`${language}\n([^]*?)\`\`\``).exec(guide)![1].replace('http://127.0.0.1:2379', url);
+      new RegExp(`\`\`\`${language}\n([^]*?)\`\`\``)
+        .exec(guide)![1]
+        .replace('http://127.0.0.1:2379', fixture.url);
 
     /** Two later requests have completed when this resolves, so the poll is waiting. */
     async function startPoll(token: string): Promise<{ response: Promise<Response> }> {
@@ -50,17 +51,13 @@ describe.each([
     beforeAll(async () => {
       member = await MemberProcess.create(kind, { flags: ['--bcrypt-cost=4'] });
       await member.start();
-      const auth = { username: 'root', password };
-      store = createClient({ endpoints: [member.address], auth, onWarning: () => undefined });
-      const user = { name: 'root', password };
-      await store.cluster.call('userAdd', { ...user, hashedPassword: '', options: { no_password: false } });
-      await store.cluster.call('userGrantRole', { user: 'root', role: 'root' });
-      await store.cluster.call('authEnable', {});
+      await fixture.start({ member, isLazy: true });
+      await fixture.enableAuthentication();
+      store = fixture.client({ auth: rootAuth });
       if (kind === 'etcd')
         standalone = await CenterProcess.start(member.address, ['--login', '--user', `root:${password}`]);
       else await member.waitForCenter();
-      url = standalone?.url ?? member.url;
-      center = new CenterClient({ url, author: { kind: 'person', name: 'tester' }, user });
+      fixture.url = standalone?.url ?? member.url;
       await center.createEnv({ name: env });
       for (const { app, namespace } of [billing, common]) {
         await center.createApp({ name: app });
@@ -75,7 +72,7 @@ describe.each([
     });
 
     afterAll(async () => {
-      await Promise.all([store.close(), standalone?.end()]);
+      await Promise.all([fixture.end(), standalone?.end()]);
       await member.remove();
     });
 

@@ -1,6 +1,5 @@
 import { type ConclaveClient } from '@conclave/client';
 import { afterAll, beforeAll, describe, it, type TestContext } from 'vitest';
-import { password } from '../../behavior/behavior-fixture.js';
 import { conclaveProgram, hasProgram } from '../../members/member-process.js';
 import { isRunning, type LockProcess, printPids, stubborn } from './lock-process.js';
 import { RunFixture } from './run-fixture.js';
