@@ -1,13 +1,13 @@
+import { once } from 'node:events';
 import { mkdirSync, readdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { spawnSync } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { freePorts, hasProgram } from '../../members/member-process.js';
 import { runApplication } from './joined-application.js';
 import { isRunning, type LockProcess, printPids } from './lock-process.js';
-import { cacheTests } from './run-cache-tests.js';
-import { restarting, RunFixture, service } from './run-fixture.js';
-import { repeatTests } from './run-repeat-tests.js';
+import { interval, restarting, RunFixture, service } from './run-fixture.js';
 
 let fixture: RunFixture;
 beforeAll(async () => void (fixture = await RunFixture.start()));
@@ -73,7 +73,6 @@ describe.concurrent('variables', () => {
         },
       );
     expect(await start().status).toBe(0);
-    await fixture.center.createEnv({ name: 'prod' });
     const { token } = await fixture.center.createAppToken({ app: 'shop', env: 'prod', rights: [] });
     const results = await Promise.all(['shop:wrong', '', token].map((each) => start(each).result()));
     for (const { stdout, stderr } of results) {
@@ -103,7 +102,53 @@ describe.concurrent('variables', () => {
 });
 
 describe.concurrent('restarts', () => {
-  cacheTests(() => fixture);
+  it('returns to the last good configuration, also after its own restart and without the store', async (test) => {
+    const namespace = await fixture.namespace('crash', 'mode: one');
+    const first = fixture.run(test, `shop/crash ${restarting}`, service);
+    await namespace.reports({ applied: 1 });
+    await namespace.release('mode: two');
+    await namespace.reports({ applied: 1 });
+    await namespace.release('mode: bad');
+    await namespace.reports({ rejected: 1 });
+    await first.prints('start one\nstart two\nstart bad\nstart two\n');
+    first.child.stdin.end();
+    expect(await first.status).toBe(6);
+
+    const second = fixture.run(test, `shop/crash ${restarting}`, service);
+    await namespace.reports({ rejected: 1 });
+    await second.prints('start bad\nstart two\n');
+    await second.prints("the newest release of 'crash' was rejected: using the configuration");
+    second.child.stdin.end();
+    expect(await second.status).toBe(6);
+
+    const offline = fixture.run(test, ['shop/crash', '--prefix=APP', ...(await fixture.outage())], service);
+    offline.child.stdin.end();
+    expect(await offline.result()).toMatchObject({ status: 6, stdout: 'start two\n' });
+
+    const job = fixture.run(test, 'shop/crash --prefix APP', service);
+    expect(await job.result()).toEqual({ status: 9, stdout: 'start bad\n', stderr: '' });
+  });
+
+  it.for([
+    ['two', 'start two\n'],
+    ['bad', 'start bad\nstart one\n'],
+  ])(
+    'tries the pending release %s without the store, and then the last that ran',
+    async ([mode, stdout], test) => {
+      const namespace = await fixture.namespace(`pending-${mode}`, 'mode: one');
+      const flags = [`shop/pending-${mode}`, '--prefix=APP', '--settle=1s'];
+      const first = fixture.run(test, flags, service);
+      await namespace.reports({ applied: 1 });
+      await namespace.release(`mode: ${mode}`);
+      await first.prints('takes effect at the next start');
+      first.child.kill('SIGTERM');
+      await first.status;
+      const offline = fixture.run(test, [...flags, ...(await fixture.outage())], service);
+      await offline.prints(stdout);
+      offline.child.kill('SIGTERM');
+      expect(await offline.result()).toMatchObject({ stdout });
+    },
+  );
 
   it('restarts one instance at a time with a default app token', async (test) => {
     const namespace = await fixture.namespace('fleet', 'mode: one');
@@ -142,7 +187,7 @@ describe.concurrent('restarts', () => {
     await namespace.reports({ applied: 2 });
     await namespace.release('mode: typo');
     await test.expect
-      .poll(() => fixture.center.progress(namespace.name))
+      .poll(() => fixture.center.progress(namespace.name), { interval })
       .toMatchObject({
         failed: 1,
         pending: 1,
@@ -176,7 +221,7 @@ describe.concurrent('restarts', () => {
     run.child.stdin.end();
     test.expect(await run.status).toBe(6);
     await test.expect
-      .poll(() => fixture.center.progress(namespace.name))
+      .poll(() => fixture.center.progress(namespace.name), { interval })
       .toMatchObject({ applied: 0, missing: [{ crashed: true }] });
   });
 
@@ -187,7 +232,7 @@ describe.concurrent('restarts', () => {
     await namespace.draft('mode: bad');
     const rollout = await fixture.center.rollouts.start({ ...namespace.selection, plan: { steps: ['1'] } });
     await test.expect
-      .poll(() => fixture.center.rollouts.get(rollout))
+      .poll(() => fixture.center.rollouts.get(rollout), { interval })
       .toMatchObject({ state: 'aborted', reason: { detail: expect.stringContaining('exited with 9') } });
     await run.prints('start one\nstart bad\nstart one\n');
     expect(run.stderr).toContain(`restarting for shop/canary rollout ${rollout.id}`);
@@ -207,7 +252,7 @@ describe.concurrent('restarts', () => {
     const rollout = await fixture.center.rollouts.start({ ...namespace.selection, plan });
     // Three slow checks fail first, and a busy machine can add a hold of 30 s.
     await test.expect
-      .poll(() => fixture.center.rollouts.get(rollout), { timeout: 120_000 })
+      .poll(() => fixture.center.rollouts.get(rollout), { timeout: 120_000, interval })
       .toMatchObject({ endedAt: expect.any(Number) });
     expect(await fixture.center.rollouts.get(rollout)).toMatchObject({ state: 'aborted' });
   });
@@ -224,13 +269,15 @@ describe.concurrent('ConclaveModule under conclave run', () => {
     await run.prints('launched two');
     const reported = async () => JSON.stringify(await fixture.center.instances('dev', 'shop'));
     await test.expect
-      .poll(reported)
+      .poll(reported, { interval })
       .toMatch(/"namespace":"slow","state":"pending","outcome":{"state":"in-progress"/);
     expect(run.stderr).not.toContain('applied shop/slow rollout');
 
     run.child.stdin.write('restarted\n');
     await run.prints('restarted second');
-    await test.expect.poll(() => fixture.center.rollouts.get(rollout)).toMatchObject({ state: 'promoted' });
+    await test.expect
+      .poll(() => fixture.center.rollouts.get(rollout), { interval })
+      .toMatchObject({ state: 'promoted' });
     await namespace.reports({ applied: 1 });
   });
 
@@ -306,7 +353,29 @@ describe.concurrent('a file', () => {
     expect(readFileSync(join(folder, 'app.txt'), 'utf8')).toBe('two');
   });
 
-  repeatTests(() => fixture);
+  it('writes every --file, and requires every --check and --health to pass', async (test) => {
+    const namespace = await fixture.namespace('repeated', 'mode: one');
+    const folder = join(fixture.folder, 'repeated');
+    const contents = () => readdirSync(folder).map((name) => readFileSync(join(folder, name), 'utf8'));
+    const files = [`--file=${folder}/a.json`, `--file=${folder}/b.yaml`];
+    const checks = [1, 2].map((number) => `--check=! grep -H bad "$CONCLAVE_CONFIG_FILE_${number}"`);
+    const health = ['--health=! grep sick "$CONCLAVE_CONFIG_FILE_1"', '--health=true'];
+    const flags = ['shop/repeated', ...files, ...checks, ...health, '--settle=1s', '--settle=50ms'];
+    const run = fixture.run(test, flags, 'read x');
+    await run.prints('--settle has several values');
+    await namespace.reports({ applied: 1 });
+    await namespace.release('mode: bad');
+    await run.prints(`--check 1 of 2 exited with 1: ${folder}/a.json: "mode": "bad"`);
+    await run.prints(`--check 2 of 2 exited with 1: ${folder}/b.yaml:`);
+    test.expect(contents()).toEqual(Array(2).fill(test.expect.stringContaining('one')));
+    await namespace.release('mode: sick');
+    await test.expect
+      .poll(async () => JSON.stringify(await fixture.center.instances('dev')))
+      .toContain('--health 1 of 2 exited with 1');
+    test
+      .expect(contents())
+      .toEqual(['{\n  "mode": "sick"\n}\n', test.expect.stringMatching(/^"?mode"?: "?sick/)]);
+  });
 
   it('never keeps a release that was superseded by a rejected one before it had settled', async (test) => {
     const namespace = await fixture.namespace('overtaken', 'one', 'text');
@@ -333,7 +402,7 @@ describe.concurrent('a file', () => {
     await namespace.reports({ applied: 1 });
     await fixture.center.secrets.set(namespace.name, [{ path: 'password', value: 'zq-77-xv' }]);
     await test.expect
-      .poll(() => namespace.preflight())
+      .poll(() => namespace.preflight(), { interval })
       .toContain("--check exited with 3; see the instance's log");
     expect(await namespace.preflight()).not.toMatch(/zq-77|77-qz/);
     await run.prints('printed: 600 { "mode": "one", "password": "[secret]" }');
@@ -360,9 +429,21 @@ it.skipIf(!canUnshare)('passes SIGTERM and the status as PID 1, and runs without
 
 it('exits without waiting for a store that does not respond', async (test) => {
   const namespace = await fixture.namespace('frozen', 'mode: one');
-  const run = fixture.run(test, 'shop/frozen --prefix APP --settle 50ms', 'read x');
+  const sockets: Socket[] = [];
+  const relay = createServer((socket) => {
+    const member = connect(Number(new URL(fixture.member.url).port), '127.0.0.1');
+    for (const each of [socket, member]) sockets.push(each.on('error', () => undefined));
+    socket.pipe(member).pipe(socket);
+  });
+  test.onTestFinished(() => {
+    relay.close();
+    for (const socket of sockets) socket.destroy();
+  });
+  await once(relay.listen(0, '127.0.0.1'), 'listening');
+  const environment = { CONCLAVE_ENDPOINTS: `127.0.0.1:${(relay.address() as AddressInfo).port}` };
+  const run = fixture.run(test, 'shop/frozen --prefix APP --settle 50ms', 'read x', { environment });
   await namespace.reports({ applied: 1 });
-  test.onTestFinished(fixture.pauseStore());
+  for (const socket of sockets) socket.unpipe().pause();
   const start = performance.now();
   run.child.kill('SIGTERM');
   expect(await run.status).toBe('SIGTERM');
@@ -398,7 +479,9 @@ it.skipIf(!hasProgram('nginx') || !hasProgram('python3'))(
     await expect.poll(page).toBe('two');
     await namespace.reports({ applied: 1 });
     await namespace.draft(configuration('retrun 200 three'));
-    await expect.poll(() => namespace.preflight()).toContain(`unknown directive \\"retrun\\" in ${file}:3`);
+    await expect
+      .poll(() => namespace.preflight(), { interval })
+      .toContain(`unknown directive \\"retrun\\" in ${file}:3`);
     await namespace.release();
     await namespace.reports({ rejected: 1 });
     expect(await page()).toBe('two');
@@ -418,7 +501,7 @@ it.skipIf(!hasProgram('nginx') || !hasProgram('python3'))(
       stderr: '',
     });
 
-    await fixture.stopStore();
+    await fixture.member.stop();
     const offline = fixture.run(test, [...flags, '--start-timeout=50ms'], nginx);
     expect(
       await fixture.run(test, 'shop/job --vars DB_PASSWORD --start-timeout=50ms', python).result(),
