@@ -1,6 +1,6 @@
-// The global setup of the upgrade tier. Its specs run in parallel, and must not build into the same folder at once.
-import { hasRelease, packedRelease, releasesInCi } from './released-program.js';
+// The global setup of the upgrade tier. Several specs use the latest release, and must not build it at once.
+import { hasRelease, latestRelease, releasedPackages } from './released-program.js';
 
 export function setup(): void {
-  for (const commit of releasesInCi.filter(hasRelease)) packedRelease(commit);
+  if (hasRelease(latestRelease)) releasedPackages(latestRelease);
 }

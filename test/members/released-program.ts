@@ -1,18 +1,29 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import type * as Sdk from '@conclave/client';
 import { withLinkedPackages } from './locked-packages.js';
 import { repositoryRoot } from './member-process.js';
 
-/** Change this after you publish a version. */
-export const latestRelease = '0c23fc1';
+/** The commit of each release, oldest first. */
+export const releases = {
+  '0.1.0-first': '452b565',
+  '0.1.0-second': '6c23ad2',
+  '0.1.0-third': '63fc425',
+  '0.2.0': '26d3cb7',
+  '0.3.0': '0c23fc1',
+  '0.4.0': '69ad2667',
+} as const;
+
+export type Version = keyof typeof releases;
+
+/** The only release that CI builds. */
+export const latestRelease = releases['0.4.0'];
 
 /** Version 0.2.0, the last one without job records, outcomes and sign-in restrictions. */
-export const release020 = '26d3cb7';
-
-/** The releases from which CI upgrades. Only full runs build the others. */
-export const releasesInCi = ['6c23ad2', release020, latestRelease] as const;
+export const release020 = releases['0.2.0'];
 
 /** For installs from a registry. The manifests of earlier releases do not opt out of telemetry, so the environment must. */
 export const releaseEnvironment = {
@@ -27,9 +38,8 @@ export function hasRelease(commit: string): boolean {
 
 /** The executable of an earlier release. It is packed if today's is, and then starts in a third of the time. */
 export function releasedProgram(commit: string): string {
-  const isPacked =
-    process.env['CONCLAVE_PACKAGES'] !== undefined && releasesInCi.some((each) => each === commit);
-  return join(isPacked ? packedRelease(commit) : builtRelease(commit), 'bin', 'conclave');
+  const isPacked = process.env['CONCLAVE_PACKAGES'] !== undefined && commit !== releases['0.1.0-first'];
+  return join(isPacked ? join(releasedPackages(commit), 'server') : builtRelease(commit), 'bin', 'conclave');
 }
 
 /** The URL of the built SDK of an earlier release. */
@@ -37,43 +47,100 @@ export function releasedSdk(commit: string): string {
   return pathToFileURL(join(builtRelease(commit), 'libs/client/dist/index.js')).href;
 }
 
-/** Builds a release from its own sources and lock file, and caches it in `dist/released`. */
-function builtRelease(commit: string): string {
-  const folder = join(repositoryRoot, 'dist', 'released', commit);
-  const marker = join(folder, 'built');
-  if (existsSync(marker)) return folder;
+/** Loads the packed SDK of an earlier release. With `import`, Vitest would transform it first. */
+export function loadReleasedSdk(commit: string): typeof Sdk {
+  return createRequire(import.meta.url)(
+    join(releasedPackages(commit), 'client/dist/index.cjs'),
+  ) as typeof Sdk;
+}
+
+/** The folder with the packages `client` and `server` of a release. */
+export function releasedPackages(commit: string): string {
+  return commit === latestRelease ? bundledRelease(commit) : dirname(packedRelease(commit));
+}
+
+function lockedPackagesOf(project: string): string[] {
+  const { packages } = JSON.parse(readFileSync(join(project, 'package-lock.json'), 'utf8')) as {
+    packages: Record<string, { integrity?: string }>;
+  };
+  return Object.entries(packages).map(([path, { integrity }]) => `${path} ${integrity}`);
+}
+
+/** Fills a folder with the sources of a release, and the packages of its lock file. */
+function checkOut(commit: string, folder: string): void {
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(folder, { recursive: true });
   const sources = execFileSync('git', ['archive', commit], { cwd: repositoryRoot, maxBuffer: 2 ** 30 });
   // Tests need neither the console nor the packages of a release, which its `prepare` script would build.
   const options = { cwd: folder, env: { ...process.env, ...releaseEnvironment, CONCLAVE_SKIP_PREPARE: '1' } };
   execFileSync('tar', ['x'], { ...options, input: sources });
-  const install = ['install', '--no-save', '--no-audit', '--no-fund', '--prefer-offline'];
+  const installed = new Set(lockedPackagesOf(repositoryRoot));
+  if (lockedPackagesOf(folder).every((each) => installed.has(each))) {
+    // The links to workspaces are relative, so their copies lead to the release's own.
+    const copy = 'mkdir node_modules && cp -al "$0"/node_modules/* node_modules';
+    if (spawnSync('sh', ['-c', copy, repositoryRoot], options).status === 0) return;
+    rmSync(join(folder, 'node_modules'), { recursive: true, force: true });
+  }
+  const install = ['install', '--no-save', '--no-audit', '--no-fund', '--prefer-offline', '--loglevel=error'];
   withLinkedPackages(folder, () => void execFileSync('npm', install, options));
+}
+
+/**
+ * Runs only the bundler of a release, which saves most of the time. The packages have no tarballs, no declarations
+ * and no separate bundle for `conclave config get`.
+ */
+function bundledRelease(commit: string): string {
+  const cwd = join(repositoryRoot, 'dist', 'released', `${commit}-bundled`);
+  const out = join(cwd, 'packages');
+  const marker = join(out, 'bundled');
+  if (existsSync(marker)) return out;
+  checkOut(commit, cwd);
+  const noDeclarations = `
+    import { mkdirSync } from 'node:fs';
+    export function packDeclarations({ out }) { mkdirSync(out); return []; }`;
+  writeFileSync(join(cwd, 'scripts/pack-declarations.mjs'), noDeclarations);
+  writeFileSync(join(cwd, 'scripts/get-bundle.mjs'), 'export const writeGetBundle = () => {};');
+  for (const folder of [out, join(cwd, 'apps/console/dist/site')]) mkdirSync(folder, { recursive: true });
+  const { version } = JSON.parse(readFileSync(join(cwd, 'package.json'), 'utf8')) as { version: string };
+  writeFileSync(join(out, `conclave-client-${version}.tgz`), '');
+  const script = `
+    await (await import('./scripts/pack-client.mjs')).stageClient(process.argv[1] + '/client');
+    await (await import('./scripts/pack-server.mjs')).stageServer(process.argv[1] + '/server');`;
+  execFileSync(process.execPath, ['--input-type=module', '--eval', script, out], { cwd });
+  mkdirSync(marker);
+  return out;
+}
+
+/** Builds a release from its own sources and lock file, and caches it in `dist/released`. */
+function builtRelease(commit: string): string {
+  const folder = join(repositoryRoot, 'dist', 'released', commit);
+  const marker = join(folder, 'built');
+  if (existsSync(marker)) return folder;
+  checkOut(commit, folder);
   const projects = ['apps/server', 'apps/cli', 'libs/client'].filter((path) =>
     existsSync(join(folder, path)),
   );
   const compiler = join(repositoryRoot, 'node_modules/@typescript/native/bin/tsc');
-  execFileSync(process.execPath, [compiler, '-b', '--noCheck', ...projects], options);
+  execFileSync(process.execPath, [compiler, '-b', '--noCheck', ...projects], { cwd: folder });
   mkdirSync(marker);
   return folder;
 }
 
-/** These releases load such a package if Node.js finds one, in addition to their bundled copy. */
+/** Releases up to 0.2.0 load such a package if Node.js finds one, in addition to their bundled copy. */
 const bundledPackages = ['@nestjs/common', '@nestjs/core', '@nestjs/platform-fastify', 'fastify', 'rxjs'];
 
 /** Packs a release with its own script, without a console, and returns the folder of its server package. */
 export function packedRelease(commit: string): string {
   const cwd = builtRelease(commit);
-  const out = join(cwd, 'dist', 'packed');
+  const out = join(cwd, 'dist', 'packages');
   const marker = join(out, 'packed');
   if (existsSync(marker)) return join(out, 'server');
   mkdirSync(join(cwd, 'apps/console/dist/site'), { recursive: true });
   execFileSync(process.execPath, ['scripts/pack.mjs', `--out=${out}`], { cwd });
   // A package without exports hides the repository's, as on a server that has only Conclave.
   for (const name of bundledPackages) {
-    mkdirSync(join(out, 'node_modules', name), { recursive: true });
-    writeFileSync(join(out, 'node_modules', name, 'package.json'), '{ "exports": {} }');
+    mkdirSync(join(out, 'server/node_modules', name), { recursive: true });
+    writeFileSync(join(out, 'server/node_modules', name, 'package.json'), '{ "exports": {} }');
   }
   mkdirSync(marker);
   return join(out, 'server');

@@ -14,7 +14,6 @@ import { CenterClient } from '@conclave/center-api';
 import * as sdk from '@conclave/client';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { conclaveProgram, hasProgram, MemberProcess } from '../../members/member-process.js';
-import { hasRelease, releasedSdk } from '../../members/released-program.js';
 import { restoreMember } from '../../members/restore-member.js';
 import { runCommand } from '../server/command.js';
 import { CenterProcess } from './center-process.js';
@@ -80,8 +79,8 @@ describe('a secret that is encrypted from its first write', () => {
     return expectedCode === 0 ? stdout.toString().trim() : stderr;
   }
 
-  function instance(config: Partial<sdk.ConfigOptions> = {}, { createClient } = sdk): sdk.ConclaveClient {
-    const client = createClient({
+  function instance(config: Partial<sdk.ConfigOptions> = {}): sdk.ConclaveClient {
+    const client = sdk.createClient({
       endpoints: [member.address],
       auth,
       onWarning: ({ message }) => printed.push(message),
@@ -157,36 +156,21 @@ describe('a secret that is encrypted from its first write', () => {
     expect(await reveal()).toBe(first);
   }, 60_000);
 
-  it.runIf(hasRelease('6c23ad2'))(
-    'reaches a released SDK with exported data keys and an override',
-    async () => {
-      // Only a release that introduces a key is checked.
-      await center.secrets.rotateDataKey(prod);
-      const exported = JSON.parse(await conclave('config keys export shop/billing --env prod')) as Record<
-        string,
-        string
-      >;
-      const secretKeys = Object.fromEntries(
-        Object.entries(exported).map(([id, key]) => [id, Buffer.from(key, 'base64')]),
-      );
-      const old = instance(
-        { secretKeys, cache: false },
-        (await import(releasedSdk('6c23ad2'))) as typeof sdk,
-      );
-      const value = read(old);
-      await expect.poll(value, patience).toBe(first);
-      await expect.poll(async () => (await center.instances('prod')).length, patience).toBe(2);
-      await center.secrets.set(prod, [{ path: 'db.password', value: second }]);
-      expect(await conclave('config release shop/billing --env prod', '', 5)).toContain(
-        '--allow-missing-keys',
-      );
-      await conclave('config release shop/billing --env prod --allow-missing-keys exported');
-      await expect.poll(value, patience).toBe(second);
-      await center.rollback(prod);
-      await expect.poll(value, patience).toBe(first);
-    },
-    300_000,
-  );
+  it('reaches an instance with exported data keys, and needs an override while one lacks a new key', async () => {
+    const exported = await conclave('config keys export shop/billing --env prod');
+    const keys = Object.entries(JSON.parse(exported) as Record<string, string>);
+    const secretKeys = Object.fromEntries(keys.map(([id, key]) => [id, Buffer.from(key, 'base64')]));
+    await expect.poll(read(instance({ secretKeys, environment: {}, cache: false })), patience).toBe(first);
+    await expect.poll(() => center.instances('prod'), patience).toHaveLength(2);
+    await center.secrets.rotateDataKey(prod);
+    await center.secrets.set(prod, [{ path: 'db.password', value: second }]);
+    expect(await conclave('config release shop/billing --env prod', '', 5)).toContain('--allow-missing-keys');
+    await conclave('config release shop/billing --env prod --allow-missing-keys exported');
+    const value = read(clients[1]);
+    await expect.poll(value, patience).toBe(second);
+    await center.rollback(prod);
+    await expect.poll(value, patience).toBe(first);
+  });
 
   it('stays encrypted when a command forgets --secret, and when an imported file omits it', async () => {
     await conclave(`config set shop/billing db.password=${second}`);

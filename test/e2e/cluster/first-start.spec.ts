@@ -2,29 +2,15 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, describe, expect, it, vi } from 'vitest';
-import { MemberCluster } from '../../members/member-cluster.js';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { hasProgram, MemberProcess, type MemberProcessOptions } from '../../members/member-process.js';
 import { TestAuthority } from '../grpc-interop/certificates.js';
 import { runEtcdctl } from '../server/command.js';
 import { ClusterFixture } from './cluster-fixture.js';
 
-const waiting = { timeout: 30_000, interval: 20 };
-const open: (() => Promise<void> | void)[] = [];
-
-afterEach(async () => {
-  for (const end of open.splice(0).reverse()) await end();
-});
-
-async function start(size: number, options: MemberProcessOptions = {}): Promise<ClusterFixture> {
-  const fixture = await ClusterFixture.start(size, options);
-  open.push(() => fixture.end());
-  return fixture;
-}
-
 async function create(options: MemberProcessOptions = {}): Promise<MemberProcess> {
   const member = await MemberProcess.create('conclave', options);
-  open.push(() => member.remove());
+  onTestFinished(() => member.remove());
   return member;
 }
 
@@ -40,7 +26,7 @@ describe('the peer port', () => {
     const member = await create();
     const blocker: Server = createServer();
     await new Promise<void>((resolve) => blocker.listen(member.peerPort, '127.0.0.1', resolve));
-    open.push(() => new Promise<void>((resolve) => void blocker.close(() => resolve())));
+    onTestFinished(() => new Promise<void>((resolve) => void blocker.close(() => resolve())));
     const diagnosis = await refusal(member);
     expect(diagnosis).toMatch(/--listen-peer-urls: http:\/\/127\.0\.0\.1:\d+ is in use/);
     expect(diagnosis).toMatch(/another port/);
@@ -57,92 +43,15 @@ describe('the peer port', () => {
   });
 });
 
-describe('a member that starts for the first time', () => {
-  it('does not come back under its id after its data was lost', async () => {
-    const fixture = await start(3);
-    await fixture.client().kv.put('kept', '1');
-    const [member] = fixture.members;
-    await member!.stop('SIGKILL');
-    rmSync(member!.dataDirectory, { recursive: true });
-    expect(await refusal(member!)).toMatch(/has run before, but --data-dir .* is empty.*member remove/);
-    expect(readdirSync(member!.directory)).toEqual([]);
-    expect((await fixture.client(fixture.members.slice(1)).kv.get('kept'))?.text).toBe('1');
-  });
+// The tests share one cluster, and the last three take it apart.
+describe('a cluster with peer certificates', () => {
+  let folder: string;
+  let options: MemberProcessOptions;
+  let fixture: ClusterFixture;
+  let joining: MemberProcess;
 
-  it('is refused when its flags mean another cluster than that of the running members', async () => {
-    const cluster = await MemberCluster.create('conclave', 2);
-    open.push(() => cluster.remove());
-    await cluster.start();
-    const [first, second] = cluster.members;
-    const place = {
-      name: 'm2',
-      clientPort: second!.clientPort,
-      peerPort: second!.peerPort,
-      initialCluster: `m1=${first!.peerUrl},m2=${second!.peerUrl},m3=http://127.0.0.1:1`,
-      state: 'new' as const,
-    };
-    await second!.stop('SIGKILL');
-    const other = await create({ place });
-    expect(await refusal(other)).toMatch(
-      /belongs to cluster [0-9a-f]+, but --initial-cluster .* define cluster/,
-    );
-  });
-
-  it('is told to be added first when the cluster that it joins does not expect it', async () => {
-    const fixture = await start(1);
-    const stranger = await fixture.cluster.prepareJoining('stranger');
-    expect(await refusal(stranger)).toMatch(
-      /has no member with the peer URLs .*conclave member add stranger --peer-urls=/,
-    );
-    expect(readdirSync(stranger.directory)).toEqual([]);
-  });
-
-  it('reports that no member of its cluster answers', async () => {
-    const fixture = await start(1);
-    const joining = await fixture.cluster.prepareJoining('late');
-    await fixture.members[0]!.stop('SIGKILL');
-    expect(await refusal(joining)).toMatch(/cannot join: no member of the cluster responded at http:\/\/127/);
-  });
-});
-
-describe.skipIf(!hasProgram('etcdctl'))('a member that joins', () => {
-  it('is added, catches up, serves, comes back after a crash, and ends when it is removed', async () => {
-    const fixture = await start(3);
-    const client = fixture.client();
-    for (let i = 0; i < 50; i++) await client.kv.put(`early/${i}`, String(i));
-    const founders = [...fixture.members];
-    const joining = await fixture.cluster.prepareJoining('m4');
-    const added = await runEtcdctl(founders[0]!.address, [
-      'member',
-      'add',
-      'm4',
-      `--peer-urls=${joining.peerUrl}`,
-    ]);
-    expect([added.code, added.stderr]).toEqual([0, '']);
-    await joining.start();
-    const own = fixture.client([joining]);
-    expect((await own.kv.range('early/', { prefix: true, countOnly: true })).count).toBe(50n);
-    await own.kv.put('through-new', '1');
-    expect((await fixture.client([founders[0]!]).kv.get('through-new'))?.text).toBe('1');
-    await joining.stop('SIGKILL');
-    await client.kv.put('while-down', '2');
-    await joining.start();
-    expect((await fixture.client([joining]).kv.get('while-down'))?.text).toBe('2');
-    const id = (await fixture.status(joining)).header!.member_id.toString(16);
-    const removed = await runEtcdctl(founders[0]!.address, ['member', 'remove', id]);
-    expect([removed.code, removed.stderr]).toEqual([0, '']);
-    expect(await joining.ended()).toBe(0);
-    expect(joining.output).toMatch(/was removed from the cluster/);
-    // After another start the member learns from the others that it was removed, because they refuse it.
-    expect(await joining.startExpectingEnd()).toBe(0);
-    await client.kv.put('afterwards', '3');
-  });
-});
-
-describe('TLS between members', () => {
-  it('is required of everybody when certificates are asked for', async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'conclave-peer-tls-'));
-    open.push(() => rmSync(folder, { recursive: true, force: true }));
+  beforeAll(async () => {
+    folder = mkdtempSync(join(tmpdir(), 'conclave-peer-tls-'));
     const authority = new TestAuthority(folder);
     authority.issue('member');
     const flags = [
@@ -151,19 +60,90 @@ describe('TLS between members', () => {
       `--peer-trusted-ca-file=${authority.certificatePath}`,
       '--peer-client-cert-auth',
     ];
-    const cluster = await MemberCluster.create('conclave', 3, { flags, peerScheme: 'https' });
-    open.push(() => cluster.remove());
-    await cluster.start();
-    expect(cluster.members[0]!.peerUrl).toMatch(/^https:/);
-    const outcomes = await Promise.allSettled(
-      [cluster.members[0]!.peerUrl, cluster.members[0]!.peerUrl.replace('https', 'http')].map((url) =>
-        fetch(`${url}/members`),
-      ),
-    );
-    expect(outcomes.map(({ status }) => status)).toEqual(['rejected', 'rejected']);
+    options = { flags, peerScheme: 'https' };
+    fixture = await ClusterFixture.start(3, options);
+    joining = await fixture.cluster.prepareJoining('m4');
+  });
+  afterAll(async () => {
+    await fixture.end();
+    rmSync(folder, { recursive: true });
+  });
+
+  it('requires TLS of every peer', async () => {
+    const [{ peerUrl, url }] = fixture.members;
+    expect(peerUrl).toMatch(/^https:/);
+    for (const each of [peerUrl, peerUrl.replace('https', 'http')])
+      await expect(fetch(`${each}/members`)).rejects.toThrow();
     await vi.waitFor(async () => {
-      const text = await (await fetch(`${cluster.members[0]!.url}/metrics`)).text();
+      const text = await (await fetch(`${url}/metrics`)).text();
       expect(text.match(/^etcd_network_active_peers\{.*\} 2$/gm)).toHaveLength(2);
-    }, waiting);
+    });
+  });
+
+  it('rejects a member that was not added, and names the command', async () => {
+    expect(await refusal(joining)).toMatch(
+      /has no member with the peer URLs .*conclave member add m4 --peer-urls=/,
+    );
+    expect(readdirSync(joining.directory)).toEqual([]);
+  });
+
+  it.runIf(hasProgram('etcdctl'))(
+    'has a new member serve, survive a crash and exit at its removal',
+    async () => {
+      const [first] = fixture.members;
+      const client = fixture.client(fixture.members.slice(0, 3));
+      for (let i = 0; i < 50; i++) await client.kv.put(`early/${i}`, String(i));
+      const added = await runEtcdctl(first.address, [
+        'member',
+        'add',
+        'm4',
+        `--peer-urls=${joining.peerUrl}`,
+      ]);
+      expect([added.code, added.stderr]).toEqual([0, '']);
+      await joining.start();
+      const own = fixture.client([joining]);
+      expect((await own.kv.range('early/', { prefix: true, countOnly: true })).count).toBe(50n);
+      await own.kv.put('through-new', '1');
+      expect((await fixture.client([first]).kv.get('through-new'))?.text).toBe('1');
+      await joining.stop('SIGKILL');
+      await client.kv.put('while-down', '2');
+      await joining.start();
+      expect((await fixture.client([joining]).kv.get('while-down'))?.text).toBe('2');
+      const id = (await fixture.status(joining)).header!.member_id.toString(16);
+      const removed = await runEtcdctl(first.address, ['member', 'remove', id]);
+      expect([removed.code, removed.stderr]).toEqual([0, '']);
+      expect(await joining.ended()).toBe(0);
+      expect(joining.output).toMatch(/was removed from the cluster/);
+      // After another start the member learns from the others that it was removed, because they refuse it.
+      expect(await joining.startExpectingEnd()).toBe(0);
+      await client.kv.put('afterwards', '3');
+    },
+  );
+
+  it('rejects a member that has lost its data', async () => {
+    const [member, second, third] = fixture.members;
+    const { kv } = fixture.client([second, third]);
+    await kv.put('kept', '1');
+    await member.stop('SIGKILL');
+    rmSync(member.dataDirectory, { recursive: true });
+    expect(await refusal(member)).toMatch(/has run before, but --data-dir .* is empty.*member remove/);
+    expect(readdirSync(member.directory)).toEqual([]);
+    expect((await kv.get('kept'))?.text).toBe('1');
+  });
+
+  it('rejects a member whose flags define another cluster', async () => {
+    const [{ name, clientPort, peerPort, peerUrl }, second] = fixture.members;
+    const initialCluster = `m1=${peerUrl},m2=${second.peerUrl}`;
+    const place = { name, clientPort, peerPort, initialCluster, state: 'new' } as const;
+    const other = await create({ ...options, place });
+    expect(await refusal(other)).toMatch(
+      /belongs to cluster [0-9a-f]+, but --initial-cluster .* define cluster/,
+    );
+  });
+
+  it('cannot be joined while no member responds', async () => {
+    await Promise.all(fixture.members.map((member) => member.stop('SIGKILL')));
+    const late = await fixture.cluster.prepareJoining('late');
+    expect(await refusal(late)).toMatch(/cannot join: no member of the cluster responded at https:\/\/127/);
   });
 });

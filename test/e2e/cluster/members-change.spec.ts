@@ -1,16 +1,10 @@
 import { type etcdserverpb, membershippb } from '@conclave/protocol';
-import { afterEach, expect, it, vi } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { RpcClient } from '../../compat/rpc-client.js';
 import { type MemberProcess } from '../../members/member-process.js';
 import { ClusterFixture } from './cluster-fixture.js';
 
 const { ChangeMembersRequest, ChangeMembersResponse } = membershippb;
-
-const open: (() => Promise<void> | void)[] = [];
-
-afterEach(async () => {
-  for (const end of open.splice(0).reverse()) await end();
-});
 
 async function change(
   member: MemberProcess,
@@ -42,7 +36,7 @@ const namesOf = (members: readonly etcdserverpb.Member[]): string[] => members.m
 
 it('two of three members are replaced as one change while writes go on', async () => {
   const fixture = await ClusterFixture.start(3, { flags: ['--max-learners=2'] });
-  open.push(() => fixture.end());
+  onTestFinished(() => fixture.end());
   const founders = [...fixture.members];
   const leader = await vi.waitFor(() => fixture.leader(founders), { timeout: 30_000, interval: 20 });
   const [stays, goes] = founders.filter((member) => member !== leader);

@@ -1,6 +1,8 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { documentedMetrics } from '../../docs/documented-metrics.js';
 import { hasProgram, type MemberProcess } from '../../members/member-process.js';
 import { runEtcdctl } from '../server/command.js';
+import { parseExposition } from '../server/exposition.js';
 import { ClusterFixture } from './cluster-fixture.js';
 
 const waiting = { timeout: 30_000, interval: 20 };
@@ -34,6 +36,23 @@ describe('three members', () => {
         [...fixture.cluster.urls].sort(),
       );
     }
+  });
+
+  it('expose exactly the metrics of docs/reference/metrics.md, with their types', async () => {
+    const documented = new Map(documentedMetrics().map((metric) => [metric.name, metric]));
+    expect(documented.size, 'no metric is listed twice').toBe(documentedMetrics().length);
+    expect(documented.size).toBeGreaterThan(60);
+    const exposed = new Set<string>();
+    for (const { url } of fixture.members) {
+      await fetch(`${url}/readyz`);
+      const families = parseExposition(await (await fetch(`${url}/metrics`)).text());
+      for (const [name, { type }] of families) {
+        expect(documented.get(name)?.type, name).toBe(type);
+        exposed.add(name);
+      }
+    }
+    const missing = [...documented].filter(([name, { isLate }]) => !isLate && !exposed.has(name));
+    expect(missing.map(([name]) => name)).toEqual([]);
   });
 
   it('take writes through every one, and each reads at once what another one acknowledged', async () => {
@@ -143,5 +162,19 @@ describe('three members', () => {
     ]) {
       expect(text).toContain(name);
     }
+  });
+
+  it('continue without a removed member, which logs its removal and exits with 0', async () => {
+    const { leader, followers } = await roles();
+    const [removed] = followers;
+    const ID = (await fixture.status(removed)).header!.member_id;
+    const { cluster } = fixture.client([leader]);
+    // The removal is rejected until all members have been connected for a while.
+    await vi.waitFor(() => cluster.call('memberRemove', { ID }), { interval: 200 });
+    expect(await removed.ended()).toBe(0);
+    expect(removed.output).toContain('this member was removed from the cluster');
+    const rest = fixture.members.filter((member) => member !== removed);
+    await fixture.client(rest).kv.put('after', 'x');
+    expect((await fixture.client(rest).kv.get('after'))?.text).toBe('x');
   });
 });

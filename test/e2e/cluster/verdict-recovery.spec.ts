@@ -1,12 +1,12 @@
-import { type CenterClient } from '@conclave/center-api';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { type CenterClient } from '@conclave/center-api';
 import { describe, expect, it } from 'vitest';
 import { conclaveProgram, hasProgram, type MemberProcess } from '../../members/member-process.js';
-import { runCommand } from '../server/command.js';
+import { restoreMember } from '../../members/restore-member.js';
+import { Operator } from '../cli/operator.js';
 import {
   billing,
-  clientOf,
   documents,
   env,
   expectExit,
@@ -17,7 +17,8 @@ import {
   startInstance,
   startStore,
   untilApplied,
-} from './verdict-fixture.js';
+} from './shop-fixture.js';
+import { centerOf } from './upgrade-center.js';
 
 /** Publishes release 2, which stays pending until the returned function fails it. */
 async function releasePending(member: MemberProcess, center: CenterClient): Promise<() => void> {
@@ -30,23 +31,26 @@ async function releasePending(member: MemberProcess, center: CenterClient): Prom
   return fail;
 }
 
-async function snapshot(...args: string[]): Promise<void> {
-  const { code, stderr } = await runCommand(process.execPath, [conclaveProgram, 'snapshot', ...args]);
-  expect(code, stderr).toBe(0);
-}
-
 describe('a pending verdict', { timeout: 400_000 }, () => {
   it('rolls nothing back after a snapshot restore, although the instance fails', async () => {
     const member = await startStore('conclave');
-    const center = clientOf(member);
+    const center = centerOf(member);
     const fail = await releasePending(member, center);
     const backup = join(member.directory, 'backup.db');
-    await snapshot('save', backup, '--endpoints', member.address);
+    await new Operator(member.address).run(['snapshot', 'save', backup]);
     expect(await center.verdict(billing)).toMatchObject({ state: 'pending' });
     await member.stop();
     fail();
     rmSync(member.dataDirectory, { recursive: true });
-    await snapshot('restore', backup, ...member.identityFlags);
+    await restoreMember(member, backup);
+    member.environment = { CONCLAVE_RESTORE_GRACE: '1h' };
+    void member.startExpectingEnd();
+    const probe = async (path: string): Promise<number> => (await fetch(`${member.url}/${path}`)).status;
+    // A liveness probe must not restart a member that is waiting.
+    await expect.poll(() => probe('livez'), patience).toBe(200);
+    expect([await probe('readyz'), await probe('health')]).toEqual([503, 503]);
+    await member.stop();
+    member.environment = { CONCLAVE_RESTORE_GRACE: '1s' };
     await member.startWithCenter();
 
     await expectExit(4, conclaveProgram, member, 'verdict shop/billing');
@@ -63,7 +67,7 @@ describe('a pending verdict', { timeout: 400_000 }, () => {
     async () => {
       const member = await startStore('etcd');
       const first = await startCenter(member);
-      const fail = await releasePending(member, clientOf(first));
+      const fail = await releasePending(member, centerOf(first));
       await first.end('SIGKILL');
       fail();
 
@@ -71,8 +75,8 @@ describe('a pending verdict', { timeout: 400_000 }, () => {
       expect(await expectExit(4, conclaveProgram, second, 'verdict shop/billing')).toContain(
         'verdict: failed',
       );
-      await untilApplied(clientOf(second), 3);
-      expect(await historyOf(clientOf(second))).toEqual(['1', '2', '3 restores 1']);
+      await untilApplied(centerOf(second), 3);
+      expect(await historyOf(centerOf(second))).toEqual(['1', '2', '3 restores 1']);
     },
   );
 });

@@ -1,0 +1,67 @@
+import { type CenterClient } from '@conclave/center-api';
+import * as currentSdk from '@conclave/client';
+import { expect, it } from 'vitest';
+import {
+  billing,
+  connect,
+  documents,
+  env,
+  instanceOf,
+  patience,
+  releaseFirst,
+  startCenter,
+  startStore,
+} from '../../e2e/cluster/shop-fixture.js';
+import { centerOf } from '../../e2e/cluster/upgrade-center.js';
+import { loadReleasedSdk, releasedProgram } from '../../members/released-program.js';
+
+/** For releases whose center checks two instances of a group at once, and keeps no notes. */
+export function checkNotes(commit: string): void {
+  it('loses one instance of either SDK to a draft, and its center ignores the notes of that check', async () => {
+    const member = await startStore('conclave', releasedProgram(commit));
+    const [older, center] = [centerOf(member), centerOf(await startCenter(member))];
+    await releaseFirst(older);
+    const checks: { mode: unknown; build: string }[] = [];
+    const checkersOf = (mode: string): string[] =>
+      checks
+        .filter((each) => each.mode === mode)
+        .map(({ build }) => build)
+        .sort();
+    for (const [build, sdk] of Object.entries({ old: loadReleasedSdk(commit), new: currentSdk })) {
+      for (const instanceId of [`${build}-1`, `${build}-2`]) {
+        const { config } = connect(member, sdk, instanceOf(instanceId, { build }));
+        config.addValidator((views) => {
+          const mode = views.get('billing')?.tree['mode'];
+          checks.push({ mode, build });
+          return mode === 'crash' ? config.close({ crashed: true }).then(() => []) : [];
+        });
+        config.document$('billing').subscribe();
+      }
+    }
+    await expect.poll(() => center.progress(billing), patience).toMatchObject({ applied: 4 });
+    const check = async (through: CenterClient, mode: string) => {
+      await through.editDraft(billing, { set: { mode } });
+      const { preflight } = await through.release({
+        env,
+        documents,
+        dryRun: true,
+        preflight: { block: true },
+      });
+      return preflight?.groups.map(({ state }) => state);
+    };
+    await check(older, 'twice');
+    await check(center, 'once');
+    expect(checkersOf('twice')).toEqual(['new', 'new', 'old', 'old']);
+    expect(checkersOf('once')).toEqual(['new', 'old']);
+
+    expect(await check(center, 'crash')).toEqual(['rejected', 'rejected']);
+    expect(await check(older, 'other')).toEqual(['passed', 'passed']);
+    expect(await check(center, 'other')).toEqual(['passed', 'passed']);
+    expect(await check(center, 'crash')).toEqual(['rejected', 'rejected']);
+    expect(checkersOf('crash')).toEqual(['new', 'old']);
+    expect(await older.instances(env)).toHaveLength(2);
+
+    await check(older, 'crash');
+    expect(checkersOf('crash')).toEqual(['new', 'new', 'old', 'old']);
+  });
+}

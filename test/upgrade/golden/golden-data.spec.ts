@@ -1,0 +1,68 @@
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import * as currentSdk from '@conclave/client';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { billing, connect, documents, env, instanceOf, patience } from '../../e2e/cluster/shop-fixture.js';
+import { centerOf, password } from '../../e2e/cluster/upgrade-center.js';
+import { MemberProcess } from '../../members/member-process.js';
+import { type CenterRecord, isAtLeast, readCenter, versions } from './center-content.js';
+import { fillStore, post, readStore } from './store-content.js';
+
+/** A new store that has received the same requests. */
+let reference: MemberProcess;
+
+beforeAll(async () => {
+  reference = await MemberProcess.create('conclave');
+  await reference.start();
+  await fillStore(reference);
+  const content = await readStore(reference);
+  expect(content['now']).toHaveLength(8);
+  expect(content).toMatchObject({
+    compacted: expect.stringContaining('compacted'),
+    lease: { grantedTTL: '9000000000' },
+  });
+});
+afterAll(() => reference.remove());
+
+async function open(version: string): Promise<MemberProcess> {
+  const member = await MemberProcess.create('conclave');
+  onTestFinished(() => member.remove());
+  execFileSync('tar', ['xzf', join(import.meta.dirname, `data/${version}.tar.gz`), '-C', member.directory]);
+  await member.start();
+  return member;
+}
+
+it('opens the store of 0.1.0-first', async () => {
+  const member = await open('0.1.0-first');
+  expect(await readStore(member)).toEqual(await readStore(reference));
+  // Without a config center, the revision and all leases are equal too.
+  expect(await post(member, 'lease/leases')).toEqual(await post(reference, 'lease/leases'));
+});
+
+it.for(versions.slice(1))('opens the store and the config center of %s', async (version) => {
+  const member = await open(version);
+  const { token } = await post(member, 'auth/authenticate', { name: 'root', password });
+  expect(await readStore(member, String(token))).toEqual(await readStore(reference));
+
+  const record = JSON.parse(readFileSync(join(member.directory, 'center.json'), 'utf8')) as CenterRecord;
+  const root = centerOf(member, 'root');
+  await member.waitForCenter();
+  // Current responses may have additional fields.
+  expect(await readCenter(root, version)).toMatchObject(record.views);
+
+  const [username, secret] = record.token.split(':');
+  const auth = { username, password: secret };
+  const { config } = connect(member, currentSdk, { ...instanceOf('pod', { appKey: record.appKey }), auth });
+  let values: unknown;
+  config.document$('billing').subscribe(({ tree }) => (values = tree));
+  const db = record.appKey === undefined ? undefined : { password: 'golden' };
+  await expect.poll(() => values, patience).toEqual({ region: 'eu', retry: { max: 4 }, db });
+  if (!isAtLeast(version, '0.2.0')) await expect.poll(() => member.output).toContain('rehashed an app token');
+  if (db !== undefined)
+    expect((await root.secrets.reveal(billing, { path: 'db.password' })).value).toBe('golden');
+  await root.release({ env, documents });
+  await expect.poll(() => values, patience).toMatchObject({ retry: { max: 5 } });
+  await root.rollback(billing);
+  await expect.poll(() => values, patience).toMatchObject({ retry: { max: 4 } });
+});
