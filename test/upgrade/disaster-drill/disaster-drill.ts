@@ -32,12 +32,8 @@ const everyMember: MemberProcess[] = [];
 async function createMembers(): Promise<MemberProcess[]> {
   const peerPorts = await freePorts(3);
   const initialCluster = peerPorts.map((port, at) => `m${at}=http://127.0.0.1:${port}`).join(',');
-  const flags = [
-    `--backup-dir=${join(folder, 'backups')}`,
-    '--backup-interval=3s',
-    '--restore-grace=5s',
-    '--bcrypt-cost=4',
-  ];
+  const flags = ['--restore-grace=5s', '--bcrypt-cost=4'];
+  const backups = [`--backup-dir=${join(folder, 'backups')}`, '--backup-interval=3s'];
   const created = await Promise.all(
     peerPorts.map((peerPort, at) => {
       const place = {
@@ -47,7 +43,7 @@ async function createMembers(): Promise<MemberProcess[]> {
         clientPort: clientPorts[at],
         peerPort,
       };
-      return MemberProcess.create('conclave', { place, flags });
+      return MemberProcess.create('conclave', { place, flags: at === 2 ? [...flags, ...backups] : flags });
     }),
   );
   everyMember.push(...created);
