@@ -1,7 +1,6 @@
 import { type ConclaveClient, type ConclaveError } from '@conclave/client';
 import { CronTime } from 'cron';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { httpsFetch } from './https-fetch.js';
 import { ProductionFixture } from './production-fixture.js';
 
 const quotaBytes = 32 << 20;
@@ -10,10 +9,8 @@ const patience = { timeout: 120_000, interval: 100 };
 let fixture: ProductionFixture;
 
 beforeAll(async () => {
-  fixture = await ProductionFixture.start({
-    flags: [`--quota-backend-bytes=${quotaBytes}`, '--bcrypt-cost=4'],
-  });
-}, 180_000);
+  fixture = await ProductionFixture.start({ centers: 1, flags: [`--quota-backend-bytes=${quotaBytes}`] });
+});
 afterAll(() => fixture.end());
 
 /** One app that writes through one member, and continues after every error. */
@@ -110,8 +107,6 @@ it('names the apps to root, and shows a team only its own', async () => {
     ['pay', true],
   ]);
   expect(JSON.stringify(own)).not.toContain('flood');
-  const metrics = await httpsFetch({ ca: Buffer.from(fixture.cluster.credentials.ca) })(
-    `${fixture.url}/metrics`,
-  );
+  const metrics = await fixture.fetch(`${fixture.url}/metrics`);
   expect(await metrics.text()).toMatch(/^(?!.*flood-).*etcd_server_quota_backend_bytes/s);
 });

@@ -7,14 +7,15 @@ import { freePorts, MemberProcess } from '../members/member-process.js';
 /** Every team has five passwords to hash. Trials by hand keep the default cost. */
 const specFlags = process.env['VITEST'] === undefined ? [] : ['--bcrypt-cost=4'];
 
-/** Runs `conclave init` for three members on free loopback ports. They are not started. */
+/** Runs `conclave init` for members on free loopback ports. They are not started. */
 export async function initMembers(
   program: string,
   folder: string,
+  size: number,
   flags: readonly string[],
 ): Promise<MemberProcess[]> {
-  const free = await freePorts(9);
-  const members = ['m1', 'm2', 'm3'].map((name) => ({ name, ports: free.splice(0, 3) }));
+  const free = await freePorts(3 * size);
+  const members = Array.from({ length: size }, (_, at) => ({ name: `m${at + 1}`, ports: free.splice(0, 3) }));
   const { code, stderr } = await runCommand(process.execPath, [
     program,
     'init',

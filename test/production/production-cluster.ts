@@ -12,9 +12,11 @@ export interface ClusterOptions {
   readonly program?: string | undefined;
   /** Further flags for every member. */
   readonly flags?: readonly string[];
+  /** The number of members. Default: 3. */
+  readonly size?: number;
 }
 
-/** Three members that run from the folders of `conclave init`. */
+/** Members that run from the folders of `conclave init`. */
 export class ProductionCluster {
   private constructor(
     readonly members: readonly MemberProcess[],
@@ -25,9 +27,13 @@ export class ProductionCluster {
   ) {}
 
   /** Creates the files and chooses ports. `start` starts the members. */
-  static async create({ program = conclaveProgram, flags = [] }: ClusterOptions): Promise<ProductionCluster> {
+  static async create({
+    program = conclaveProgram,
+    size = 3,
+    flags = [],
+  }: ClusterOptions): Promise<ProductionCluster> {
     const folder = createDataFolder('conclave-fixture-');
-    const members = await initMembers(program, folder, flags).catch((error: unknown) => {
+    const members = await initMembers(program, folder, size, flags).catch((error: unknown) => {
       rmSync(folder, { recursive: true });
       throw error;
     });
@@ -48,9 +54,11 @@ export class ProductionCluster {
     return join(this.folder, `${name}.log`);
   }
 
-  async start(): Promise<void> {
+  async start(centers: number = this.members.length): Promise<void> {
     const send = httpsFetch({ ca: Buffer.from(this.credentials.ca) });
-    await Promise.all(this.members.map((member) => member.startWithCenter(send)));
+    await Promise.all(
+      this.members.map((member, at) => (at < centers ? member.startWithCenter(send) : member.start())),
+    );
   }
 
   /** The secret of the first member's one-time link, which creates root. */

@@ -9,6 +9,8 @@ import { password, Team } from './team.js';
 import { until } from './until.js';
 
 export interface FixtureOptions extends ClusterOptions {
+  /** How many members, from the first on, start their config center at once instead of on demand. Default: all. */
+  readonly centers?: number;
   /** Called before each step of the start. If it throws, the start is canceled. */
   readonly onProgress?: (step: string) => void;
 }
@@ -36,6 +38,8 @@ export type InstanceOptions = Omit<Partial<ClientOptions>, 'config'> & {
 
 /** A secured cluster with two teams, their released config and their instances. See README.md. */
 export class ProductionFixture {
+  /** Trusts the cluster's CA. All admin clients share its connections. */
+  readonly fetch: typeof fetch;
   readonly root: CenterClient;
   readonly shop: Team;
   readonly pay: Team;
@@ -44,6 +48,7 @@ export class ProductionFixture {
   private provider: TestProvider | undefined;
 
   private constructor(readonly cluster: ProductionCluster) {
+    this.fetch = httpsFetch({ ca: Buffer.from(cluster.credentials.ca) });
     this.root = this.center('root');
     this.shop = new Team('shop', (user) => this.center(user));
     this.pay = new Team('pay', (user) => this.center(user));
@@ -56,8 +61,8 @@ export class ProductionFixture {
   }: FixtureOptions = {}): Promise<ProductionFixture> {
     const fixture = new ProductionFixture(await ProductionCluster.create(options));
     try {
-      onProgress('Starting three members with TLS');
-      await fixture.cluster.start();
+      onProgress('Starting the members with TLS');
+      await fixture.cluster.start(options.centers);
       onProgress('Creating root and the environments');
       await fixture.secure();
       onProgress('Creating the teams');
@@ -161,11 +166,10 @@ export class ProductionFixture {
   }
 
   private connectCenter(options: Partial<CenterClientOptions> = {}): CenterClient {
-    const fetch = httpsFetch({ ca: Buffer.from(this.cluster.credentials.ca) });
     return new CenterClient({
       url: this.url,
       author: { kind: 'program', name: 'fixture' },
-      fetch,
+      fetch: this.fetch,
       ...options,
     });
   }

@@ -1,5 +1,7 @@
 import { spawnSync } from 'node:child_process';
-import axe, { type AxeResults } from 'axe-core';
+import { readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { type AxeResults } from 'axe-core';
 import { type Browser, chromium, type LaunchOptions, type Page } from 'playwright-core';
 
 /** The path of a browser on this machine, preferably the one that starts fastest. Without one, its tests are skipped. */
@@ -21,8 +23,20 @@ const quiet = [
   '--no-first-run',
 ];
 
+/** Options that save CPU time when pages are short-lived. The feature lists replace those of Playwright. */
+const economical = [
+  '--disable-gpu',
+  '--disable-software-rasterizer',
+  '--in-process-gpu',
+  '--enable-features=NetworkServiceInProcess2',
+  '--disable-features=RenderDocument,PaintHolding,AvoidUnnecessaryBeforeUnloadCheckSync',
+  '--js-flags=--no-maglev --no-turbofan --no-flush-bytecode --min-semi-space-size=32 --single-threaded-gc',
+];
+
 export function openBrowser(options: LaunchOptions = {}): Promise<Browser> {
-  const args = [...quiet, ...(options.args ?? [])];
+  // Benchmarks need the defaults, and a full browser needs Playwright's feature lists.
+  const isEconomical = process.env['VITEST'] !== undefined && browserPath?.endsWith('-headless-shell');
+  const args = [...quiet, ...(isEconomical ? economical : []), ...(options.args ?? [])];
   return chromium.launch({ executablePath: browserPath ?? '', ...options, args });
 }
 
@@ -47,14 +61,18 @@ export async function openPage(browser: Browser, author: string, complaints: str
   return page;
 }
 
+/** Loads axe without the rules whose violations are never serious. */
+const loadAxe = `${readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8')};
+  axe.configure({
+    rules: axe._audit.rules.filter(({ impact }) => /minor|moderate/.test(impact)).map(({ id }) => ({ id, enabled: false })),
+  });`;
+
 /** Serious accessibility problems that axe finds on the page. */
 export async function obstacles(page: Page): Promise<readonly string[]> {
   // Loading axe costs more than loading most pages, so it is not part of every navigation.
-  if (!(await page.evaluate(() => 'axe' in globalThis))) await page.evaluate(axe.source);
-  const { violations } = await page.evaluate(() =>
-    (globalThis as unknown as { axe: { run(options: object): Promise<AxeResults> } }).axe.run({
-      resultTypes: ['violations'],
-    }),
+  if (!(await page.evaluate(() => 'axe' in globalThis))) await page.evaluate(loadAxe);
+  const violations = await page.evaluate<AxeResults['violations']>(
+    `axe.run({ reporter: 'no-passes' }).then(({ violations }) => violations)`,
   );
   const serious = violations.filter(({ impact }) => impact === 'serious' || impact === 'critical');
   return serious.map(({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html).join(' ')}`);

@@ -1,6 +1,6 @@
 import { etcdserverpb as pb } from '@conclave/protocol';
-import { type Locator, type Page } from 'playwright-core';
-import { beforeAll, describe, expect, it } from 'vitest';
+import { type Locator } from 'playwright-core';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { hasProgram } from '../../members/member-process.js';
 import { browserPath } from './browser.js';
 import { CenterFixture } from './center-fixture.js';
@@ -8,48 +8,26 @@ import { usePage } from './use-page.js';
 
 describe.skipIf(browserPath === undefined)('the Cluster page', () => {
   // The page keeps polling after its member has stopped.
-  const openedPage = usePage((complaint) => /status of 503|net::ERR_|WebSocket/.test(complaint));
-  const region = (name: string): Locator => page.getByRole('region', { name, exact: true });
+  const page = usePage((complaint) => /status of 503|net::ERR_|WebSocket/.test(complaint));
+  const region = (name: string): Locator => page().getByRole('region', { name, exact: true });
   const textOf = (name: string) => expect.poll(() => region(name).innerText());
-  let page: Page;
-  beforeAll(() => {
-    page = openedPage();
-  });
 
   it.skipIf(!hasProgram('etcd'))(
     'shows what a standalone center knows about etcd, and what it does not',
     async () => {
       const fixture = await CenterFixture.start('etcd');
-      try {
-        await page.goto(`${fixture.url}/console/-/cluster`);
-        await textOf('Quorum').toContain('1 of 1 member, none may fail');
-        await textOf(fixture.member.name).toMatch(/Leader.*Version\s+3\..*quota unknown/s);
-        await textOf('Last backup').toContain('Unknown');
-        await page.getByText('A standalone config center has no charts').waitFor();
+      onTestFinished(() => fixture.end());
+      await page().goto(`${fixture.url}/console/-/cluster`);
+      await textOf('Quorum').toContain('1 of 1 member, none may fail');
+      await textOf(fixture.member.name).toMatch(/Leader.*Version\s+3\..*quota unknown/s);
+      await textOf('Last backup').toContain('Unknown');
+      await page().getByText('A standalone config center has no charts').waitFor();
 
-        const { cluster } = fixture.client();
-        const [member] = await cluster.members();
-        const alarm = { action: pb.AlarmRequest_AlarmAction.ACTIVATE, alarm: pb.AlarmType.NOSPACE };
-        await cluster.call('alarm', { ...alarm, memberID: member!.id });
-        await page.getByText(`NOSPACE alarm on ${fixture.member.name}`).waitFor();
-      } finally {
-        await fixture.end();
-      }
+      const { cluster } = fixture.client();
+      const [member] = await cluster.members();
+      const alarm = { action: pb.AlarmRequest_AlarmAction.ACTIVATE, alarm: pb.AlarmType.NOSPACE };
+      await cluster.call('alarm', { ...alarm, memberID: member!.id });
+      await page().getByText(`NOSPACE alarm on ${fixture.member.name}`).waitFor();
     },
   );
-
-  it('says in the header that the serving member is out of service', async () => {
-    const fixture = await CenterFixture.start('conclave');
-    const message = 'member b is out of service (full): its disk is full; nothing was changed';
-    try {
-      await page.route('**/api/v1/envs', (route) =>
-        route.fulfill({ status: 503, json: { code: 'unavailable', message } }),
-      );
-      await page.goto(`${fixture.url}/console/-/cluster`);
-      await page.getByRole('banner').getByText('Member out of service').waitFor();
-    } finally {
-      await page.unrouteAll();
-      await fixture.end();
-    }
-  });
 });

@@ -1,12 +1,17 @@
+import { CenterClient } from '@conclave/center-api';
 import { type Page } from 'playwright-core';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { browserPath, obstacles } from './browser.js';
 import { CenterFixture } from './center-fixture.js';
+import { intercept } from './intercept.js';
 import { Retries } from './retries.js';
+import { backgroundJobStories } from './stories/background-job-stories.js';
+import { frozenRolloutStories } from './stories/frozen-rollout-stories.js';
+import { lostRollbackStories } from './stories/lost-rollback-stories.js';
 import { usePage } from './use-page.js';
 
 describe.skipIf(browserPath === undefined)('the console without authentication', () => {
-  const openedPage = usePage();
+  const openedPage = usePage((complaint) => /status of (502 .*\/rollbacks|503 .*\/envs)$/.test(complaint));
   let fixture: CenterFixture;
   let page: Page;
 
@@ -16,11 +21,11 @@ describe.skipIf(browserPath === undefined)('the console without authentication',
   });
   afterAll(() => fixture.end());
 
-  const isServed = (path: string): Promise<unknown> => page.goto(`${fixture.url}/console${path}`);
+  const open = (path: string): Promise<unknown> => page.goto(`${fixture.url}/console${path}`);
   const text = (words: string | RegExp) => page.getByText(words).first();
 
   it('leads from nothing to the first running instance', async () => {
-    await isServed('/');
+    await open('/');
     await page.getByRole('button', { name: 'Release this value' }).click();
     await text('Waiting for shop').waitFor();
     expect(await obstacles(page)).toEqual([]);
@@ -44,7 +49,7 @@ describe.skipIf(browserPath === undefined)('the console without authentication',
   it('turns single letters off, and has the focus back after a dialog', async () => {
     const hasFocus = (label: string): Promise<void> =>
       expect.poll(() => page.evaluate('document.activeElement.ariaLabel')).toBe(label);
-    await isServed('/dev');
+    await open('/dev');
     await text('Recent changes').waitFor();
     const name = page.getByRole('button', { name: 'Ann' });
     await name.focus();
@@ -62,6 +67,7 @@ describe.skipIf(browserPath === undefined)('the console without authentication',
 
   it('does not let pages of other addresses write', async () => {
     const other = await page.context().newPage();
+    onTestFinished(() => other.close());
     await other.goto(`${fixture.url.replace('127.0.0.1', 'localhost')}/console/`);
     const answer = await other.evaluate(
       (url) =>
@@ -77,5 +83,23 @@ describe.skipIf(browserPath === undefined)('the console without authentication',
     );
     expect(answer).toBe('refused');
     expect((await (await fetch(`${fixture.url}/api/v1/apps`)).json()) as unknown[]).toHaveLength(1);
+  });
+
+  describe('with faked responses', () => {
+    const center = (): CenterClient =>
+      new CenterClient({ url: fixture.url, author: { kind: 'person', name: 'Li' } });
+    const ui = { page: openedPage, center, open };
+    beforeAll(async () => void (await center().createEnv({ name: 'prod' })));
+
+    it('says in the header that the serving member is out of service', async () => {
+      const message = 'member b is out of service (full): its disk is full; nothing was changed';
+      await intercept(page, '*/api/v1/envs', () => ({ status: 503, json: { code: 'unavailable', message } }));
+      await open('/-/cluster');
+      await page.getByRole('banner').getByText('Member out of service').waitFor();
+    });
+
+    describe('background jobs', () => backgroundJobStories(ui));
+    describe('an aborted rollout with frozen content', () => frozenRolloutStories(ui));
+    describe('a rollback whose response is lost', () => lostRollbackStories(ui));
   });
 });

@@ -28,13 +28,15 @@ export function abortedRollout(frozen: FrozenDraft | undefined): Rollout {
   };
 }
 
+export function statusWith(rollout: Rollout): object {
+  const issues = [{ kind: 'rollout', app: 'shop', severity: 'error', rollout }];
+  return { envs: [{ env: 'prod', issues }], recordsLogins: true };
+}
+
 /** The store has no such rollout, so there is no response to change. */
 export async function serveRollout(page: Page, rollout: () => Rollout): Promise<void> {
   await page.route(/\/api\/v1\/.*rollouts/, (route) =>
     route.fulfill({ json: route.request().url().endsWith('/example') ? rollout() : [rollout()] }),
   );
-  await page.route('**/api/v1/status', (route) => {
-    const issues = [{ kind: 'rollout', app: 'shop', severity: 'error', rollout: rollout() }];
-    return route.fulfill({ json: { envs: [{ env: 'prod', issues }], recordsLogins: true } });
-  });
+  await page.route('**/api/v1/status', (route) => route.fulfill({ json: statusWith(rollout()) }));
 }

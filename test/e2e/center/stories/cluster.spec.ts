@@ -1,18 +1,23 @@
 import { type Failure, failureStatus } from '@conclave/center-api';
 import { type ConclaveClient } from '@conclave/client';
 import { type Locator } from 'playwright-core';
-import { beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { browserPath, obstacles } from '../browser.js';
+import { intercept } from '../intercept.js';
 import { addBilling, type Billing } from './billing.js';
+import { connectionUrlStories } from './connection-url-stories.js';
 import { ProductionConsole } from './production-console.js';
-import { resourceStories } from './resource-stories.js';
+import { secretStories } from './secret-stories.js';
+import { signInStories } from './sign-in-stories.js';
 
 const quotaBytes = 32 * 2 ** 20;
 
-describe.skipIf(browserPath === undefined)('the console of a cluster with failures', () => {
-  const ui = ProductionConsole.use({ flags: [`--quota-backend-bytes=${quotaBytes}`] });
+describe.skipIf(browserPath === undefined)('the console of a cluster', () => {
+  const ui = ProductionConsole.use({ centers: 2, flags: [`--quota-backend-bytes=${quotaBytes}`] });
 
-  describe('a rotation', () => resourceStories(ui));
+  describe('connection URLs', () => connectionUrlStories(ui));
+  describe('secrets', () => secretStories(ui));
+  describe('signing in and delegation', () => signInStories(ui));
 
   describe('editing without quorum', () => {
     let billing: Billing;
@@ -58,7 +63,8 @@ describe.skipIf(browserPath === undefined)('the console of a cluster with failur
     it('saves an edit again whose response was lost', async () => {
       const json: Failure = { code: 'unknown-outcome', message: 'the response was lost' };
       const failing = { status: failureStatus[json.code], json };
-      await ui.page.route('**/draft', (route) => route.fulfill(failing), { times: 1 });
+      let attempts = 0;
+      await intercept(ui.page, '*/draft', ({ url }) => (++attempts === 1 ? failing : { forwardTo: url }));
       await enter('6');
       await ui.text('3 → 6').waitFor();
       expect(await content()).toMatch(/max: 6/);
@@ -79,10 +85,7 @@ describe.skipIf(browserPath === undefined)('the console of a cluster with failur
     it('shows why the session cannot be read, instead of a blank page', async () => {
       const { page } = ui;
       const json: Failure = { code: 'unavailable', message: 'the store is unavailable' };
-      await page.route('**/api/v1/session', (route) =>
-        route.fulfill({ status: failureStatus.unavailable, json }),
-      );
-      onTestFinished(() => page.unrouteAll());
+      await intercept(page, '*/api/v1/session', () => ({ status: failureStatus.unavailable, json }));
       await page.reload();
       await expect.poll(() => page.locator('.connecting').getByRole('alert').innerText()).toBe(json.message);
       await page.goto('about:blank');
@@ -102,7 +105,7 @@ describe.skipIf(browserPath === undefined)('the console of a cluster with failur
 
     it('shows members, quorum and the last backup', async () => {
       const { page } = ui;
-      await ui.openAs('shop-viewer', '/prod');
+      await ui.openAs('pay-viewer', '/prod');
       await textOf('Needs attention').toContain('No issues.');
       await page.getByRole('link', { name: 'Cluster' }).click();
       await textOf('Quorum').toContain('3 of 3 members, 1 may fail');

@@ -7,12 +7,12 @@ import { type ProductionConsole } from './production-console.js';
 export function conflictStories(ui: ProductionConsole): void {
   it('follow a rollback, survive typing, and are resolved one at a time', async () => {
     const { page } = ui;
-    const { team, name, release, edit } = await addBilling(ui.fixture, 'wiki');
+    const { team, name, release, edit } = await addBilling(ui.fixture, 'docs');
     await release({ a: 1, b: 1, c: 1 });
     await release({ a: 2, b: 2, c: 2 });
     await edit({ a: 3, b: 3, c: 3 });
     await team.releaser.rollback(name);
-    await ui.openAs('wiki-editor', '/dev/wiki/-/release');
+    await ui.openAs('docs-editor', '/dev/docs/-/release');
     await page.getByRole('link', { name: /Resolve 3 conflicts/ }).click();
     expect(await choice(ui, 'a').innerText()).toMatch(/Draft\s+3\s+Keep mine\s+Release 3\s+1/);
     await choice(ui, 'a').getByText('Keep mine').click();
@@ -26,7 +26,7 @@ export function conflictStories(ui: ProductionConsole): void {
     await choice(ui, 'b').getByText('Take theirs').click();
     await editor.getByText('b: 1').waitFor();
     await ui.text('Resolve 1 conflict').waitFor();
-    await ui.fixture.cli('wiki-editor', 'config', 'set', 'wiki/billing', 'c=3');
+    await ui.fixture.cli('docs-editor', 'config', 'set', 'docs/billing', 'c=3');
     await choice(ui, 'c').waitFor({ state: 'detached' });
     await team.release('dev', 'billing');
     expect((await team.viewer.namespace(name)).current?.content).toBe('a: 3\nb: 1\nc: 3\nd: 4');
@@ -36,7 +36,7 @@ export function conflictStories(ui: ProductionConsole): void {
 export function overwriteStories(ui: ProductionConsole): void {
   let billing: Billing;
   beforeAll(async () => {
-    billing = await addBilling(ui.fixture, 'chat');
+    billing = await addBilling(ui.fixture, 'talk');
     await billing.release({ a: 1 });
   });
   const content = async (): Promise<string | undefined> =>
@@ -44,13 +44,13 @@ export function overwriteStories(ui: ProductionConsole): void {
 
   it('are reported in the editor, which restores values and comments', async () => {
     const { team, name } = billing;
-    await ui.openAs('chat-editor', '/dev/chat/billing?view=text');
+    await ui.openAs('talk-editor', '/dev/talk/billing?view=text');
     const editor = ui.page.getByRole('textbox', { name: 'billing' });
     await editor.fill('a: 2 # agreed');
     await ui.text('Release 1 change').waitFor();
     const seen = (await team.admin.namespace(name)).draft!.revision;
     await team.admin.saveDraft(name, { content: 'a: 3\nb: 1\n', seen });
-    await ui.text('chat-admin overwrote your edit').waitFor();
+    await ui.text('talk-admin overwrote your edit').waitFor();
     await ui.button('Restore mine').click();
     await editor.getByText('a: 2').waitFor();
     await ui.button('Restore my text').click();
@@ -60,10 +60,10 @@ export function overwriteStories(ui: ProductionConsole): void {
   it('are reported in the table, without showing a secret', async () => {
     const { team, name } = billing;
     await team.editor.secrets.set(name, [{ path: 'pin', value: 'hunter-mine' }]);
-    await ui.open('/dev/chat/billing');
+    await ui.open('/dev/talk/billing');
     await ui.text('secret added').waitFor();
     await team.admin.editDraft(name, { set: { a: 1, b: 2, pin: 'hunter-theirs' } });
-    await ui.text('chat-admin overwrote 2 of your edits').waitFor();
+    await ui.text('talk-admin overwrote 2 of your edits').waitFor();
     expect(await choice(ui, 'pin').innerText()).toMatch(/Your value\s+secret\s[^]*New value\s+secret\s/);
     await choice(ui, 'a').getByText('Keep theirs').click();
     await choice(ui, 'pin').getByText('Restore mine').click();

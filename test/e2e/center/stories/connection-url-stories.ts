@@ -19,7 +19,6 @@ async function createUrl(ui: ProductionConsole, ...flags: string[]): Promise<str
   return created.stdout.toString();
 }
 
-/** These share the fixture of another spec, because starting one takes longer than they do. */
 export function connectionUrlStories(ui: ProductionConsole): void {
   it('shows a URL in the token dialog, with the CA that the member found', async () => {
     await ui.openAs('root', '/-/access?token=shop@dev');

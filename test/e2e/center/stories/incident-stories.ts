@@ -3,11 +3,12 @@ import { type Locator } from 'playwright-core';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import { password } from '../../../production/team.js';
 import { obstacles } from '../browser.js';
+import { intercept } from '../intercept.js';
 import { Retries } from '../retries.js';
 import { addBilling, type Billing } from './billing.js';
 import { type ProductionConsole } from './production-console.js';
 
-/** One incident from start to end: `orders` inherits `retry.max` from `infra`. These share another spec's fixture. */
+/** One incident from start to end: `orders` inherits `retry.max` from `infra`. */
 export function incidentStories(ui: ProductionConsole): void {
   let infra: Billing;
   let orders: Billing;
@@ -128,16 +129,18 @@ export function incidentStories(ui: ProductionConsole): void {
 
   it('does not report "No issues" while a source is loading or has failed', async () => {
     ui.expectErrors(/status of 500/);
-    onTestFinished(() => ui.page.unrouteAll());
-    let fail: (() => Promise<void>) | undefined;
-    await ui.page.route('**/api/v1/status', (route) => {
-      fail = () => route.fulfill({ status: 500, json: { code: 'defect', message: 'failed' } });
-    });
+    const failure = { status: 500, json: { code: 'defect', message: 'failed' } };
+    let fail: (() => void) | undefined;
+    await intercept(
+      ui.page,
+      '*/api/v1/status',
+      () => new Promise((resolve) => (fail = () => resolve(failure))),
+    );
     await ui.page.reload();
     await topChange().waitFor();
     await expect.poll(() => fail).toBeDefined();
     expect(await region('Needs attention').innerText()).toMatch(/Loading$/);
-    await fail?.();
+    fail?.();
     await region('Needs attention').getByText('Could not load the status').waitFor();
     expect(await ui.page.getByText('No issues.').count()).toBe(0);
   });
@@ -198,11 +201,10 @@ export function incidentStories(ui: ProductionConsole): void {
     };
     for (const max of [1, 2, 3]) await release(max);
     // Smaller pages save 28 releases.
-    onTestFinished(() => ui.page.unrouteAll());
-    await ui.page.route(/\/api\/.*\/timeline/, (route) => {
-      const url = new URL(route.request().url());
+    await intercept(ui.page, '*/api/*/timeline*', (request) => {
+      const url = new URL(request.url);
       url.searchParams.set('limit', '2');
-      return route.continue({ url: url.href });
+      return { forwardTo: url.href };
     });
     await ui.open('/dev/orders');
     await ui.button('Show more').click();

@@ -13,8 +13,8 @@ const Billing = configClass({
 export function pagingStories(ui: ProductionConsole): void {
   it('stays on its page when the fleet shrinks and grows again', async () => {
     const { page, fixture } = ui;
-    await (await addBilling(fixture, 'fleet')).release({ currency: 'EUR' });
-    const deployment = await fixture.deploy('dev', 'fleet');
+    await (await addBilling(fixture, 'crowd')).release({ currency: 'EUR' });
+    const deployment = await fixture.deploy('dev', 'crowd');
     const start = async (number: number) => {
       const client = fixture.instance(deployment, { config: { instanceId: `pod-${number}` } });
       onTestFinished(() => client.close());
@@ -23,7 +23,7 @@ export function pagingStories(ui: ProductionConsole): void {
     };
     for (let number = 0; number < 50; number++) await start(number);
     const last = await start(50);
-    await ui.openAs('fleet-viewer', '/dev/-/instances');
+    await ui.openAs('crowd-viewer', '/dev/-/instances');
     await ui.button('Next').press('Enter');
     await ui.text('51–51 of 51').waitFor();
     expect(await page.locator(':focus:enabled[aria-disabled=true]').textContent()).toBe('Next');

@@ -1,13 +1,22 @@
 import { type Browser, type Locator, type Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, expect } from 'vitest';
-import { ProductionFixture } from '../../../production/production-fixture.js';
+import { type FixtureOptions, ProductionFixture } from '../../../production/production-fixture.js';
 import { password } from '../../../production/team.js';
 import { openBrowser, openPage } from '../browser.js';
+import { fakeMark } from '../intercept.js';
 
-interface Options {
-  /** Further flags for every member. */
-  readonly flags?: readonly string[];
-}
+/** Logs each protocol once per page. Faked responses do not count. */
+const logProtocols = `{
+  const seen = new Set(['']);
+  const observer = new PerformanceObserver((list) => {
+    for (const { nextHopProtocol, serverTiming } of list.getEntries()) {
+      if (seen.has(nextHopProtocol) || serverTiming[0]?.name === '${fakeMark}') continue;
+      seen.add(nextHopProtocol);
+      console.debug('protocol', nextHopProtocol);
+    }
+  });
+  if (location.pathname.startsWith('/console')) observer.observe({ entryTypes: ['navigation', 'resource'] });
+}`;
 
 /** The console of the production fixture, in a browser. Its fields are set from `beforeAll` on. */
 export class ProductionConsole {
@@ -23,10 +32,10 @@ export class ProductionConsole {
    * Starts one fixture and one browser for the stories of a file. A story fails if the page reports an error, or
    * if the browser used a protocol other than HTTP/2.
    */
-  static use({ flags = [] }: Options = {}): ProductionConsole {
+  static use(options: FixtureOptions): ProductionConsole {
     const ui = new ProductionConsole();
     beforeAll(async () => {
-      ui.fixture = await ProductionFixture.start({ flags });
+      ui.fixture = await ProductionFixture.start(options);
       ui.browser = await openBrowser({ args: [ui.fixture.cluster.credentials.chromiumFlag] });
       ui.page = await ui.newPage();
     });
@@ -46,13 +55,11 @@ export class ProductionConsole {
   /** A page with its own cookies, in a browser that has never seen the console. */
   async newPage(): Promise<Page> {
     const page = await openPage(this.browser!, '', this.complaints);
-    const devtools = await page.context().newCDPSession(page);
-    devtools.on('Network.responseReceived', ({ response }) => {
-      const isFromMember = this.fixture.cluster.urls.some((url) => response.url.startsWith(`${url}/`));
-      // A response that a story fakes has no remote address.
-      if (isFromMember && response.remoteIPAddress) this.protocols.add(response.protocol ?? 'unknown');
+    await page.addInitScript(logProtocols);
+    page.on('console', (message) => {
+      const [subject, protocol] = message.text().split(' ');
+      if (subject === 'protocol') this.protocols.add(protocol!);
     });
-    await devtools.send('Network.enable');
     return page;
   }
 
@@ -61,11 +68,15 @@ export class ProductionConsole {
     await page.goto(`${this.fixture.url}/console${path}`);
   }
 
-  /** Opens a path without a session, and logs in. */
-  async openAs(user: string, path: string, page = this.page): Promise<void> {
-    // The previous page would keep sending requests without its cookie.
+  async forgetSession(page = this.page): Promise<void> {
+    // The open page would keep sending requests without its cookie.
     await page.goto('about:blank');
     await page.context().clearCookies();
+  }
+
+  /** Opens a path without a session, and logs in. */
+  async openAs(user: string, path: string, page = this.page): Promise<void> {
+    await this.forgetSession(page);
     await this.open(path, page);
     await page.getByLabel('Username').fill(user);
     await page.getByLabel('Password').fill(password);

@@ -1,20 +1,19 @@
 import { type ConfigRef } from '@conclave/client';
 import { type Locator } from 'playwright-core';
-import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { browserPath, obstacles } from '../browser.js';
+import { beforeAll, describe, expect, it, vi } from 'vitest';
+import { obstacles } from '../browser.js';
+import { intercept } from '../intercept.js';
 import { Retries } from '../retries.js';
 import { approvalStories } from './approval-stories.js';
 import { addBilling, type Billing } from './billing.js';
 import { preflightStories } from './preflight-stories.js';
 import { outageStories } from './outage-stories.js';
-import { ProductionConsole } from './production-console.js';
+import { type ProductionConsole } from './production-console.js';
 import { requestStories } from './request-stories.js';
 import { rollbackStories } from './rollback-stories.js';
 import { verdictStories } from './verdict-stories.js';
 
-describe.skipIf(browserPath === undefined)('releasing in the console', () => {
-  const ui = ProductionConsole.use();
-
+export function releasingStories(ui: ProductionConsole): void {
   const region = (name: string | RegExp): Locator => ui.page.getByRole('region', { name, exact: true });
 
   /** Starts `pod-1`, `pod-2`, … in these zones. Returns a function that reads their values. */
@@ -39,14 +38,14 @@ describe.skipIf(browserPath === undefined)('releasing in the console', () => {
   describe('a release', () => {
     let billing: Billing;
     beforeAll(async () => {
-      billing = await addBilling(ui.fixture, 'cart');
+      billing = await addBilling(ui.fixture, 'store');
       await billing.release({ 'retry.max': 3 });
       await startPods(billing, ['a']);
     });
 
     it('shows who rejects it and is rolled back, by keyboard alone', async () => {
       const { page } = ui;
-      await ui.openAs('cart-releaser', '/dev/cart/billing');
+      await ui.openAs('store-releaser', '/dev/store/billing');
       await ui.button('Edit retry.max').focus();
       await page.keyboard.press('Enter');
       await page.keyboard.press('Control+A');
@@ -67,22 +66,20 @@ describe.skipIf(browserPath === undefined)('releasing in the console', () => {
       await team.admin.createNamespace('slow', { name: 'late' });
       await team.editor.editDraft({ ...name, namespace: 'late' }, { set: { b: 1 } });
       await edit({ loaded: 1 });
-      const page = await ui.newPage();
-      onTestFinished(() => page.close());
-      await page.route(/\/namespaces\/late$/, () => undefined);
-      await ui.openAs('slow-releaser', '/dev/slow/-/release', page);
+      const { page } = ui;
+      await intercept(page, '*/namespaces/late', () => 'hang');
+      await ui.openAs('slow-releaser', '/dev/slow/-/release');
       await page.getByText('+ 1').waitFor();
       expect(await page.getByRole('button', { name: 'Release to 0 instances' }).isDisabled()).toBe(true);
     });
 
     it('reports instances that it cannot load, before and after, instead of counting none', async () => {
       await (await addBilling(ui.fixture, 'blind')).edit({ loaded: 1 });
-      const page = await ui.newPage();
-      onTestFinished(() => page.close());
+      const { page } = ui;
       ui.expectErrors(/status of 500/);
       const json = { code: 'defect', message: 'internal error' };
-      await page.route(/\/instances\/readers/, (route) => route.fulfill({ status: 500, json }));
-      await ui.openAs('blind-releaser', '/dev/blind/-/release', page);
+      const recover = await intercept(page, '*/instances/readers*', () => ({ status: 500, json }));
+      await ui.openAs('blind-releaser', '/dev/blind/-/release');
       const failure = page.getByRole('alert').filter({ hasText: 'load the instances: internal error' });
       expect(await failure.waitFor().then(() => page.getByText('0 instances').count())).toBe(0);
       await page.getByRole('button', { name: 'Release to all instances' }).click();
@@ -90,7 +87,7 @@ describe.skipIf(browserPath === undefined)('releasing in the console', () => {
       await failure.waitFor();
       expect(await page.locator('.panel.empty').count()).toBe(0);
       await Promise.all([page.waitForResponse(/\/instances\/readers/), failure.getByRole('button').click()]);
-      await page.unrouteAll();
+      await recover();
       await page.reload();
       await page.locator('.panel.empty').waitFor();
     });
@@ -119,7 +116,7 @@ describe.skipIf(browserPath === undefined)('releasing in the console', () => {
     let billing: Billing;
     let running: () => number[];
     beforeAll(async () => {
-      billing = await addBilling(ui.fixture, 'mail');
+      billing = await addBilling(ui.fixture, 'inbox');
       await billing.release({ 'retry.max': 3 });
       running = await startPods(billing, ['a', 'a']);
     });
@@ -131,7 +128,7 @@ describe.skipIf(browserPath === undefined)('releasing in the console', () => {
 
     it('runs a draft on one instance, is canceled, and is released to all', async () => {
       await billing.edit({ 'retry.max': 5 });
-      await ui.openAs('mail-releaser', '/dev/mail/-/release');
+      await ui.openAs('inbox-releaser', '/dev/inbox/-/release');
       await tryOn('pod-1');
       await ui.text('You started a trial on pod-1').waitFor();
       await ui.page.getByRole('status').getByText('applied').waitFor();
@@ -145,32 +142,30 @@ describe.skipIf(browserPath === undefined)('releasing in the console', () => {
       await ui.text('2 of 2 applied').waitFor();
       expect(running()).toEqual([5, 5]);
       await ui.open('/dev');
-      await ui.text(/Trial of mail \/ billing on pod-2 ended: released/).waitFor();
+      await ui.text(/Trial of inbox \/ billing on pod-2 ended: released/).waitFor();
     });
 
     it('shows who rejects a draft and why, and another releaser can cancel it', async () => {
       await billing.edit({ 'retry.max': 50 });
-      await ui.open('/dev/mail/-/release');
+      await ui.open('/dev/inbox/-/release');
       await tryOn('pod-1');
       await ui.text(/rejected: Retries: must not be greater than 10/).waitFor();
-      const other = await ui.newPage();
-      onTestFinished(() => other.close());
-      await ui.openAs('mail-approver', '/dev/mail/billing', other);
-      const note = other.getByText('mail-releaser started a trial on pod-1');
+      await ui.openAs('inbox-approver', '/dev/inbox/billing');
+      const note = ui.page.getByText('inbox-releaser started a trial on pod-1');
       await note.waitFor();
-      await ui.deleteWith(other.getByRole('button', { name: 'Cancel trial' }), trialPath);
+      await ui.deleteWith(ui.page.getByRole('button', { name: 'Cancel trial' }), trialPath);
       await note.waitFor({ state: 'detached' });
       expect(running()).toEqual([5, 5]);
     });
 
     it('leaves the instances listed, each with its details next to the list', async () => {
       const { page } = ui;
-      await ui.openAs('mail-viewer', '/dev/-/instances');
+      await ui.openAs('inbox-viewer', '/dev/-/instances');
       await page.getByRole('link', { name: 'pod-1' }).click();
       await page.getByRole('complementary', { name: 'pod-1' }).getByText('zone=a').waitFor();
       await page.keyboard.press('ArrowDown');
       await page.getByRole('complementary', { name: 'pod-2' }).waitFor();
-      expect(page.url()).toMatch(/open=mail(%2F|\/)pod-2/);
+      expect(page.url()).toMatch(/open=inbox(%2F|\/)pod-2/);
       await page.getByRole('button', { name: 'Outdated 0' }).click();
       await ui.text('No instances match the filter.').waitFor();
       await page.goBack();
@@ -182,19 +177,19 @@ describe.skipIf(browserPath === undefined)('releasing in the console', () => {
     const { page } = ui;
     /** A valid value with which the application does not work. */
     const harmful = 9;
-    const billing = await addBilling(ui.fixture, 'news');
+    const billing = await addBilling(ui.fixture, 'radio');
     await billing.release({ 'retry.max': 3 });
     const running = await startPods(billing, ['a', 'a', 'b'], ({ max }) => max !== harmful);
     const rollout = {
       env: 'dev',
-      documents: [{ app: 'news', namespace: 'billing' }],
+      documents: [{ app: 'radio', namespace: 'billing' }],
       plan: { steps: ['1'] },
     };
     await expect
       .poll(() => billing.team.releaser.rollouts.preview(rollout))
       .toMatchObject({ eligible: 3, unchecked: 0 });
     await billing.edit({ 'retry.max': harmful });
-    await ui.openAs('news-releaser', '/dev/news/-/release');
+    await ui.openAs('radio-releaser', '/dev/radio/-/release');
     await ui.button(/Roll out gradually/).click();
     // Enter must not submit the release form around the dialog.
     await page.getByLabel('Labels (optional)').fill('zone=b');
@@ -207,9 +202,9 @@ describe.skipIf(browserPath === undefined)('releasing in the console', () => {
     await ui.text('Releases leave these changes out').waitFor();
     await expect.poll(running).toEqual([3, 3, 3]);
     await page.getByRole('link', { name: 'Overview' }).click();
-    await page.getByRole('link', { name: /Rollout of news \/ billing · Aborted/ }).waitFor();
+    await page.getByRole('link', { name: /Rollout of radio \/ billing · Aborted/ }).waitFor();
 
-    await ui.open('/dev/news/billing');
+    await ui.open('/dev/radio/billing');
     await page.getByRole('row', { name: /retry\.max.*Aborted rollout/ }).waitFor();
     await page.getByRole('link', { name: 'Release 1 change' }).click();
     await ui.text('Nothing can be released without').waitFor();
@@ -225,7 +220,7 @@ describe.skipIf(browserPath === undefined)('releasing in the console', () => {
     await ui.text('3 of 3 applied').waitFor();
     expect(running()).toEqual([3, 3, 3]);
 
-    await ui.open('/dev/news/-/release');
+    await ui.open('/dev/radio/-/release');
     await page.getByLabel('Include these changes in the release').check();
     await region('Changes').getByText(`+ ${harmful}`).waitFor();
     await ui.button(/Release to/).click();
@@ -295,84 +290,4 @@ describe.skipIf(browserPath === undefined)('releasing in the console', () => {
   approvalStories(ui);
   rollbackStories(ui);
   outageStories(ui);
-
-  it('adds, encrypts, reveals, releases, purges and promotes secrets', async () => {
-    const { page, fixture } = ui;
-    const click = (name: string | RegExp): Promise<void> => ui.button(name).click();
-    const { team, name, release } = await addBilling(fixture, 'bank');
-    await release({ 'api.token': 'was-cleartext', 'retry.max': 3 });
-    const options = { config: { appKey: undefined }, onWarning: () => undefined };
-    fixture
-      .instance(await fixture.deploy('dev', 'bank'), options)
-      .config.document$('billing')
-      .subscribe();
-    await expect.poll(() => team.viewer.instances('dev', 'bank')).toHaveLength(1);
-    // The first attempt to release is rejected, because the instance has no key.
-    ui.expectErrors(/status of 400/);
-
-    await ui.openAs('bank-admin', '/dev/bank/billing');
-    await click('+ Add secret');
-    await ui.dialog.getByLabel('Key').fill('db.password');
-    await page.getByLabel('New value').fill('hunter2');
-    expect(await obstacles(page)).toEqual([]);
-    await click('Encrypt and save');
-    await click('Encrypt api.token');
-    await click('Encrypt and save');
-    await ui.text('so change the credential').waitFor();
-    await click('Done');
-    expect(await page.content()).not.toMatch(/hunter2|was-cleartext/);
-    await click('Reveal db.password');
-    await ui.text('hunter2').waitFor();
-    await click('Done');
-    await expect.poll(() => page.content()).not.toContain('hunter2');
-
-    await ui.open('/dev/bank/-/release');
-    await page.getByLabel('Reason for overriding preflight').fill('it has no key');
-    await click(/^Release to/);
-    await page.getByLabel('Reason for releasing without the key').fill('being replaced');
-    await click('Release anyway');
-    await page.waitForURL(/released/);
-
-    await ui.open('/dev/bank/billing?view=settings');
-    await click('Show app key');
-    await ui.text((await team.admin.secrets.revealAppKey(name)).value).waitFor();
-    await click('Done');
-    await click('Find cleartext releases');
-    await ui.text('Releases with cleartext: 1 (at api.token)').waitFor();
-    expect(await obstacles(page)).toEqual([]);
-    await click('Purge these releases');
-    await ui.text('The releases were purged.').waitFor();
-
-    const lost = `ak-0123456789abcdef:${'A'.repeat(43)}`;
-    const deployment = await fixture.deploy('dev', 'bank');
-    fixture
-      .instance(deployment, { ...options, config: { appKey: lost, instanceId: 'restored' } })
-      .config.document$('billing')
-      .subscribe();
-    await expect.poll(async () => (await team.admin.secrets.appKeys(name)).missing).toHaveLength(1);
-    await page.reload();
-    await ui.text('but not in the store').waitFor();
-    await click('Add app key');
-    await page.getByLabel('CONCLAVE_SECRET_KEY').fill(lost);
-    await ui.dialog.getByRole('button', { name: 'Add app key' }).click();
-    await ui.text('but not in the store').waitFor({ state: 'detached' });
-
-    await ui.open('/dev/bank/billing?view=text');
-    await page.locator('.cm-content').fill('db:\n  password: typed\n');
-    await ui.text('so they were encrypted: db.password').waitFor();
-    await click('Store as cleartext');
-    await expect.poll(async () => (await team.viewer.namespace(name)).draft?.content).toContain('typed');
-
-    await ui.open('/dev/bank/billing?view=compare');
-    await page.getByLabel('db.password').check();
-    await click('Promote 1 change to prod draft');
-    await page.getByRole('link', { name: 'Open prod draft' }).waitFor();
-    // Another member decrypts it, which needs the shared keyring.
-    const { secrets } = fixture.center('bank-admin', fixture.cluster.urls[1]);
-    const promoted = await secrets.reveal({ ...name, env: 'prod' }, { path: 'db.password', from: 'draft' });
-    expect(promoted.value).toBe('hunter2');
-
-    await ui.open('/dev');
-    await ui.text('Revealed db.password in bank/billing').waitFor();
-  });
-});
+}

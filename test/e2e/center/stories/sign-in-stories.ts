@@ -1,15 +1,13 @@
 import { CenterClient, signInPath } from '@conclave/center-api';
 import { type Locator, type Page } from 'playwright-core';
-import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import { type TestProvider } from '../../../identity/test-provider.js';
 import { TokenIssuer } from '../../../identity/token-issuer.js';
-import { httpsFetch } from '../../../production/https-fetch.js';
-import { browserPath, obstacles } from '../browser.js';
+import { obstacles } from '../browser.js';
 import { groupStory, signInAs } from './group-story.js';
-import { ProductionConsole } from './production-console.js';
+import { type ProductionConsole } from './production-console.js';
 
-describe.skipIf(browserPath === undefined)('signing in and delegation in the console', () => {
-  const ui = ProductionConsole.use();
+export function signInStories(ui: ProductionConsole): void {
   let provider: TestProvider;
   /** Stays logged in as root. */
   let rootPage: Page;
@@ -17,6 +15,8 @@ describe.skipIf(browserPath === undefined)('signing in and delegation in the con
     provider = await ui.fixture.startProvider();
     rootPage = await ui.newPage();
     await ui.openAs('root', '/-/sso', rootPage);
+    await ui.forgetSession();
+    return () => rootPage.close();
   });
 
   const button = (within: Page | Locator, name: string): Locator =>
@@ -24,8 +24,7 @@ describe.skipIf(browserPath === undefined)('signing in and delegation in the con
   const panel = (name: string): Locator => rootPage.getByRole('region', { name });
 
   function client(session?: string): CenterClient {
-    const { url, cluster } = ui.fixture;
-    const fetch = httpsFetch({ ca: Buffer.from(cluster.credentials.ca) });
+    const { url, fetch } = ui.fixture;
     return new CenterClient({
       url,
       fetch,
@@ -51,8 +50,7 @@ describe.skipIf(browserPath === undefined)('signing in and delegation in the con
   }
 
   async function openAsPerson(account: string, path: string): Promise<void> {
-    await ui.page.goto('about:blank');
-    await ui.page.context().clearCookies();
+    await ui.forgetSession();
     await ui.open(path);
     await signInAs(ui.page, account);
   }
@@ -227,4 +225,4 @@ describe.skipIf(browserPath === undefined)('signing in and delegation in the con
     await rootPage.getByRole('link', { name: 'Audit' }).click();
     await rootPage.getByRole('link', { name: 'Unblocked person:li' }).waitFor();
   });
-});
+}

@@ -1,16 +1,15 @@
 import { memoryFencingGate } from '@conclave/client';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { password } from '../../../production/team.js';
-import { browserPath, obstacles } from '../browser.js';
+import { obstacles } from '../browser.js';
+import { intercept } from '../intercept.js';
 import { startReceiver } from '../webhook-receiver.js';
 import { addBilling, type Billing } from './billing.js';
-import { connectionUrlStories } from './connection-url-stories.js';
 import { incidentStories } from './incident-stories.js';
 import { jobStories } from './job-stories.js';
-import { ProductionConsole } from './production-console.js';
+import { type ProductionConsole } from './production-console.js';
 
-describe.skipIf(browserPath === undefined)('administration in the console', () => {
-  const ui = ProductionConsole.use();
+export function administrationStories(ui: ProductionConsole): void {
   const submitButton = () => ui.dialog.locator('[type=submit]');
   const dialogClosed = (): Promise<void> => ui.dialog.waitFor({ state: 'detached' });
 
@@ -85,13 +84,12 @@ describe.skipIf(browserPath === undefined)('administration in the console', () =
         .getByText(/result/)
         .waitFor({ state: 'attached' });
       // With a slow center, Enter must not open a result for the first letter.
-      await page.route(/\/search\?/, () => undefined);
+      await intercept(page, '*/api/v1/search?*', () => 'hang');
       await page.keyboard.type('mport');
       await ui.dialog.getByText('Requires the editor role').waitFor();
       await page.keyboard.press('Enter');
       expect(new URL(page.url()).pathname).toBe('/console/prod');
       await page.keyboard.press('Escape');
-      await page.unrouteAll();
     });
 
     it('applies a new role to the open page, and confirms a rollback in production', async () => {
@@ -173,8 +171,6 @@ describe.skipIf(browserPath === undefined)('administration in the console', () =
       await expect(locks.mutex('any').acquire()).rejects.toMatchObject({ code: 'unauthorized' });
     });
   });
-
-  describe('connection URLs', () => connectionUrlStories(ui));
 
   describe('an incident', () => incidentStories(ui));
 
@@ -419,4 +415,4 @@ describe.skipIf(browserPath === undefined)('administration in the console', () =
       await page.getByRole('checkbox', { name: /^Public/, checked: false }).waitFor();
     });
   });
-});
+}

@@ -1,8 +1,8 @@
-import { CenterClient, type ClusterStatus, type JobStatus } from '@conclave/center-api';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { browserPath, obstacles } from './browser.js';
-import { CenterFixture } from './center-fixture.js';
-import { usePage } from './use-page.js';
+import { type JobStatus } from '@conclave/center-api';
+import { beforeEach, expect, it } from 'vitest';
+import { obstacles } from '../browser.js';
+import { intercept } from '../intercept.js';
+import { type AnonymousConsole } from './anonymous-console.js';
 
 const at = Date.now();
 const jobs = ['a', 'b', 'c'].flatMap((member): JobStatus[] => [
@@ -13,32 +13,20 @@ const jobs = ['a', 'b', 'c'].flatMap((member): JobStatus[] => [
 ]);
 const laterJob = { name: 'of-a-later-version', member: 'c', state: 'idle' };
 
-describe.skipIf(browserPath === undefined)('background jobs in the console', () => {
-  const page = usePage();
-  let fixture: CenterFixture;
-  let status: ClusterStatus;
-  beforeAll(async () => {
-    fixture = await CenterFixture.start('conclave');
-    const center = new CenterClient({ url: fixture.url, author: { kind: 'person', name: 'Ann' } });
-    await center.createEnv({ name: 'prod' });
-    status = await center.cluster();
-    await page().route('**/api/v1/cluster', (route) =>
-      route.fulfill({ json: { ...status, jobs: [...jobs, laterJob] } }),
-    );
-  });
-  afterAll(async () => {
-    await page().close();
-    await fixture.end();
+export function backgroundJobStories({ page, center, open }: AnonymousConsole): void {
+  beforeEach(async () => {
+    const json = { ...(await center().cluster()), jobs: [...jobs, laterJob] };
+    await intercept(page(), '*/api/v1/cluster', () => ({ json }));
   });
 
   it('lists a failing job under "Needs attention"', async () => {
-    await page().goto(`${fixture.url}/console/prod`);
+    await open('/prod');
     await page().getByRole('link', { name: 'A background job is failing: Purge (b)' }).waitFor();
     expect(await page().getByText('No issues.').count()).toBe(0);
   });
 
   it('shows one row per job, with the failing one first', async () => {
-    await page().goto(`${fixture.url}/console/-/cluster`);
+    await open('/-/cluster');
     await page().getByRole('status').getByText('A background job is failing: Purge (b)').waitFor();
     const rows = page().getByRole('region', { name: 'Background jobs' }).locator('tbody tr');
     expect(await rows.allInnerTexts()).toEqual([
@@ -48,4 +36,4 @@ describe.skipIf(browserPath === undefined)('background jobs in the console', () 
     ]);
     expect(await obstacles(page())).toEqual([]);
   });
-});
+}

@@ -3,30 +3,29 @@ import { configClass } from '@conclave/client';
 import { strToU8, zipSync } from 'fflate';
 import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { password, type Team } from '../../../production/team.js';
-import { browserPath, obstacles } from '../browser.js';
+import { obstacles } from '../browser.js';
+import { intercept } from '../intercept.js';
 import { addBilling, type Billing } from './billing.js';
 import { conflictStories, overwriteStories } from './competing-edit-stories.js';
 import { explainStories } from './explain-stories.js';
 import { pagingStories } from './paging-stories.js';
-import { ProductionConsole } from './production-console.js';
+import { type ProductionConsole } from './production-console.js';
 
-describe.skipIf(browserPath === undefined)('editing in the console', () => {
-  const ui = ProductionConsole.use();
-
+export function editingStories(ui: ProductionConsole): void {
   describe('a draft', () => {
     let billing: Billing;
     beforeAll(async () => {
-      billing = await addBilling(ui.fixture, 'cart');
+      billing = await addBilling(ui.fixture, 'bag');
       await billing.release({ 'retry.max': 3 });
     });
 
     it('is discarded', async () => {
       await billing.edit({ 'retry.max': 4 });
-      await ui.openAs('cart-editor', '/dev/cart/billing');
+      await ui.openAs('bag-editor', '/dev/bag/billing');
       await ui.button('Discard draft').click();
       await ui.deleteWith(
         ui.dialog.getByRole('button', { name: 'Discard draft' }),
-        '/envs/dev/apps/cart/namespaces/billing/draft',
+        '/envs/dev/apps/bag/namespaces/billing/draft',
       );
       await ui.button('Discard draft').first().waitFor({ state: 'detached' });
       expect((await billing.team.viewer.namespace(billing.name)).draft).toBeNull();
@@ -34,7 +33,7 @@ describe.skipIf(browserPath === undefined)('editing in the console', () => {
 
     it('merges the edits of two users', async () => {
       const { page } = ui;
-      await ui.openAs('cart-editor', '/dev/cart/billing?view=text');
+      await ui.openAs('bag-editor', '/dev/bag/billing?view=text');
       const editor = page.getByRole('textbox', { name: 'billing' });
       await editor.click();
       await page.keyboard.press('Control+End');
@@ -49,12 +48,12 @@ describe.skipIf(browserPath === undefined)('editing in the console', () => {
       await billing.team.admin.editDraft(billing.name, { remove: ['old'] });
       await billing.team.release('dev', 'billing');
       await billing.release({ 'retry.max': 4 });
-      await ui.openAs('cart-viewer', '/dev/cart/billing?view=history');
+      await ui.openAs('bag-viewer', '/dev/bag/billing?view=history');
       await page.getByRole('searchbox', { name: 'Filter by changed key' }).fill('old');
       const found = page.getByRole('navigation', { name: 'History' }).getByRole('link');
       await expect.poll(() => found.count()).toBe(2);
-      expect((await found.first().innerText()).match(/cart-releaser/g)).toHaveLength(1);
-      await ui.text('old · cart-admin').waitFor();
+      expect((await found.first().innerText()).match(/bag-releaser/g)).toHaveLength(1);
+      await ui.text('old · bag-admin').waitFor();
       await page.getByRole('combobox', { name: 'Compare with' }).selectOption('release 1');
       await ui.text('theirs').waitFor();
       expect(await obstacles(page)).toEqual([]);
@@ -70,7 +69,7 @@ describe.skipIf(browserPath === undefined)('editing in the console', () => {
   describe('values from elsewhere', () => {
     let billing: Billing;
     beforeAll(async () => {
-      billing = await addBilling(ui.fixture, 'mail');
+      billing = await addBilling(ui.fixture, 'post');
       await billing.release({ 'retry.max': 3 });
       await billing.team.editor.editDraft({ ...billing.name, env: 'prod' }, { set: { 'retry.max': 5 } });
     });
@@ -85,7 +84,7 @@ describe.skipIf(browserPath === undefined)('editing in the console', () => {
     }
 
     it('are pasted in their own notation', async () => {
-      await ui.openAs('mail-editor', '/dev/mail/billing');
+      await ui.openAs('post-editor', '/dev/post/billing');
       await ui.button(/Paste/).click();
       const text = 'export GREETING="a b"\nPORT=25\nPORT=80 # the newest\nSMTP_PASSWORD=hunter2';
       await ui.page.locator('textarea').fill(text);
@@ -95,7 +94,7 @@ describe.skipIf(browserPath === undefined)('editing in the console', () => {
       expect(await ui.page.locator('.diff').innerText()).not.toContain('hunter2');
       await ui.button('Add 3 values to draft').click();
       await ui.page.getByRole('link', { name: 'Release 3 changes' }).waitFor();
-      expect(await drafted('mail/billing')).toMatch(/GREETING {2}"a b"[^]*PORT {2}"80"/);
+      expect(await drafted('post/billing')).toMatch(/GREETING {2}"a b"[^]*PORT {2}"80"/);
       const secret = { path: 'SMTP_PASSWORD', from: 'draft' };
       expect(await billing.team.admin.secrets.reveal(billing.name, secret)).toEqual({ value: 'hunter2' });
       await billing.team.editor.editDraft(billing.name, { remove: [secret.path] });
@@ -103,42 +102,42 @@ describe.skipIf(browserPath === undefined)('editing in the console', () => {
 
     it('are copied from one environment to the draft of another', async () => {
       const { page } = ui;
-      await ui.open('/dev/mail/billing?view=compare');
+      await ui.open('/dev/post/billing?view=compare');
       await page.getByRole('checkbox', { name: 'retry.max' }).check();
       await page.getByRole('checkbox', { name: 'Overwrite 1 conflicting change' }).check();
       await ui.button('Promote 1 change to prod draft').click();
       await page.getByRole('row', { name: /retry\.max.*In prod draft/ }).waitFor();
-      expect(await drafted('mail/billing', '--env', 'prod')).toMatch(/retry\.max {2}3/);
+      expect(await drafted('post/billing', '--env', 'prod')).toMatch(/retry\.max {2}3/);
     });
 
     it('are inherited from a base until they are overridden', async () => {
       const { page } = ui;
       const { team, name } = billing;
-      await team.admin.createNamespace('mail', { name: 'defaults' });
+      await team.admin.createNamespace('post', { name: 'defaults' });
       await team.editor.editDraft({ ...name, namespace: 'defaults' }, { set: { timeout: '5s' } });
       await team.release('dev', 'defaults');
-      await ui.open('/dev/mail/billing?view=settings');
-      await page.getByRole('combobox', { name: 'Extend another namespace' }).selectOption('mail/defaults');
-      await ui.button('Remove mail/defaults').waitFor();
-      expect(await drafted('mail/billing')).toMatch(/extends {2}none → mail\/defaults/);
-      await ui.open('/dev/mail/billing');
-      await page.getByRole('row', { name: /timeout.*from mail\/defaults/ }).waitFor();
+      await ui.open('/dev/post/billing?view=settings');
+      await page.getByRole('combobox', { name: 'Extend another namespace' }).selectOption('post/defaults');
+      await ui.button('Remove post/defaults').waitFor();
+      expect(await drafted('post/billing')).toMatch(/extends {2}none → post\/defaults/);
+      await ui.open('/dev/post/billing');
+      await page.getByRole('row', { name: /timeout.*from post\/defaults/ }).waitFor();
       await ui.button('Override timeout').click();
       await page.keyboard.type('9s');
       await page.keyboard.press('Enter');
-      await page.getByRole('row', { name: /timeout.*mail-editor/ }).waitFor();
+      await page.getByRole('row', { name: /timeout.*post-editor/ }).waitFor();
     });
 
     it('keep their format when the draft cannot be parsed', async () => {
       const { page } = ui;
-      await billing.team.admin.createNamespace('mail', { name: 'broken' });
+      await billing.team.admin.createNamespace('post', { name: 'broken' });
       await billing.team.editor.editDraft({ ...billing.name, namespace: 'broken' }, { set: { a: 1 } });
-      await ui.open('/dev/mail/broken?view=text');
+      await ui.open('/dev/post/broken?view=text');
       await page.getByRole('textbox', { name: 'broken' }).click();
       await page.keyboard.press('Control+End');
       await page.keyboard.type('a: 2');
       await ui.text(/cannot be released|line \d/).waitFor();
-      await ui.open('/dev/mail/broken?view=settings');
+      await ui.open('/dev/post/broken?view=settings');
       const format = page.getByRole('combobox', { name: 'Format' });
       await format.selectOption('json');
       await page
@@ -149,24 +148,24 @@ describe.skipIf(browserPath === undefined)('editing in the console', () => {
     });
 
     it('come with the archive of another config center', async () => {
-      await ui.fixture.root.users.grantRole('mail-admin', 'config:admin:*/OrderService/*');
+      await ui.fixture.root.users.grantRole('post-admin', 'config:admin:*/OrderService/*');
       const items = [{ key: 'retry.max', value: '4', lineNum: 1 }];
       const file = 'OrderService/DEV/OrderService+default+application';
-      await ui.openAs('mail-admin', '/dev/-/config');
+      await ui.openAs('post-admin', '/dev/-/config');
       await ui.button('Import').click();
       await choose('apollo.zip', zipSync({ [file]: strToU8(JSON.stringify(items)) }));
       await draftOneDocument();
       expect(await drafted('OrderService/application')).toMatch(/retry\.max/);
-      await billing.team.admin.createNamespace('mail', { name: 'sender' });
+      await billing.team.admin.createNamespace('post', { name: 'sender' });
       await billing.team.admin.secrets.set({ ...billing.name, namespace: 'sender' }, [
         { path: 'password', value: 'kept' },
       ]);
-      await choose('apollo.zip', zipSync({ 'mail/sender.yaml': strToU8('from: a@example.com') }));
+      await choose('apollo.zip', zipSync({ 'post/sender.yaml': strToU8('from: a@example.com') }));
       await ui.text('keeps the secrets that the file omits: password').waitFor();
       await draftOneDocument();
-      expect(await drafted('mail/sender')).toMatch(/a@example\.com/);
+      expect(await drafted('post/sender')).toMatch(/a@example\.com/);
       await choose('.env', strToU8('PORT=25\nSMTP_PASSWORD=hunter2\nAPI_TOKEN=abc\nRELAY=mx:$PORT'));
-      await ui.page.getByRole('textbox', { name: 'App' }).fill('mail');
+      await ui.page.getByRole('textbox', { name: 'App' }).fill('post');
       await ui.page.getByRole('textbox', { name: 'Variables to encrypt' }).fill('SMTP_PASSWORD');
       await ui.page.keyboard.press('Enter');
       await ui.text('encrypts: SMTP_PASSWORD').waitFor();
@@ -174,8 +173,8 @@ describe.skipIf(browserPath === undefined)('editing in the console', () => {
       await ui.page.getByRole('checkbox', { name: 'Also expand $NAME' }).check();
       await ui.text('do not follow later changes: RELAY').waitFor();
       await draftOneDocument();
-      expect(await drafted('mail/env')).toMatch(/SMTP_PASSWORD.*secret/);
-      expect(await drafted('mail/env')).toMatch(/mx:25/);
+      expect(await drafted('post/env')).toMatch(/SMTP_PASSWORD.*secret/);
+      expect(await drafted('post/env')).toMatch(/mx:25/);
     });
 
     it('come from a single file in another encoding, and a bad file is listed with its reason', async () => {
@@ -183,12 +182,12 @@ describe.skipIf(browserPath === undefined)('editing in the console', () => {
       await ui.open('/dev/-/config?open=import');
       await choose('port.properties', Uint8Array.of(0x61, 0x3d, 0xb6, 0xcb));
       await ui.text('No documents were found').waitFor();
-      await page.getByRole('textbox', { name: 'App' }).fill('mail');
+      await page.getByRole('textbox', { name: 'App' }).fill('post');
       await page.keyboard.press('Enter');
       await page.getByRole('row', { name: /Rejected.*port\.properties.*not UTF-8/ }).waitFor();
       await page.getByRole('combobox', { name: 'Encoding' }).selectOption('GBK');
       await draftOneDocument();
-      expect(await drafted('mail/port')).toMatch(/端/);
+      expect(await drafted('post/port')).toMatch(/端/);
       await choose('unit.properties', Uint8Array.of(0x61, 0x3d, 0xc3, 0xab));
       await page.getByRole('row', { name: /unit.*also valid as GBK/ }).waitFor();
       await page.getByRole('checkbox', { name: 'Force encoding' }).check();
@@ -210,21 +209,21 @@ describe.skipIf(browserPath === undefined)('editing in the console', () => {
     });
     let billing: Billing;
     beforeAll(async () => {
-      billing = await addBilling(ui.fixture, 'tax');
+      billing = await addBilling(ui.fixture, 'fees');
       const { team, name } = billing;
       for (const env of ['dev', 'prod']) {
         const set = { 'retry.max': 3, 'db.password': `hunter-${env}` };
         await team.editor.editDraft({ ...name, env }, { set });
         await team.release(env, 'billing');
       }
-      const client = ui.fixture.instance(await ui.fixture.deploy('dev', 'tax'));
+      const client = ui.fixture.instance(await ui.fixture.deploy('dev', 'fees'));
       await client.config.ref(Declared);
       await vi.waitFor(async () => expect(await team.viewer.instances('dev')).toHaveLength(1));
       await client.close();
     });
 
     async function visit(path: string, text: string): Promise<void> {
-      await ui.open(`/dev/tax${path}`);
+      await ui.open(`/dev/fees${path}`);
       await ui.text(text).waitFor();
       expect(await ui.page.content()).not.toContain('hunter');
     }
@@ -232,7 +231,7 @@ describe.skipIf(browserPath === undefined)('editing in the console', () => {
     it('flag a typo, mask the secret on every page, and complete keys', async () => {
       const { page } = ui;
       await billing.edit({ 'retry.maxx': 7 });
-      await ui.openAs('tax-releaser', '/dev');
+      await ui.openAs('fees-releaser', '/dev');
       await visit('/billing', 'Did you mean retry.max?');
       await ui.text('stored in cleartext: db.password').waitFor();
       await ui.button(/Add key/).click();
@@ -257,40 +256,40 @@ describe.skipIf(browserPath === undefined)('editing in the console', () => {
   });
 
   describe('promotion', () => {
-    const web = { env: 'prod', app: 'news', namespace: 'web' };
-    const compare = '/dev/news/web?view=compare&with=prod';
+    const web = { env: 'prod', app: 'press', namespace: 'web' };
+    const compare = '/dev/press/web?view=compare&with=prod';
     let team: Team;
     beforeAll(async () => {
-      team = await ui.fixture.addTeam('news');
-      for (const name of ['base', 'web']) await team.admin.createNamespace('news', { name });
+      team = await ui.fixture.addTeam('press');
+      for (const name of ['base', 'web']) await team.admin.createNamespace('press', { name });
       for (const [env, namespace, content, bases] of [
         ['dev', 'base', 'timeout: 5s\n', []],
         ['prod', 'base', 'timeout: 5s\n', []],
-        ['dev', 'web', 'retries: 5\nhosts: [a, b, c]\n', ['news/base']],
+        ['dev', 'web', 'retries: 5\nhosts: [a, b, c]\n', ['press/base']],
         ['prod', 'web', 'retries: 3 # agreed\nhosts: [a, c]\nreplicas: 9\n', []],
       ] as const) {
         await team.editor.saveDraft({ ...web, env, namespace }, { content, extends: bases, seen: '0' });
         await team.release(env, namespace);
       }
       for (const [name, roles] of [
-        ['news-developer', ['config:editor:dev/news/*']],
-        ['news-promoter', ['config:viewer:dev/news/*', 'config:editor:prod/news/*']],
+        ['press-developer', ['config:editor:dev/press/*']],
+        ['press-promoter', ['config:viewer:dev/press/*', 'config:editor:prod/press/*']],
       ] as const)
         await ui.fixture.root.users.create({ name, password, roles });
     });
 
     it('names the role that is missing to view or to edit the target', async () => {
       ui.expectErrors(/status of 403/);
-      await ui.openAs('news-developer', compare);
-      await ui.text(/cannot view.*config:viewer:prod\/news\/web/).waitFor();
-      await ui.openAs('news-viewer', compare);
-      await ui.text(/cannot edit.*config:editor:prod\/news\/web/).waitFor();
+      await ui.openAs('press-developer', compare);
+      await ui.text(/cannot view.*config:viewer:prod\/press\/web/).waitFor();
+      await ui.openAs('press-viewer', compare);
+      await ui.text(/cannot edit.*config:editor:prod\/press\/web/).waitFor();
       expect(await ui.page.getByRole('checkbox', { name: 'retries' }).isDisabled()).toBe(true);
     });
 
     it('promotes values and extends, and asks before it overwrites a draft', async () => {
       const { page } = ui;
-      await ui.openAs('news-promoter', compare);
+      await ui.openAs('press-promoter', compare);
       await page.getByRole('row', { name: /hosts.*\+ "b"/ }).waitFor();
       await page.getByRole('checkbox', { name: 'Select all' }).check();
       await team.editor.editDraft(web, { set: { retries: 4 } });
@@ -305,17 +304,17 @@ describe.skipIf(browserPath === undefined)('editing in the console', () => {
       await page.getByRole('row', { name: /Extends.*In prod draft/ }).waitFor();
       expect(await team.viewer.namespace(web)).toMatchObject({
         current: { release: '1' },
-        draft: { content: 'retries: 5 # agreed\nhosts: [a, "b", c]\nreplicas: 9\n', extends: ['news/base'] },
+        draft: { content: 'retries: 5 # agreed\nhosts: [a, "b", c]\nreplicas: 9\n', extends: ['press/base'] },
       });
-      await ui.open('/prod/news/-/release');
+      await ui.open('/prod/press/-/release');
       await page.locator('.plus', { hasText: '+ "b"' }).first().waitFor();
-      await ui.text(/Extends · web.*news\/base/).waitFor();
+      await ui.text(/Extends · web.*press\/base/).waitFor();
     });
   });
 
   describe('search and keyboard', () => {
     beforeAll(async () => {
-      const { team, name, release } = await addBilling(ui.fixture, 'blog');
+      const { team, name, release } = await addBilling(ui.fixture, 'diary');
       await release({ 'retry.max': 3, 'old.key': 1 });
       await team.admin.editDraft(name, { remove: ['old.key'] });
       await team.release('dev', 'billing');
@@ -326,7 +325,7 @@ describe.skipIf(browserPath === undefined)('editing in the console', () => {
 
     it('finds a value while typing, and edits it without the mouse', async () => {
       const { page } = ui;
-      await ui.openAs('blog-editor', '/dev');
+      await ui.openAs('diary-editor', '/dev');
       await ui.text('Recent changes').waitFor();
       await page.keyboard.press('Control+K');
       await page.keyboard.type('retry');
@@ -334,7 +333,7 @@ describe.skipIf(browserPath === undefined)('editing in the console', () => {
       expect(await obstacles(page)).toEqual([]);
       await page.keyboard.press('Enter');
       await hasFocus('Edit retry.max');
-      expect(page.url()).toMatch(/\/dev\/blog\/billing\?key=retry\.max$/);
+      expect(page.url()).toMatch(/\/dev\/diary\/billing\?key=retry\.max$/);
       await page.keyboard.press('e');
       // In an input field these characters are no shortcuts.
       await page.keyboard.type('gar?');
@@ -344,7 +343,7 @@ describe.skipIf(browserPath === undefined)('editing in the console', () => {
 
     /** Opens the search with results for `retry`. Later responses wait until the returned function is called. */
     async function delaySearch(): Promise<() => void> {
-      await ui.openAs('blog-editor', '/dev');
+      await ui.openAs('diary-editor', '/dev');
       await ui.button(/Search/).click();
       await ui.dialog.getByRole('combobox').fill('retry');
       await ui.page.getByRole('option', { name: /retry\.max/, selected: true }).waitFor();
@@ -352,12 +351,11 @@ describe.skipIf(browserPath === undefined)('editing in the console', () => {
       const allowed = new Promise<void>((resolve) => (respond = resolve));
       const json: SearchResult = {
         found: [
-          { kind: 'value', env: 'dev', app: 'blog', namespace: 'billing', path: 'retry.min', text: '1' },
+          { kind: 'value', env: 'dev', app: 'diary', namespace: 'billing', path: 'retry.min', text: '1' },
         ],
         isIndexing: false,
       };
-      await ui.page.route('**/api/v1/search?*', (route) => allowed.then(() => route.fulfill({ json })));
-      onTestFinished(() => ui.page.unrouteAll());
+      await intercept(ui.page, '*/api/v1/search?*', () => allowed.then(() => ({ json })));
       return respond;
     }
 
@@ -378,10 +376,11 @@ describe.skipIf(browserPath === undefined)('editing in the console', () => {
     });
 
     it('keeps the scroll position when Escape closes the search', async () => {
-      const page = await ui.newPage();
-      onTestFinished(() => page.close());
+      const { page } = ui;
+      const viewport = page.viewportSize()!;
+      onTestFinished(() => page.setViewportSize(viewport));
       await page.setViewportSize({ width: 1_440, height: 240 });
-      await ui.openAs('blog-editor', '/dev', page);
+      await ui.openAs('diary-editor', '/dev');
       await page.getByText('old.key').first().waitFor();
       await page.evaluate('document.activeElement.blur(); scrollTo(0, 0)');
       await page.keyboard.press('Control+K');
@@ -393,14 +392,13 @@ describe.skipIf(browserPath === undefined)('editing in the console', () => {
     it('finds names without an index, and reports what is missing', async () => {
       const { page } = ui;
       const json: SearchResult = { found: [], isIndexing: false, missing: 'the database is locked' };
-      await page.route('**/api/v1/search?*', (route) => route.fulfill({ json }));
-      onTestFinished(() => page.unrouteAll());
+      await intercept(page, '*/api/v1/search?*', () => ({ json }));
       await ui.open('/dev');
       await ui.button(/Search/).click();
       await page.getByRole('combobox', { name: /^App, namespace/ }).fill('bill');
       await ui.text(/Could not search keys, values and releases: the database is locked/).waitFor();
-      await page.getByRole('option', { name: 'blog / billing' }).click();
-      await page.waitForURL(/\/dev\/blog\/billing$/);
+      await page.getByRole('option', { name: 'diary / billing' }).click();
+      await page.waitForURL(/\/dev\/diary\/billing$/);
     });
 
     it('shows in two steps who deleted a key', async () => {
@@ -411,15 +409,15 @@ describe.skipIf(browserPath === undefined)('editing in the console', () => {
       await ui.text(/old\.key 1 deleted/).waitFor();
       expect(page.url()).toMatch(/\/dev\/-\/audit\?changed=old\.key$/);
       expect(await obstacles(page)).toEqual([]);
-      await page.getByRole('link', { name: 'blog / billing' }).first().click();
-      await ui.text('old.key · blog-admin').waitFor();
+      await page.getByRole('link', { name: 'diary / billing' }).first().click();
+      await ui.text('old.key · diary-admin').waitFor();
     });
   });
 
   it('switches to Chinese and to the dark theme', async () => {
-    const page = await ui.newPage();
-    onTestFinished(() => page.close());
-    await ui.openAs('shop-viewer', '/dev', page);
+    const { page } = ui;
+    onTestFinished(() => page.evaluate<void>('localStorage.clear()'));
+    await ui.openAs('shop-viewer', '/dev');
     await page.getByText('Recent changes').waitFor();
     await page.getByRole('button', { name: 'Toggle dark mode' }).click();
     await page.getByRole('button', { name: '中文' }).click();
@@ -430,4 +428,4 @@ describe.skipIf(browserPath === undefined)('editing in the console', () => {
     await page.goto(page.url().replace(/\/dev.*/, '/prod/-/approvals/abcd'));
     await page.getByText('prod 环境中没有请求 abcd').waitFor();
   });
-});
+}

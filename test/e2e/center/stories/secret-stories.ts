@@ -1,0 +1,86 @@
+import { expect, it } from 'vitest';
+import { obstacles } from '../browser.js';
+import { addBilling } from './billing.js';
+import { type ProductionConsole } from './production-console.js';
+
+export function secretStories(ui: ProductionConsole): void {
+  it('adds, encrypts, reveals, releases, purges and promotes secrets', async () => {
+    const { page, fixture } = ui;
+    const click = (name: string | RegExp): Promise<void> => ui.button(name).click();
+    const { team, name, release } = await addBilling(fixture, 'bank');
+    await release({ 'api.token': 'was-cleartext', 'retry.max': 3 });
+    const options = { config: { appKey: undefined }, onWarning: () => undefined };
+    fixture
+      .instance(await fixture.deploy('dev', 'bank'), options)
+      .config.document$('billing')
+      .subscribe();
+    await expect.poll(() => team.viewer.instances('dev', 'bank')).toHaveLength(1);
+    // The first attempt to release is rejected, because the instance has no key.
+    ui.expectErrors(/status of 400/);
+
+    await ui.openAs('bank-admin', '/dev/bank/billing');
+    await click('+ Add secret');
+    await ui.dialog.getByLabel('Key').fill('db.password');
+    await page.getByLabel('New value').fill('hunter2');
+    expect(await obstacles(page)).toEqual([]);
+    await click('Encrypt and save');
+    await click('Encrypt api.token');
+    await click('Encrypt and save');
+    await ui.text('so change the credential').waitFor();
+    await click('Done');
+    expect(await page.content()).not.toMatch(/hunter2|was-cleartext/);
+    await click('Reveal db.password');
+    await ui.text('hunter2').waitFor();
+    await click('Done');
+    await expect.poll(() => page.content()).not.toContain('hunter2');
+
+    await ui.open('/dev/bank/-/release');
+    await page.getByLabel('Reason for overriding preflight').fill('it has no key');
+    await click(/^Release to/);
+    await page.getByLabel('Reason for releasing without the key').fill('being replaced');
+    await click('Release anyway');
+    await page.waitForURL(/released/);
+
+    await ui.open('/dev/bank/billing?view=settings');
+    await click('Show app key');
+    await ui.text((await team.admin.secrets.revealAppKey(name)).value).waitFor();
+    await click('Done');
+    await click('Find cleartext releases');
+    await ui.text('Releases with cleartext: 1 (at api.token)').waitFor();
+    expect(await obstacles(page)).toEqual([]);
+    await click('Purge these releases');
+    await ui.text('The releases were purged.').waitFor();
+
+    const lost = `ak-0123456789abcdef:${'A'.repeat(43)}`;
+    const deployment = await fixture.deploy('dev', 'bank');
+    fixture
+      .instance(deployment, { ...options, config: { appKey: lost, instanceId: 'restored' } })
+      .config.document$('billing')
+      .subscribe();
+    await expect.poll(async () => (await team.admin.secrets.appKeys(name)).missing).toHaveLength(1);
+    await page.reload();
+    await ui.text('but not in the store').waitFor();
+    await click('Add app key');
+    await page.getByLabel('CONCLAVE_SECRET_KEY').fill(lost);
+    await ui.dialog.getByRole('button', { name: 'Add app key' }).click();
+    await ui.text('but not in the store').waitFor({ state: 'detached' });
+
+    await ui.open('/dev/bank/billing?view=text');
+    await page.locator('.cm-content').fill('db:\n  password: typed\n');
+    await ui.text('so they were encrypted: db.password').waitFor();
+    await click('Store as cleartext');
+    await expect.poll(async () => (await team.viewer.namespace(name)).draft?.content).toContain('typed');
+
+    await ui.open('/dev/bank/billing?view=compare');
+    await page.getByLabel('db.password').check();
+    await click('Promote 1 change to prod draft');
+    await page.getByRole('link', { name: 'Open prod draft' }).waitFor();
+    // Another member decrypts it, which needs the shared keyring.
+    const { secrets } = fixture.center('bank-admin', fixture.cluster.urls[1]);
+    const promoted = await secrets.reveal({ ...name, env: 'prod' }, { path: 'db.password', from: 'draft' });
+    expect(promoted.value).toBe('hunter2');
+
+    await ui.open('/dev');
+    await ui.text('Revealed db.password in bank/billing').waitFor();
+  });
+}
