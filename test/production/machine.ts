@@ -1,8 +1,16 @@
+import { spawnSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { expect } from 'vitest';
 import { type Sandbox } from '../e2e/packages/sandbox.js';
 import { type CommandResult, runCommand } from '../e2e/server/command.js';
 import { RunningCommand } from '../e2e/server/running-command.js';
+import { type Namespace } from '../robustness/cluster/namespace.js';
+
+interface Host {
+  readonly name: string;
+  readonly address: string;
+}
 
 /** The system folders become private overlays, so that an installation changes nothing outside. */
 const boot = `
@@ -18,6 +26,9 @@ ln -s "$3/node_modules" /usr/local/node_modules
 echo booted
 exec cat`;
 
+export const canBootMachines: boolean =
+  spawnSync('unshare', ['--net', '--mount', 'ip', 'link', 'add', 'type', 'bridge']).status === 0;
+
 /** A network and mount namespace with a home folder. Needs root. */
 export class Machine {
   private readonly running: RunningCommand[] = [];
@@ -28,19 +39,23 @@ export class Machine {
     readonly home: string,
   ) {}
 
-  /** @param network the command that enters the machine's network namespace. */
+  /** @param hub has the bridge `bridge0`, to which the machine connects. */
   static async boot(
     sandbox: Sandbox,
-    name: string,
-    network: readonly string[],
+    hub: Namespace,
+    { name, address }: Host,
     hosts: string,
   ): Promise<Machine> {
     const layers = join(sandbox.root, `layers-${name}`);
     mkdirSync(layers);
     const shell = ['sh', '-ec', boot, 'sh', layers, hosts, sandbox.root];
-    const holder = new RunningCommand('unshare', ['--mount', '--propagation=private', ...network, ...shell]);
+    const holder = new RunningCommand('unshare', ['--net', '--mount', '--propagation=private', ...shell]);
     await holder.says('booted');
-    return new Machine(holder, join(sandbox.root, 'tools'), sandbox.writable(name));
+    hub.ip(`link add ${name} up master bridge0 type veth peer name eth0 netns ${holder.pid}`);
+    const machine = new Machine(holder, join(sandbox.root, 'tools'), sandbox.writable(name));
+    const connect = `ip link set lo up; ip address add ${address}/24 dev eth0; ip link set eth0 up`;
+    expect(await machine.run(connect, 'root')).toMatchObject({ code: 0, stderr: '' });
+    return machine;
   }
 
   run(script: string, user = 'nobody', input = ''): Promise<CommandResult> {
@@ -87,6 +102,7 @@ export class Machine {
     const variables = [
       `PATH=${path}`,
       `HOME=${this.home}`,
+      `NODE_OPTIONS=--require ${this.tools}/preload.cjs`,
       'npm_config_offline=true',
       `npm_config_cache=/run/npm-${user}`,
     ];

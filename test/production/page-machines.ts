@@ -1,16 +1,21 @@
 import { execFileSync } from 'node:child_process';
-import { cpSync, readdirSync, writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { shellLinesOf } from '../docs/markdown.js';
 import { copyPackages, Sandbox, unpack } from '../e2e/packages/sandbox.js';
 import { repositoryRoot } from '../members/member-process.js';
-import { NamespaceNetwork } from '../robustness/cluster/namespace-network.js';
+import { Namespace } from '../robustness/cluster/namespace.js';
 import { keyPrefix, LockWriter, lockWriterSource } from './lock-writer.js';
 import { Machine } from './machine.js';
 import { password } from './team.js';
 
 const tools = {
+  // Unpacking the server takes seconds, so install.sh runs npm on one machine, and the others copy the result.
+  npm: `PATH=\${PATH#*:}
+    case $* in 'install --global --prefix /usr/local --'*) ;; *) exec npm "$@" ;; esac
+    flock "$0" sh -c 'test -d "$0" || npm "$@" --prefix "$0"' "$0-prefix" "$@"
+    cp -a "$0-prefix/." /usr/local`,
   scp: `for to; do :; done
     case $to in *:) ;; *) exec cp -r "../$(echo "$2" | tr : /)" "$to" ;; esac
     for file; do case $file in -r | *:) ;; *) cp -r "$file" "../\${to%:}/" ;; esac; done`,
@@ -40,7 +45,8 @@ export function commandsOf(heading: string, page = 'docs/operations/production.m
 export class PageMachines {
   readonly machines = new Map<string, Machine>();
   private sandbox: Sandbox | undefined;
-  private network: NamespaceNetwork | undefined;
+  /** It has no link to the host, because Chromium aborts its requests when the host gains or loses an address. */
+  private hub: Namespace | undefined;
 
   readonly workstation = (): Machine => this.machines.get('workstation')!;
   readonly machineOf = (line: string): Machine =>
@@ -48,7 +54,8 @@ export class PageMachines {
 
   async boot(members: readonly string[]): Promise<void> {
     const sandbox = (this.sandbox = new Sandbox());
-    const network = (this.network = await NamespaceNetwork.create());
+    const hub = (this.hub = await Namespace.create());
+    hub.ip('link add bridge0 up type bridge');
     const packs = process.env['CONCLAVE_PACKAGES'] ?? join(sandbox.root, 'packs');
     if (process.env['CONCLAVE_PACKAGES'] === undefined)
       execFileSync(process.execPath, ['scripts/pack.mjs', `--out=${packs}`], { cwd: repositoryRoot });
@@ -59,11 +66,15 @@ export class PageMachines {
     unpack(join(packs, tarball('client')), join(sandbox.root, 'node_modules/@conclave/client'));
     for (const [name, script] of Object.entries(tools))
       writeFileSync(join(sandbox.writable('tools'), name), `#!/bin/sh -e\n${script}\n`, { mode: 0o755 });
+    // The machines' users may be unable to read the checkout.
+    const preload = process.env['MEMBER_PRELOAD'];
+    writeFileSync(join(sandbox.root, 'tools/preload.cjs'), preload ? readFileSync(preload) : '');
     const names = ['workstation', ...members.map((name) => `${name}.example`)];
-    const places = await Promise.all(names.map(async (name) => ({ name, ...(await network.place(name)) })));
-    const hosts = ['127.0.0.1 localhost', ...places.map(({ host, name }) => `${host} ${name}`)].join('\n');
-    for (const { name, wrapper } of places)
-      this.machines.set(name, await Machine.boot(sandbox, name, wrapper!, hosts));
+    const places = names.map((name, at) => ({ name, address: `10.64.0.${at + 1}` }));
+    const hosts = ['127.0.0.1 localhost', ...places.map(({ address, name }) => `${address} ${name}`)].join(
+      '\n',
+    );
+    for (const place of places) this.machines.set(place.name, await Machine.boot(sandbox, hub, place, hosts));
     const workstation = this.workstation();
     cpSync(join(packs, tarball('server')), join(workstation.home, tarball('server')));
     writeFileSync(join(workstation.home, 'lock-writer.mjs'), lockWriterSource);
@@ -72,7 +83,7 @@ export class PageMachines {
 
   async shutDown(): Promise<void> {
     await Promise.all([...this.machines.values()].map((machine) => machine.shutDown()));
-    await this.network?.close();
+    await this.hub?.close();
     await this.sandbox?.remove();
   }
 

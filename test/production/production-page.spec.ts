@@ -2,13 +2,14 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { parse } from 'yaml';
-import { canMakeNamespaces } from '../robustness/cluster/namespace-network.js';
 import { type LockWriter } from './lock-writer.js';
+import { canBootMachines } from './machine.js';
 import { commandsOf, PageMachines } from './page-machines.js';
 import { password } from './team.js';
 
-/** Holds one lock while three workers compete for another. Any error ends it. */
+/** Holds one lock while three workers compete for another. Each turn lasts 200 ms, which bounds the load. Any error ends it. */
 const load = `
+import { setTimeout as delay } from 'node:timers/promises';
 import { createClient } from '@conclave/client';
 const [holder, ...workers] = [0, 1, 2, 3].map(() => createClient());
 const held = await holder.locks.mutex('held').acquire();
@@ -18,16 +19,17 @@ console.log('holding');
 await Promise.all(workers.map(async (client) => {
   while (running) await client.locks.mutex('busy').run(async (lock) => {
     if (++inside > 1 || await client.locks.mutex('held').tryAcquire()) throw new Error('two holders');
+    await delay(200);
     held.assertHeld();
     lock.assertHeld();
     inside--;
-    rounds++;
+    if (++rounds > 20) console.log('over 20 rounds');
   });
 }));
 held.assertHeld();
-console.log(rounds + ' rounds, still held');`;
+console.log('still held');`;
 
-describe.skipIf(!(await canMakeNamespaces()))('the production page', { timeout: 600_000 }, () => {
+describe.skipIf(!canBootMachines)('the production page', { timeout: 600_000 }, () => {
   const page = new PageMachines();
   const { machines, workstation, machineOf, run, asRoot, expectSecret } = page;
   let lostRevision: bigint;
@@ -39,6 +41,9 @@ describe.skipIf(!(await canMakeNamespaces()))('the production page', { timeout: 
     writeFileSync(join(workstation().home, 'load.mjs'), load);
   });
   afterAll(() => page.shutDown());
+
+  /** Each attempt starts a process, so they are a second apart. */
+  const retry = (line: string): Promise<string> => vi.waitFor(() => run(line), { interval: 1_000 });
 
   async function expectAnonymousDenied(message: RegExp): Promise<void> {
     const { code, stderr } = await workstation().run(
@@ -107,13 +112,13 @@ describe.skipIf(!(await canMakeNamespaces()))('the production page', { timeout: 
     const commands = commandsOf('Add a member');
     await run(...commands.slice(0, -1));
     await machines.get('d.example')!.ready!();
-    await vi.waitFor(() => run(commands.at(-1)!));
+    await retry(commands.at(-1)!);
     // A learner rejects writes.
     await run('conclave --endpoints d.example:2379 put key value');
     await run('conclave config keyring status --center https://d.example:2379');
+    await clients.says('over 20 rounds');
     clients.write('stop\n');
     await clients.says('still held');
-    expect(Number(/(\d+) rounds/.exec(clients.output)![1])).toBeGreaterThan(20);
   });
 
   it('installs the member list after an addition and after a removal', async () => {
@@ -121,7 +126,7 @@ describe.skipIf(!(await canMakeNamespaces()))('the production page', { timeout: 
     await expectInstalledList(['a', 'b', 'c', 'd']);
     const [remove, ...rest] = commandsOf('Remove a member');
     // The cluster rejects changes until the promoted member has been connected for a while.
-    await vi.waitFor(() => run(remove!));
+    await retry(remove!);
     await run(...rest, ...commandsOf('Install the member list'));
     await expectInstalledList(['a', 'b', 'c']);
   });
@@ -213,7 +218,7 @@ describe.skipIf(!(await canMakeNamespaces()))('the production page', { timeout: 
     );
     await run(`export CONCLAVE_USER=root CONCLAVE_PASSWORD=${password}`, ...again.slice(0, -1));
     await machines.get('b.example')!.ready!();
-    await vi.waitFor(() => run(again.at(-1)!));
+    await retry(again.at(-1)!);
     const keys = await run('conclave --endpoints b.example:2379 get --prefix after- --keys-only');
     expect(keys).toMatch(/^after-restore\s*$/);
     await expectSecret();
