@@ -46,51 +46,47 @@ async function startFloods(): Promise<Flood[]> {
   );
 }
 
-it(
-  'serves another team while five apps flood all members and one restarts',
-  { timeout: 300_000 },
-  async () => {
-    const { pay, cluster } = fixture;
-    const jobProblems: unknown[] = [];
-    const client = fixture.instance(await fixture.deploy('dev', 'pay'), {
-      onWarning: (warning) => void (warning.code === 'job-problem' && jobProblems.push(warning)),
-    });
-    let runs = 0;
-    const job = client.schedules.job('settle', () => void runs++, {
-      parser: CronTime,
-      schedule: { expression: '*/3 * * * * *' },
-    });
-    const main = { env: 'dev', app: 'pay', namespace: 'main' };
-    const work = async (): Promise<void> => {
-      const before = runs;
-      for (let at = 0; at < 5; at++)
-        await client.locks.mutex('invoice').run(() => Promise.resolve(), { wait: '60s' });
-      await pay.editor.editDraft(main, { set: { note: `after run ${before}` } });
-      await pay.release('dev', 'main');
-      await pay.releaser.rollback(main);
-      await expect.poll(() => runs, patience).toBeGreaterThan(before);
-    };
-    await work();
+it('serves another team while five apps flood all members and one restarts', async () => {
+  const { pay, cluster } = fixture;
+  const jobProblems: unknown[] = [];
+  const client = fixture.instance(await fixture.deploy('dev', 'pay'), {
+    onWarning: (warning) => void (warning.code === 'job-problem' && jobProblems.push(warning)),
+  });
+  let runs = 0;
+  const job = client.schedules.job('settle', () => void runs++, {
+    parser: CronTime,
+    schedule: { expression: '*/3 * * * * *' },
+  });
+  const main = { env: 'dev', app: 'pay', namespace: 'main' };
+  const work = async (): Promise<void> => {
+    const before = runs;
+    for (let at = 0; at < 5; at++)
+      await client.locks.mutex('invoice').run(() => Promise.resolve(), { wait: '60s' });
+    await pay.editor.editDraft(main, { set: { note: `after run ${before}` } });
+    await pay.release('dev', 'main');
+    await pay.releaser.rollback(main);
+    await expect.poll(() => runs, patience).toBeGreaterThan(before);
+  };
+  await work();
 
-    const floods = await startFloods();
-    try {
-      await work();
-      // The member returns with an outdated size and without counts.
-      await cluster.members[2]!.stop();
-      await expect.poll(() => floods.some(({ rejection }) => rejection !== undefined), patience).toBe(true);
-      for (const flood of floods) flood.rejection = undefined;
-      await Promise.all([cluster.members[2]!.start(), work()]);
-      await expect.poll(() => floods.every(({ rejection }) => rejection !== undefined), patience).toBe(true);
-      await work();
-    } finally {
-      for (const flood of floods) flood.isStopped = true;
-      await Promise.all([job.stop(), ...floods.map(({ running }) => running)]);
-    }
-    expect(jobProblems).toEqual([]);
-    expect(floods[0]!.rejection).toMatchObject({ code: 'resource-exhausted', retryable: false });
-    for (const { output } of cluster.members) expect(output).not.toContain('NOSPACE');
-  },
-);
+  const floods = await startFloods();
+  try {
+    await work();
+    // The member returns with an outdated size and without counts.
+    await cluster.members[2]!.stop();
+    await expect.poll(() => floods.some(({ rejection }) => rejection !== undefined), patience).toBe(true);
+    for (const flood of floods) flood.rejection = undefined;
+    await Promise.all([cluster.members[2]!.start(), work()]);
+    await expect.poll(() => floods.every(({ rejection }) => rejection !== undefined), patience).toBe(true);
+    await work();
+  } finally {
+    for (const flood of floods) flood.isStopped = true;
+    await Promise.all([job.stop(), ...floods.map(({ running }) => running)]);
+  }
+  expect(jobProblems).toEqual([]);
+  expect(floods[0]!.rejection).toMatchObject({ code: 'resource-exhausted', retryable: false });
+  for (const { output } of cluster.members) expect(output).not.toContain('NOSPACE');
+}, 300_000);
 
 it('names the apps to root, and shows a team only its own', async () => {
   const { usage, problems } = await fixture.root.cluster();

@@ -2,18 +2,11 @@ import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { conclaveProgram, repositoryRoot } from '../members/member-process.js';
+import { isRunning } from '../e2e/cli/lock-process.js';
 import { runCommand } from '../e2e/server/command.js';
 import { RunningCommand } from '../e2e/server/running-command.js';
 
 const main = join(repositoryRoot, 'test/dist/production/main.js');
-
-function isRunning(pid: number): boolean {
-  try {
-    return process.kill(pid, 0);
-  } catch {
-    return false;
-  }
-}
 
 it.each([
   ['--conclave=no-such-file', 'is not a file'],

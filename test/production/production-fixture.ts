@@ -88,6 +88,12 @@ export class ProductionFixture {
     return this.connectCenter({ url, user: { name: user, password } });
   }
 
+  /** An admin client, by default without credentials. */
+  connectCenter(options: Partial<CenterClientOptions> = {}): CenterClient {
+    const author = { kind: 'program', name: 'fixture' } as const;
+    return new CenterClient({ url: this.url, author, fetch: this.fetch, ...options });
+  }
+
   /** Creates another app with its users. They see nothing of other teams except public namespaces. */
   async addTeam(app: string): Promise<Team> {
     const team = new Team(app, (user) => this.center(user));
@@ -163,15 +169,6 @@ export class ProductionFixture {
   private get connectionVariables(): Record<string, string> {
     const { urls, credentials } = this.cluster;
     return { CONCLAVE_ENDPOINTS: urls.join(','), CONCLAVE_CACERT: credentials.caFile };
-  }
-
-  private connectCenter(options: Partial<CenterClientOptions> = {}): CenterClient {
-    return new CenterClient({
-      url: this.url,
-      author: { kind: 'program', name: 'fixture' },
-      fetch: this.fetch,
-      ...options,
-    });
   }
 
   /** `prod` is protected from the start, so each of its releases has an approval. */

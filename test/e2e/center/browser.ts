@@ -46,7 +46,11 @@ export function openBrowser(options: LaunchOptions = {}): Promise<Browser> {
  * @param author the name that the console remembers from an earlier visit; empty for a first visit.
  */
 export async function openPage(browser: Browser, author: string, complaints: string[]): Promise<Page> {
-  const context = await browser.newContext({ viewport: { width: 1_440, height: 860 }, locale: 'en' });
+  const context = await browser.newContext({
+    viewport: { width: 1_440, height: 860 },
+    locale: 'en',
+    reducedMotion: 'reduce',
+  });
   if (author !== '')
     await context.addInitScript(`localStorage.setItem('conclave.author', ${JSON.stringify(author)})`);
   const page = await context.newPage();
@@ -59,6 +63,12 @@ export async function openPage(browser: Browser, author: string, complaints: str
       complaints.push(`${message.text()} ${message.location().url}`);
   });
   return page;
+}
+
+export async function submitLogin(page: Page, user: string, password: string): Promise<void> {
+  await page.getByLabel('Username').fill(user);
+  await page.getByLabel('Password').fill(password);
+  await page.keyboard.press('Enter');
 }
 
 /** Loads axe without the rules whose violations are never serious. */

@@ -1,23 +1,23 @@
-import { CenterClient } from '@conclave/center-api';
+import { CenterClient, type Failure, type FrozenDraft, type JobStatus } from '@conclave/center-api';
 import { type Page } from 'playwright-core';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { browserPath, obstacles } from './browser.js';
 import { CenterFixture } from './center-fixture.js';
 import { intercept } from './intercept.js';
 import { Retries } from './retries.js';
-import { backgroundJobStories } from './stories/background-job-stories.js';
-import { frozenRolloutStories } from './stories/frozen-rollout-stories.js';
-import { lostRollbackStories } from './stories/lost-rollback-stories.js';
+import { abortedRollout, blockedDraft, statusWith } from './sheets/rollout-answers.js';
 import { usePage } from './use-page.js';
 
 describe.skipIf(browserPath === undefined)('the console without authentication', () => {
   const openedPage = usePage((complaint) => /status of (502 .*\/rollbacks|503 .*\/envs)$/.test(complaint));
   let fixture: CenterFixture;
+  let center: CenterClient;
   let page: Page;
 
   beforeAll(async () => {
     page = openedPage();
     fixture = await CenterFixture.start('conclave');
+    center = new CenterClient({ url: fixture.url, author: { kind: 'person', name: 'Li' } });
   });
   afterAll(() => fixture.end());
 
@@ -86,10 +86,9 @@ describe.skipIf(browserPath === undefined)('the console without authentication',
   });
 
   describe('with faked responses', () => {
-    const center = (): CenterClient =>
-      new CenterClient({ url: fixture.url, author: { kind: 'person', name: 'Li' } });
-    const ui = { page: openedPage, center, open };
-    beforeAll(async () => void (await center().createEnv({ name: 'prod' })));
+    beforeAll(async () => void (await center.createEnv({ name: 'prod' })));
+    // An open page would keep polling for what only the fakes had.
+    afterEach(() => page.goto('about:blank'));
 
     it('says in the header that the serving member is out of service', async () => {
       const message = 'member b is out of service (full): its disk is full; nothing was changed';
@@ -98,8 +97,132 @@ describe.skipIf(browserPath === undefined)('the console without authentication',
       await page.getByRole('banner').getByText('Member out of service').waitFor();
     });
 
-    describe('background jobs', () => backgroundJobStories(ui));
-    describe('an aborted rollout with frozen content', () => frozenRolloutStories(ui));
-    describe('a rollback whose response is lost', () => lostRollbackStories(ui));
+    describe('background jobs', () => {
+      const at = Date.now();
+      const jobs = ['a', 'b', 'c'].flatMap((member): JobStatus[] => [
+        { name: 'trials', member, state: 'ok', lastSuccessAt: at },
+        member === 'b'
+          ? {
+              name: 'purge',
+              member,
+              state: 'failing',
+              lastFailure: { at, kind: 'permanent', message: 'bad row' },
+            }
+          : { name: 'purge', member, state: 'idle' },
+      ]);
+      const laterJob = { name: 'of-a-later-version', member: 'c', state: 'idle' };
+      beforeEach(async () => {
+        const json = { ...(await center.cluster()), jobs: [...jobs, laterJob] };
+        await intercept(page, '*/api/v1/cluster', () => ({ json }));
+      });
+
+      it('lists a failing job under "Needs attention"', async () => {
+        await open('/prod');
+        await page.getByRole('link', { name: 'A background job is failing: Purge (b)' }).waitFor();
+        expect(await page.getByText('No issues.').count()).toBe(0);
+      });
+
+      it('shows one row per job, with the failing one first', async () => {
+        await open('/-/cluster');
+        await page.getByRole('status').getByText('A background job is failing: Purge (b)').waitFor();
+        const rows = page.getByRole('region', { name: 'Background jobs' }).locator('tbody tr');
+        expect(await rows.allInnerTexts()).toEqual([
+          expect.stringMatching(/^Purge.*Failing b.*· b\s+bad row/s),
+          expect.stringMatching(/^Trials.*OK 3 members/s),
+          expect.stringMatching(/^of-a-later-version\s+Idle c/),
+        ]);
+        expect(await obstacles(page)).toEqual([]);
+      });
+    });
+    describe('an aborted rollout with frozen content', () => {
+      let frozen: FrozenDraft | undefined;
+      beforeEach(async () => {
+        frozen = blockedDraft;
+        await intercept(page, '*/api/v1/*rollouts*', ({ url }) => ({
+          json: url.endsWith('/example') ? abortedRollout(frozen) : [abortedRollout(frozen)],
+        }));
+        await intercept(page, '*/api/v1/status', () => ({ json: statusWith(abortedRollout(frozen)) }));
+      });
+
+      it.each([
+        ['/prod', 'Not back in the draft'],
+        ['/prod/shop/billing', 'its content is not back in the draft yet'],
+      ])('is pointed out on %s', async (path, text) => {
+        await open(path);
+        await expect.poll(() => page.locator('main').innerText()).toContain(text);
+      });
+
+      it('shows the content and the problem until the content is back', async () => {
+        await open('/prod/-/rollouts/example');
+        const panel = page.getByRole('region', { name: 'Rollout content of shop / billing' });
+        const restored = page.getByText('The changes are in the draft again');
+        expect(await panel.locator('pre').textContent()).toBe(blockedDraft.content);
+        expect(await panel.innerText()).toContain(blockedDraft.problem);
+        expect([await restored.count(), await obstacles(page)]).toEqual([0, []]);
+        frozen = { format: blockedDraft.format, content: blockedDraft.content };
+        await panel.getByText('returns to the draft in a moment').waitFor();
+        frozen = undefined;
+        await restored.waitFor();
+        expect(await panel.count()).toBe(0);
+      });
+    });
+    describe('a rollback whose response is lost', () => {
+      const lost: Failure = { code: 'unknown-outcome', message: 'the response was lost' };
+      // Without live events, only the console's own reload can show the rollback. They stay off for this page.
+      beforeAll(async () => void (await page.routeWebSocket(/\/live/, () => undefined)));
+
+      const billingIn = (env: string) => ({ env, app: 'shop', namespace: 'billing' });
+      const currentIn = async (env: string) => (await center.namespace(billingIn(env))).current?.release;
+
+      /** Creates two releases and loses the first rollback's response. Returns the `seenRelease` of all attempts. */
+      async function loseRollback(env: string, isApplied: boolean): Promise<readonly unknown[]> {
+        await center.createEnv({ name: env });
+        for (const max of [1, 2]) {
+          await center.editDraft(billingIn(env), { set: { max } });
+          await center.release({ env, documents: [{ app: 'shop', namespace: 'billing' }] });
+        }
+        const seen: unknown[] = [];
+        await intercept(page, '*/rollbacks', async ({ url, headers, postData: body = '' }) => {
+          seen.push((JSON.parse(body) as { seenRelease?: string }).seenRelease);
+          if (seen.length > 1) return { forwardTo: url };
+          if (isApplied) await fetch(url, { method: 'POST', headers, body });
+          return { status: 502, json: lost };
+        });
+        return seen;
+      }
+
+      it.each([
+        ['released', '/shop/billing/released', 'Roll back', 'Release 3'],
+        ['overview', '', 'Roll back', 'Rollback to release 1'],
+        [
+          'history',
+          '/shop/billing?view=history&release=1',
+          'Roll back to this release',
+          'Rollback to release 1',
+        ],
+      ])('is not undone or repeated by a second click on the %s page', async (env, path, name, reloaded) => {
+        const seen = await loseRollback(env, true);
+        await open(`/${env}${path}`);
+        const button = page.getByRole('button', { name });
+        await button.click();
+        await page.getByRole('alert').getByText('The outcome of your last change is unknown').waitFor();
+        await page.locator('main').getByText(reloaded).first().waitFor();
+        expect(seen).toEqual(['2']);
+        await button.click();
+        await page.getByText('is 3, not 2; nothing was changed').waitFor();
+        expect([seen, await currentIn(env)]).toEqual([['2', '2'], '3']);
+      });
+
+      it('is completed by a second click if it was not applied', async () => {
+        await loseRollback('unapplied', false);
+        await open('/unapplied/shop/billing/released');
+        const notice = page.getByText('The outcome of your last change is unknown');
+        await page.getByRole('button', { name: 'Roll back' }).click();
+        await notice.waitFor();
+        await page.getByRole('button', { name: 'Roll back' }).click();
+        await expect.poll(() => currentIn('unapplied')).toBe('3');
+        expect(await notice.count()).toBe(0);
+      });
+    });
   });
 });

@@ -1,18 +1,12 @@
 import { CenterClient } from '@conclave/center-api';
-import { configClass } from '@conclave/client';
 import { type Locator, type Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { browserPath, obstacles } from './browser.js';
 import { CenterFixture } from './center-fixture.js';
+import { Retries } from './retries.js';
 import { usePage } from './use-page.js';
 
 const billing = { env: 'dev', app: 'shop', namespace: 'billing' };
-const Billing = configClass<{ readonly max: unknown }>({
-  name: 'Billing',
-  namespace: 'billing',
-  properties: { max: { path: 'retry.max' } },
-  validate: ({ max }) => ({ value: { max } }),
-});
 
 describe.skipIf(browserPath === undefined)('the layout of the console', () => {
   const openedPage = usePage();
@@ -53,7 +47,7 @@ describe.skipIf(browserPath === undefined)('the layout of the console', () => {
     await page.getByRole('button', { name: 'Release this value' }).click();
     await page.locator('pre .tok-typeName', { hasText: 'number' }).waitFor();
     const config = { app: 'shop', env: 'dev', instanceId: 'pod-1', cache: false, environment: {} } as const;
-    await fixture.client({ config }).config.ref(Billing);
+    await fixture.client({ config }).config.ref(Retries);
     await expectOnFirstScreen(page.getByText('pod-1 applied the release'));
     await expectOnFirstScreen(page.locator('pre').last());
     expect(await obstacles(page)).toEqual([]);

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 import { hasProgram } from '../../members/member-process.js';
 import { runEtcdctl } from '../server/command.js';
-import { browserPath, obstacles } from './browser.js';
+import { browserPath, obstacles, submitLogin } from './browser.js';
 import { CenterFixture } from './center-fixture.js';
 import { usePage } from './use-page.js';
 
@@ -178,9 +178,7 @@ describe.skipIf(browserPath === undefined || !hasProgram('etcdctl'))('the login 
       expect((await runEtcdctl(fixture.member.address, args.split(' '))).code).toBe(0);
     await page.getByRole('heading', { name: 'Log in' }).waitFor();
     expect(await obstacles(page)).toEqual([]);
-    await page.getByLabel('Username').fill('root');
-    await page.getByLabel('Password').fill('wrong');
-    await page.keyboard.press('Enter');
+    await submitLogin(page, 'root', 'wrong');
     await page.getByText('invalid username or password').waitFor();
     await page.getByLabel('Password').fill(password);
     await page.keyboard.press('Enter');

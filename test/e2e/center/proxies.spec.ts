@@ -8,7 +8,7 @@ import { TestProvider } from '../../identity/test-provider.js';
 import { freePorts, hasProgram, MemberProcess, repositoryRoot } from '../../members/member-process.js';
 import { NginxProcess } from '../../members/nginx-process.js';
 import { TestAuthority } from '../grpc-interop/certificates.js';
-import { browserPath, openBrowser } from './browser.js';
+import { browserPath, openBrowser, submitLogin } from './browser.js';
 import { signInAs } from './stories/group-story.js';
 
 const host = 'config.test';
@@ -87,9 +87,7 @@ describe.skipIf(browserPath === undefined || !hasProgram('nginx'))('the console 
 
   async function logIn(page: Page, base: string): Promise<Page> {
     await page.goto(`${base}/console/dev/shop/billing`);
-    await page.getByLabel('Username').fill(root.name);
-    await page.getByLabel('Password').fill(root.password);
-    await page.keyboard.press('Enter');
+    await submitLogin(page, root.name, root.password);
     await page.getByText('-value').first().waitFor();
     return page;
   }
@@ -101,9 +99,7 @@ describe.skipIf(browserPath === undefined || !hasProgram('nginx'))('the console 
     await logIn(page, base);
     // The socket may open after the page is shown, so the release is repeated until it is announced.
     let round = 0;
-    await expect
-      .poll(() => release(member, `${value}-${++round}`).then(() => hasFrame), { timeout: 30_000 })
-      .toBe(true);
+    await expect.poll(() => release(member, `${value}-${++round}`).then(() => hasFrame)).toBe(true);
     await page.getByText(`${value}-`).first().waitFor();
     return page;
   }

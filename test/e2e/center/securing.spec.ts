@@ -5,7 +5,7 @@ import { type ConclaveClient, type ConfigRef } from '@conclave/client';
 import { type Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { MemberProcess } from '../../members/member-process.js';
-import { browserPath, obstacles } from './browser.js';
+import { browserPath, obstacles, submitLogin } from './browser.js';
 import { CenterFixture } from './center-fixture.js';
 import { Retries } from './retries.js';
 import { usePage } from './use-page.js';
@@ -15,8 +15,6 @@ const apps = ['bank', 'shop'] as const;
 const instancesPerApp = 2;
 const password = 'a-password-for-everybody';
 const author = { kind: 'person', name: 'Ann' } as const;
-/** The time limit is long, because machines that run tests may be slow. */
-const patiently = { timeout: 30_000 };
 
 /** The browser notes each answer that asks for a login, and each refused link. */
 const isExpected = (complaint: string): boolean =>
@@ -91,13 +89,11 @@ describe.skipIf(browserPath === undefined)('a store that is secured while progra
     await startFleet();
     await text('All 4 clients have valid credentials.').waitFor();
     await page.getByRole('button', { name: 'Enable authentication' }).click();
-    await page.getByLabel('Username').fill('root');
-    await page.getByLabel('Password').fill(password);
-    await page.keyboard.press('Enter');
+    await submitLogin(page, 'root', password);
     await text('Authentication is enabled.').waitFor();
     expect(await obstacles(page)).toEqual([]);
     await release(new CenterClient({ url: fixture.url, author, user: { name: 'root', password } }), 2);
-    await expect.poll(() => fleet.map(({ retries }) => retries.value.max), patiently).toEqual([2, 2, 2, 2]);
+    await expect.poll(() => fleet.map(({ retries }) => retries.value.max)).toEqual([2, 2, 2, 2]);
     await text(
       'None of these clients was denied access. The Overview lists earlier rejected logins of app tokens.',
     ).waitFor();
@@ -121,18 +117,15 @@ describe.skipIf(browserPath === undefined)('the link for the first administrator
   let member: MemberProcess;
 
   beforeAll(async () => {
-    member = await MemberProcess.create('conclave', { flags: ['--require-auth'] });
+    member = await MemberProcess.create('conclave', { flags: ['--require-auth', '--bcrypt-cost=4'] });
     await member.start();
   });
-  afterAll(async () => {
-    await member.stop();
-    await member.remove();
-  });
+  afterAll(() => member.remove());
 
   it('lets in whoever has it, once, and leaves no trace in the browser', async () => {
     const page = openedPage();
     const file = join(member.dataDirectory, 'first-administrator');
-    await expect.poll(() => statSync(file, { throwIfNoEntry: false })?.isFile(), patiently).toBe(true);
+    await expect.poll(() => statSync(file, { throwIfNoEntry: false })?.isFile()).toBe(true);
     const [link = ''] = readFileSync(file, 'utf8').split('\n');
     const choose = async (): Promise<void> => {
       await page.getByLabel('Password').fill(password);

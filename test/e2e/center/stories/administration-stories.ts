@@ -1,7 +1,6 @@
 import { memoryFencingGate } from '@conclave/client';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { password } from '../../../production/team.js';
-import { obstacles } from '../browser.js';
 import { intercept } from '../intercept.js';
 import { startReceiver } from '../webhook-receiver.js';
 import { addBilling, type Billing } from './billing.js';
@@ -11,11 +10,10 @@ import { type ProductionConsole } from './production-console.js';
 
 export function administrationStories(ui: ProductionConsole): void {
   const submitButton = () => ui.dialog.locator('[type=submit]');
-  const dialogClosed = (): Promise<void> => ui.dialog.waitFor({ state: 'detached' });
 
   async function submit(): Promise<void> {
     await submitButton().click();
-    await dialogClosed();
+    await ui.dialog.waitFor({ state: 'detached' });
   }
 
   describe('users and roles', () => {
@@ -28,33 +26,31 @@ export function administrationStories(ui: ProductionConsole): void {
     it('lets root add a user, change their roles and password, and read it in the audit log', async () => {
       const { page, dialog } = ui;
       await ui.openAs('root', '/prod');
-      await page.getByRole('link', { name: 'Settings' }).click();
-      await page.getByRole('link', { name: 'Users' }).click();
+      await ui.role('link', 'Settings').click();
+      await ui.role('link', 'Users').click();
       await ui.button('Add user').click();
       await dialog.getByLabel('Username').fill('trainee');
       await dialog.getByLabel('Password', { exact: true }).fill('temporary');
       await dialog.getByLabel('App', { exact: true }).fill('cart');
-      expect(await obstacles(page)).toEqual([]);
+      await ui.expectAccessible();
       await submit();
-      const row = page.getByRole('row').filter({ hasText: 'trainee' });
+      const row = ui.role('row').filter({ hasText: 'trainee' });
       await row.getByRole('button', { name: 'Grant role' }).click();
       await dialog.locator('select').selectOption('releaser');
       await dialog.getByLabel('Environment').fill('prod');
       await dialog.getByLabel('App', { exact: true }).fill('cart');
       await submit();
-      await ui.button('Revoke releaser prod/cart/* from trainee').click();
-      await ui.deleteWith(submitButton(), '/users/trainee/roles');
-      await dialogClosed();
+      await ui.remove(ui.button('Revoke releaser prod/cart/* from trainee'), '/users/trainee/roles');
       await row.getByRole('button', { name: 'Reset password' }).click();
       await dialog.getByLabel('New password').fill(password);
       await submit();
       const users = await ui.fixture.root.users.list();
       expect(users).toContainEqual({ name: 'trainee', roles: ['config:viewer:*/cart/*'] });
       expect(await ui.button('Revoke root from root').getAttribute('aria-description')).toContain('requires');
-      expect(await obstacles(page)).toEqual([]);
+      await ui.expectAccessible();
 
-      await page.getByRole('link', { name: 'Audit' }).click();
-      await page.getByRole('link', { name: 'Granted releaser prod/cart/* to trainee' }).waitFor();
+      await ui.role('link', 'Audit').click();
+      await ui.role('link', 'Granted releaser prod/cart/* to trainee').waitFor();
       for (const [action, name] of [
         ['authentication-enabled', 'Enabled authentication'],
         ['administrator-created', 'first administrator, root'],
@@ -72,8 +68,8 @@ export function administrationStories(ui: ProductionConsole): void {
       expect(await ui.dialog.count()).toBe(0);
       const shown = await page.evaluate(`getComputedStyle(document.activeElement, '::after').content`);
       expect(shown).toContain('Requires the releaser role for prod/cart/billing');
-      expect(await page.getByRole('link', { name: 'Settings' }).count()).toBe(0);
-      expect(await obstacles(page)).toEqual([]);
+      expect(await ui.role('link', 'Settings').count()).toBe(0);
+      await ui.expectAccessible();
       await rollBack.blur();
       await page.keyboard.type('gu');
       await ui.text('Requires the root role.').waitFor();
@@ -96,7 +92,7 @@ export function administrationStories(ui: ProductionConsole): void {
       const { root } = ui.fixture;
       await root.users.grantRole('trainee', 'config:releaser:prod/cart/*');
       await ui.button('Roll back').click();
-      await ui.page.getByRole('heading', { name: 'Roll back cart/billing in prod?' }).waitFor();
+      await ui.role('heading', 'Roll back cart/billing in prod?').waitFor();
       expect(await root.releases(billing.name)).toHaveLength(2);
       await ui.dialog.getByRole('button', { name: 'Roll back' }).click();
       await expect.poll(() => root.releases(billing.name)).toHaveLength(3);
@@ -108,7 +104,7 @@ export function administrationStories(ui: ProductionConsole): void {
       ui.expectErrors(/status of 401|WebSocket/);
       await root.users.create({ name: 'newcomer', password });
       await ui.openAs('newcomer', '/prod');
-      await ui.page.getByRole('heading', { name: 'You have no roles yet' }).waitFor();
+      await ui.role('heading', 'You have no roles yet').waitFor();
       await ui.button('My account').click();
       await ui.button('Change password').click();
       await ui.dialog.getByLabel('Current password').fill(password);
@@ -122,24 +118,22 @@ export function administrationStories(ui: ProductionConsole): void {
     });
 
     it('logs out, which ends the session on the server', async () => {
-      const { page } = ui;
       ui.expectErrors(/status of 401|WebSocket/);
       await ui.openAs('cart-viewer', '/prod');
-      const cookies = await page.context().cookies();
+      const cookies = await ui.page.context().cookies();
       expect(cookies).toMatchObject([{ secure: true, httpOnly: true }]);
       await ui.button('cart-viewer').click();
       await ui.deleteWith(ui.button('Log out'), '/session');
-      await page.getByRole('heading', { name: 'Log in' }).waitFor();
-      await page.context().addCookies(cookies);
-      await page.reload();
-      await page.getByRole('heading', { name: 'Log in' }).waitFor();
+      await ui.role('heading', 'Log in').waitFor();
+      await ui.page.context().addCookies(cookies);
+      await ui.page.reload();
+      await ui.role('heading', 'Log in').waitFor();
     });
 
     it('removes a user', async () => {
       await ui.openAs('root', '/-/users');
-      const row = ui.page.getByRole('row').filter({ hasText: 'cart-viewer' });
-      await row.getByRole('button', { name: 'Remove', exact: true }).click();
-      await ui.deleteWith(submitButton(), '/users/cart-viewer');
+      const row = ui.role('row').filter({ hasText: 'cart-viewer' });
+      await ui.remove(row.getByRole('button', { name: 'Remove', exact: true }), '/users/cart-viewer');
       await row.waitFor({ state: 'detached' });
       await expect(billing.team.viewer.apps()).rejects.toMatchObject({ code: 'login-needed' });
     });
@@ -158,13 +152,13 @@ export function administrationStories(ui: ProductionConsole): void {
     });
 
     it('revokes a token that instances use', async () => {
-      const { page, fixture } = ui;
+      const { fixture } = ui;
       const { deployment } = fixture.instances.find(({ id }) => id === 'pay-prod-1')!;
       await ui.open('/-/access');
-      const row = page.getByRole('region', { name: 'App tokens' }).getByRole('row', { name: /pay prod/ });
+      const row = ui.role('region', 'App tokens').getByRole('row', { name: /pay prod/ });
       await row.getByRole('button', { name: 'Revoke' }).click();
       await ui.text('2 clients use this token and will lose access immediately.').waitFor();
-      await page.getByLabel('Type pay to confirm').fill('pay');
+      await ui.field('Type pay to confirm').fill('pay');
       await ui.deleteWith(submitButton(), `/tokens/${deployment.token.split(':')[0]}`);
       await row.waitFor({ state: 'detached' });
       const { locks } = fixture.instance(deployment, { onWarning: () => undefined });
@@ -182,22 +176,22 @@ export function administrationStories(ui: ProductionConsole): void {
     await dialog.getByLabel('Name', { exact: true }).fill('ci');
     await dialog.getByLabel('Receiver URL').fill(receiver.url);
     await dialog.getByLabel('Environments').fill('dev');
-    expect(await obstacles(page)).toEqual([]);
+    await ui.expectAccessible();
     await dialog.getByRole('button', { name: 'Add webhook' }).click();
     await dialog.getByText(/^whsec_/).waitFor();
     await dialog.getByRole('button', { name: 'Done' }).click();
 
     await billing.release({ 'retry.max': 3 });
     await ui.text('Retrying').waitFor();
-    await page.getByRole('link', { name: 'Overview' }).click();
-    await page.getByRole('link', { name: 'Webhook ci is failing: HTTP 503' }).click();
+    await ui.role('link', 'Overview').click();
+    await ui.role('link', 'Webhook ci is failing: HTTP 503').click();
     receiver.status = 200;
     await ui.button('Send test').click();
     await ui.text('Test delivered: HTTP 200').waitFor();
     await ui.text('1 delivered, 0 dropped').waitFor();
-    expect(await obstacles(page)).toEqual([]);
+    await ui.expectAccessible();
     expect(await page.content()).not.toMatch(/whsec_|private response/);
-    await page.getByRole('button', { name: 'Remove' }).click();
+    await ui.role('button', 'Remove').click();
     await ui.deleteWith(dialog.getByRole('button', { name: 'Remove' }), '/webhooks/ci');
     await ui.text('No webhooks yet.').waitFor();
   });
@@ -218,13 +212,13 @@ export function administrationStories(ui: ProductionConsole): void {
     await billing.release({ 'retry.max': 3 });
     await page.getByText('Events are dropped until a test succeeds.').waitFor();
     expect(await page.content()).not.toContain('hunter');
-    await page.getByRole('button', { name: 'Remove' }).click();
+    await ui.role('button', 'Remove').click();
     await ui.deleteWith(dialog.getByRole('button', { name: 'Remove' }), '/webhooks/ops');
   });
 
   describe('locks', () => {
     it('finds a stuck holder and force releases it, and the gate then rejects its write', async () => {
-      const { page, dialog, fixture } = ui;
+      const { dialog, fixture } = ui;
       const deployment = await fixture.deploy('dev', 'shop');
       const locksOf = (instanceId: string) =>
         fixture.instance(deployment, { config: { instanceId }, onWarning: () => undefined }).locks;
@@ -239,16 +233,16 @@ export function administrationStories(ui: ProductionConsole): void {
       const waiter = locksOf('pod-2').mutex('invoice/7').acquire();
 
       await ui.openAs('shop-releaser', '/dev');
-      await page.getByRole('link', { name: 'Locks' }).click();
-      await page.getByRole('link', { name: 'uncontended' }).waitFor();
-      await page.getByRole('button', { name: 'With waiters' }).click();
-      await page.getByRole('link', { name: 'uncontended' }).waitFor({ state: 'detached' });
-      await page.getByRole('link', { name: 'invoice/7' }).click();
-      const panel = page.getByRole('complementary', { name: 'invoice/7' });
+      await ui.role('link', 'Locks').click();
+      await ui.role('link', 'uncontended').waitFor();
+      await ui.role('button', 'With waiters').click();
+      await ui.role('link', 'uncontended').waitFor({ state: 'detached' });
+      await ui.role('link', 'invoice/7').click();
+      const panel = ui.role('complementary', 'invoice/7');
       await panel.getByText('/conclave/scopes/dev/shop/locks/invoice%2F7').waitFor();
       await panel.getByRole('link', { name: 'pod-1' }).waitFor();
       await panel.getByRole('listitem').getByRole('link', { name: 'pod-2' }).waitFor();
-      expect(await obstacles(page)).toEqual([]);
+      await ui.expectAccessible();
 
       await panel.getByRole('button', { name: 'Force release' }).click();
       const confirm = dialog.getByRole('button', { name: 'Force release' });
@@ -262,11 +256,8 @@ export function administrationStories(ui: ProductionConsole): void {
       await expect(write('late')).rejects.toMatchObject({ code: 'fenced-off' });
       expect(written).toEqual(['first', 'next']);
       await panel.locator('dd').getByRole('link', { name: 'pod-2' }).click();
-      await page
-        .getByRole('complementary', { name: 'pod-2' })
-        .getByRole('link', { name: 'invoice/7' })
-        .waitFor();
-      await page.getByRole('link', { name: 'Overview' }).click();
+      await ui.role('complementary', 'pod-2').getByRole('link', { name: 'invoice/7' }).waitFor();
+      await ui.role('link', 'Overview').click();
       await ui.text(`Force released the lock shop / invoice/7 (token ${stuck.token})`).waitFor();
       await ui.open('/dev/shop');
       await ui.text('hangs on a dead socket').waitFor();
@@ -288,14 +279,13 @@ export function administrationStories(ui: ProductionConsole): void {
   describe('lifecycle', () => {
     async function confirmDeletion(name: string, path: string): Promise<void> {
       expect(await ui.button('Delete').isDisabled()).toBe(true);
-      await ui.page.getByLabel(`Type ${name} to confirm`).fill(name);
-      expect(await obstacles(ui.page)).toEqual([]);
+      await ui.field(`Type ${name} to confirm`).fill(name);
+      await ui.expectAccessible();
       await ui.deleteWith(ui.button('Delete'), path);
       await ui.text('Purge after').waitFor();
     }
 
     it('lets a non-root owner clone a namespace, and delete and restore an app', async () => {
-      const { page } = ui;
       const { root } = ui.fixture;
       const apps = async (): Promise<string[]> => (await root.apps()).map(({ name }) => name);
       const { name, release } = await addBilling(ui.fixture, 'blog', 'prod');
@@ -307,25 +297,25 @@ export function administrationStories(ui: ProductionConsole): void {
 
       await ui.open('/prod/blog/billing?view=settings');
       await ui.button('Clone namespace').click();
-      await page.getByLabel('Name of the clone').fill('invoices');
+      await ui.field('Name of the clone').fill('invoices');
       await ui.button('Clone').click();
       await ui.button('Open the clone').click();
-      await page.getByRole('heading', { name: 'invoices' }).waitFor();
+      await ui.role('heading', 'invoices').waitFor();
 
       const others = (await apps()).filter((app) => app !== 'blog');
-      await page.getByRole('link', { name: 'Config', exact: true }).click();
+      await ui.page.getByRole('link', { name: 'Config', exact: true }).click();
       await ui.button('Delete app').click();
       await confirmDeletion('blog', '/apps/blog');
-      expect(await obstacles(page)).toEqual([]);
+      await ui.expectAccessible();
       expect(await apps()).toEqual(others);
       await ui.button('Restore').click();
       await ui.text('There are no deleted items.').waitFor();
       expect((await root.namespace(name)).current?.content).toBe('rate: 1\n');
 
       await ui.open('/-/environments');
-      await page.getByRole('region', { name: 'prod' }).waitFor();
+      await ui.role('region', 'prod').waitFor();
       expect(await ui.button('New environment').isDisabled()).toBe(true);
-      expect(await obstacles(page)).toEqual([]);
+      await ui.expectAccessible();
     });
 
     it('deletes a namespace and an environment', async () => {
@@ -339,7 +329,7 @@ export function administrationStories(ui: ProductionConsole): void {
       await ui.button('Delete namespace').click();
       await confirmDeletion('pay/unused', '/apps/pay/namespaces/unused');
       await ui.open('/-/environments');
-      const staging = ui.page.getByRole('region', { name: 'staging' });
+      const staging = ui.role('region', 'staging');
       await staging.getByRole('button', { name: 'Delete environment' }).click();
       await confirmDeletion('staging', '/envs/staging');
       expect((await root.envs()).map(({ name }) => name)).toEqual(['dev', 'prod']);
@@ -365,21 +355,20 @@ export function administrationStories(ui: ProductionConsole): void {
     });
 
     it('shows inherited values and public namespaces, which cannot be edited', async () => {
-      const { page } = ui;
       await ui.openAs('news-admin', '/dev/news/main');
-      await page.getByRole('row', { name: /level.*bank\/Logs/ }).waitFor();
+      await ui.role('row', /level.*bank\/Logs/).waitFor();
       await ui.text('Values from bank/db are inherited but not shown').waitFor();
-      await page.getByRole('link', { name: 'Apps', exact: true }).click();
-      await page.getByRole('link', { name: /Logs/ }).click();
+      await ui.page.getByRole('link', { name: 'Apps', exact: true }).click();
+      await ui.role('link', /Logs/).click();
       await ui.text('This public namespace belongs to bank').waitFor();
       expect(await ui.button(/Add key/).isDisabled()).toBe(true);
-      expect(await obstacles(page)).toEqual([]);
+      await ui.expectAccessible();
     });
 
     it('lets the owner approve a private link under "Needs attention"', async () => {
       await ui.openAs('bank-admin', '/dev');
       await ui.text('news extends the private namespace bank / db').waitFor();
-      expect(await obstacles(ui.page)).toEqual([]);
+      await ui.expectAccessible();
       await ui.button(/Approve/).click();
       await ui.button(/Approve/).waitFor({ state: 'detached' });
       await ui.open('/dev/bank/db?view=settings');
@@ -387,22 +376,20 @@ export function administrationStories(ui: ProductionConsole): void {
     });
 
     it('offers an approved private base again', async () => {
-      const { page } = ui;
       await ui.openAs('news-editor', '/dev/news/main?view=settings');
-      const base = page.getByRole('listitem').filter({ hasText: 'bank/db' });
+      const base = ui.role('listitem').filter({ hasText: 'bank/db' });
       await base
         .getByRole('button', { name: /bank\/db/ })
         .last()
         .click();
-      await page.getByRole('combobox', { name: 'Extend another namespace' }).selectOption('bank/db');
+      await ui.role('combobox', 'Extend another namespace').selectOption('bank/db');
       await base.waitFor();
     });
 
     it('confirms before a namespace becomes public in all environments', async () => {
-      const { page } = ui;
       await ui.openAs('bank-admin', '/dev/bank/db?view=settings');
-      const checkbox = page.getByRole('checkbox', { name: /^Public/ });
-      const dialog = page.getByRole('dialog', { name: 'Make bank / db public in all environments?' });
+      const checkbox = ui.role('checkbox', /^Public/);
+      const dialog = ui.role('dialog', 'Make bank / db public in all environments?');
       await checkbox.click();
       await dialog.getByText('from before it was shared').waitFor();
       await dialog.getByRole('button', { name: 'Cancel' }).click();
@@ -411,8 +398,8 @@ export function administrationStories(ui: ProductionConsole): void {
       });
       await checkbox.click();
       await dialog.getByRole('button', { name: 'Make public' }).click();
-      await page.getByRole('checkbox', { name: /^Public/, checked: true }).click();
-      await page.getByRole('checkbox', { name: /^Public/, checked: false }).waitFor();
+      await ui.page.getByRole('checkbox', { name: /^Public/, checked: true }).click();
+      await ui.page.getByRole('checkbox', { name: /^Public/, checked: false }).waitFor();
     });
   });
 }

@@ -1,21 +1,16 @@
-import { type Locator } from 'playwright-core';
 import { expect, it } from 'vitest';
-import { obstacles } from '../browser.js';
 import { addBilling } from './billing.js';
 import { type ProductionConsole } from './production-console.js';
 
 export function approvalStories(ui: ProductionConsole): void {
-  const region = (name: string): Locator => ui.page.getByRole('region', { name, exact: true });
-
   it('requests approval as an editor and as a releaser, and a second releaser approves and applies', async () => {
-    const { page } = ui;
     const { shop, instances } = ui.fixture;
     const inProd = instances.filter(({ id }) => id.startsWith('shop-prod-'));
     const running = (): number[] => inProd.map(({ config }) => config.value.maxRetries);
     ui.expectErrors(/status of 403/);
     await shop.editor.editDraft({ env: 'prod', app: 'shop', namespace: 'main' }, { set: { 'retry.max': 7 } });
     await ui.openAs('shop-editor', '/prod/shop/-/release');
-    await region('Preflight').getByText('Checked by').first().waitFor();
+    await ui.region('Preflight').getByText('Checked by').first().waitFor();
     await ui.button('Request approval').click();
     expect(await ui.button('Approve').getAttribute('aria-description')).toContain('releaser role');
     await ui.button('Withdraw request').click();
@@ -24,19 +19,19 @@ export function approvalStories(ui: ProductionConsole): void {
     await ui.button('Request approval').click();
     expect(await ui.button('Approve').getAttribute('aria-description')).toContain('another releaser');
     await ui.open('/-/environments');
-    const prod = page.getByRole('region', { name: 'prod' });
+    const prod = ui.role('region', 'prod');
     await expect.poll(() => prod.getByLabel('Protected', { exact: true }).isChecked()).toBe(true);
     await ui.openAs('shop-approver', '/prod');
-    await page.getByRole('link', { name: /Release of shop \/ main · Awaits approval/ }).click();
+    await ui.role('link', /Release of shop \/ main · Awaits approval/).click();
     await ui.text('+ 7').waitFor();
     await ui.text('shop / main is used by 2 instances').waitFor();
-    await region('Preflight at the time of the request').getByText('Passed').first().waitFor();
-    expect(await obstacles(page)).toEqual([]);
+    await ui.region('Preflight at the time of the request').getByText('Passed').first().waitFor();
+    await ui.expectAccessible();
     await ui.button('Approve').click();
     await ui.button('Release to 2 instances').waitFor();
     expect(running()).toEqual([3, 3]);
     await ui.button('Release to 2 instances').click();
-    await page.waitForURL(/released$/);
+    await ui.page.waitForURL(/released$/);
     await expect.poll(running).toEqual([7, 7]);
     expect((await shop.viewer.approvals.list('prod')).requests[0]).toMatchObject({
       state: 'used',
@@ -44,7 +39,7 @@ export function approvalStories(ui: ProductionConsole): void {
       decided: { by: { name: 'shop-approver' } },
     });
     await ui.open('/prod/-/approvals');
-    await page.getByRole('link', { name: 'Approved by shop-approver' }).first().click();
+    await ui.role('link', 'Approved by shop-approver').first().click();
     await ui.text(/Applied/).waitFor();
   });
 
@@ -63,7 +58,7 @@ export function approvalStories(ui: ProductionConsole): void {
     await ui.open('/prod/toll/billing');
     await ui.text('Release of toll / billing · Approved, not applied').waitFor();
     expect(await ui.button(/^Discard/).getAttribute('aria-description')).toContain('Edit anyway');
-    expect(await obstacles(ui.page)).toEqual([]);
+    await ui.expectAccessible();
     await ui.button('Edit anyway').click();
     await ui.button(/^Discard/).click();
     await ui.dialog.getByRole('button', { name: /^Discard/ }).click();
@@ -71,7 +66,6 @@ export function approvalStories(ui: ProductionConsole): void {
   });
 
   it('warns of a request before an import, a promotion, a key rotation and a change of its base', async () => {
-    const { page } = ui;
     const { team, name } = await addBilling(ui.fixture, 'levy', 'prod');
     const base = { ...name, namespace: 'base' };
     await team.admin.createNamespace('levy', { name: 'base' });
@@ -88,22 +82,22 @@ export function approvalStories(ui: ProductionConsole): void {
     const expectLocked = (label: string): Promise<void> =>
       expect.poll(() => ui.button(label).getAttribute('aria-description')).toContain('Edit anyway');
     await ui.openAs('levy-admin', '/prod/levy/-/release');
-    await page.getByRole('checkbox', { name: 'billing' }).uncheck();
+    await ui.role('checkbox', 'billing').uncheck();
     await ui.text('That request extends levy / base').waitFor();
     await ui.open('/prod/levy/billing?view=settings');
     await expectLocked('Rotate data key');
     await ui.open('/prod/-/config?open=import');
     const file = { name: 'billing.yaml', mimeType: '', buffer: Buffer.from('tax: 2\n') };
-    await page.getByLabel('App', { exact: true }).fill('levy');
-    await page.keyboard.press('Tab');
-    await page.locator('input[type=file]').setInputFiles(file);
+    await ui.page.getByLabel('App', { exact: true }).fill('levy');
+    await ui.page.keyboard.press('Tab');
+    await ui.page.locator('input[type=file]').setInputFiles(file);
     await expectLocked('Draft 1 document');
     await ui.open('/dev/levy/billing?view=compare&with=prod');
-    await page.getByRole('checkbox', { name: 'fee' }).check();
+    await ui.role('checkbox', 'fee').check();
     await expectLocked('Promote 1 change to prod draft');
     await ui.button('Edit anyway').click();
     await ui.button('Promote 1 change to prod draft').click();
-    await page.getByRole('row', { name: /fee.*In prod draft/ }).waitFor();
+    await ui.role('row', /fee.*In prod draft/).waitFor();
     await ui.open(`/prod/-/approvals/${request!.id}`);
     await ui.text('levy-admin edited the draft of levy / billing').waitFor();
   });

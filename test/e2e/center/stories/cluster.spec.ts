@@ -1,8 +1,7 @@
 import { type Failure, failureStatus } from '@conclave/center-api';
 import { type ConclaveClient } from '@conclave/client';
-import { type Locator } from 'playwright-core';
 import { beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
-import { browserPath, obstacles } from '../browser.js';
+import { browserPath } from '../browser.js';
 import { intercept } from '../intercept.js';
 import { addBilling, type Billing } from './billing.js';
 import { connectionUrlStories } from './connection-url-stories.js';
@@ -45,7 +44,7 @@ describe.skipIf(browserPath === undefined)('the console of a cluster', () => {
 
     async function enter(value: string): Promise<void> {
       await ui.button('Edit retry.max').click();
-      await ui.page.getByRole('textbox', { name: 'retry.max' }).fill(value);
+      await ui.role('textbox', 'retry.max').fill(value);
       await ui.page.keyboard.press('Enter');
     }
 
@@ -71,11 +70,10 @@ describe.skipIf(browserPath === undefined)('the console of a cluster', () => {
     });
 
     it('keeps entered text, too', async () => {
-      const { page } = ui;
-      await page.getByRole('link', { name: 'Text', exact: true }).click();
+      await ui.page.getByRole('link', { name: 'Text', exact: true }).click();
       await withoutQuorum(async () => {
-        await page.locator('.cm-content').press('Control+End');
-        await page.keyboard.insertText('note: typed while away\n');
+        await ui.page.locator('.cm-content').press('Control+End');
+        await ui.page.keyboard.insertText('note: typed while away\n');
         await ui.text('Not saved yet').waitFor();
       });
       await expect.poll(content).toMatch(/note: typed while away/);
@@ -93,8 +91,7 @@ describe.skipIf(browserPath === undefined)('the console of a cluster', () => {
   });
 
   describe('the Cluster page', () => {
-    const region = (name: string): Locator => ui.page.getByRole('region', { name, exact: true });
-    const textOf = (name: string) => expect.poll(() => region(name).innerText());
+    const textOf = (name: string) => expect.poll(() => ui.region(name).innerText());
     const overwrite = (): Promise<unknown> => client.kv.put('filler', 'x'.repeat(quotaBytes / 100));
     let client: ConclaveClient;
     beforeAll(() => {
@@ -104,10 +101,9 @@ describe.skipIf(browserPath === undefined)('the console of a cluster', () => {
     beforeEach(() => ui.expectErrors(/status of 503|WebSocket/));
 
     it('shows members, quorum and the last backup', async () => {
-      const { page } = ui;
       await ui.openAs('pay-viewer', '/prod');
       await textOf('Needs attention').toContain('No issues.');
-      await page.getByRole('link', { name: 'Cluster' }).click();
+      await ui.role('link', 'Cluster').click();
       await textOf('Quorum').toContain('3 of 3 members, 1 may fail');
       await textOf('Last backup').toMatch(/Taken by m\d on /);
       await textOf('m1').toContain('serves this console');
@@ -118,37 +114,37 @@ describe.skipIf(browserPath === undefined)('the console of a cluster', () => {
         );
       }
       const roles = async (): Promise<string[]> =>
-        (await page.locator('.member .chip').allInnerTexts()).sort();
+        (await ui.page.locator('.member .chip').allInnerTexts()).sort();
       await expect.poll(roles).toEqual(['Follower', 'Follower', 'Leader']);
-      expect(await page.title()).toBe('Cluster · Conclave');
+      expect(await ui.page.title()).toBe('Cluster · Conclave');
     });
 
     it('warns on the overview from 80% of the quota', async () => {
       for (let percent = 0; percent < 81; percent++) await overwrite();
       await ui.open('/prod');
-      const warning = ui.page.getByRole('link', { name: /Storage on m\d is at \d+% of the quota/ });
+      const warning = ui.role('link', /Storage on m\d is at \d+% of the quota/);
       expect(await warning.innerText()).toMatch(/conclave alarm recover.*delete keys or raise/s);
       await warning.click();
-      await region('Quorum').waitFor();
+      await ui.region('Quorum').waitFor();
     });
 
     it('charts the requests, latency, leases and size of the connected member', async () => {
       await vi.waitFor(async () => {
         const { length } = await client.leases.list();
         expect(length).toBeGreaterThan(0);
-        expect(await region('Watchers and leases').innerText()).toMatch(new RegExp(`Leases ${length}\\b`));
+        expect(await ui.region('Watchers and leases').innerText()).toMatch(new RegExp(`Leases ${length}\\b`));
       });
       await textOf('Storage').toContain('Quota 32 MiB');
       for (const chart of ['Requests', 'Request latency'])
-        await expect.poll(() => region(chart).locator('path.series-0').getAttribute('d')).toMatch(/^M/);
-      expect(await obstacles(ui.page)).toEqual([]);
+        await expect.poll(() => ui.region(chart).locator('path.series-0').getAttribute('d')).toMatch(/^M/);
+      await ui.expectAccessible();
     });
 
     it('names the command that recovers a full store, and the command clears the alarm', async () => {
       await expect(async () => {
         for (let writes = 0; writes < 200; writes++) await overwrite();
       }).rejects.toThrow('space');
-      const alarm = ui.page.getByRole('status').filter({ hasText: 'NOSPACE alarm' });
+      const alarm = ui.role('status').filter({ hasText: 'NOSPACE alarm' });
       const [, ...words] = (await alarm.locator('code').first().innerText()).split(' ');
       const { code, stderr } = await ui.fixture.cli('root', ...words);
       expect(code, stderr).toBe(0);
@@ -160,7 +156,7 @@ describe.skipIf(browserPath === undefined)('the console of a cluster', () => {
       await textOf('Quorum').toContain('2 of 3 members, none may fail');
       await textOf('m3').toContain('Unreachable');
       await ui.open('/prod');
-      await ui.page.getByRole('link', { name: /Member m3 is unreachable/ }).waitFor();
+      await ui.role('link', /Member m3 is unreachable/).waitFor();
       expect(await ui.page.getByText('No issues.').count()).toBe(0);
     });
 
@@ -170,7 +166,7 @@ describe.skipIf(browserPath === undefined)('the console of a cluster', () => {
       await textOf('Quorum').toContain('1 of 3 members, no quorum');
       await textOf('m3').toContain('Unreachable at least since');
       await ui.text('No leader: writes and locks are unavailable').waitFor();
-      expect(await obstacles(ui.page)).toEqual([]);
+      await ui.expectAccessible();
     });
   });
 });

@@ -1,28 +1,26 @@
 import { type Locator } from 'playwright-core';
 import { beforeAll, expect, it } from 'vitest';
-import { obstacles } from '../browser.js';
 import { addBilling, type Billing } from './billing.js';
 import { type ProductionConsole } from './production-console.js';
 
 export function conflictStories(ui: ProductionConsole): void {
   it('follow a rollback, survive typing, and are resolved one at a time', async () => {
-    const { page } = ui;
     const { team, name, release, edit } = await addBilling(ui.fixture, 'docs');
     await release({ a: 1, b: 1, c: 1 });
     await release({ a: 2, b: 2, c: 2 });
     await edit({ a: 3, b: 3, c: 3 });
     await team.releaser.rollback(name);
     await ui.openAs('docs-editor', '/dev/docs/-/release');
-    await page.getByRole('link', { name: /Resolve 3 conflicts/ }).click();
+    await ui.role('link', /Resolve 3 conflicts/).click();
     expect(await choice(ui, 'a').innerText()).toMatch(/Draft\s+3\s+Keep mine\s+Release 3\s+1/);
     await choice(ui, 'a').getByText('Keep mine').click();
     await ui.text('Resolve 2 conflicts').waitFor();
-    await page.getByRole('link', { name: 'Text', exact: true }).click();
-    const editor = page.getByRole('textbox', { name: 'billing' });
+    await ui.page.getByRole('link', { name: 'Text', exact: true }).click();
+    const editor = ui.role('textbox', 'billing');
     await editor.press('Control+End');
-    await page.keyboard.type('d: 4');
+    await ui.page.keyboard.type('d: 4');
     await ui.text('Release 4 changes').waitFor();
-    expect(await obstacles(page)).toEqual([]);
+    await ui.expectAccessible();
     await choice(ui, 'b').getByText('Take theirs').click();
     await editor.getByText('b: 1').waitFor();
     await ui.text('Resolve 1 conflict').waitFor();
@@ -45,7 +43,7 @@ export function overwriteStories(ui: ProductionConsole): void {
   it('are reported in the editor, which restores values and comments', async () => {
     const { team, name } = billing;
     await ui.openAs('talk-editor', '/dev/talk/billing?view=text');
-    const editor = ui.page.getByRole('textbox', { name: 'billing' });
+    const editor = ui.role('textbox', 'billing');
     await editor.fill('a: 2 # agreed');
     await ui.text('Release 1 change').waitFor();
     const seen = (await team.admin.namespace(name)).draft!.revision;

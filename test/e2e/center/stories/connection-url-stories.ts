@@ -2,7 +2,6 @@ import { type ClientOptions, createClient } from '@conclave/client';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { MainConfig } from '../../../production/example-config.js';
 import { runCommand } from '../../server/command.js';
-import { obstacles } from '../browser.js';
 import { type ProductionConsole } from './production-console.js';
 
 function clientOf(url: string, options: ClientOptions = {}) {
@@ -25,7 +24,7 @@ export function connectionUrlStories(ui: ProductionConsole): void {
     await ui.button('Create token').click();
     await ui.button('Show connection URL').click();
     const line = await ui.dialog.getByText(/^CONCLAVE_URL='/).innerText();
-    expect(await obstacles(ui.page)).toEqual([]);
+    await ui.expectAccessible();
     const config = await clientOf(line.split("'")[1]!).config.ref(MainConfig);
     expect(config.value.dbPassword).toBe('shop-dev-db-password');
     await ui.button('Done').click();

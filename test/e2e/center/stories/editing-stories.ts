@@ -3,7 +3,6 @@ import { configClass } from '@conclave/client';
 import { strToU8, zipSync } from 'fflate';
 import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { password, type Team } from '../../../production/team.js';
-import { obstacles } from '../browser.js';
 import { intercept } from '../intercept.js';
 import { addBilling, type Billing } from './billing.js';
 import { conflictStories, overwriteStories } from './competing-edit-stories.js';
@@ -23,40 +22,36 @@ export function editingStories(ui: ProductionConsole): void {
       await billing.edit({ 'retry.max': 4 });
       await ui.openAs('bag-editor', '/dev/bag/billing');
       await ui.button('Discard draft').click();
-      await ui.deleteWith(
-        ui.dialog.getByRole('button', { name: 'Discard draft' }),
-        '/envs/dev/apps/bag/namespaces/billing/draft',
-      );
+      const confirm = ui.dialog.getByRole('button', { name: 'Discard draft' });
+      await ui.deleteWith(confirm, '/envs/dev/apps/bag/namespaces/billing/draft');
       await ui.button('Discard draft').first().waitFor({ state: 'detached' });
       expect((await billing.team.viewer.namespace(billing.name)).draft).toBeNull();
     });
 
     it('merges the edits of two users', async () => {
-      const { page } = ui;
       await ui.openAs('bag-editor', '/dev/bag/billing?view=text');
-      const editor = page.getByRole('textbox', { name: 'billing' });
+      const editor = ui.role('textbox', 'billing');
       await editor.click();
-      await page.keyboard.press('Control+End');
-      await page.keyboard.type('mine: 2');
+      await ui.page.keyboard.press('Control+End');
+      await ui.page.keyboard.type('mine: 2');
       await billing.team.releaser.editDraft(billing.name, { set: { theirs: 1 } });
       await expect.poll(() => editor.innerText()).toMatch(/mine: 2[\s\S]*theirs: 1/);
     });
 
     it('becomes history, which shows who deleted a value and compares any two releases', async () => {
-      const { page } = ui;
       await billing.release({ old: 1 });
       await billing.team.admin.editDraft(billing.name, { remove: ['old'] });
       await billing.team.release('dev', 'billing');
       await billing.release({ 'retry.max': 4 });
       await ui.openAs('bag-viewer', '/dev/bag/billing?view=history');
-      await page.getByRole('searchbox', { name: 'Filter by changed key' }).fill('old');
-      const found = page.getByRole('navigation', { name: 'History' }).getByRole('link');
+      await ui.role('searchbox', 'Filter by changed key').fill('old');
+      const found = ui.role('navigation', 'History').getByRole('link');
       await expect.poll(() => found.count()).toBe(2);
       expect((await found.first().innerText()).match(/bag-releaser/g)).toHaveLength(1);
       await ui.text('old · bag-admin').waitFor();
-      await page.getByRole('combobox', { name: 'Compare with' }).selectOption('release 1');
+      await ui.role('combobox', 'Compare with').selectOption('release 1');
       await ui.text('theirs').waitFor();
-      expect(await obstacles(page)).toEqual([]);
+      await ui.expectAccessible();
     });
   });
 
@@ -90,10 +85,10 @@ export function editingStories(ui: ProductionConsole): void {
       await ui.page.locator('textarea').fill(text);
       await ui.text('Repeated names keep their last value: PORT').waitFor();
       await ui.text('look like secrets, but are not encrypted: SMTP_PASSWORD').waitFor();
-      await ui.page.getByRole('checkbox', { name: 'SMTP_PASSWORD' }).check();
+      await ui.role('checkbox', 'SMTP_PASSWORD').check();
       expect(await ui.page.locator('.diff').innerText()).not.toContain('hunter2');
       await ui.button('Add 3 values to draft').click();
-      await ui.page.getByRole('link', { name: 'Release 3 changes' }).waitFor();
+      await ui.role('link', 'Release 3 changes').waitFor();
       expect(await drafted('post/billing')).toMatch(/GREETING {2}"a b"[^]*PORT {2}"80"/);
       const secret = { path: 'SMTP_PASSWORD', from: 'draft' };
       expect(await billing.team.admin.secrets.reveal(billing.name, secret)).toEqual({ value: 'hunter2' });
@@ -101,47 +96,44 @@ export function editingStories(ui: ProductionConsole): void {
     });
 
     it('are copied from one environment to the draft of another', async () => {
-      const { page } = ui;
       await ui.open('/dev/post/billing?view=compare');
-      await page.getByRole('checkbox', { name: 'retry.max' }).check();
-      await page.getByRole('checkbox', { name: 'Overwrite 1 conflicting change' }).check();
+      await ui.role('checkbox', 'retry.max').check();
+      await ui.role('checkbox', 'Overwrite 1 conflicting change').check();
       await ui.button('Promote 1 change to prod draft').click();
-      await page.getByRole('row', { name: /retry\.max.*In prod draft/ }).waitFor();
+      await ui.role('row', /retry\.max.*In prod draft/).waitFor();
       expect(await drafted('post/billing', '--env', 'prod')).toMatch(/retry\.max {2}3/);
     });
 
     it('are inherited from a base until they are overridden', async () => {
-      const { page } = ui;
       const { team, name } = billing;
       await team.admin.createNamespace('post', { name: 'defaults' });
       await team.editor.editDraft({ ...name, namespace: 'defaults' }, { set: { timeout: '5s' } });
       await team.release('dev', 'defaults');
       await ui.open('/dev/post/billing?view=settings');
-      await page.getByRole('combobox', { name: 'Extend another namespace' }).selectOption('post/defaults');
+      await ui.role('combobox', 'Extend another namespace').selectOption('post/defaults');
       await ui.button('Remove post/defaults').waitFor();
       expect(await drafted('post/billing')).toMatch(/extends {2}none → post\/defaults/);
       await ui.open('/dev/post/billing');
-      await page.getByRole('row', { name: /timeout.*from post\/defaults/ }).waitFor();
+      await ui.role('row', /timeout.*from post\/defaults/).waitFor();
       await ui.button('Override timeout').click();
-      await page.keyboard.type('9s');
-      await page.keyboard.press('Enter');
-      await page.getByRole('row', { name: /timeout.*post-editor/ }).waitFor();
+      await ui.page.keyboard.type('9s');
+      await ui.page.keyboard.press('Enter');
+      await ui.role('row', /timeout.*post-editor/).waitFor();
     });
 
     it('keep their format when the draft cannot be parsed', async () => {
-      const { page } = ui;
       await billing.team.admin.createNamespace('post', { name: 'broken' });
       await billing.team.editor.editDraft({ ...billing.name, namespace: 'broken' }, { set: { a: 1 } });
       await ui.open('/dev/post/broken?view=text');
-      await page.getByRole('textbox', { name: 'broken' }).click();
-      await page.keyboard.press('Control+End');
-      await page.keyboard.type('a: 2');
+      await ui.role('textbox', 'broken').click();
+      await ui.page.keyboard.press('Control+End');
+      await ui.page.keyboard.type('a: 2');
       await ui.text(/cannot be released|line \d/).waitFor();
       await ui.open('/dev/post/broken?view=settings');
-      const format = page.getByRole('combobox', { name: 'Format' });
+      const format = ui.role('combobox', 'Format');
       await format.selectOption('json');
-      await page
-        .getByRole('alert')
+      await ui
+        .role('alert')
         .getByText(/line \d/)
         .waitFor();
       expect(await format.inputValue()).toBe('yaml');
@@ -165,12 +157,12 @@ export function editingStories(ui: ProductionConsole): void {
       await draftOneDocument();
       expect(await drafted('post/sender')).toMatch(/a@example\.com/);
       await choose('.env', strToU8('PORT=25\nSMTP_PASSWORD=hunter2\nAPI_TOKEN=abc\nRELAY=mx:$PORT'));
-      await ui.page.getByRole('textbox', { name: 'App' }).fill('post');
-      await ui.page.getByRole('textbox', { name: 'Variables to encrypt' }).fill('SMTP_PASSWORD');
+      await ui.role('textbox', 'App').fill('post');
+      await ui.role('textbox', 'Variables to encrypt').fill('SMTP_PASSWORD');
       await ui.page.keyboard.press('Enter');
       await ui.text('encrypts: SMTP_PASSWORD').waitFor();
       await ui.text('look like secrets: API_TOKEN').waitFor();
-      await ui.page.getByRole('checkbox', { name: 'Also expand $NAME' }).check();
+      await ui.role('checkbox', 'Also expand $NAME').check();
       await ui.text('do not follow later changes: RELAY').waitFor();
       await draftOneDocument();
       expect(await drafted('post/env')).toMatch(/SMTP_PASSWORD.*secret/);
@@ -178,21 +170,20 @@ export function editingStories(ui: ProductionConsole): void {
     });
 
     it('come from a single file in another encoding, and a bad file is listed with its reason', async () => {
-      const { page } = ui;
       await ui.open('/dev/-/config?open=import');
       await choose('port.properties', Uint8Array.of(0x61, 0x3d, 0xb6, 0xcb));
       await ui.text('No documents were found').waitFor();
-      await page.getByRole('textbox', { name: 'App' }).fill('post');
-      await page.keyboard.press('Enter');
-      await page.getByRole('row', { name: /Rejected.*port\.properties.*not UTF-8/ }).waitFor();
-      await page.getByRole('combobox', { name: 'Encoding' }).selectOption('GBK');
+      await ui.role('textbox', 'App').fill('post');
+      await ui.page.keyboard.press('Enter');
+      await ui.role('row', /Rejected.*port\.properties.*not UTF-8/).waitFor();
+      await ui.role('combobox', 'Encoding').selectOption('GBK');
       await draftOneDocument();
       expect(await drafted('post/port')).toMatch(/端/);
       await choose('unit.properties', Uint8Array.of(0x61, 0x3d, 0xc3, 0xab));
-      await page.getByRole('row', { name: /unit.*also valid as GBK/ }).waitFor();
-      await page.getByRole('checkbox', { name: 'Force encoding' }).check();
-      await page.getByRole('row', { name: /unit.*converted from GBK/ }).waitFor();
-      expect(await obstacles(page)).toEqual([]);
+      await ui.role('row', /unit.*also valid as GBK/).waitFor();
+      await ui.role('checkbox', 'Force encoding').check();
+      await ui.role('row', /unit.*converted from GBK/).waitFor();
+      await ui.expectAccessible();
     });
   });
 
@@ -237,18 +228,18 @@ export function editingStories(ui: ProductionConsole): void {
       await ui.button(/Add key/).click();
       expect(await page.locator('datalist option[value="retry.delay"]').count()).toBe(1);
       await visit('/-/release', 'Did you mean retry.max?');
-      expect(await obstacles(page)).toEqual([]);
+      await ui.expectAccessible();
       await visit('/billing?view=history', 'retry.max');
       await visit('/billing?view=compare', '••••••••');
       await visit('/billing?view=text', 'Secrets in this text are hidden.');
       await ui.button('Show secrets and edit').click();
       await ui.text('hunter-dev').waitFor();
-      await page.getByRole('textbox', { name: 'billing' }).click();
+      await ui.role('textbox', 'billing').click();
       await page.keyboard.press('ControlOrMeta+End');
       await page.keyboard.type('retry.de');
-      await page.getByRole('option', { name: /retry\.delay/ }).click();
+      await ui.role('option', /retry\.delay/).click();
       await page.keyboard.type(': soon');
-      await page.getByRole('status').getByText('retry.delay').waitFor();
+      await ui.role('status').getByText('retry.delay').waitFor();
       await expect
         .poll(async () => (await billing.team.viewer.namespace(billing.name)).draft?.content)
         .toMatch(/hunter-dev\nretry\.delay: soon/);
@@ -284,30 +275,29 @@ export function editingStories(ui: ProductionConsole): void {
       await ui.text(/cannot view.*config:viewer:prod\/press\/web/).waitFor();
       await ui.openAs('press-viewer', compare);
       await ui.text(/cannot edit.*config:editor:prod\/press\/web/).waitFor();
-      expect(await ui.page.getByRole('checkbox', { name: 'retries' }).isDisabled()).toBe(true);
+      expect(await ui.role('checkbox', 'retries').isDisabled()).toBe(true);
     });
 
     it('promotes values and extends, and asks before it overwrites a draft', async () => {
-      const { page } = ui;
       await ui.openAs('press-promoter', compare);
-      await page.getByRole('row', { name: /hosts.*\+ "b"/ }).waitFor();
-      await page.getByRole('checkbox', { name: 'Select all' }).check();
+      await ui.role('row', /hosts.*\+ "b"/).waitFor();
+      await ui.role('checkbox', 'Select all').check();
       await team.editor.editDraft(web, { set: { retries: 4 } });
       const promote = ui.button('Promote 3 changes to prod draft');
       await promote.click();
-      await page.getByRole('alert').getByText('changed after you loaded it').waitFor();
-      await page.getByRole('row', { name: /retries.*Conflicts with prod draft/ }).waitFor();
+      await ui.role('alert').getByText('changed after you loaded it').waitFor();
+      await ui.role('row', /retries.*Conflicts with prod draft/).waitFor();
       expect(await promote.isDisabled()).toBe(true);
-      expect(await obstacles(page)).toEqual([]);
-      await page.getByRole('checkbox', { name: 'Overwrite 1 conflicting change' }).check();
+      await ui.expectAccessible();
+      await ui.role('checkbox', 'Overwrite 1 conflicting change').check();
       await promote.click();
-      await page.getByRole('row', { name: /Extends.*In prod draft/ }).waitFor();
+      await ui.role('row', /Extends.*In prod draft/).waitFor();
       expect(await team.viewer.namespace(web)).toMatchObject({
         current: { release: '1' },
         draft: { content: 'retries: 5 # agreed\nhosts: [a, "b", c]\nreplicas: 9\n', extends: ['press/base'] },
       });
       await ui.open('/prod/press/-/release');
-      await page.locator('.plus', { hasText: '+ "b"' }).first().waitFor();
+      await ui.page.locator('.plus', { hasText: '+ "b"' }).first().waitFor();
       await ui.text(/Extends · web.*press\/base/).waitFor();
     });
   });
@@ -330,7 +320,7 @@ export function editingStories(ui: ProductionConsole): void {
       await page.keyboard.press('Control+K');
       await page.keyboard.type('retry');
       await page.getByRole('option', { name: /retry\.max/, selected: true }).waitFor();
-      expect(await obstacles(page)).toEqual([]);
+      await ui.expectAccessible();
       await page.keyboard.press('Enter');
       await hasFocus('Edit retry.max');
       expect(page.url()).toMatch(/\/dev\/diary\/billing\?key=retry\.max$/);
@@ -371,7 +361,7 @@ export function editingStories(ui: ProductionConsole): void {
       const respond = await delaySearch();
       await ui.page.keyboard.type('.mi\nn');
       respond();
-      await ui.page.getByRole('option', { name: /retry\.min/ }).hover();
+      await ui.role('option', /retry\.min/).hover();
       expect(ui.page.url()).toMatch(/\/dev$/);
     });
 
@@ -384,32 +374,30 @@ export function editingStories(ui: ProductionConsole): void {
       await page.getByText('old.key').first().waitFor();
       await page.evaluate('document.activeElement.blur(); scrollTo(0, 0)');
       await page.keyboard.press('Control+K');
-      await page.getByRole('dialog').getByRole('combobox').press('Escape');
+      await ui.role('dialog').getByRole('combobox').press('Escape');
       await expect.poll(() => page.evaluate('document.activeElement.tagName')).toBe('MAIN');
       expect(await page.evaluate('scrollY')).toBe(0);
     });
 
     it('finds names without an index, and reports what is missing', async () => {
-      const { page } = ui;
       const json: SearchResult = { found: [], isIndexing: false, missing: 'the database is locked' };
-      await intercept(page, '*/api/v1/search?*', () => ({ json }));
+      await intercept(ui.page, '*/api/v1/search?*', () => ({ json }));
       await ui.open('/dev');
       await ui.button(/Search/).click();
-      await page.getByRole('combobox', { name: /^App, namespace/ }).fill('bill');
+      await ui.role('combobox', /^App, namespace/).fill('bill');
       await ui.text(/Could not search keys, values and releases: the database is locked/).waitFor();
-      await page.getByRole('option', { name: 'diary / billing' }).click();
-      await page.waitForURL(/\/dev\/diary\/billing$/);
+      await ui.role('option', 'diary / billing').click();
+      await ui.page.waitForURL(/\/dev\/diary\/billing$/);
     });
 
     it('shows in two steps who deleted a key', async () => {
-      const { page } = ui;
-      await page.keyboard.press('g');
-      await page.keyboard.press('a');
-      await page.getByRole('searchbox', { name: 'Changed key' }).fill('old.key');
+      await ui.page.keyboard.press('g');
+      await ui.page.keyboard.press('a');
+      await ui.role('searchbox', 'Changed key').fill('old.key');
       await ui.text(/old\.key 1 deleted/).waitFor();
-      expect(page.url()).toMatch(/\/dev\/-\/audit\?changed=old\.key$/);
-      expect(await obstacles(page)).toEqual([]);
-      await page.getByRole('link', { name: 'diary / billing' }).first().click();
+      expect(ui.page.url()).toMatch(/\/dev\/-\/audit\?changed=old\.key$/);
+      await ui.expectAccessible();
+      await ui.role('link', 'diary / billing').first().click();
       await ui.text('old.key · diary-admin').waitFor();
     });
   });
@@ -419,10 +407,10 @@ export function editingStories(ui: ProductionConsole): void {
     onTestFinished(() => page.evaluate<void>('localStorage.clear()'));
     await ui.openAs('shop-viewer', '/dev');
     await page.getByText('Recent changes').waitFor();
-    await page.getByRole('button', { name: 'Toggle dark mode' }).click();
-    await page.getByRole('button', { name: '中文' }).click();
+    await ui.role('button', 'Toggle dark mode').click();
+    await ui.role('button', '中文').click();
     await page.getByText('最近变更').first().waitFor();
-    expect(await obstacles(page)).toEqual([]);
+    await ui.expectAccessible();
     expect(await page.evaluate('document.documentElement.dataset.theme')).toBe('dark');
     ui.expectErrors(/status of 404/);
     await page.goto(page.url().replace(/\/dev.*/, '/prod/-/approvals/abcd'));

@@ -1,6 +1,5 @@
 import { configClass } from '@conclave/client';
 import { expect, it } from 'vitest';
-import { obstacles } from '../browser.js';
 import { addBilling } from './billing.js';
 import { type ProductionConsole } from './production-console.js';
 
@@ -23,8 +22,8 @@ export function explainStories(ui: ProductionConsole): void {
     ] as const)
       await fixture.instance(deployment, { config: { instanceId, environment } }).config.ref(Retries);
     await ui.openAs('ship-viewer', '/dev/ship/billing');
-    await page.getByRole('link', { name: 'retry.max' }).click();
-    const details = page.getByRole('complementary');
+    await ui.role('link', 'retry.max').click();
+    const details = ui.role('complementary');
     await details.getByText('1 of 2 differs').waitFor();
     await details
       .getByRole('row', { name: /variable RETRY_MAX/ })
@@ -37,8 +36,8 @@ export function explainStories(ui: ProductionConsole): void {
         expect.stringMatching(/currency\s.*not read by the application\s.*Expected: EUR · release 1/s),
       ]);
     expect(await page.locator('.instance-list a').allInnerTexts()).toEqual(['pod-2', 'pod-1']);
-    expect(await obstacles(page)).toEqual([]);
+    await ui.expectAccessible();
     await ui.open('/dev/ship/billing/released');
-    await page.getByRole('status').getByText('local overrides on 1').waitFor();
+    await ui.role('status').getByText('local overrides on 1').waitFor();
   });
 }

@@ -2,7 +2,6 @@ import { type ConfigRef } from '@conclave/client';
 import { type Locator } from 'playwright-core';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import { password } from '../../../production/team.js';
-import { obstacles } from '../browser.js';
 import { intercept } from '../intercept.js';
 import { Retries } from '../retries.js';
 import { addBilling, type Billing } from './billing.js';
@@ -13,7 +12,6 @@ export function incidentStories(ui: ProductionConsole): void {
   let infra: Billing;
   let orders: Billing;
   let pod: ConfigRef<Retries>;
-  const region = (name: string): Locator => ui.page.getByRole('region', { name, exact: true });
   const topChange = (): Locator =>
     rows()
       .filter({ hasText: /, release \d/ })
@@ -36,14 +34,14 @@ export function incidentStories(ui: ProductionConsole): void {
 
   it('lets root allow emergency restores', async () => {
     await ui.openAs('root', '/-/environments');
-    await region('prod').getByLabel('Allow emergency restores').click();
+    await ui.region('prod').getByLabel('Allow emergency restores').click();
     await expect.poll(() => ui.fixture.root.approvals.list('prod')).toMatchObject({ allowsEmergency: true });
   });
 
   it('answers each on-call question within three clicks of the Overview', async () => {
     const { page, dialog } = ui;
     const fromOverview = async (...clicks: [Locator, Locator?]): Promise<void> => {
-      await page.getByRole('link', { name: 'Overview' }).click();
+      await ui.role('link', 'Overview').click();
       for (const target of clicks) await target?.click();
     };
     await ui.openAs('orders-releaser', '/prod');
@@ -54,47 +52,49 @@ export function incidentStories(ui: ProductionConsole): void {
     // What changed? No click, and one for the timeline.
     await expect.poll(() => topChange().innerText()).toMatch(/retry\.max 5 → 1\s+inherited/);
     expect(await ui.button('Roll back').count()).toBe(0);
-    const unhealthy = region('Needs attention').getByRole('link', { name: '1 unhealthy: payments time out' });
+    const unhealthy = ui
+      .region('Needs attention')
+      .getByRole('link', { name: '1 unhealthy: payments time out' });
     await unhealthy.waitFor();
     expect(await page.getByText('No issues.').count()).toBe(0);
-    expect(await obstacles(page)).toEqual([]);
+    await ui.expectAccessible();
     await fromOverview(topChange().getByRole('link', { name: 'orders', exact: true }));
     const viewport = page.viewportSize()!;
     await page.setViewportSize({ width: 390, height: 800 });
     const topOf = async (selector: string) => (await page.locator(selector).first().boundingBox())!.y;
     expect(await topOf('.app-summary .dot.bad')).toBeLessThan(await topOf('.timeline'));
     await page.setViewportSize(viewport);
-    await page.getByRole('heading', { name: 'orders' }).waitFor();
+    await ui.role('heading', 'orders').waitFor();
     await expect
       .poll(async () => (await rows().allInnerTexts()).slice(0, 2))
       .toEqual([
         expect.stringMatching(/1 instance became unhealthy.*payments time out/s),
         expect.stringMatching(/retry\.max 5 → 1.*infra \/ billing, release 2 · infra-releaser/s),
       ]);
-    expect(await obstacles(page)).toEqual([]);
+    await ui.expectAccessible();
 
     // The same incident, from another environment, which the console then remembers.
     await ui.open('/dev');
-    await page.getByRole('option', { name: 'PROD · 1 issue' }).waitFor({ state: 'attached' });
+    await ui.role('option', 'PROD · 1 issue').waitFor({ state: 'attached' });
     expect(await page.getByText('No issues.').count()).toBe(0);
-    await page.getByRole('link', { name: 'PROD has 1 issue' }).click();
+    await ui.role('link', 'PROD has 1 issue').click();
     await page.getByRole('link', { name: 'Apps', exact: true }).click();
-    await page.getByRole('heading', { name: 'orders 1 unhealthy' }).waitFor();
+    await ui.role('heading', 'orders 1 unhealthy').waitFor();
     await ui.open('/production');
-    await page.getByRole('link', { name: 'Open the last used environment' }).click();
+    await ui.role('link', 'Open the last used environment').click();
     await page.waitForURL(/\/prod\/?$/);
 
     // What does the pod run, and why? One click.
     await fromOverview(unhealthy);
-    const value = page.getByRole('complementary').getByRole('row', { name: /retry\.max/ });
+    const value = ui.role('complementary').getByRole('row', { name: /retry\.max/ });
     expect(await value.innerText()).toMatch(/retry\.max\s+1\s.*infra ?\/ ?billing/s);
 
     // How do I get back? Two clicks, and the confirmation.
     await fromOverview(ui.button('Restore to before this'), dialog.getByLabel('Emergency reason'));
-    expect(await region('Changes').innerText()).toMatch(/retry\.max.*- 1\s+\+ 5/s);
-    await region('New overrides').getByText('retry.max').waitFor();
+    expect(await ui.region('Changes').innerText()).toMatch(/retry\.max.*- 1\s+\+ 5/s);
+    await ui.region('New overrides').getByText('retry.max').waitFor();
     await page.keyboard.type('checkout is down');
-    expect(await obstacles(page)).toEqual([]);
+    await ui.expectAccessible();
     await ui.button('Restore without approval').click();
     await expect.poll(() => pod.value.max).toBe(5);
     await rows()
@@ -104,7 +104,7 @@ export function incidentStories(ui: ProductionConsole): void {
   });
 
   it('lists the emergency restore until a second releaser has reviewed it', async () => {
-    await ui.page.getByRole('link', { name: 'Overview' }).click();
+    await ui.role('link', 'Overview').click();
     await ui.button('Review').click();
     expect(await ui.button('Mark as reviewed').getAttribute('title')).toContain('Another releaser');
     await ui.openAs('orders-approver', '/prod');
@@ -139,9 +139,9 @@ export function incidentStories(ui: ProductionConsole): void {
     await ui.page.reload();
     await topChange().waitFor();
     await expect.poll(() => fail).toBeDefined();
-    expect(await region('Needs attention').innerText()).toMatch(/Loading$/);
+    expect(await ui.region('Needs attention').innerText()).toMatch(/Loading$/);
     fail?.();
-    await region('Needs attention').getByText('Could not load the status').waitFor();
+    await ui.region('Needs attention').getByText('Could not load the status').waitFor();
     expect(await ui.page.getByText('No issues.').count()).toBe(0);
   });
 
@@ -151,7 +151,7 @@ export function incidentStories(ui: ProductionConsole): void {
     await infra.release({ 'retry.max': 5 });
     await ui.text('Removing it changes no value').waitFor();
     await ui.button('Remove…').click();
-    await ui.page.getByRole('heading', { name: 'Release 1 change' }).waitFor();
+    await ui.role('heading', 'Release 1 change').waitFor();
     await orders.team.release('prod', 'billing');
     expect(await orders.team.viewer.incidents.overrides(orders.name)).toEqual([]);
   });
@@ -184,10 +184,10 @@ export function incidentStories(ui: ProductionConsole): void {
     const [since, until] = [0, 1].map((ms) => new Date(second!.releasedAt + ms).toISOString());
     await ui.open(`/prod/orders?since=${since}&until=${until}`);
     await expect.poll(() => rows().allInnerTexts()).toEqual([expect.stringContaining('spring → summer')]);
-    await ui.page.getByRole('link', { name: 'Access' }).click();
+    await ui.role('link', 'Access').click();
     await ui.text('releaser:*/orders/*').waitFor();
     await ui.text('No recent login').waitFor();
-    expect(await obstacles(ui.page)).toEqual([]);
+    await ui.expectAccessible();
   });
 
   it('pages the timeline, and previews again when a release overtakes a restore', async () => {
@@ -224,10 +224,10 @@ export function incidentStories(ui: ProductionConsole): void {
   it('gives a team without apps the Overview', async () => {
     await ui.fixture.root.users.create({ name: 'founder', password, roles: ['config:admin:*/startup/*'] });
     await ui.openAs('founder', '/');
-    await ui.page.getByRole('link', { name: 'New app' }).click();
+    await ui.role('link', 'New app').click();
     await ui.dialog.getByLabel('Name').fill('startup');
     await ui.button('Create').click();
-    await ui.page.getByRole('link', { name: 'Timeline' }).click();
+    await ui.role('link', 'Timeline').click();
     await ui.text('Nothing has happened yet.').waitFor();
   });
 }

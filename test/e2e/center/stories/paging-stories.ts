@@ -1,24 +1,17 @@
-import { configClass } from '@conclave/client';
 import { expect, it, onTestFinished } from 'vitest';
+import { Retries } from '../retries.js';
 import { addBilling } from './billing.js';
 import { type ProductionConsole } from './production-console.js';
-
-const Billing = configClass({
-  name: 'Billing',
-  namespace: 'billing',
-  properties: {},
-  validate: (value) => ({ value }),
-});
 
 export function pagingStories(ui: ProductionConsole): void {
   it('stays on its page when the fleet shrinks and grows again', async () => {
     const { page, fixture } = ui;
-    await (await addBilling(fixture, 'crowd')).release({ currency: 'EUR' });
+    await (await addBilling(fixture, 'crowd')).release({ 'retry.max': 3 });
     const deployment = await fixture.deploy('dev', 'crowd');
     const start = async (number: number) => {
       const client = fixture.instance(deployment, { config: { instanceId: `pod-${number}` } });
       onTestFinished(() => client.close());
-      await client.config.ref(Billing);
+      await client.config.ref(Retries);
       return client;
     };
     for (let number = 0; number < 50; number++) await start(number);

@@ -1,6 +1,5 @@
 import { configClass } from '@conclave/client';
 import { expect, it, onTestFinished } from 'vitest';
-import { obstacles } from '../browser.js';
 import { addBilling } from './billing.js';
 import { type ProductionConsole } from './production-console.js';
 
@@ -23,12 +22,12 @@ export function preflightStories(ui: ProductionConsole): void {
     await expect.poll(() => team.viewer.instances('dev', 'tax')).toHaveLength(1);
     await edit({ 'retry.max': 'eight' });
     await ui.openAs('tax-releaser', '/dev/tax/billing');
-    await page.getByRole('cell').getByText('must be a number, is "eight"').waitFor();
-    await page.getByRole('link', { name: /Release 1 change/ }).click();
-    await page.getByRole('region', { name: 'Preflight' }).getByText('is "eight"').waitFor();
+    await ui.role('cell').getByText('must be a number, is "eight"').waitFor();
+    await ui.role('link', /Release 1 change/).click();
+    await ui.role('region', 'Preflight').getByText('is "eight"').waitFor();
     expect(await ui.button(/Release to/).isDisabled()).toBe(true);
-    expect(await obstacles(page)).toEqual([]);
-    await page.getByLabel('Reason for overriding preflight').fill('v2 needs it');
+    await ui.expectAccessible();
+    await ui.field('Reason for overriding preflight').fill('v2 needs it');
     await ui.button(/Release to/).click();
     await page.waitForURL(/released$/);
     expect((await team.viewer.namespace(name)).current?.content).toMatch(/max: eight$/m);
@@ -43,9 +42,9 @@ export function preflightStories(ui: ProductionConsole): void {
     ui.expectErrors(/status of 400/);
     await ui.open('/dev/tax/billing/released');
     await ui.button('Roll back').click();
-    await page.getByRole('region', { name: 'Changes', exact: true }).getByText('+ eight').waitFor();
+    await ui.region('Changes').getByText('+ eight').waitFor();
     expect(await ui.button('Roll back anyway').isDisabled()).toBe(true);
-    await page.getByLabel('Reason for overriding preflight').fill('v2 is back');
+    await ui.field('Reason for overriding preflight').fill('v2 is back');
     await ui.button('Roll back anyway').click();
     await ui.text('Release 4 of billing').waitFor();
   });
@@ -73,7 +72,7 @@ export function preflightStories(ui: ProductionConsole): void {
     await page.reload();
     await ui.text('Checking again can end another one').waitFor();
     expect([checks, await ui.button(/Release to/).isDisabled()]).toEqual([1, true]);
-    expect(await obstacles(page)).toEqual([]);
+    await ui.expectAccessible();
     await ui.button('Check again').click();
     await ui.text('Checked by').waitFor();
     expect(checks).toBe(2);

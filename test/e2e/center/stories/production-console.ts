@@ -2,7 +2,7 @@ import { type Browser, type Locator, type Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, expect } from 'vitest';
 import { type FixtureOptions, ProductionFixture } from '../../../production/production-fixture.js';
 import { password } from '../../../production/team.js';
-import { openBrowser, openPage } from '../browser.js';
+import { obstacles, openBrowser, openPage, submitLogin } from '../browser.js';
 import { fakeMark } from '../intercept.js';
 
 /** Logs each protocol once per page. Faked responses do not count. */
@@ -78,9 +78,7 @@ export class ProductionConsole {
   async openAs(user: string, path: string, page = this.page): Promise<void> {
     await this.forgetSession(page);
     await this.open(path, page);
-    await page.getByLabel('Username').fill(user);
-    await page.getByLabel('Password').fill(password);
-    await page.keyboard.press('Enter');
+    await submitLogin(page, user, password);
     await page.getByRole('heading', { name: 'Log in' }).waitFor({ state: 'detached' });
   }
 
@@ -93,6 +91,31 @@ export class ProductionConsole {
     const sent = decodeURIComponent(new URL(response.url()).pathname).replace('/api/v1', '');
     expect(sent).toEqual(typeof path === 'string' ? path : expect.stringMatching(path));
     expect(response.ok(), `DELETE ${sent}: ${response.status()}`).toBe(true);
+  }
+
+  /** Opens a dialog, and confirms it with `deleteWith`. */
+  async remove(opener: Locator, path: string | RegExp): Promise<void> {
+    const dialog = opener.page().getByRole('dialog');
+    await opener.click();
+    await this.deleteWith(dialog.locator('[type=submit]'), path);
+    await dialog.waitFor({ state: 'detached' });
+  }
+
+  async expectAccessible(page = this.page): Promise<void> {
+    expect(await obstacles(page)).toEqual([]);
+  }
+
+  /** Unlike `button` and `region`, it also matches a part of the name. */
+  role(role: Parameters<Page['getByRole']>[0], name?: string | RegExp): Locator {
+    return this.page.getByRole(role, { name });
+  }
+
+  region(name: string | RegExp): Locator {
+    return this.page.getByRole('region', { name, exact: true });
+  }
+
+  field(label: string): Locator {
+    return this.page.getByLabel(label);
   }
 
   button(name: string | RegExp): Locator {

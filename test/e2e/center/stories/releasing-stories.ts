@@ -1,7 +1,5 @@
 import { type ConfigRef } from '@conclave/client';
-import { type Locator } from 'playwright-core';
 import { beforeAll, describe, expect, it, vi } from 'vitest';
-import { obstacles } from '../browser.js';
 import { intercept } from '../intercept.js';
 import { Retries } from '../retries.js';
 import { approvalStories } from './approval-stories.js';
@@ -14,8 +12,6 @@ import { rollbackStories } from './rollback-stories.js';
 import { verdictStories } from './verdict-stories.js';
 
 export function releasingStories(ui: ProductionConsole): void {
-  const region = (name: string | RegExp): Locator => ui.page.getByRole('region', { name, exact: true });
-
   /** Starts `pod-1`, `pod-2`, … in these zones. Returns a function that reads their values. */
   async function startPods(
     { team, name: { env, app } }: Billing,
@@ -51,13 +47,13 @@ export function releasingStories(ui: ProductionConsole): void {
       await page.keyboard.press('Control+A');
       await page.keyboard.type('50');
       await page.keyboard.press('Enter');
-      await page.getByRole('link', { name: 'Release 1 change' }).press('Enter');
-      await page.getByLabel('Reason for overriding preflight').focus();
+      await ui.role('link', 'Release 1 change').press('Enter');
+      await ui.field('Reason for overriding preflight').focus();
       await page.keyboard.type('to see the rejection');
-      await page.getByLabel('Release comment').press('Enter');
+      await ui.field('Release comment').press('Enter');
       await ui.text(/rejected.*must not be greater/).waitFor();
-      expect(await obstacles(page)).toEqual([]);
-      await page.getByRole('button', { name: 'Roll back' }).press('Enter');
+      await ui.expectAccessible();
+      await ui.role('button', 'Roll back').press('Enter');
       await ui.text('1 of 1 applied').waitFor();
     });
 
@@ -66,11 +62,10 @@ export function releasingStories(ui: ProductionConsole): void {
       await team.admin.createNamespace('slow', { name: 'late' });
       await team.editor.editDraft({ ...name, namespace: 'late' }, { set: { b: 1 } });
       await edit({ loaded: 1 });
-      const { page } = ui;
-      await intercept(page, '*/namespaces/late', () => 'hang');
+      await intercept(ui.page, '*/namespaces/late', () => 'hang');
       await ui.openAs('slow-releaser', '/dev/slow/-/release');
-      await page.getByText('+ 1').waitFor();
-      expect(await page.getByRole('button', { name: 'Release to 0 instances' }).isDisabled()).toBe(true);
+      await ui.page.getByText('+ 1').waitFor();
+      expect(await ui.role('button', 'Release to 0 instances').isDisabled()).toBe(true);
     });
 
     it('reports instances that it cannot load, before and after, instead of counting none', async () => {
@@ -80,10 +75,10 @@ export function releasingStories(ui: ProductionConsole): void {
       const json = { code: 'defect', message: 'internal error' };
       const recover = await intercept(page, '*/instances/readers*', () => ({ status: 500, json }));
       await ui.openAs('blind-releaser', '/dev/blind/-/release');
-      const failure = page.getByRole('alert').filter({ hasText: 'load the instances: internal error' });
+      const failure = ui.role('alert').filter({ hasText: 'load the instances: internal error' });
       expect(await failure.waitFor().then(() => page.getByText('0 instances').count())).toBe(0);
-      await page.getByRole('button', { name: 'Release to all instances' }).click();
-      await page.getByRole('button', { name: 'Roll back' }).waitFor();
+      await ui.role('button', 'Release to all instances').click();
+      await ui.role('button', 'Roll back').waitFor();
       await failure.waitFor();
       expect(await page.locator('.panel.empty').count()).toBe(0);
       await Promise.all([page.waitForResponse(/\/instances\/readers/), failure.getByRole('button').click()]);
@@ -131,7 +126,7 @@ export function releasingStories(ui: ProductionConsole): void {
       await ui.openAs('inbox-releaser', '/dev/inbox/-/release');
       await tryOn('pod-1');
       await ui.text('You started a trial on pod-1').waitFor();
-      await ui.page.getByRole('status').getByText('applied').waitFor();
+      await ui.role('status').getByText('applied').waitFor();
       expect(running()).toEqual([5, 3]);
       await ui.deleteWith(ui.button('Cancel trial'), trialPath);
       await expect.poll(running).toEqual([3, 3]);
@@ -153,38 +148,33 @@ export function releasingStories(ui: ProductionConsole): void {
       await ui.openAs('inbox-approver', '/dev/inbox/billing');
       const note = ui.page.getByText('inbox-releaser started a trial on pod-1');
       await note.waitFor();
-      await ui.deleteWith(ui.page.getByRole('button', { name: 'Cancel trial' }), trialPath);
+      await ui.deleteWith(ui.role('button', 'Cancel trial'), trialPath);
       await note.waitFor({ state: 'detached' });
       expect(running()).toEqual([5, 5]);
     });
 
     it('leaves the instances listed, each with its details next to the list', async () => {
-      const { page } = ui;
       await ui.openAs('inbox-viewer', '/dev/-/instances');
-      await page.getByRole('link', { name: 'pod-1' }).click();
-      await page.getByRole('complementary', { name: 'pod-1' }).getByText('zone=a').waitFor();
-      await page.keyboard.press('ArrowDown');
-      await page.getByRole('complementary', { name: 'pod-2' }).waitFor();
-      expect(page.url()).toMatch(/open=inbox(%2F|\/)pod-2/);
-      await page.getByRole('button', { name: 'Outdated 0' }).click();
+      await ui.role('link', 'pod-1').click();
+      await ui.role('complementary', 'pod-1').getByText('zone=a').waitFor();
+      await ui.page.keyboard.press('ArrowDown');
+      await ui.role('complementary', 'pod-2').waitFor();
+      expect(ui.page.url()).toMatch(/open=inbox(%2F|\/)pod-2/);
+      await ui.role('button', 'Outdated 0').click();
       await ui.text('No instances match the filter.').waitFor();
-      await page.goBack();
-      await page.getByRole('link', { name: 'pod-1' }).waitFor();
+      await ui.page.goBack();
+      await ui.role('link', 'pod-1').waitFor();
     });
   });
 
   it('previews and starts a rollout, shows why it was aborted, and leaves its change out of a release', async () => {
-    const { page } = ui;
     /** A valid value with which the application does not work. */
     const harmful = 9;
     const billing = await addBilling(ui.fixture, 'radio');
     await billing.release({ 'retry.max': 3 });
     const running = await startPods(billing, ['a', 'a', 'b'], ({ max }) => max !== harmful);
-    const rollout = {
-      env: 'dev',
-      documents: [{ app: 'radio', namespace: 'billing' }],
-      plan: { steps: ['1'] },
-    };
+    const documents = [{ app: 'radio', namespace: 'billing' }];
+    const rollout = { env: 'dev', documents, plan: { steps: ['1'] } };
     await expect
       .poll(() => billing.team.releaser.rollouts.preview(rollout))
       .toMatchObject({ eligible: 3, unchecked: 0 });
@@ -192,45 +182,44 @@ export function releasingStories(ui: ProductionConsole): void {
     await ui.openAs('radio-releaser', '/dev/radio/-/release');
     await ui.button(/Roll out gradually/).click();
     // Enter must not submit the release form around the dialog.
-    await page.getByLabel('Labels (optional)').fill('zone=b');
-    await page.keyboard.press('Enter');
+    await ui.field('Labels (optional)').fill('zone=b');
+    await ui.page.keyboard.press('Enter');
     await ui.text('1 of 3 instances can be selected').waitFor();
-    expect(await obstacles(page)).toEqual([]);
+    await ui.expectAccessible();
     await ui.button('Start rollout').click();
     await ui.text('Aborted: pod-3 failed its health check').waitFor({ timeout: 60_000 });
-    expect(await obstacles(page)).toEqual([]);
+    await ui.expectAccessible();
     await ui.text('Releases leave these changes out').waitFor();
     await expect.poll(running).toEqual([3, 3, 3]);
-    await page.getByRole('link', { name: 'Overview' }).click();
-    await page.getByRole('link', { name: /Rollout of radio \/ billing · Aborted/ }).waitFor();
+    await ui.role('link', 'Overview').click();
+    await ui.role('link', /Rollout of radio \/ billing · Aborted/).waitFor();
 
     await ui.open('/dev/radio/billing');
-    await page.getByRole('row', { name: /retry\.max.*Aborted rollout/ }).waitFor();
-    await page.getByRole('link', { name: 'Release 1 change' }).click();
+    await ui.role('row', /retry\.max.*Aborted rollout/).waitFor();
+    await ui.role('link', 'Release 1 change').click();
     await ui.text('Nothing can be released without').waitFor();
     expect(await ui.button(/Release to/).isDisabled()).toBe(true);
     await billing.edit({ timeout: 20 });
-    await region('Changes').getByText('+ 20').waitFor();
-    expect(await region('Changes').innerText()).not.toContain('retry.max');
+    await ui.region('Changes').getByText('+ 20').waitFor();
+    expect(await ui.region('Changes').innerText()).not.toContain('retry.max');
     await ui.button('Roll out gradually').click();
     await ui.dialog.getByText(`+ ${harmful}`).waitFor();
-    expect(await obstacles(page)).toEqual([]);
+    await ui.expectAccessible();
     await ui.button('Cancel').click();
     await ui.button(/Release to/).click();
     await ui.text('3 of 3 applied').waitFor();
     expect(running()).toEqual([3, 3, 3]);
 
     await ui.open('/dev/radio/-/release');
-    await page.getByLabel('Include these changes in the release').check();
-    await region('Changes').getByText(`+ ${harmful}`).waitFor();
+    await ui.field('Include these changes in the release').check();
+    await ui.region('Changes').getByText(`+ ${harmful}`).waitFor();
     await ui.button(/Release to/).click();
     await expect.poll(running).toEqual([harmful, harmful, harmful]);
     await ui.open('/dev/-/instances?show=unhealthy');
-    await page.getByRole('row', { name: /pod-1 Unhealthy/ }).waitFor();
+    await ui.role('row', /pod-1 Unhealthy/).waitFor();
   });
 
   it('shows the secrets and inherited values of a rollout, and overrides its blocked promotion', async () => {
-    const { page } = ui;
     const billing = await addBilling(ui.fixture, 'feed');
     const { team, name } = billing;
     const base = { ...name, namespace: 'base' };
@@ -243,19 +232,19 @@ export function releasingStories(ui: ProductionConsole): void {
     await team.release('dev', 'billing');
     const set = { 'retry.max': 50, 'replicas.0.host': 'db-2', pin: '1234' };
     await team.editor.editDraft(base, { set, remove: ['token'], cleartext: true });
-    const effective = region('Change inherited in full by feed / billing');
+    const effective = ui.region('Change inherited in full by feed / billing');
     await ui.openAs('feed-releaser', '/dev/feed/-/release');
     await effective.waitFor();
     await ui.text('Reaches 1 app.').waitFor();
-    expect(await page.getByText('+ db-2').count()).toBe(1);
+    expect(await ui.page.getByText('+ db-2').count()).toBe(1);
     await ui.button('Roll out gradually').click();
     await ui.button('Start rollout').click();
-    await page.waitForURL(/rollouts/);
+    await ui.page.waitForURL(/rollouts/);
     await effective.waitFor();
-    expect(await region('Changes').innerText()).toMatch(/replicas\.0\.host[^]*- db-1\s+\+ db-2/);
+    expect(await ui.region('Changes').innerText()).toMatch(/replicas\.0\.host[^]*- db-1\s+\+ db-2/);
     await ui.text('secret removed').waitFor();
     await ui.text('which every viewer can read').waitFor();
-    expect(await obstacles(page)).toEqual([]);
+    await ui.expectAccessible();
 
     // The pause keeps the new instance, which rejects the change, from becoming a canary.
     await ui.button('Pause').click();
@@ -264,7 +253,7 @@ export function releasingStories(ui: ProductionConsole): void {
     ui.expectErrors(/status of 400/);
     await ui.button('Promote to all').click();
     await ui.dialog.getByRole('button', { name: 'Promote to all' }).click();
-    await page.getByLabel('Reason for overriding preflight').fill('v2 allows it');
+    await ui.field('Reason for overriding preflight').fill('v2 allows it');
     await ui.button('Promote anyway').click();
     await ui.text('Promoted to all instances').waitFor();
     await ui.open('/dev/feed/base?view=history');
@@ -282,7 +271,7 @@ export function releasingStories(ui: ProductionConsole): void {
     await team.editor.saveDraft(name, { content: 'hosts: [unclosed\n', seen: '0' });
     await team.releaser.rollouts.abort(rollout);
     await ui.openAs('maps-viewer', '/dev/-/audit?action=rollout-started');
-    await ui.page.getByRole('link', { name: 'Started a rollout of maps / billing, maps / limits' }).click();
+    await ui.role('link', 'Started a rollout of maps / billing, maps / limits').click();
     await ui.page.getByText('the newer draft has a syntax error').waitFor();
     await ui.page.getByText('frozen-gateway').waitFor();
   });

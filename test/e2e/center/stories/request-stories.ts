@@ -1,5 +1,4 @@
 import { expect, it, onTestFinished } from 'vitest';
-import { obstacles } from '../browser.js';
 import { Retries } from '../retries.js';
 import { servingRequests } from '../served-requests.js';
 import { addBilling } from './billing.js';
@@ -7,7 +6,7 @@ import { type ProductionConsole } from './production-console.js';
 
 export function requestStories(ui: ProductionConsole): void {
   it('pauses for denied requests, charts them, and continues when a user accepts them', async () => {
-    const { page, fixture } = ui;
+    const { fixture } = ui;
     const { team, name, edit, release } = await addBilling(fixture, 'till');
     await release({ 'retry.max': 3 });
     const deployment = await fixture.deploy('dev', 'till');
@@ -17,25 +16,22 @@ export function requestStories(ui: ProductionConsole): void {
         .instance(deployment, { config: { instanceId, ...served } })
         .config.ref(Retries);
     }
-    const root = fixture.center('root');
+    const { root } = fixture;
     onTestFinished(async () => void (await root.changeEnvPolicy('dev', { pauseOnWorseRequests: false })));
     await ui.openAs('root', '/-/environments');
-    await page.getByRole('region', { name: 'dev' }).getByLabel('Pause rollouts on worse requests').click();
+    await ui.role('region', 'dev').getByLabel('Pause rollouts on worse requests').click();
     await expect.poll(() => root.envPolicy('dev')).toMatchObject({ pauseOnWorseRequests: true });
 
     await edit({ 'retry.max': 7 });
     const plan = { steps: ['1'], bakeMs: 3_000 };
-    const { id } = await team.releaser.rollouts.start({
-      env: 'dev',
-      documents: [{ app: name.app, namespace: name.namespace }],
-      plan,
-    });
+    const documents = [{ app: name.app, namespace: name.namespace }];
+    const { id } = await team.releaser.rollouts.start({ env: 'dev', documents, plan });
     await ui.open(`/dev/-/rollouts/${id}`);
     await ui.text('pod-1 rejects more requests with the change').waitFor({ timeout: 60_000 });
-    expect(await page.getByRole('region', { name: 'Requests', exact: true }).innerText()).toMatch(
+    expect(await ui.region('Requests').innerText()).toMatch(
       /POST \/pay: (\d+) of \1 got a 4xx response on the canary, 0 of \d+ elsewhere.*Canaries 100%\s+Others 0%/s,
     );
-    expect(await obstacles(page)).toEqual([]);
+    await ui.expectAccessible();
     await ui.button('Resume').click();
     await ui.text('Accepted by resuming.').waitFor();
     await expect

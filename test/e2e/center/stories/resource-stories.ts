@@ -1,6 +1,5 @@
 import { configClass, type Resource } from '@conclave/client';
 import { expect, it } from 'vitest';
-import { obstacles } from '../browser.js';
 import { addBilling } from './billing.js';
 import { type ProductionConsole } from './production-console.js';
 
@@ -13,7 +12,7 @@ const Login = configClass<{ password: string }>({
 
 export function resourceStories(ui: ProductionConsole): void {
   it('tries a password on request, says when the old one can be revoked, and names a failed resource', async () => {
-    const { page, fixture } = ui;
+    const { fixture } = ui;
     const { team, name } = await addBilling(fixture, 'vault');
     const set = (password: string) =>
       team.editor.editDraft(name, { set: { password }, encrypt: ['password'] });
@@ -24,7 +23,10 @@ export function resourceStories(ui: ProductionConsole): void {
     for (const instanceId of ['pod-1', 'pod-2']) {
       const { config } = fixture.instance(deployment, { config: { instanceId }, onWarning: () => undefined });
       const pool = await config.resource(await config.ref(Login), {
-        ...{ name: 'database', preflight: true, drain: '10m', dispose: () => undefined },
+        name: 'database',
+        preflight: true,
+        drain: '10m',
+        dispose: () => undefined,
         create: ({ password }) => password,
         verify: (password) => password !== 'a wrong password',
       });
@@ -34,36 +36,33 @@ export function resourceStories(ui: ProductionConsole): void {
 
     await set('a wrong password');
     await ui.openAs('vault-releaser', '/dev/vault/billing');
-    await page.getByRole('link', { name: 'Release 1 change' }).click();
+    await ui.role('link', 'Release 1 change').click();
     await ui.text('database has not tried these values').waitFor();
     await ui.button('Try connections').click();
     await ui.text('database threw VerificationError').waitFor();
-    expect(await obstacles(page)).toEqual([]);
+    await ui.expectAccessible();
 
     const transaction = pools[1].hold();
     await set('the second password');
     await team.release('dev', 'billing');
     await ui.open('/dev/vault/billing/released');
-    const previous = page.getByRole('region', { name: 'Previous values' });
+    const previous = ui.role('region', 'Previous values');
     await expect
       .poll(() => previous.innerText())
       .toMatch(/1 instance may still use .*Do not revoke it yet\.\s+pod-2/);
-    expect(await obstacles(page)).toEqual([]);
+    await ui.expectAccessible();
     transaction.release();
     await previous.getByText('You can revoke it.').waitFor();
 
     await set('a wrong password');
     await team.release('dev', 'billing');
-    await page.getByRole('status').getByText('2 failed').waitFor();
-    await page.getByRole('row', { name: /pod-1.*database threw VerificationError/ }).waitFor();
+    await ui.role('status').getByText('2 failed').waitFor();
+    await ui.role('row', /pod-1.*database threw VerificationError/).waitFor();
     await ui.open('/dev');
     await ui.text('2 instances are failing with vault / billing').waitFor();
     await ui.text('2 of 2 failing').first().waitFor();
     await ui.open('/dev/vault/billing');
-    await page
-      .getByRole('region', { name: 'Needs attention' })
-      .getByText('failing with vault / billing')
-      .waitFor();
-    expect(await obstacles(page)).toEqual([]);
+    await ui.role('region', 'Needs attention').getByText('failing with vault / billing').waitFor();
+    await ui.expectAccessible();
   });
 }

@@ -39,7 +39,7 @@ export function rollbackStories(ui: ProductionConsole): void {
     }
     expect(await values()).toEqual(['new', 'new']);
     await ui.openAs('fare-releaser', '/dev');
-    await ui.page.getByRole('button', { name: 'Roll back' }).first().click();
+    await ui.role('button', 'Roll back').first().click();
     await expect.poll(values).toEqual(['old', 'old']);
 
     for (const path of [
@@ -48,7 +48,7 @@ export function rollbackStories(ui: ProductionConsole): void {
       '/dev/fare/limits/released',
     ]) {
       await ui.open(path);
-      await ui.page.getByRole('button', { name: 'Roll back' }).first().click();
+      await ui.role('button', 'Roll back').first().click();
       await ui.dialog.getByText('was rolled back by release').waitFor();
     }
     expect(await values()).toEqual(['old', 'old']);

@@ -1,5 +1,4 @@
 import { expect, it } from 'vitest';
-import { obstacles } from '../browser.js';
 import { addBilling } from './billing.js';
 import { type ProductionConsole } from './production-console.js';
 
@@ -21,8 +20,8 @@ export function secretStories(ui: ProductionConsole): void {
     await ui.openAs('bank-admin', '/dev/bank/billing');
     await click('+ Add secret');
     await ui.dialog.getByLabel('Key').fill('db.password');
-    await page.getByLabel('New value').fill('hunter2');
-    expect(await obstacles(page)).toEqual([]);
+    await ui.field('New value').fill('hunter2');
+    await ui.expectAccessible();
     await click('Encrypt and save');
     await click('Encrypt api.token');
     await click('Encrypt and save');
@@ -35,9 +34,9 @@ export function secretStories(ui: ProductionConsole): void {
     await expect.poll(() => page.content()).not.toContain('hunter2');
 
     await ui.open('/dev/bank/-/release');
-    await page.getByLabel('Reason for overriding preflight').fill('it has no key');
+    await ui.field('Reason for overriding preflight').fill('it has no key');
     await click(/^Release to/);
-    await page.getByLabel('Reason for releasing without the key').fill('being replaced');
+    await ui.field('Reason for releasing without the key').fill('being replaced');
     await click('Release anyway');
     await page.waitForURL(/released/);
 
@@ -47,7 +46,7 @@ export function secretStories(ui: ProductionConsole): void {
     await click('Done');
     await click('Find cleartext releases');
     await ui.text('Releases with cleartext: 1 (at api.token)').waitFor();
-    expect(await obstacles(page)).toEqual([]);
+    await ui.expectAccessible();
     await click('Purge these releases');
     await ui.text('The releases were purged.').waitFor();
 
@@ -61,7 +60,7 @@ export function secretStories(ui: ProductionConsole): void {
     await page.reload();
     await ui.text('but not in the store').waitFor();
     await click('Add app key');
-    await page.getByLabel('CONCLAVE_SECRET_KEY').fill(lost);
+    await ui.field('CONCLAVE_SECRET_KEY').fill(lost);
     await ui.dialog.getByRole('button', { name: 'Add app key' }).click();
     await ui.text('but not in the store').waitFor({ state: 'detached' });
 
@@ -72,9 +71,9 @@ export function secretStories(ui: ProductionConsole): void {
     await expect.poll(async () => (await team.viewer.namespace(name)).draft?.content).toContain('typed');
 
     await ui.open('/dev/bank/billing?view=compare');
-    await page.getByLabel('db.password').check();
+    await ui.field('db.password').check();
     await click('Promote 1 change to prod draft');
-    await page.getByRole('link', { name: 'Open prod draft' }).waitFor();
+    await ui.role('link', 'Open prod draft').waitFor();
     // Another member decrypts it, which needs the shared keyring.
     const { secrets } = fixture.center('bank-admin', fixture.cluster.urls[1]);
     const promoted = await secrets.reveal({ ...name, env: 'prod' }, { path: 'db.password', from: 'draft' });

@@ -1,9 +1,8 @@
-import { CenterClient, signInPath } from '@conclave/center-api';
+import { type CenterClient, signInPath } from '@conclave/center-api';
 import { type Locator, type Page } from 'playwright-core';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import { type TestProvider } from '../../../identity/test-provider.js';
 import { TokenIssuer } from '../../../identity/token-issuer.js';
-import { obstacles } from '../browser.js';
 import { groupStory, signInAs } from './group-story.js';
 import { type ProductionConsole } from './production-console.js';
 
@@ -22,16 +21,7 @@ export function signInStories(ui: ProductionConsole): void {
   const button = (within: Page | Locator, name: string): Locator =>
     within.getByRole('button', { name, exact: true });
   const panel = (name: string): Locator => rootPage.getByRole('region', { name });
-
-  function client(session?: string): CenterClient {
-    const { url, fetch } = ui.fixture;
-    return new CenterClient({
-      url,
-      fetch,
-      author: { kind: 'program', name: 'cli' },
-      ...(session && { session }),
-    });
-  }
+  const client = (session?: string): CenterClient => ui.fixture.connectCenter({ session });
 
   async function submit(opener: Locator, fields: Readonly<Record<string, string>>): Promise<void> {
     const dialog = opener.page().getByRole('dialog');
@@ -39,13 +29,6 @@ export function signInStories(ui: ProductionConsole): void {
     for (const [label, value] of Object.entries(fields))
       await dialog.getByLabel(label, { exact: true }).fill(value);
     await dialog.locator('[type=submit]').click();
-    await dialog.waitFor({ state: 'detached' });
-  }
-
-  async function remove(opener: Locator, path: string | RegExp): Promise<void> {
-    const dialog = opener.page().getByRole('dialog');
-    await opener.click();
-    await ui.deleteWith(dialog.locator('[type=submit]'), path);
     await dialog.waitFor({ state: 'detached' });
   }
 
@@ -72,7 +55,7 @@ export function signInStories(ui: ProductionConsole): void {
       label: 'Test provider',
       hasClientSecret: true,
     });
-    expect(await obstacles(rootPage)).toEqual([]);
+    await ui.expectAccessible(rootPage);
   });
 
   it('signs in at one member, continues at another, gains and loses a group role, and logs out', async () => {
@@ -93,18 +76,17 @@ export function signInStories(ui: ProductionConsole): void {
     await page.reload();
     await ui.text('No sign-in is in progress').waitFor();
     await signInAs(page, 'ann');
-    expect(await page.getByLabel('Code').inputValue()).toBe('');
+    expect(await ui.field('Code').inputValue()).toBe('');
     expect(callbacks).toBe(2);
   });
 
   it('denies and confirms CLI logins without a role, and revokes the session', async () => {
-    const { page } = ui;
     ui.expectErrors(/status of 404.*lookup/);
     const { sessions } = client();
     const [denied, confirmed] = [await sessions.startCliLogin(), await sessions.startCliLogin()];
     const type = async (code: string): Promise<void> => {
-      await page.getByLabel('Code').fill(code.toLowerCase());
-      await page.keyboard.press('Enter');
+      await ui.field('Code').fill(code.toLowerCase());
+      await ui.page.keyboard.press('Enter');
     };
     await type(denied.code);
     await ui.button('Deny').click();
@@ -114,12 +96,12 @@ export function signInStories(ui: ProductionConsole): void {
     await ui.text('already used').waitFor();
     await type(confirmed.code);
     await ui.text('will act as person:ann').waitFor();
-    expect(await page.locator('dd').first().innerText()).toBe('127.0.0.1');
-    expect(await obstacles(page)).toEqual([]);
+    expect(await ui.page.locator('dd').first().innerText()).toBe('127.0.0.1');
+    await ui.expectAccessible();
     await ui.button('Confirm login').click();
     await ui.text('Login confirmed').waitFor();
     expect((await client(confirmed.token).session()).user).toBe('person:ann');
-    await remove(button(page.getByRole('listitem').filter({ hasText: 'CLI' }), 'Revoke'), /^\/sessions\/.+/);
+    await ui.remove(button(ui.role('listitem').filter({ hasText: 'CLI' }), 'Revoke'), /^\/sessions\/.+/);
     await expect(client(confirmed.token).apps()).rejects.toMatchObject({ code: 'login-needed' });
   });
 
@@ -128,14 +110,8 @@ export function signInStories(ui: ProductionConsole): void {
     const { page, dialog, fixture } = ui;
     const rights = [{ key: 'legacy/', isPrefix: true, access: 'read' }] as const;
     const old = await fixture.root.createAppToken({ app: 'shop', env: 'dev', rights });
-    await fixture.cli(
-      'root',
-      'role',
-      'revoke-permission',
-      old.name,
-      '--prefix',
-      '/conclave/scopes/dev/shop/',
-    );
+    const scope = '/conclave/scopes/dev/shop/';
+    await fixture.cli('root', 'role', 'revoke-permission', old.name, '--prefix', scope);
     await ui.open('/-/users', rootPage);
     await submit(button(rootPage, 'Add group'), { Group: 'leads', App: 'shop' });
     await fixture.root.users.grantRole('group:leads', 'config:admin:dev/shop/*');
@@ -150,12 +126,15 @@ export function signInStories(ui: ProductionConsole): void {
     await ui.button('Show connection URL').click();
     await dialog.getByText('CONCLAVE_URL=').waitFor();
     await ui.button('Done').click();
-    await remove(button(page.locator('.app-token', { hasText: old.name }), 'Revoke'), `/tokens/${old.name}`);
+    await ui.remove(
+      button(page.locator('.app-token', { hasText: old.name }), 'Revoke'),
+      `/tokens/${old.name}`,
+    );
     await submit(ui.button('Grant role'), { Username: 'person:ann' });
-    await remove(ui.button('Revoke viewer dev/shop/* from person:ann'), '/users/person:ann/roles');
+    await ui.remove(ui.button('Revoke viewer dev/shop/* from person:ann'), '/users/person:ann/roles');
     expect(await ui.button('Revoke admin */shop/* from shop-admin').isDisabled()).toBe(true);
     expect(await page.locator('main').innerText()).not.toMatch(/pay-|person:ann/);
-    expect(await obstacles(page)).toEqual([]);
+    await ui.expectAccessible();
   });
 
   it('shows who triggered a pipeline, and stops the linked person from approving', async () => {
@@ -192,8 +171,8 @@ export function signInStories(ui: ProductionConsole): void {
       expect(await link.getAttribute('href')).toContain('/example/shop/actions/runs/77');
     }
     expect(await ui.button('Approve').getAttribute('aria-description')).toContain('linked to you');
-    await remove(button(rootPage, 'Unlink'), `/sign-in/links/${login}`);
-    await remove(button(panel('Pipeline rules'), 'Remove'), '/sign-in/rules/deploy');
+    await ui.remove(button(rootPage, 'Unlink'), `/sign-in/links/${login}`);
+    await ui.remove(button(panel('Pipeline rules'), 'Remove'), '/sign-in/rules/deploy');
   });
 
   it('reports too many groups to the person and to root', async () => {
@@ -211,15 +190,15 @@ export function signInStories(ui: ProductionConsole): void {
   it('blocks and unblocks a person, and removes the provider', async () => {
     ui.expectErrors(/status of 40[13]|WebSocket/);
     const row = rootPage.getByRole('row', { name: 'person:li' });
-    await remove(button(row, 'Remove'), '/users/person:li');
+    await ui.remove(button(row, 'Remove'), '/users/person:li');
     await signInAs(ui.page, 'li');
     await ui.text('was removed and cannot sign in').waitFor();
-    await remove(button(row, 'Unblock'), '/users/person:li/block');
+    await ui.remove(button(row, 'Unblock'), '/users/person:li/block');
     await signInAs(ui.page, 'li');
     await ui.text('You have no roles yet').waitFor();
     await ui.text('too many groups').waitFor();
     await rootPage.getByRole('link', { name: 'Sign-in', exact: true }).click();
-    await remove(button(panel('Single sign-on'), 'Remove'), '/sign-in/provider');
+    await ui.remove(button(panel('Single sign-on'), 'Remove'), '/sign-in/provider');
     await ui.page.reload();
     await ui.text('Enter your username and password').waitFor();
     await rootPage.getByRole('link', { name: 'Audit' }).click();

@@ -1,12 +1,11 @@
 import { expect, it, onTestFinished } from 'vitest';
-import { obstacles } from '../browser.js';
 import { Retries } from '../retries.js';
 import { addBilling } from './billing.js';
 import { type ProductionConsole } from './production-console.js';
 
 export function verdictStories(ui: ProductionConsole): void {
   it('rolls a failed release back by default, shows the evidence, and needs a reason for a bypass', async () => {
-    const { page, fixture } = ui;
+    const { fixture } = ui;
     const { team, edit, release } = await addBilling(fixture, 'ledger');
     await release({ 'retry.max': 3 });
     const deployment = await fixture.deploy('dev', 'ledger');
@@ -22,28 +21,28 @@ export function verdictStories(ui: ProductionConsole): void {
     const compose = async (max: number): Promise<void> => {
       await edit({ 'retry.max': max });
       await ui.openAs('ledger-releaser', '/dev/ledger/billing');
-      await page.getByRole('link', { name: 'Release 1 change' }).click();
+      await ui.role('link', 'Release 1 change').click();
       await ui.text('This is the default in dev.').waitFor();
     };
 
-    const root = fixture.center('root');
+    const { root } = fixture;
     onTestFinished(async () => void (await root.changeEnvPolicy('dev', { rollbackOnFailure: false })));
     await ui.openAs('root', '/-/environments');
-    await page.getByRole('region', { name: 'dev' }).getByLabel('Roll back failed releases').click();
+    await ui.role('region', 'dev').getByLabel('Roll back failed releases').click();
     await expect
       .poll(() => root.envPolicy('dev'))
       .toEqual({ rollbackOnFailure: true, pauseOnWorseRequests: false });
 
     await compose(7);
     await ui.button(/Release to/).click();
-    const verdict = page.getByRole('region', { name: 'Verdict' });
+    const verdict = ui.role('region', 'Verdict');
     await expect
       .poll(() => verdict.innerText())
       .toMatch(/Release 2 has failed.*rolled back automatically.*pod-1.*RangeError/s);
-    await page.getByRole('status').getByText('1 working').waitFor();
-    await page.getByRole('row', { name: /pod-2 ?, pod-3.*not exercised/ }).waitFor();
+    await ui.role('status').getByText('1 working').waitFor();
+    await ui.role('row', /pod-2 ?, pod-3.*not exercised/).waitFor();
     expect(await ui.button('Roll back').isDisabled()).toBe(true);
-    expect(await obstacles(page)).toEqual([]);
+    await ui.expectAccessible();
     ui.expectErrors(/status of 409/);
     await ui.open('/dev/ledger');
     await ui.button('Roll back').click();
@@ -51,9 +50,9 @@ export function verdictStories(ui: ProductionConsole): void {
     expect(await ui.button('Release again').isDisabled()).toBe(true);
 
     await compose(5);
-    await page.getByLabel('Roll back on failure').uncheck();
+    await ui.field('Roll back on failure').uncheck();
     expect(await ui.button(/Release to/).isDisabled()).toBe(true);
-    await page.getByLabel('Why must it stay').fill('the schema has changed');
+    await ui.field('Why must it stay').fill('the schema has changed');
     await ui.button(/Release to/).click();
     await verdict.getByText('The application has worked with this release').waitFor();
     await ui.open('/dev/ledger/billing?view=history&release=%222%22');
