@@ -33,7 +33,7 @@ function install(project: string, packages: Packages): string[] {
 
 it('links only identical packages that npm does not change, also from an earlier installation', () => {
   const own = {
-    same: { integrity: '1' },
+    same: { integrity: '1', bin: { tool: 'package.json' } },
     old: { integrity: '2' },
     built: { integrity: '3', hasInstallScript: true },
   };
@@ -45,6 +45,7 @@ it('links only identical packages that npm does not change, also from an earlier
   for (const project of [first, second])
     withLinkedPackages(project, () => void unpacked.push(install(project, wanted)), checkout);
   expect(unpacked).toEqual([['old', 'built'], ['built']]);
+  expect(existsSync(join(second, 'node_modules/.bin/tool'))).toBe(true);
   const fileOf = (project: string, name: string): number => statSync(manifestOf(project, name)).ino;
   expect([fileOf(second, 'same'), fileOf(second, 'old')]).toEqual([
     fileOf(checkout, 'same'),

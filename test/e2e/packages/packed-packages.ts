@@ -1,16 +1,8 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import {
-  cpSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  symlinkSync,
-} from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { createFolderOnce, linkFolder } from '../../members/locked-packages.js';
 import { repositoryRoot } from '../../members/member-process.js';
 
 export const packageNames = ['client', 'server'] as const;
@@ -28,9 +20,22 @@ export interface Manifest {
   readonly peerDependenciesMeta?: Readonly<Record<string, { readonly optional?: boolean }>>;
 }
 
+/** The output of scripts/pack.mjs. Packs below `parent`, unless the test run has packed already. */
+export function packsFolder(parent: string): string {
+  if (process.env['CONCLAVE_PACKAGES'] !== undefined) return process.env['CONCLAVE_PACKAGES'];
+  const folder = join(parent, 'packs');
+  execFileSync(process.execPath, ['scripts/pack.mjs', `--out=${folder}`], { cwd: repositoryRoot });
+  return folder;
+}
+
+export function unpack(tarball: string, folder: string): void {
+  mkdirSync(folder, { recursive: true });
+  execFileSync('tar', ['-xzf', tarball, '-C', folder, '--strip-components=1']);
+}
+
 /**
  * The published packages, unpacked in a project outside of the repository. All code of ours there comes from
- * the tarballs; the other packages are those of the repository.
+ * the tarballs; the other packages are those of the repository. Specs share these files, so do not edit them.
  */
 export class PackedPackages {
   private constructor(
@@ -40,12 +45,10 @@ export class PackedPackages {
      */
     private readonly root: string,
     readonly project: string,
+    /** The output folder of `scripts/pack.mjs`. */
+    readonly out: string,
   ) {}
 
-  /**
-   * Unpacks the output of scripts/pack.mjs. A test run may have made it before, in the folder
-   * CONCLAVE_PACKAGES.
-   */
   static create(): PackedPackages {
     const root = mkdtempSync(join(tmpdir(), 'conclave-packages-'));
     const project = join(root, 'project');
@@ -55,29 +58,17 @@ export class PackedPackages {
       if (name.startsWith('.') || name === '@conclave') continue;
       symlinkSync(join(repositoryRoot, 'node_modules', name), join(modules, name));
     }
-    const packs = join(project, 'packs');
-    const made = process.env['CONCLAVE_PACKAGES'];
-    if (made !== undefined) {
-      cpSync(made, packs, { recursive: true });
-    } else {
-      execFileSync(process.execPath, ['scripts/pack.mjs', `--out=${packs}`], {
-        cwd: repositoryRoot,
-        stdio: ['ignore', 'ignore', 'inherit'],
-      });
-    }
-    const packed = new PackedPackages(root, project);
+    const packed = new PackedPackages(root, project, packsFolder(root));
     for (const name of packageNames) {
-      const unpacked = join(project, name);
-      mkdirSync(unpacked);
-      execFileSync('tar', ['-xzf', packed.tarball(name), '-C', unpacked]);
-      renameSync(join(unpacked, 'package'), packed.folder(name));
+      createFolderOnce(packed.cacheFolder(name), (staging) => unpack(packed.tarball(name), staging));
+      linkFolder(packed.cacheFolder(name), packed.folder(name));
     }
     return packed;
   }
 
-  /** The output folder of `scripts/pack.mjs`. */
-  get out(): string {
-    return join(this.project, 'packs');
+  /** A path that is the same for all specs, until the packages are packed again. */
+  cacheFolder(name: string): string {
+    return join(this.out, `.cache-${statSync(this.tarball('server')).mtimeMs}`, name);
   }
 
   folder(name: string): string {
@@ -124,10 +115,7 @@ export class PackedPackages {
   projectWith(name: string, ...others: readonly string[]): string {
     const project = join(this.root, name);
     const modules = join(project, 'node_modules');
-    mkdirSync(join(modules, '@conclave'), { recursive: true });
-    for (const own of packageNames) {
-      cpSync(this.folder(own), join(modules, '@conclave', own), { recursive: true });
-    }
+    for (const own of packageNames) linkFolder(this.folder(own), join(modules, '@conclave', own));
     for (const other of others)
       symlinkSync(join(repositoryRoot, 'node_modules', other), join(modules, other));
     return project;

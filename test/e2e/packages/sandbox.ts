@@ -14,7 +14,9 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { repositoryRoot } from '../../members/member-process.js';
 import { RunningCommand } from '../server/running-command.js';
-import { type Manifest } from './packed-packages.js';
+import { type Manifest, packsFolder, unpack } from './packed-packages.js';
+
+export { unpack };
 
 /** Tests that run as root switch to the user `nobody`. */
 const user = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : undefined;
@@ -61,10 +63,7 @@ export class Sandbox {
   /** The layout of `npm install --global --prefix`, with dependencies copied from the checkout. */
   installServer(prefix: string): void {
     const folder = join(prefix, 'lib/node_modules/@conclave/server');
-    const made = process.env['CONCLAVE_PACKAGES'];
-    const packs = made ?? join(this.root, 'packs');
-    if (made === undefined)
-      execFileSync(process.execPath, ['scripts/pack.mjs', `--out=${packs}`], { cwd: repositoryRoot });
+    const packs = packsFolder(this.root);
     const { version } = manifestOf(join(packs, 'server'));
     unpack(join(packs, `conclave-server-${version}.tgz`), folder);
     copyPackages(dependenciesOf(folder), folder);
@@ -90,11 +89,6 @@ export class Sandbox {
     const own = { HOME: this.root, PATH: [dirname(process.execPath), ...folders].join(':') };
     return { ...user, cwd, env: { ...Object.fromEntries(inherited), ...own, ...env } };
   }
-}
-
-export function unpack(tarball: string, folder: string): void {
-  mkdirSync(folder, { recursive: true });
-  execFileSync('tar', ['-xzf', tarball, '-C', folder, '--strip-components=1']);
 }
 
 /** Copies packages of the checkout and their dependencies. Those of other platforms are not installed there. */
