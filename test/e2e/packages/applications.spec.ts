@@ -1,32 +1,39 @@
-import { spawnSync } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { repositoryRoot } from '../../members/member-process.js';
-import { releaseEnvironment } from '../../members/released-program.js';
+import { Command } from './command.js';
+import { compile, compilerOf, nativeCompiler } from './compilers.js';
+import { applications, install } from './new-applications.js';
 import { PackedPackages } from './packed-packages.js';
+import { sampleErrors } from './page-samples.js';
 
-/** Each one installs its dependencies from the registry, so only a full run has them all. */
-const applications =
-  process.env['CONCLAVE_FULL'] === '1' ? ['nest10', 'nest11', 'nest12', 'node-esm', 'node-cjs'] : ['nest12'];
+const chosen = applications.filter(({ nest }) => nest !== undefined || process.env['CONCLAVE_FULL'] === '1');
 
-describe('new applications outside of the repository', () => {
+const embeddedMember = `
+  import('@conclave/server/embed')
+    .then(({ startEmbedded }) => startEmbedded({ port: 0 }))
+    .then(({ endpoint }) => console.log('Listening on', endpoint));
+  process.stdin.resume();`;
+
+describe('new applications outside of the repository', { timeout: 600_000 }, () => {
   let packed: PackedPackages;
 
-  beforeAll(() => {
-    packed = PackedPackages.create();
-  });
-
+  beforeAll(() => void (packed = PackedPackages.create()));
   afterAll(() => packed.remove());
 
-  it.each(applications)(
-    'install, type-check, test and run: %s',
-    (name) => {
-      const { status, stdout, stderr } = spawnSync(
-        process.execPath,
-        ['scripts/try-packages.mjs', `--out=${packed.out}`, name],
-        { cwd: repositoryRoot, encoding: 'utf8', env: { ...process.env, ...releaseEnvironment } },
-      );
-      expect(status, `${stdout}${stderr}`).toBe(0);
-    },
-    600_000,
-  );
+  it.for(chosen)('install, type-check, test and run: $name', async (application) => {
+    const { nest, compilerOptions, test } = application;
+    const folder = install(application, packed);
+    const env = { PATH: `${folder}/node_modules/.bin:${process.env['PATH']}`, HOME: folder, TMPDIR: folder };
+
+    expect(compile(folder, { compilerOptions, include: ['src'] }, compilerOf(folder))).toBe('');
+    // TypeScript 7 lacks the module resolution of Nest 10.
+    if (nest) expect(sampleErrors(folder, nest, nest === 10 ? compilerOf(folder) : nativeCompiler)).toBe('');
+    if (test) await new Command(test, folder, env).exits(0);
+
+    const CONCLAVE_ENDPOINTS = await new Command(['node', '--eval', embeddedMember], folder, env).url();
+    const running = new Command(['node', 'dist/main.js'], folder, { ...env, CONCLAVE_ENDPOINTS });
+    if (nest) await running.prints(/paid invoice/, /invoices paid/, /retries: /);
+    else await running.prints(/paid up to/, /leads, term/, /report: /);
+    // After its shutdown, Nest raises the signal again.
+    expect(await running.stop(), running.output).toBeOneOf(nest ? [0, 'SIGTERM'] : [0]);
+  });
 });

@@ -1,13 +1,21 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { expect, onTestFinished, vi } from 'vitest';
 
+/** The Node.js version of the image. `.ci/run tools` installs it. */
+export const node24 = '/opt/conclave-node-24/bin/node';
+
+/** The V8 settings of test members, for the processes that `MemberProcess` does not start. */
+export const lateOptimization: NodeJS.ProcessEnv = {
+  NODE_OPTIONS: process.env['MEMBER_PRELOAD'] && `--require ${JSON.stringify(process.env['MEMBER_PRELOAD'])}`,
+};
+
 /** A command in a process group of its own, so that its children do not outlive the test. */
 export class Command {
   /** The exit code, or the signal. */
   readonly ended: Promise<number | string>;
   stdout = '';
   output = '';
-  private hasEnded = false;
+  hasEnded = false;
   private readonly child: ChildProcessWithoutNullStreams;
 
   constructor([file, ...words]: readonly string[], cwd: string, env: NodeJS.ProcessEnv) {
@@ -44,6 +52,16 @@ export class Command {
   async exits(code: number | string): Promise<this> {
     expect(await this.ended, this.output).toBe(code);
     return this;
+  }
+
+  /** Waits until the standard output matches each pattern. */
+  async prints(...patterns: readonly RegExp[]): Promise<void> {
+    for (const { source } of patterns) await this.match(new RegExp(`(${source})`, 'g'), 0);
+  }
+
+  stop(): Promise<number | string> {
+    this.signal('SIGTERM');
+    return this.ended;
   }
 
   /** The URL that the example logs when it listens. */

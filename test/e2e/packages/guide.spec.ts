@@ -6,6 +6,7 @@ import ts from 'typescript';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { MemberProcess, repositoryRoot } from '../../members/member-process.js';
 import { PackedPackages } from './packed-packages.js';
+import { sampleErrors } from './page-samples.js';
 
 const pages = ['docs/guides/sdk.md', 'docs/reference/sdk-behavior.md', 'docs/reference/locks.md'];
 
@@ -93,14 +94,8 @@ describe('the guide', () => {
   });
 });
 
-// In every run, applications.spec.ts does the same in a project that npm has installed.
-describe.runIf(process.env['CONCLAVE_FULL'] === '1')('the samples of all pages', () => {
+describe('the samples of all pages', () => {
   it('type-check in a project as `nest new` of Nest 12 makes it', () => {
-    const { status, stdout, stderr } = spawnSync(
-      process.execPath,
-      [join(repositoryRoot, 'scripts/check-samples.mjs'), packed.project, '12'],
-      { encoding: 'utf8' },
-    );
-    expect({ status, stdout, stderr }).toEqual({ status: 0, stdout: '', stderr: '' });
+    expect(sampleErrors(packed.project, 12)).toBe('');
   });
 });

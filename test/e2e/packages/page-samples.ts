@@ -1,0 +1,84 @@
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { readPage } from '../../docs/markdown.js';
+import { compile } from './compilers.js';
+
+export type NestVersion = 10 | 11 | 12;
+
+const nestPages = [
+  'README.md',
+  'docs/getting-started/nest-quickstart.md',
+  'docs/guides/nest.md',
+  'docs/guides/nest-locks.md',
+  'docs/guides/jobs.md',
+  'docs/guides/fencing.md',
+  'docs/guides/config-center.md',
+];
+
+/** The programs of these pages are ES modules. */
+const modulePages = [
+  'docs/guides/sdk.md',
+  'docs/reference/sdk-behavior.md',
+  'docs/guides/locks.md',
+  'docs/reference/locks.md',
+];
+
+/** Pages with further files of the same program. */
+const continuations = new Map([['docs/guides/fencing.md', 'docs/reference/sql-fencing.md']]);
+
+const nodeNext = {
+  module: 'nodenext',
+  moduleResolution: 'nodenext',
+  resolvePackageJsonExports: true,
+  esModuleInterop: true,
+  isolatedModules: true,
+  target: 'ES2023',
+};
+/** What `nest new` writes, with the defaults of its TypeScript version. */
+const generated = {
+  10: { type: 'commonjs', compilerOptions: { module: 'commonjs', target: 'ES2021' } },
+  11: {
+    type: 'commonjs',
+    compilerOptions: { ...nodeNext, strict: false, strictNullChecks: true, types: ['jest', 'node'] },
+  },
+  12: {
+    type: 'module',
+    compilerOptions: {
+      ...nodeNext,
+      strict: true,
+      strictPropertyInitialization: false,
+      types: ['vitest/globals', 'node'],
+    },
+  },
+};
+const always = {
+  declaration: true,
+  emitDecoratorMetadata: true,
+  experimentalDecorators: true,
+  allowSyntheticDefaultImports: true,
+  skipLibCheck: true,
+  noEmit: true,
+};
+
+/** Each page has its own folder. A comment in the first line of a sample is its file name. */
+function writeSamples(folder: string, page: string): void {
+  const own = join(folder, page.replaceAll(/\W/g, '-'));
+  mkdirSync(own, { recursive: true });
+  const text = [page, continuations.get(page) ?? []].flat().map(readPage).join('');
+  const samples = [...text.matchAll(/^```ts\n([^]*?)^```$/gm)];
+  if (samples.length === 0) throw new Error(`${page} has no samples`);
+  for (const [index, [, code]] of samples.entries()) {
+    const [, name = `sample-${index + 1}.ts`] = /^\/\/ (\S+\.ts)\n/.exec(code) ?? [];
+    writeFileSync(join(own, name), code);
+  }
+}
+
+/** Type-checks the samples that users copy into a Nest application. The project has all packages that they import. */
+export function sampleErrors(project: string, nest: NestVersion, compiler?: readonly string[]): string {
+  const { type, compilerOptions } = generated[nest];
+  const folder = join(project, 'samples');
+  for (const page of type === 'module' ? [...nestPages, ...modulePages] : nestPages)
+    writeSamples(folder, page);
+  writeFileSync(join(folder, 'package.json'), JSON.stringify({ type }));
+  return compile(folder, { compilerOptions: { ...always, ...compilerOptions } }, compiler);
+}
