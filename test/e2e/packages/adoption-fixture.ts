@@ -3,13 +3,14 @@ import { createClient } from '@conclave/client';
 import { instancesPrefix } from '@conclave/config-model';
 import { execFileSync } from 'node:child_process';
 import { createHmac } from 'node:crypto';
-import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import ts from 'typescript';
 import { expect, onTestFinished } from 'vitest';
+import { runCli } from '../../behavior/run-cli.js';
 import { MemberProcess, repositoryRoot } from '../../members/member-process.js';
 import { programs } from './adoption-programs.js';
 import { Command } from './command.js';
+import { nativeCompiler } from './compilers.js';
 import { PackedPackages } from './packed-packages.js';
 
 export const preload = ['--import', '@conclave/client/register'];
@@ -30,11 +31,11 @@ export class AdoptionFixture {
   ) {}
 
   static async start(
-    install: (packed: PackedPackages) => void = installExample,
+    install: (packed: PackedPackages) => Promise<void> | void = installExample,
     node: string = process.execPath,
   ): Promise<AdoptionFixture> {
     const packed = PackedPackages.create();
-    install(packed);
+    await install(packed);
     const member = await MemberProcess.create('conclave', { flags: ['--bcrypt-cost=4'] });
     member.program = join(packed.folder('server'), 'bin/conclave');
     member.node = node;
@@ -51,12 +52,30 @@ export class AdoptionFixture {
     const adopted = new AdoptedApp(this, app);
     const values = { PORT: '0', DB_FILE: 'released.sqlite', JWT_SECRET: firstSecret, ...variables };
     adopted.writeEnvFile(values);
-    await adopted.conclave(`config import .env --app ${app} --create --secret JWT_SECRET`).exits(0);
-    await adopted.conclave(`config release ${app}/env`).exits(0);
-    const { stdout } = await adopted.conclave(`tokens create ${app} --url --namespaces env`).exits(0);
-    adopted.url = stdout.trim();
+    await this.prepare(
+      'config',
+      'import',
+      adopted.path('.env'),
+      `--app=${app}`,
+      '--create',
+      '--secret=JWT_SECRET',
+    );
+    await this.prepare('config', 'release', `${app}/env`);
+    adopted.url = await this.prepare('tokens', 'create', app, '--url', '--namespaces=env');
     rmSync(adopted.path('.env'));
     return adopted;
+  }
+
+  get administratorVariables(): NodeJS.ProcessEnv {
+    const { address, url } = this.member;
+    return { CONCLAVE_ENDPOINTS: address, CONCLAVE_CENTER_URL: url, CONCLAVE_USER: `root:${rootPassword}` };
+  }
+
+  /** Runs a setup command in this process. tutorial.spec.ts runs these commands with the packed CLI. */
+  private async prepare(...words: readonly string[]): Promise<string> {
+    const { code, stdout, stderr } = await runCli(words, { environment: this.administratorVariables });
+    expect(code, stderr).toBe(0);
+    return String(stdout).trim();
   }
 
   /** The result lists the reports that the app has had at any revision since this call. */
@@ -97,18 +116,7 @@ function installExample(packed: PackedPackages): void {
     cwd: repositoryRoot,
   });
   execFileSync('tar', ['x', '-C', folder], { input });
-  const compilerOptions = {
-    module: ts.ModuleKind.CommonJS,
-    target: ts.ScriptTarget.ES2023,
-    experimentalDecorators: true,
-    emitDecoratorMetadata: true,
-  };
-  const sources = readdirSync(join(folder, 'src'), { recursive: true, encoding: 'utf8' });
-  for (const path of sources.filter((name) => name.endsWith('.ts'))) {
-    const target = join(folder, 'dist', path.replace(/ts$/, 'js'));
-    mkdirSync(dirname(target), { recursive: true });
-    writeFileSync(target, ts.transpile(readFileSync(join(folder, 'src', path), 'utf8'), compilerOptions));
-  }
+  execFileSync(process.execPath, [...nativeCompiler, '--noCheck'], { cwd: folder });
   for (const [name, code] of Object.entries(programs)) {
     mkdirSync(dirname(join(folder, name)), { recursive: true });
     writeFileSync(join(folder, name), code);
@@ -174,13 +182,7 @@ export class AdoptedApp {
   }
 
   administer(words: readonly string[]): Command {
-    const { address, url } = this.fixture.member;
-    return this.start(words, {
-      CONCLAVE_URL: undefined,
-      CONCLAVE_ENDPOINTS: address,
-      CONCLAVE_CENTER_URL: url,
-      CONCLAVE_USER: `root:${rootPassword}`,
-    });
+    return this.start(words, { CONCLAVE_URL: undefined, ...this.fixture.administratorVariables });
   }
 
   migrate(): Promise<Command> {
@@ -203,7 +205,8 @@ export class AdoptedApp {
   /** Waits until the instances read the namespace and have these states, in any order. */
   async reports(...states: readonly NonNullable<Instance['state']>[]): Promise<void> {
     const stateOf = ({ state, namespaces }: Instance) => (namespaces.length > 0 ? state : 'starting');
-    await expect.poll(async () => (await this.instances()).map(stateOf).sort()).toEqual([...states].sort());
+    const current = async () => (await this.instances()).map(stateOf).sort();
+    await expect.poll(current, { interval: 200 }).toEqual([...states].sort());
   }
 }
 

@@ -1,8 +1,8 @@
 import { type RecordedRun } from '@conclave/center-api';
 import { hostname } from 'node:os';
-import { expect } from 'vitest';
+import { expect, vi } from 'vitest';
 import { type Command } from './command.js';
-import { type ReferenceApp, sample } from './reference-app.js';
+import { patiently, type ReferenceApp, sample } from './reference-app.js';
 
 const variables = ['PURGE_CRON', 'PURGE_ZONE', 'PURGE_ENABLED'];
 
@@ -30,7 +30,7 @@ export async function configureJob(app: ReferenceApp): Promise<void> {
     ["'MAINTENANCE'", ["'MAINTENANCE'", ...variables.map((name) => `'${name}'`)].join(', ')],
   );
   app.edit('.env.example', ['PORT=', `${variables.join('=\n')}=\nPORT=`]);
-  await app.shell('npm run build').exits(0);
+  await app.build();
 }
 
 /** The instances that run the purge, and what the config center shows of it. */
@@ -68,11 +68,10 @@ export class PurgeJob {
   }
 
   /** Waits for an entry. */
-  async has(isWanted: (run: RecordedRun) => boolean): Promise<RecordedRun> {
-    let found: RecordedRun | undefined;
-    await expect
-      .poll(async () => (found = (await this.runs()).find(isWanted)), { timeout: 90_000 })
-      .toBeDefined();
-    return found!;
+  has(isWanted: (run: RecordedRun) => boolean): Promise<RecordedRun> {
+    return vi.waitFor(
+      async () => (await this.runs()).find(isWanted) ?? expect.unreachable('no such run'),
+      patiently,
+    );
   }
 }

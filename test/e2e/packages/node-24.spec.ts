@@ -1,14 +1,11 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { hasProgram } from '../../members/member-process.js';
-import { postgresPrograms } from '../sdk/postgres-server.js';
 import { firstSecret, session } from './adoption-fixture.js';
-import { ReferenceApp } from './reference-app.js';
+import { node24 } from './command.js';
+import { hasServers, patiently, ReferenceApp } from './reference-app.js';
 
-/** The Node.js version of the image. `.ci/run tools` installs it. */
-const node = '/opt/conclave-node-24/bin/node';
-const hasTools = existsSync(node) && postgresPrograms !== undefined && hasProgram('redis-server');
+const hasTools = existsSync(node24) && hasServers;
 
 /** The major versions of the executables that a process and its children are running. */
 function runningVersions(pid: number): string[] {
@@ -22,7 +19,7 @@ function runningVersions(pid: number): string[] {
 describe.runIf(hasTools)('the packed server and the reference application on Node.js 24', () => {
   let app: ReferenceApp;
 
-  beforeAll(async () => void (app = await ReferenceApp.install(node)), 1_200_000);
+  beforeAll(async () => void (app = await ReferenceApp.install(node24)), 1_200_000);
   afterAll(() => app?.remove());
 
   it('import the config, build, and migrate under a lock', async () => {
@@ -52,7 +49,7 @@ describe.runIf(hasTools)('the packed server and the reference application on Nod
     expect(await member.ended(), member.output).toBe(0);
     await member.startWithCenter();
     await app.conclave('config rollback shop/env').exits(0);
-    await expect.poll(() => session(url), { timeout: 90_000 }).toEqual({ secret: firstSecret, status: 200 });
+    await expect.poll(() => session(url), patiently).toEqual({ secret: firstSecret, status: 200 });
     // The search index uses the second native library, SQLite.
     await expect.poll(async () => (await center.search({ text: 'MAINTENANCE' })).found).not.toEqual([]);
   }, 400_000);

@@ -1,92 +1,30 @@
-import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { freePorts, hasProgram } from '../../members/member-process.js';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { freePorts } from '../../members/member-process.js';
 import { hasMariaDb } from '../sdk/mariadb-server.js';
-import { postgresPrograms } from '../sdk/postgres-server.js';
-import { firstSecret, preload, secondSecret, session } from './adoption-fixture.js';
+import { firstSecret, secondSecret, session } from './adoption-fixture.js';
 import { configureJob, PurgeJob } from './job-story.js';
-import { databasePassword, ReferenceApp, sample } from './reference-app.js';
+import { hasServers, patiently, ReferenceApp, sample } from './reference-app.js';
 import { addResources, Logins, traffic } from './rotation-story.js';
-import { isShownAs, stepWith } from './tutorial-pages.js';
-import { TutorialReader } from './tutorial-reader.js';
+import { stepWith } from './tutorial-pages.js';
 
-const nodeOptions = { NODE_OPTIONS: preload.join(' ') };
 const schema = { CONCLAVE_SCHEMA: 'dist/config/env.schema.js,dist/**/*.config.js' };
 const serving = { secret: firstSecret, status: 200 };
 const rotations = process.env['CONCLAVE_FULL'] === '1' ? 10 : 2;
-const pages = ['adopt', 'live-values', 'bad-release', 'locks-and-jobs', 'rotate-password', 'deploy'];
-const hasServers = postgresPrograms !== undefined && hasProgram('redis-server') && hasMariaDb;
 
 let app: ReferenceApp;
 let pods: readonly string[] = [];
 
-it.each([
-  [true, 'released as release 2\n…\nfailed  web-1234 after 31ms: …'],
-  [false, 'released as release 3\n…'],
-  [false, '…\nsucceeded  web-1234 after 31ms: …'],
-  [false, 'released as release 2\nfailed  web-1234 after 31ms: timeout'],
-  [false, '…\nfailed …\nreleased …\n…'],
-])('compares real output with that of a page: %s for %j', (matches, shown) => {
-  expect(isShownAs('released as release 2\nwaiting\nfailed vm-77 after 2.0s: timeout\n', shown)).toBe(
-    matches,
-  );
-});
-
-/**
- * The steps of one story: each needs those before it. The tutorial starts its own servers. The other steps use a member
- * with authentication, and take the application that the tutorial has edited through what its pages leave out.
- */
-describe.runIf(hasServers)(
+// What the tutorial leaves out, on the application with its edits. Each step needs those before it.
+describe.runIf(hasServers && hasMariaDb)(
   'the reference application (install postgresql, mariadb-server and redis-server)',
   () => {
     beforeAll(async () => void (app = await ReferenceApp.install()), 1_200_000);
     afterAll(() => app?.remove());
 
-    it('is imported with encrypted secrets', async () => {
-      await Promise.all([app.importEnvFile(), app.shell('npm run build').exits(0)]);
-      const stored = JSON.stringify(await app.conclaveServer.center.namespace(app.namespace));
-      for (const secret of [firstSecret, databasePassword]) expect(stored).not.toContain(secret);
-    });
-
-    it('migrates from three instances at once, seeds with ts-node, and lists none of them', async () => {
-      const runs = await Promise.all([1, 2, 3].map(() => app.migrateUnderLock()));
-      expect(runs.filter(({ stdout }) => stdout.includes('No migrations are pending'))).toHaveLength(2);
-      expect(await app.column('SELECT name FROM migrations')).toHaveLength(2);
-
-      await app.shell('npm run seed', nodeOptions).exits(0);
-      expect(await app.column('SELECT text FROM note')).toEqual(['Welcome']);
-      await app.reports();
-      expect(await app.conclaveServer.center.instances('dev', app.name, { missing: true })).toEqual([]);
-    });
-
-    it('follows the tutorial, and gets the output that it shows', async () => {
-      cpSync(app.path('test/app.e2e-spec.ts'), app.path('test/unchanged.e2e-spec.ts'));
-      // The tutorial revokes this password, and the later steps need it.
-      onTestFinished(() => void app.postgresLogins.execute(`ALTER USER shop PASSWORD '${databasePassword}'`));
-      const reader = await TutorialReader.of(app);
-      for (const page of pages) await reader.follow(page);
-    }, 900_000);
-
-    it('runs its Jest tests in a shell with the real URL, and fires its job through the fake', async () => {
-      // With @CronOnce, a direct call runs only at a scheduled time. The tutorial's copy runs this test through fireCron.
-      app.edit('test/unchanged.e2e-spec.ts', ["it('purges", "it.skip('purges"]);
-      const reports = await app.conclaveServer.recordReports(app.name);
-
-      const { output } = await app.shell('npx jest --runInBand', nodeOptions).exits(0);
-      expect(output).toMatch(/^Tests: +1 skipped, 7 passed, 8 total$/m);
-      expect(await reports()).toEqual([]);
-
-      const withoutPreload = await app.shell('node_modules/.bin/jest test/unchanged').exits(0);
-      expect(withoutPreload.output).toContain('this test connects through CONCLAVE_URL');
-      expect(await app.column('SELECT text FROM note')).toEqual(['Welcome']);
-    });
-
-    it('works on a laptop with .env and no server, and says so', async () => {
-      app.writeEnvFile({ ...app.variables, JWT_SECRET: secondSecret });
-      onTestFinished(() => rmSync(app.path('.env')));
-      const running = app.preloaded('dist/main.js', { CONCLAVE_URL: undefined });
-      expect(await session(await running.url())).toEqual({ secret: secondSecret, status: 200 });
-      expect(running.output).toContain('uses local values and defaults; locks, elections and schedules fail');
+    it('is adopted', async () => {
+      await app.adopt();
+      await app.migrate();
     });
 
     it('follows a live boolean under PM2, except where it is overridden, and restarts during an outage', async () => {
@@ -100,7 +38,7 @@ describe.runIf(hasServers)(
       await pm2('start ecosystem.config.js', schema).exits(0);
       const overriding = app.preloaded('dist/main.js', { ...schema, PORT: '0', MAINTENANCE: 'false' });
       const overridingUrl = await overriding.url();
-      await expect.poll(() => session(url), { timeout: 120_000 }).toEqual(serving);
+      await expect.poll(() => session(url), patiently).toEqual(serving);
       await app.reports('up-to-date', 'up-to-date', 'up-to-date');
 
       await app.conclave('config set shop/env MAINTENANCE=true').exits(0);
@@ -115,18 +53,14 @@ describe.runIf(hasServers)(
         const check = app.conclave('config check shop/env');
         return `${await check.ended} ${check.output}`;
       };
-      await expect
-        .poll(preflight, { timeout: 120_000 })
-        .toMatch(/^5 .*DB_PORT must not be greater than 65535/s);
+      await expect.poll(preflight, patiently).toMatch(/^5 .*DB_PORT must not be greater than 65535/s);
       await app.release({ DB_PORT: app.variables['DB_PORT'], JWT_SECRET: secondSecret });
       await app.reports('restart-needed', 'restart-needed', 'restart-needed');
       expect(await session(url)).toEqual(serving);
 
       const resume = app.conclaveServer.pauseStore();
       await pm2('restart shop --update-env', { CONCLAVE_START_TIMEOUT: '200ms' }).exits(0);
-      await expect
-        .poll(() => session(url), { timeout: 120_000 })
-        .toEqual({ secret: secondSecret, status: 200 });
+      await expect.poll(() => session(url), patiently).toEqual({ secret: secondSecret, status: 200 });
       resume();
     }, 400_000);
 
@@ -184,9 +118,12 @@ describe.runIf(hasServers)(
     }, 400_000);
 
     it('keeps two of three instances serving when a restart has a wrong database, and recovers by itself', async () => {
+      // With a wrong database, an instance then exits after 6 s instead of 27 s, still long after it has settled.
+      app.edit('dist/app.module.js', ['autoLoadEntities: true', 'autoLoadEntities: true, retryAttempts: 3']);
       const ports = await freePorts(3);
       pods = ports.map((port) => `pod-${port}`);
-      const run = 'npx conclave run --restart --pass-credentials --settle 1s --instance-id "pod-$LOCAL_PORT"';
+      const run =
+        'node_modules/.bin/conclave run --restart --pass-credentials --settle 1s --instance-id "pod-$LOCAL_PORT"';
       for (const port of ports)
         app.shell(`${run} -- sh -c 'PORT=$LOCAL_PORT exec node dist/main.js'`, { LOCAL_PORT: String(port) });
       const isServing = (port: number) =>
@@ -195,7 +132,7 @@ describe.runIf(hasServers)(
           () => false,
         );
       const serving = async () => (await Promise.all(ports.map(isServing))).filter(Boolean).length;
-      await expect.poll(serving, { timeout: 120_000 }).toBe(3);
+      await expect.poll(serving, patiently).toBe(3);
       await app.reports('up-to-date', 'up-to-date', 'up-to-date');
 
       await app.set({ DB_NAME: 'mistyped' });
@@ -221,7 +158,7 @@ describe.runIf(hasServers)(
       await app.reports('up-to-date', 'up-to-date', 'up-to-date');
       const stop = traffic(urls, 4);
       const connections = [12, 12, 3];
-      await expect.poll(() => logins.connections()).toEqual(connections);
+      await expect.poll(() => logins.connections(), { interval: 1_000 }).toEqual(connections);
 
       const release = (flags: string) => app.conclave(`config release shop/env ${flags}`);
       for (let round = 1; round <= rotations; round += 1) {
@@ -232,7 +169,7 @@ describe.runIf(hasServers)(
         );
         await logins.revoke(`user${round - 1}`);
       }
-      await expect.poll(() => logins.connections()).toEqual(connections);
+      await expect.poll(() => logins.connections(), { interval: 1_000 }).toEqual(connections);
 
       await logins.draft({
         DB_PASSWORD: 'wrong',

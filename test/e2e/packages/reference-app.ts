@@ -1,27 +1,28 @@
 import { execFileSync } from 'node:child_process';
-import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
-import { basename, dirname, join } from 'node:path';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { parse } from 'dotenv';
 import { Client } from 'pg';
 import { expect, onTestFinished } from 'vitest';
 import { RedisServers } from '../../benchmark/latency/redis-servers.js';
 import { codeBlocks } from '../../docs/markdown.js';
-import { withLinkedPackages } from '../../members/locked-packages.js';
-import { freePorts, repositoryRoot } from '../../members/member-process.js';
-import { releaseEnvironment } from '../../members/released-program.js';
+import { freePorts, hasProgram } from '../../members/member-process.js';
 import { type LoginServer, loginsOf } from '../sdk/login-servers.js';
-import { PostgresServer } from '../sdk/postgres-server.js';
+import { postgresPrograms, PostgresServer } from '../sdk/postgres-server.js';
 import { AdoptedApp, AdoptionFixture, firstSecret, preload } from './adoption-fixture.js';
-import { type Command } from './command.js';
+import { type Command, lateOptimization } from './command.js';
+import { nativeCompiler } from './compilers.js';
 import { type PackedPackages } from './packed-packages.js';
-import { replacementsOf, stepsOf, stepWith } from './tutorial-pages.js';
+import { installReferenceApp } from './reference-installation.js';
+import { replacementsOf, type Step, stepsOf, stepWith } from './tutorial-pages.js';
 
 export const databasePassword = 'kq7-Zu2-vx9-Lp4';
+export const hasServers = postgresPrograms !== undefined && hasProgram('redis-server');
 
-const { version: mysqlVersion } = createRequire(import.meta.url)('mysql2/package.json') as {
-  version: string;
-};
+/** For polls that last seconds, and whose requests cost the other processes CPU time. */
+export const patiently = { timeout: 120_000, interval: 400 };
+
+const buildCommand = ['node', ...nativeCompiler, '-p', 'tsconfig.build.json'];
 
 type Variables = Readonly<Record<string, string>>;
 
@@ -37,10 +38,12 @@ export class ReferenceApp extends AdoptedApp {
     super(conclaveServer, 'shop', folderIn(conclaveServer.packed));
   }
 
-  /** @param node the executable for npm, the member, the CLI and the application. */
+  /** @param node the executable for the member, the CLI and the application. */
   static async install(node: string = process.execPath): Promise<ReferenceApp> {
-    const { code } = await stepWith('adopt', 'npm install');
-    const fixture = await AdoptionFixture.start((packed) => installWithNpm(packed, node, code), node);
+    const fixture = await AdoptionFixture.start(
+      (packed) => installReferenceApp(packed, folderIn(packed)),
+      node,
+    );
     const [port] = await freePorts(1);
     const postgres = await PostgresServer.start(port);
     const databases = ['shop', 'shop_test'].map((name) => `CREATE DATABASE ${name} OWNER shop`);
@@ -53,8 +56,8 @@ export class ReferenceApp extends AdoptedApp {
     const variables = { ...read('.env.example'), ...servers, REDIS_URL, PORT: '0', JWT_SECRET: firstSecret };
     const app = new ReferenceApp(fixture, postgres, redis, variables);
     app.writeEnvFile({ ...read('.env.test'), ...servers, REDIS_URL: `${REDIS_URL}/1` }, '.env.test');
-    // The story builds after each edit.
-    app.edit('tsconfig.build.json', ['"rootDir"', '"incremental": true, "rootDir"']);
+    // The tutorial builds after each edit. applications.spec.ts covers TypeScript 5.
+    app.edit('package.json', ['tsc -p tsconfig.build.json', `'${buildCommand.join("' '")}'`]);
     return app;
   }
 
@@ -67,18 +70,32 @@ export class ReferenceApp extends AdoptedApp {
     this.writeEnvFile(this.variables);
     const steps = ['config import', 'config release', 'tokens create'].map((text) => stepWith('adopt', text));
     const script = (await Promise.all(steps)).map(({ code }) => code).join('\n');
-    await this.administer(['bash', '-ec', script]).exits(0);
+    await this.administer(['bash', '-ec', this.withoutNpx(script)]).exits(0);
     this.url = readFileSync(this.path('.conclave-url'), 'utf8').trim();
     rmSync(this.path('.env'));
   }
 
-  /** A short cut through the tutorial: the import, and a build with its edits up to the job that runs once. */
+  /** A short cut through the tutorial: the import, and a build with all its edits. */
   async adopt(): Promise<void> {
     await this.importEnvFile();
-    for (const page of ['live-values', 'bad-release', 'locks-and-jobs'])
-      for (const { label, code } of await stepsOf(page))
-        if (label?.startsWith('src/')) this.edit(label, ...replacementsOf(code));
-    await this.shell('npm run build').exits(0);
+    for (const page of ['adopt', 'live-values', 'bad-release', 'locks-and-jobs', 'rotate-password'])
+      for (const step of await stepsOf(page)) if (/^src\/|\.sh$/.test(step.label ?? '')) this.apply(step);
+    await this.build();
+  }
+
+  /** Applies a block of the tutorial that is a file or its diff. */
+  apply({ lang, label, code }: Step): void {
+    if (lang === 'diff') this.edit(label!, ...replacementsOf(code));
+    else writeFileSync(this.path(label!), `${code}\n`);
+  }
+
+  async build(): Promise<void> {
+    await this.start(buildCommand).exits(0);
+  }
+
+  /** Calls the executables directly, because `npx` would double the time of each command. */
+  withoutNpx(script: string): string {
+    return script.replaceAll('npx ', this.path('node_modules/.bin/'));
   }
 
   async migrateUnderLock(): Promise<Command> {
@@ -88,7 +105,7 @@ export class ReferenceApp extends AdoptedApp {
 
   /** A busy machine must not look like an outage. */
   override start(words: readonly string[], variables: NodeJS.ProcessEnv = {}): Command {
-    return super.start(words, { CONCLAVE_START_TIMEOUT: '60s', ...variables });
+    return super.start(words, { CONCLAVE_START_TIMEOUT: '60s', ...lateOptimization, ...variables });
   }
 
   /** Runs shell commands as the application, which has `CONCLAVE_URL`. */
@@ -138,7 +155,7 @@ export class ReferenceApp extends AdoptedApp {
       const listed = await this.conclaveServer.center.instances('dev', this.name, { missing: true });
       return listed.flatMap(({ instance, state }) => (state === 'missing' ? instance : []));
     };
-    await expect.poll(missing, { timeout: 120_000 }).toEqual(expect.arrayContaining([...killedLast]));
+    await expect.poll(missing, patiently).toEqual(expect.arrayContaining([...killedLast]));
     await this.conclave(`del --prefix /conclave/fleet/dev/${this.name}/_missing/`).exits(0);
     await expect.poll(missing).toEqual([]);
   }
@@ -170,22 +187,4 @@ export async function sample(page: string, text: string): Promise<string> {
 
 function folderIn(packed: PackedPackages): string {
   return packed.emptyFolder('shop');
-}
-
-function installWithNpm(packed: PackedPackages, node: string, commands: string): void {
-  const cwd = folderIn(packed);
-  const filter = (path: string): boolean => !['node_modules', 'dist', '.env'].includes(basename(path));
-  cpSync(join(repositoryRoot, 'examples/adopted-app'), cwd, { recursive: true, filter });
-  const env = {
-    ...process.env,
-    ...releaseEnvironment,
-    PATH: `${dirname(node)}:${process.env['PATH']}`,
-    PACKAGES: packed.out,
-  };
-  // The story adds a MariaDB data source.
-  const script = commands.replace(
-    'npm install',
-    `$& --no-audit --no-fund --loglevel=error mysql2@${mysqlVersion}`,
-  );
-  withLinkedPackages(cwd, () => void execFileSync('bash', ['-ec', script], { cwd, env }));
 }

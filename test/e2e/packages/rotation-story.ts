@@ -25,7 +25,7 @@ export class TransfersController {
     return this.notes.manager.transaction((notes) =>
       this.ledger.transaction(async (ledger) => {
         await notes.insert(Note, { text: 'transfer' });
-        await notes.query('SELECT pg_sleep(0.1)');
+        await notes.query('SELECT pg_sleep(0.4)');
         await this.cache.delete('notes');
         await ledger.query('INSERT INTO entry VALUES (1)');
       }),
@@ -90,7 +90,7 @@ export async function addResources(app: ReferenceApp): Promise<void> {
     app.path('src/cache/cache.service.ts'),
     cacheService.replace('USE', await guide('this.cache.use')),
   );
-  await app.shell('npm run build').exits(0);
+  await app.build();
 }
 
 /** The logins of one user on PostgreSQL, MariaDB and Redis. */

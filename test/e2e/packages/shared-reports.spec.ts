@@ -76,7 +76,10 @@ it('a preloaded process with clients announces its stop', async () => {
     (await fixture.center.instances('dev', 'blog', { missing: true })).map(({ phase }) => phase);
   // An unannounced report would stay for at least 10 s, and then be listed as missing.
   await expect
-    .poll(async () => (await phases()).filter((phase) => phase !== 'stopping'), { timeout: 8_000 })
+    .poll(async () => (await phases()).filter((phase) => phase !== 'stopping'), {
+      timeout: 8_000,
+      interval: 200,
+    })
     .toEqual([]);
 });
 
@@ -90,7 +93,7 @@ it('the requests of a preloaded command abort a rollout that restarts it under c
       documents: [{ app: 'site', namespace: 'env' }],
       plan: { steps: ['1'] },
     });
-  await expect.poll(preview).toMatchObject({ eligible: 2, uncounted: 0 });
+  await expect.poll(preview, { interval: 400 }).toMatchObject({ eligible: 2, uncounted: 0 });
   await app.set({ DB_FILE: 'wrong' });
   const { output } = await app
     .conclave('config release site/env --rollout 1,100% --bake 30s --wait')

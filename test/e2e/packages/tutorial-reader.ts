@@ -1,10 +1,9 @@
 import { CenterClient } from '@conclave/center-api';
-import { writeFileSync } from 'node:fs';
-import { expect } from 'vitest';
+import { expect, vi } from 'vitest';
 import { freePorts } from '../../members/member-process.js';
 import { type Command } from './command.js';
-import { type ReferenceApp } from './reference-app.js';
-import { isShownAs, replacementsOf, type Step, stepsOf } from './tutorial-pages.js';
+import { patiently, type ReferenceApp } from './reference-app.js';
+import { isShownAs, type Step, stepsOf } from './tutorial-pages.js';
 
 const clusterPorts = [1, 2, 3].flatMap((member) => [2379, 2380, 2381].map((port) => `${member}${port}`));
 const pagePorts = ['2379', '2380', '3001', '3002', ...clusterPorts];
@@ -40,11 +39,10 @@ export class TutorialReader {
     for (const step of await stepsOf(page)) {
       const { lang, label, code, introduction } = step;
       if (runsElsewhere.test(code)) continue;
-      if (lang === 'diff') this.app.edit(label!, ...replacementsOf(code));
-      else if (lang === 'sql') this.app.postgresLogins.execute(code);
+      if (lang === 'sql') this.app.postgresLogins.execute(code);
       else if (label === undefined) await this.run(step);
       else if (label.startsWith('Terminal ')) await this.start(step);
-      else writeFileSync(this.app.path(label), `${code}\n`);
+      else this.app.apply(step);
       if (introduction.includes('restart both instances')) await this.restartInstances();
     }
   }
@@ -54,16 +52,13 @@ export class TutorialReader {
     const state = this.app.path('terminal-1');
     const script = `exec 2>&1; touch ${state}; . ${state}\n${this.localized(code)}\n{ export -p; declare -f; } > ${state}`;
     const status = Number(/exits with (\d+)/.exec(introduction)?.[1] ?? 0);
-    const deadline = Date.now() + (repeatable.test(code) ? 60_000 : 0);
-    for (;;) {
+    const attempt = async (): Promise<void> => {
       const command = this.app.shell(script, this.variables());
-      const [ended, real] = [await command.ended, this.withPagePorts(command.output)];
-      const isShown = output === undefined || isShownAs(real, output);
-      if (ended === status && isShown) return;
-      if (Date.now() < deadline) continue;
-      expect(ended, `${code}\n${real}`).toBe(status);
-      return expect.soft(real, code).toBe(output);
-    }
+      expect(await command.ended, `${code}\n${command.output}`).toBe(status);
+      const real = this.withPagePorts(command.output);
+      if (output !== undefined && !isShownAs(real, output)) expect(real, code).toBe(output);
+    };
+    await (repeatable.test(code) ? vi.waitFor(attempt, { ...patiently, interval: 2_000 }) : attempt());
   }
 
   /** Runs a block in its own terminal, in place of the previous one, and waits until it serves. */
@@ -93,7 +88,7 @@ export class TutorialReader {
     if (this.hasCluster) return;
     const states = async (): Promise<unknown[]> =>
       (await this.center.instances('dev', this.app.name)).map(({ phase, state }) => phase ?? state);
-    await expect.poll(states).toEqual(['up-to-date', 'up-to-date']);
+    await expect.poll(states, patiently).toEqual(['up-to-date', 'up-to-date']);
   }
 
   private variables(): NodeJS.ProcessEnv {
@@ -104,13 +99,12 @@ export class TutorialReader {
     return `http://127.0.0.1:${this.ports.get(port)}`;
   }
 
-  /** Also calls the executables directly, because `npx` would double the time of each command. */
   private localized(code: string): string {
     const urls = `--listen-client-urls=${this.urlOf('2379')} --advertise-client-urls=${this.urlOf('2379')} --listen-peer-urls=${this.urlOf('2380')}`;
-    return code
+    return this.app
+      .withoutNpx(code)
       .replaceAll(/\b\d{4,5}\b/g, (port) => this.ports.get(port) ?? port)
-      .replace(/conclave server$/, `$& ${urls}`)
-      .replaceAll('npx ', this.app.path('node_modules/.bin/'));
+      .replace(/conclave server$/, `$& ${urls}`);
   }
 
   private withPagePorts(output: string): string {

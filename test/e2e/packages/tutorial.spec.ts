@@ -1,0 +1,75 @@
+import { cpSync } from 'node:fs';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { firstSecret, preload, secondSecret, session } from './adoption-fixture.js';
+import { databasePassword, hasServers, ReferenceApp } from './reference-app.js';
+import { isShownAs } from './tutorial-pages.js';
+import { TutorialReader } from './tutorial-reader.js';
+
+const nodeOptions = { NODE_OPTIONS: preload.join(' ') };
+const pages = ['adopt', 'live-values', 'bad-release', 'locks-and-jobs', 'rotate-password', 'deploy'];
+
+it.each([
+  [true, 'released as release 2\n…\nfailed  web-1234 after 31ms: …'],
+  [false, 'released as release 3\n…'],
+  [false, '…\nsucceeded  web-1234 after 31ms: …'],
+  [false, 'released as release 2\nfailed  web-1234 after 31ms: timeout'],
+  [false, '…\nfailed …\nreleased …\n…'],
+])('compares real output with that of a page: %s for %j', (matches, shown) => {
+  expect(isShownAs('released as release 2\nwaiting\nfailed vm-77 after 2.0s: timeout\n', shown)).toBe(
+    matches,
+  );
+});
+
+// Each step needs those before it. The tutorial starts its own servers, and the others use a member with authentication.
+describe.runIf(hasServers)('the application of the tutorial (install postgresql and redis-server)', () => {
+  let app: ReferenceApp;
+
+  beforeAll(async () => void (app = await ReferenceApp.install()), 1_200_000);
+  afterAll(() => app?.remove());
+
+  it('is imported with encrypted secrets', async () => {
+    await Promise.all([app.importEnvFile(), app.build()]);
+    const stored = JSON.stringify(await app.conclaveServer.center.namespace(app.namespace));
+    for (const secret of [firstSecret, databasePassword]) expect(stored).not.toContain(secret);
+  });
+
+  it('migrates from three instances at once, seeds with ts-node, and lists none of them', async () => {
+    const runs = await Promise.all([1, 2, 3].map(() => app.migrateUnderLock()));
+    expect(runs.filter(({ stdout }) => stdout.includes('No migrations are pending'))).toHaveLength(2);
+    expect(await app.column('SELECT name FROM migrations')).toHaveLength(2);
+
+    await app.shell('npm run seed', nodeOptions).exits(0);
+    expect(await app.column('SELECT text FROM note')).toEqual(['Welcome']);
+    await app.reports();
+    expect(await app.conclaveServer.center.instances('dev', app.name, { missing: true })).toEqual([]);
+  });
+
+  it('follows the tutorial, and gets the output that it shows', async () => {
+    cpSync(app.path('test/app.e2e-spec.ts'), app.path('test/unchanged.e2e-spec.ts'));
+    // The tutorial revokes this password, and the later steps need it.
+    onTestFinished(() => void app.postgresLogins.execute(`ALTER USER shop PASSWORD '${databasePassword}'`));
+    const reader = await TutorialReader.of(app);
+    for (const page of pages) await reader.follow(page);
+  }, 900_000);
+
+  it('runs its Jest tests in a shell with the real URL, and fires its job through the fake', async () => {
+    // With @CronOnce, a direct call runs only at a scheduled time. The tutorial's copy runs this test through fireCron.
+    app.edit('test/unchanged.e2e-spec.ts', ["it('purges", "it.skip('purges"]);
+    const reports = await app.conclaveServer.recordReports(app.name);
+
+    const { output } = await app.shell('npx jest --runInBand', nodeOptions).exits(0);
+    expect(output).toMatch(/^Tests: +1 skipped, 7 passed, 8 total$/m);
+    expect(await reports()).toEqual([]);
+
+    const withoutPreload = await app.shell('node_modules/.bin/jest test/unchanged').exits(0);
+    expect(withoutPreload.output).toContain('this test connects through CONCLAVE_URL');
+    expect(await app.column('SELECT text FROM note')).toEqual(['Welcome']);
+  });
+
+  it('works on a laptop with .env and no server, and says so', async () => {
+    app.writeEnvFile({ ...app.variables, JWT_SECRET: secondSecret });
+    const running = app.preloaded('dist/main.js', { CONCLAVE_URL: undefined });
+    expect(await session(await running.url())).toEqual({ secret: secondSecret, status: 200 });
+    expect(running.output).toContain('uses local values and defaults; locks, elections and schedules fail');
+  });
+});
