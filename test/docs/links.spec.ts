@@ -2,7 +2,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { expect, it } from 'vitest';
 import { repositoryRoot } from '../members/member-process.js';
-import { anchorOf, parseMarkdown, readPage, textOf } from './markdown.js';
+import { anchorOf, type MarkdownNode, parseMarkdown, readPage, textOf } from './markdown.js';
 
 function pagesIn(folder: string): string[] {
   return readdirSync(join(repositoryRoot, folder), { withFileTypes: true }).flatMap((entry) => {
@@ -12,31 +12,22 @@ function pagesIn(folder: string): string[] {
   });
 }
 
+/** Several tests read every page, and parsing is the slow part. */
+const parsedPages = new Map<string, Promise<MarkdownNode[]>>();
+
+function nodesOf(text: string): Promise<MarkdownNode[]> {
+  if (!parsedPages.has(text)) parsedPages.set(text, parseMarkdown(text));
+  return parsedPages.get(text)!;
+}
+
 /** The anchors that GitHub derives from the headings of a page. */
-async function anchorsOf(text: string): Promise<string[]> {
-  const headings = (await parseMarkdown(text)).filter(({ type }) => type === 'heading');
+async function anchorsAt(path: string): Promise<string[]> {
+  const headings = (await nodesOf(readPage(path))).filter(({ type }) => type === 'heading');
   return headings.map(textOf).map(anchorOf);
 }
 
-/** Many links lead to the same long pages. */
-const knownAnchors = new Map<string, Promise<string[]>>();
-
-function anchorsAt(path: string): Promise<string[]> {
-  if (!knownAnchors.has(path)) knownAnchors.set(path, anchorsOf(readPage(path)));
-  return knownAnchors.get(path)!;
-}
-
-/** Several tests read every page, and parsing is the slow part. */
-const knownLinks = new Map<string, Promise<string[]>>();
-
-function relativeLinksIn(text: string): Promise<string[]> {
-  if (!knownLinks.has(text)) {
-    const links = parseMarkdown(text).then((nodes) =>
-      nodes.flatMap(({ url }) => (url === undefined || /^[a-z]+:/.test(url) ? [] : [url])),
-    );
-    knownLinks.set(text, links);
-  }
-  return knownLinks.get(text)!;
+async function relativeLinksIn(text: string): Promise<string[]> {
+  return (await nodesOf(text)).flatMap(({ url }) => (url === undefined || /^[a-z]+:/.test(url) ? [] : [url]));
 }
 
 async function brokenLinks(page: string, text: string): Promise<string[]> {

@@ -50,10 +50,11 @@ export function responseSchemasModule(): string {
 /** Loads only the project's own modules, which is several times faster. A type from a package is an error. */
 export function programOf(files: readonly string[]): ts.Program {
   const host = ts.createCompilerHost(options);
+  const cache = ts.createModuleResolutionCache(repositoryRoot, (name) => name, options);
   host.resolveModuleNameLiterals = (literals, file) =>
     literals.map(({ text }) =>
       /^(\.|@conclave\/)/.test(text)
-        ? ts.resolveModuleName(text, file, options, host, undefined, undefined, ts.ModuleKind.ESNext)
+        ? ts.resolveModuleName(text, file, options, host, cache, undefined, ts.ModuleKind.ESNext)
         : { resolvedModule: undefined },
     );
   return ts.createProgram(files, options, host);

@@ -1,5 +1,7 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import ts from 'typescript';
+import { onTestFinished } from 'vitest';
+import { compile } from '../e2e/packages/compilers.js';
 import { repositoryRoot } from '../members/member-process.js';
 import { type PublishedComment } from './published-comments.js';
 
@@ -9,12 +11,13 @@ export interface Example {
 }
 
 /** Without the `conclave-source` condition, `@conclave/client` resolves to its built declarations. */
-const options: ts.CompilerOptions = {
-  module: ts.ModuleKind.NodeNext,
-  target: ts.ScriptTarget.ES2023,
-  lib: ['lib.es2023.d.ts', 'lib.esnext.disposable.d.ts'],
+const compilerOptions = {
+  module: 'nodenext',
+  target: 'ES2023',
+  lib: ['ES2023', 'ESNext.Disposable'],
   types: ['node'],
-  typeRoots: [join(repositoryRoot, 'node_modules/@types')],
+  skipLibCheck: true,
+  noEmit: true,
   strict: true,
   noUnusedLocals: true,
   isolatedModules: true,
@@ -41,17 +44,12 @@ export function examplesOf({ location, text }: PublishedComment): Example[] {
 
 /** Type-checks each example as a module of its own, all in one program. */
 export function typeErrors(examples: readonly Example[]): string[] {
-  const files = new Map(
-    examples.map((example, index) => [join(repositoryRoot, `test/docs/example-${index}.mts`), example]),
+  mkdirSync(join(repositoryRoot, 'dist'), { recursive: true });
+  const folder = mkdtempSync(join(repositoryRoot, 'dist/sdk-examples-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  for (const [index, { code }] of examples.entries()) writeFileSync(join(folder, `${index}.mts`), code);
+  const errors = compile(folder, { compilerOptions }).match(/^\S.*/gm) ?? [];
+  return errors.map((error) =>
+    error.replace(/^(\d+)\.mts\S+ error TS\d+/, (_, index: string) => examples[Number(index)].location),
   );
-  const host = ts.createCompilerHost(options);
-  host.jsDocParsingMode = ts.JSDocParsingMode.ParseNone;
-  host.readFile = (path) => files.get(join(path))?.code ?? ts.sys.readFile(path);
-  const program = ts.createProgram([...files.keys()], options, host);
-  return [...files].flatMap(([path, { location }]) => {
-    const file = program.getSourceFile(path)!;
-    return [...program.getSyntacticDiagnostics(file), ...program.getSemanticDiagnostics(file)].map(
-      ({ messageText }) => `${location}: ${ts.flattenDiagnosticMessageText(messageText, ' ')}`,
-    );
-  });
 }

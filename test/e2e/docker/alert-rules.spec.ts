@@ -9,7 +9,12 @@ describe('the alert rules', () => {
   const tests = join(rulesFolder, 'alerts.test.yaml');
 
   it.skipIf(!hasProgram('promtool'))('pass `promtool test rules`', () => {
-    const { status, stdout, stderr } = spawnSync('promtool', ['test', 'rules', tests], { encoding: 'utf8' });
+    // By default, Go spends much of this run on garbage collection.
+    const env = { ...process.env, GOGC: '800', GOMAXPROCS: '1' };
+    const { status, stdout, stderr } = spawnSync('promtool', ['test', 'rules', tests], {
+      encoding: 'utf8',
+      env,
+    });
     expect(status, `${stdout}${stderr}`).toBe(0);
   });
 

@@ -1,11 +1,12 @@
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { type ConclaveClient, createClient } from '@conclave/client';
+import ts from 'typescript';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { MemberProcess } from '../../members/member-process.js';
+import { MemberProcess, repositoryRoot } from '../../members/member-process.js';
 import { release } from '../sdk/release.js';
 import { type BundleFormat, bundlers } from './bundlers.js';
 import { PackedPackages } from './packed-packages.js';
@@ -30,15 +31,46 @@ const releases = [
   ['text', 'four'],
 ] as const;
 
+/** Packages that Nest and terminus load on demand, and that this application does not have. */
+const absent = [
+  '@fastify/view',
+  '@grpc/reflection',
+  '@mikro-orm/core',
+  '@nestjs/axios',
+  '@nestjs/microservices',
+  '@nestjs/mongoose',
+  '@nestjs/platform-express',
+  '@nestjs/sequelize',
+  '@nestjs/typeorm',
+  '@nestjs/websockets',
+  'class-transformer/storage',
+];
+
+/** Compiles the program like `nest build`, for the bundlers. */
+function nestProgram(): string {
+  const source = readFileSync(join(repositoryRoot, 'test/e2e/packages/bundled-nest-program.ts'), 'utf8');
+  return ts.transpileModule(source, {
+    compilerOptions: {
+      module: ts.ModuleKind.ES2022,
+      target: ts.ScriptTarget.ES2022,
+      experimentalDecorators: true,
+      emitDecoratorMetadata: true,
+    },
+  }).outputText;
+}
+
 let packed: PackedPackages;
 let member: MemberProcess;
 let client: ConclaveClient;
 let entry: string;
+let nestEntry: string;
 
 beforeAll(async () => {
   packed = PackedPackages.create();
   entry = join(packed.project, 'program.mjs');
   writeFileSync(entry, program);
+  nestEntry = join(packed.project, 'nest-program.mjs');
+  writeFileSync(nestEntry, nestProgram());
   member = await MemberProcess.create('conclave');
   await member.start();
   client = createClient({ endpoints: [member.address] });
@@ -80,5 +112,33 @@ describe.each(Object.keys(bundlers))('an application that %s made one file of', 
       ['yaml', { limit: 3 }],
       ['text', { '': 'four' }],
     ]);
+  });
+});
+
+/** `nest build --webpack` makes CommonJS. The other format is tested in full runs. */
+const nestFormats: readonly BundleFormat[] = process.env['CONCLAVE_FULL'] === '1' ? ['cjs', 'esm'] : ['cjs'];
+
+describe.each(Object.keys(bundlers))('a Nest application that %s made one file of', (bundler) => {
+  beforeAll(async () => {
+    await release(client, 1n, { 'shop/billing': { format: 'yaml', content: 'retry.max: 5' } });
+  });
+
+  it.each(nestFormats)('finds the optional packages that are in it, with none around: %s', async (format) => {
+    const folder = packed.emptyFolder(`nest-${bundler}-${format}`);
+    const file = join(folder, format === 'esm' ? 'program.mjs' : 'program.cjs');
+    await bundlers[bundler]?.(nestEntry, file, format, { absent, isOfBothFormats: true });
+    // A job of the same name would log the runs that it has missed since the previous program.
+    const job = `${bundler}-${format}`;
+    const { stdout, stderr } = spawnSync(process.execPath, [file, member.address, job], {
+      cwd: folder,
+      encoding: 'utf8',
+      timeout: 30_000,
+    });
+    expect(JSON.parse(stdout.trim() || 'null'), stderr).toEqual({
+      retryMax: 5,
+      fromService: [5, 'EUR'],
+      health: 'up',
+      isMetered: true,
+    });
   });
 });

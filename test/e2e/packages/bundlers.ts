@@ -1,5 +1,6 @@
 import { build as buildWithEsbuild } from 'esbuild';
 import { basename, dirname } from 'node:path';
+import { promisify } from 'node:util';
 import { build as buildWithRolldown } from 'rolldown';
 import webpack from 'webpack';
 
@@ -85,18 +86,10 @@ export const bundlers: Readonly<Record<string, Bundler>> = {
       },
       optimization: { minimize: false },
     });
-    const stats = await new Promise<{ errors?: readonly Told[]; warnings?: readonly Told[] }>(
-      (resolve, reject) =>
-        compiler.run((error, result) =>
-          result === undefined ? reject(error ?? new Error('no result')) : resolve(result.toJson()),
-        ),
-    );
-    await new Promise((closed) => compiler.close(closed));
-    if (stats.errors?.length) throw new Error(stats.errors.map(({ message }) => message).join('\n'));
-    return (stats.warnings ?? []).map(({ message }) => message);
+    const stats = await promisify(compiler.run.bind(compiler))();
+    await promisify(compiler.close.bind(compiler))();
+    const { errors = [], warnings = [] } = stats!.toJson('errors-warnings');
+    if (errors.length > 0) throw new Error(errors.map(({ message }) => message).join('\n'));
+    return warnings.map(({ message }) => message);
   },
 };
-
-interface Told {
-  readonly message: string;
-}

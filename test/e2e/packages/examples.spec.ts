@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { MemberProcess, repositoryRoot } from '../../members/member-process.js';
-import { Example } from './example-process.js';
+import { startExample } from './example-process.js';
 
 let member: MemberProcess;
 
@@ -20,8 +20,8 @@ afterAll(() => member.remove());
 
 describe.runIf(process.env['CONCLAVE_FULL'] === '1')('the examples', () => {
   it('nest-app follows its configuration, pays under a lock, reports in one instance, and ends in good order', async () => {
-    const example = Example.start('nest-app', member.address);
-    await example.says(/paid invoice 2026-2 under token/, /retries: /, /invoices paid/);
+    const example = startExample('nest-app', member.address);
+    await example.prints(/paid invoice 2026-2 under token/, /retries: /, /invoices paid/);
     expect(await example.stop()).toBe('SIGTERM');
   });
 
@@ -35,20 +35,20 @@ describe.runIf(process.env['CONCLAVE_FULL'] === '1')('the examples', () => {
   });
 
   it('node-worker hands over to another instance', async () => {
-    const one = Example.start('node-worker', member.address);
-    await one.says(/leads, term/, /paid up to/);
-    const two = Example.start('node-worker', member.address);
-    await two.says(/paid up to/);
+    const one = startExample('node-worker', member.address);
+    await one.prints(/leads, term/, /paid up to/);
+    const two = startExample('node-worker', member.address);
+    await two.prints(/paid up to/);
     expect(two.output).not.toMatch(/leads, term/);
     expect(await one.stop()).toBe(0);
     expect(one.output).toMatch(/leadership resigned/);
-    await two.says(/leads, term/);
+    await two.prints(/leads, term/);
     expect(await two.stop()).toBe(0);
   });
 
   it('from-etcd3 has the same results with both clients', async () => {
-    const example = Example.start('from-etcd3', member.address);
-    expect(await example.ended, example.output).toBe(0);
+    const example = startExample('from-etcd3', member.address);
+    await example.exits(0);
     expect(example.output).toContain('the same results with both');
   });
 });

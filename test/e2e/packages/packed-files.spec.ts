@@ -1,11 +1,13 @@
 import { spawnSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { dirname, join } from 'node:path';
 import { publint } from 'publint';
 import ts from 'typescript';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { linkFolder } from '../../members/locked-packages.js';
 import { repositoryRoot } from '../../members/member-process.js';
+import { compile, compilerOf, nativeCompiler } from './compilers.js';
 import { type Manifest, packageNames, PackedPackages } from './packed-packages.js';
 
 let packed: PackedPackages;
@@ -17,13 +19,18 @@ beforeAll(() => {
 afterAll(() => packed.remove());
 
 function tool(script: string, ...args: readonly string[]) {
-  const { status, stdout, stderr } = spawnSync(process.execPath, [join(repositoryRoot, script), ...args], {
+  const words = ['--max-semi-space-size=64', join(repositoryRoot, script), ...args];
+  const { status, stdout, stderr } = spawnSync(process.execPath, words, {
     encoding: 'utf8',
   });
   return { status, text: `${stdout}${stderr}` };
 }
 
 describe.each(packageNames)('@conclave/%s', (name) => {
+  let files: ReadonlyMap<string, string>;
+
+  beforeAll(() => void (files = packed.files(name)));
+
   it('is a package as Node and bundlers expect it', async () => {
     const { messages } = await publint({ pkgDir: packed.folder(name), pack: false, strict: true });
     expect(messages).toEqual([]);
@@ -32,7 +39,7 @@ describe.each(packageNames)('@conclave/%s', (name) => {
   it('has no install script, and no dependency that could send telemetry', () => {
     const { scripts, dependencies } = packed.manifest(name);
     expect({ ...scripts, ...dependencies }).toEqual({});
-    const reporting = [...packed.files(name)].filter(([, text]) => text.includes('scarf.sh'));
+    const reporting = [...files].filter(([, text]) => text.includes('scarf.sh'));
     expect(reporting.map(([path]) => path)).toEqual([]);
   });
 
@@ -47,7 +54,6 @@ describe.each(packageNames)('@conclave/%s', (name) => {
   });
 
   it('leads nowhere outside of itself and of what it declares', () => {
-    const files = packed.files(name);
     const { dependencies, peerDependencies } = packed.manifest(name);
     const declared = new Set(
       Object.keys({ ...dependencies, ...peerDependencies, [`@conclave/${name}`]: '' }),
@@ -65,7 +71,7 @@ describe.each(packageNames)('@conclave/%s', (name) => {
 
   it('names no path of the repository', () => {
     const paths = [repositoryRoot, 'conclave-source'];
-    const inCode = [...packed.files(name)].filter(([path]) => !path.endsWith('.map'));
+    const inCode = [...files].filter(([path]) => !path.endsWith('.map'));
     const found = inCode.flatMap(([file, text]) =>
       paths.filter((path) => text.includes(path)).map((path) => `${file} contains ${path}`),
     );
@@ -73,7 +79,6 @@ describe.each(packageNames)('@conclave/%s', (name) => {
   });
 
   it('has a source map with the sources beside every file of code', () => {
-    const files = packed.files(name);
     // Code that the bundler itself has added has no source.
     const isOurs = (text: string): boolean => /^\/\/ (?:libs|apps)\//m.test(text);
     const code = [...files].flatMap(([path, text]) =>
@@ -93,7 +98,6 @@ describe.each(packageNames)('@conclave/%s', (name) => {
   });
 
   it('carries its licence, its notices and a description', () => {
-    const files = packed.files(name);
     expect(files.get('LICENSE')).toContain('Apache License');
     expect(files.get('THIRD-PARTY-NOTICES.md')).toContain('Google Inc.');
     expect(files.get('README.md')).toMatch(new RegExp(`^# @conclave/${name}\n`));
@@ -134,7 +138,10 @@ describe('@conclave/client', () => {
   });
 
   it('has the API that its report says', () => {
-    const checked = tool('scripts/api-report.mjs', '--check', `--out=${packed.out}`);
+    // The script adds a node_modules to this folder, which the members of other specs must not find.
+    const out = packed.emptyFolder('api');
+    linkFolder(packed.folder('client'), join(out, 'client'));
+    const checked = tool('scripts/api-report.mjs', '--check', `--out=${out}`);
     expect(checked, checked.text).toMatchObject({ status: 0 });
   });
 
@@ -150,53 +157,25 @@ describe('@conclave/client', () => {
     export const isOurs = (error: unknown): string => (isConclaveError(error) ? error.code : 'other');
   `;
 
+  const strict = {
+    strict: true,
+    target: 'ES2022',
+    lib: ['ES2022'],
+    types: ['node'],
+    skipDefaultLibCheck: true,
+  };
+  const node10 = { module: 'commonjs', moduleResolution: 'node10', ignoreDeprecations: '6.0' };
+
   it.each([
-    [
-      'ES modules',
-      'user.mts',
-      { module: ts.ModuleKind.NodeNext, moduleResolution: ts.ModuleResolutionKind.NodeNext },
-    ],
-    [
-      'CommonJS',
-      'user.cts',
-      { module: ts.ModuleKind.Node16, moduleResolution: ts.ModuleResolutionKind.Node16 },
-    ],
-    [
-      'the resolution of old Nest projects',
-      'user.ts',
-      {
-        module: ts.ModuleKind.CommonJS,
-        moduleResolution: ts.ModuleResolutionKind.Node10,
-        ignoreDeprecations: '6.0',
-      },
-    ],
-  ])('type-checks under strict, declarations included: %s', (_, file, options) => {
-    expect(diagnosticsOf(join(packed.project, file), program, options)).toEqual([]);
+    ['ES modules', 'user.mts', { module: 'nodenext' }, nativeCompiler],
+    ['CommonJS', 'user.cts', { module: 'node16' }, nativeCompiler],
+    ['the resolution of old Nest projects', 'user.ts', node10, compilerOf(repositoryRoot)],
+  ])('type-checks under strict, declarations included: %s', (_, file, options, compiler) => {
+    const folder = mkdtempSync(join(packed.project, 'user-'));
+    writeFileSync(join(folder, file), program);
+    expect(compile(folder, { compilerOptions: { ...strict, ...options } }, compiler)).toBe('');
   });
 });
-
-function diagnosticsOf(file: string, text: string, options: ts.CompilerOptions): readonly string[] {
-  const all: ts.CompilerOptions = {
-    ...options,
-    target: ts.ScriptTarget.ES2022,
-    lib: ['lib.es2022.d.ts'],
-    types: ['node'],
-    strict: true,
-    skipLibCheck: false,
-    noEmit: true,
-  };
-  const host = ts.createCompilerHost(all);
-  const { getSourceFile, fileExists } = host;
-  host.fileExists = (path) => path === file || fileExists(path);
-  host.getSourceFile = (path, version, ...rest) =>
-    path === file ? ts.createSourceFile(path, text, version, true) : getSourceFile(path, version, ...rest);
-  const program = ts.createProgram([file], all, host);
-  return ts
-    .getPreEmitDiagnostics(program)
-    .map(
-      ({ file: at, messageText }) => `${at?.fileName}: ${ts.flattenDiagnosticMessageText(messageText, ' ')}`,
-    );
-}
 
 /** The modules that a file imports or requires, in any form that a bundler would follow. */
 function specifiersOf(text: string): string[] {

@@ -1,27 +1,29 @@
 import { startEmbedded } from '@conclave/client/testing';
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { repositoryRoot } from '../../members/member-process.js';
 import { hasRelease } from '../../members/released-program.js';
-import { Example } from './example-process.js';
+import { type Command } from './command.js';
+import { compile } from './compilers.js';
+import { startExample } from './example-process.js';
 import { PackedPackages } from './packed-packages.js';
 
 const releases = ['452b565', '6c23ad2', '63fc425', '26d3cb7'];
 
 /** What an example prints when it works, and how it ends. */
-const expectations: Readonly<Record<string, (example: Example) => Promise<void>>> = {
+const expectations: Readonly<Record<string, (example: Command) => Promise<void>>> = {
   'nest-app': async (example) => {
-    await example.says(/paid invoice 2026-1 under token/, /retries: /);
+    await example.prints(/paid invoice 2026-1 under token/, /retries: /);
     expect(await example.stop()).toBe('SIGTERM');
   },
   'node-worker': async (example) => {
-    await example.says(/leads, term/, /paid up to/);
+    await example.prints(/leads, term/, /paid up to/);
     expect(await example.stop(), example.output).toBe(0);
   },
   'from-etcd3': async (example) => {
-    expect(await example.ended, example.output).toBe(0);
+    await example.exits(0);
     expect(example.output).toContain('the same results with both');
   },
 };
@@ -41,7 +43,7 @@ function git(...args: readonly string[]): Buffer {
 describe.skipIf(!releases.every(hasRelease))('the examples of earlier releases, on the packed SDK', () => {
   let packed: PackedPackages;
   let folder: string;
-  let compiled: { readonly status: number | null; readonly stdout: string };
+  let errors: string;
 
   beforeAll(() => {
     packed = PackedPackages.create();
@@ -54,29 +56,21 @@ describe.skipIf(!releases.every(hasRelease))('the examples of earlier releases, 
     }
     const base = join(repositoryRoot, 'tsconfig.base.json');
     writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
-    writeFileSync(
-      join(folder, 'tsconfig.json'),
-      JSON.stringify({ extends: base, compilerOptions, include: ['*/*/src/**/*.ts'] }),
-    );
-    const compiler = join(repositoryRoot, 'node_modules/typescript/bin/tsc');
-    compiled = spawnSync(process.execPath, [compiler, '-p', folder], { encoding: 'utf8' });
+    errors = compile(folder, { extends: base, compilerOptions, include: ['*/*/src/**/*.ts'] });
   });
 
   afterAll(() => packed.remove());
 
   it('compile', () => {
-    expect(compiled).toMatchObject({ status: 0, stdout: '' });
+    expect(errors).toBe('');
   });
 
   it.each(releases)('run without a warning about options: %s', async (release) => {
     await Promise.all(
       Object.entries(expectations).map(async ([name, expectation]) => {
         const member = await startEmbedded({ port: 0 });
-        const example = Example.start(name, member.address!, join(folder, 'dist', release));
-        onTestFinished(async () => {
-          await example.stop();
-          await member.stop();
-        });
+        onTestFinished(() => member.stop());
+        const example = startExample(name, member.address!, join(folder, 'dist', release));
         await expectation(example);
         expect(example.output).not.toContain('unknown-option');
       }),
