@@ -2,7 +2,7 @@
 //   node scripts/api-report.mjs           writes libs/client/api/*.api.md
 //   node scripts/api-report.mjs --check   fails when one of them is not what the packed declarations say
 // Reads the packed package (scripts/pack.mjs --out=<folder>; the same option here).
-import { Extractor, ExtractorConfig } from '@microsoft/api-extractor';
+import { CompilerState, Extractor, ExtractorConfig } from '@microsoft/api-extractor';
 import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
@@ -74,8 +74,12 @@ const modules = join(packages, 'node_modules');
 if (!existsSync(modules)) symlinkSync(resolve('node_modules'), modules);
 const changed = [];
 try {
+  const compilerState = CompilerState.create(configOf(...entries()[0], temporary), {
+    additionalEntryPoints: entries().map(([, declarations]) => declarations),
+  });
   for (const [name, declarations] of entries()) {
     const { apiReportChanged, errorCount } = Extractor.invoke(configOf(name, declarations, temporary), {
+      compilerState,
       localBuild: !isCheck,
       messageCallback: (message) => {
         if (message.logLevel === 'error') console.error(`${name}: ${message.text}`);

@@ -9,11 +9,12 @@ export const flakyFilesMax = 3;
 
 const excludedPaths = [
   // Starting and stopping
-  /^test\/(production|e2e\/(cluster|docker))\//,
+  /^test\/(production|upgrade|e2e\/(cluster|docker))\//,
   /\b((re)?start|stop|shutdown|ending|drain|kill|supervisor|embed)/,
   /\/(demo|dev|run|waits|lock-session|data-directory|installations|node-24)[./]/,
   // Simulators and fault histories
   /simulat|\b(robustness|linearizability|faults|failures|crash|outages|loss|lost|frozen|engine|money-transfer)\b/,
+  /\/(stories\/cluster|center\/console)\./,
   // Property and security tests
   /property|fuzz|secur|secret|\b(isolation|identity|sign-in|logins?|auth|tls)\b/,
   /certificate|revocation|permissions|encrypted|keyring|\b(access|grants|token|users)\b/,

@@ -142,7 +142,7 @@ it.each([
   ['libs/center-api/src/line-diff.spec.ts', true],
   ['test/security/file-modes.spec.ts', true],
   ['test/e2e/grpc-interop/abuse.spec.ts', true],
-  ['test/e2e/center/declared.spec.ts', false],
+  ['test/behavior/center/declared.spec.ts', false],
 ])('excludes %s: %s', (spec, isExcluded) => {
   expect(isNeverRepeated(repository, spec)).toBe(isExcluded);
 });

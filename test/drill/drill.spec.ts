@@ -1,3 +1,4 @@
+// @slow
 import { describe, expect, it } from 'vitest';
 import { postgresPrograms } from '../e2e/sdk/postgres-server.js';
 import { hasProgram } from '../members/member-process.js';

@@ -33,11 +33,14 @@ export function act(world: World, step: Step): Promise<void> {
   return isRolloutKind(kind) ? rollOut(world, kind, launcher) : actions[kind](world, step);
 }
 
+/** For conditions that send requests. */
+const slowly = { intervalMs: 400 };
+
 /** Waits until the fleet has recovered, so that the effects of one step are not attributed to the next. */
 export async function settle(world: World): Promise<void> {
   const { fleet, operator, history } = world;
   await untilServed(world);
-  await until('a leader', async () => (await leadingPod(world)) !== undefined);
+  await until('a leader', async () => (await leadingPod(world)) !== undefined, slowly);
   // Every earlier request can be queued before a killed process's place in the lock's queue.
   const earlier = history.exchanges.length;
   const payments = (): number =>
@@ -45,19 +48,27 @@ export async function settle(world: World): Promise<void> {
       .slice(earlier)
       .filter(({ path, status }) => path.startsWith('/payments') && status === 201).length;
   await until('the lock to change hands', () => payments() > 3);
-  await until('the config center to list only the running pods, as up to date', async () => {
-    const instances = await operator.instances();
-    return (
-      instances.length === fleet.desired.length && instances.every(({ state }) => state === 'up-to-date')
-    );
-  });
+  await until(
+    'the config center to list only the running pods, as up to date',
+    async () => {
+      const instances = await operator.instances();
+      return (
+        instances.length === fleet.desired.length && instances.every(({ state }) => state === 'up-to-date')
+      );
+    },
+    slowly,
+  );
 }
 
 function untilServed({ fleet, settings }: World): Promise<void> {
-  return until('every pod to serve with the current release', async () => {
-    const readings = await Promise.all(fleet.desired.map((pod) => pod.readings()));
-    return readings.every((each) => isDeepStrictEqual(each?.broker, settings));
-  });
+  return until(
+    'every pod to serve with the current release',
+    async () => {
+      const readings = await Promise.all(fleet.desired.map((pod) => pod.readings()));
+      return readings.every((each) => isDeepStrictEqual(each?.broker, settings));
+    },
+    slowly,
+  );
 }
 
 async function leadingPod({ fleet, leader }: World): Promise<Pod | undefined> {

@@ -1,3 +1,4 @@
+// @slow
 import { fakeConclave } from '@conclave/client/testing';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { openTestCenter } from '../../apps/center/src/testing/test-center.js';

@@ -1,3 +1,4 @@
+// @slow
 import { type JobName } from '@conclave/center-api';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { Jobs } from '../../apps/center/src/platform/jobs/jobs.js';

@@ -13,6 +13,7 @@ import {
 import { dirname, join } from 'node:path';
 import ts from 'typescript';
 import { type PackedPackages } from '../../e2e/packages/packed-packages.js';
+import { withLinkedPackages } from '../../members/locked-packages.js';
 import { repositoryRoot } from '../../members/member-process.js';
 import { releaseEnvironment } from '../../members/released-program.js';
 
@@ -45,10 +46,11 @@ function cachedDependencies(additional: readonly string[]): string {
     rmSync(cwd, { recursive: true, force: true });
     for (const name of ['package.json', 'package-lock.json']) cpSync(join(example, name), join(cwd, name));
     const flags = ['--omit=dev', '--prefer-offline', '--no-audit', '--no-fund', '--loglevel=error'];
-    execFileSync('npm', ['install', ...flags, ...additional], {
+    const env = { ...process.env, ...releaseEnvironment };
+    withLinkedPackages(
       cwd,
-      env: { ...process.env, ...releaseEnvironment },
-    });
+      () => void execFileSync('npm', ['install', ...flags, ...additional], { cwd, env }),
+    );
     mkdirSync(marker);
   }
   return join(cwd, 'node_modules');

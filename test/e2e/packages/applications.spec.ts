@@ -1,3 +1,4 @@
+// @slow
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Command } from './command.js';
 import { compile, compilerOf, nativeCompiler } from './compilers.js';

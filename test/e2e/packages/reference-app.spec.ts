@@ -1,3 +1,4 @@
+// @slow
 import { readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { freePorts } from '../../members/member-process.js';

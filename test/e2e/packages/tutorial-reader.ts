@@ -9,7 +9,7 @@ const clusterPorts = [1, 2, 3].flatMap((member) => [2379, 2380, 2381].map((port)
 const pagePorts = ['2379', '2380', '3001', '3002', ...clusterPorts];
 const instanceTerminals = ['Terminal 3', 'Terminal 4'];
 
-/** `ReferenceApp.install` has packed and installed, and runbooks.spec.ts has the machines. */
+/** `ReferenceApp.install` has packed and installed, and runbooks.faults.full.spec.ts has the machines. */
 const runsElsewhere = /^(npm run pack|npm install)\b|\ba\.example\b/m;
 
 /** A reader is slower than the instances, so the test repeats these commands until they have caught up. */

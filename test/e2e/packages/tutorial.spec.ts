@@ -1,3 +1,4 @@
+// @slow
 import { cpSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { firstSecret, preload, secondSecret, session } from './adoption-fixture.js';

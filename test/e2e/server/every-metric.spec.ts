@@ -127,7 +127,7 @@ const elsewhere: Readonly<Record<string, readonly string[]>> = {
     ...['etcd_server_health_failures', 'etcd_server_health_success'],
     ...['etcd_server_healthcheck', 'etcd_server_healthchecks_total'],
   ],
-  // test/e2e/docker/center-alerts.spec.ts fires the rules that use these.
+  // test/e2e/docker/center-alerts.full.spec.ts fires the rules that use these.
   'docker/prometheus/alerts.yaml': [
     'conclave_center_needed',
     'conclave_center_restarts_total',

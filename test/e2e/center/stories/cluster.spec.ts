@@ -1,3 +1,4 @@
+// @slow
 import { type Failure, failureStatus } from '@conclave/center-api';
 import { type ConclaveClient } from '@conclave/client';
 import { beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';

@@ -1,3 +1,4 @@
+// @slow
 import { describe } from 'vitest';
 import { browserPath } from '../browser.js';
 import { administrationStories } from './administration-stories.js';

@@ -30,7 +30,7 @@ function forgettingDisks(folder: string): Fault {
 }
 
 /** Quick runs omit these. They check only the bugs that are planted into the history of a campaign. */
-describe.skipIf(process.env['CONCLAVE_FULL'] !== '1')('a planted bug', () => {
+describe('a planted bug', () => {
   it('disks that forget acknowledged writes are found out', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'conclave-copy-'));
     try {

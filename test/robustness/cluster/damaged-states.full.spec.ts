@@ -35,7 +35,7 @@ function setWaysTo({ cluster }: LoadedCluster, member: MemberProcess, condition:
  * Only in full runs, because a store of some megabytes must be made first. `peer/snapshot-transfer.spec`
  * flips bits of small snapshots in every run.
  */
-describe.runIf(process.env['CONCLAVE_FULL'] === '1')('a snapshot that a member needs', () => {
+describe('a snapshot that a member needs', () => {
   it('is refused while it arrives damaged, and installed when it arrives intact', async () => {
     const { loaded, behind } = await withOneBehind(21);
     const leader = await loaded.cluster.leader();

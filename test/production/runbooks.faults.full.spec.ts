@@ -3,10 +3,9 @@ import { type LockWriter } from './lock-writer.js';
 import { canBootMachines } from './machine.js';
 import { commandsOf, PageMachines } from './page-machines.js';
 
-const isFull = process.env['CONCLAVE_FULL'] === '1';
 const patience = { timeout: 120_000, interval: 500 };
 
-describe.skipIf(!isFull || !canBootMachines)('the runbooks that lose nothing', { timeout: 600_000 }, () => {
+describe.skipIf(!canBootMachines)('the runbooks that lose nothing', { timeout: 600_000 }, () => {
   const page = new PageMachines();
   const { machines, run, asRoot, expectSecret } = page;
   let app: LockWriter;
@@ -108,7 +107,7 @@ describe.skipIf(!isFull || !canBootMachines)('the runbooks that lose nothing', {
   });
 });
 
-describe.skipIf(!isFull || !canBootMachines)('the tutorial', { timeout: 600_000 }, () => {
+describe.skipIf(!canBootMachines)('the tutorial', { timeout: 600_000 }, () => {
   const page = new PageMachines();
   beforeAll(() => page.boot(['a', 'b', 'c']));
   afterAll(() => page.shutDown());

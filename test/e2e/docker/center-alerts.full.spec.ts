@@ -16,7 +16,7 @@ import { ClusterFixture } from '../cluster/cluster-fixture.js';
 import { parseExposition } from '../server/exposition.js';
 import { centerAlertRules } from './alert-rules.js';
 
-const canRun = process.env['CONCLAVE_FULL'] === '1' && ['prometheus', 'etcd'].every(hasProgram);
+const canRun = ['prometheus', 'etcd'].every(hasProgram);
 const patience = { timeout: 90_000, interval: 500 };
 const env = 'prod';
 const preflight = { override: 'tests the alerts' };

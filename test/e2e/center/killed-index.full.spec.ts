@@ -10,7 +10,6 @@ import { CenterProcess } from './center-process.js';
 import { indexedRowsIn } from './indexed-rows-in.js';
 
 /** Each round starts several processes, so this runs only in full test runs. */
-const isFull = process.env['CONCLAVE_FULL'] === '1';
 const rounds = 50;
 const ann = person('Ann');
 
@@ -30,7 +29,7 @@ async function isComplete(center: CenterProcess): Promise<void> {
   await expect.poll(isThere, { timeout: 30_000 }).toBe(true);
 }
 
-it.runIf(isFull).each(targets)(
+it.each(targets)(
   'an index has no gap and no double, however often center and member are killed: %s',
   async (kind) => {
     const fixture = await Fixture.start(kind);

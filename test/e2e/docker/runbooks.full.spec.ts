@@ -12,7 +12,6 @@ import { LocalCompose } from './local-compose.js';
 import { LocalContainers } from './local-containers.js';
 import { LocalHelm } from './local-helm.js';
 
-const isFull = process.env['CONCLAVE_FULL'] === '1';
 const commandsOf = (heading: string): string[] => shellLinesOf('docs/operations/containers.md', heading);
 
 async function prepare(containers: LocalContainers, hosts: readonly string[]): Promise<void> {
@@ -44,7 +43,7 @@ async function expectKept(
   expect(await keys()).toEqual(expect.arrayContaining(written));
 }
 
-describe.skipIf(!isFull)('the runbooks for Compose', { timeout: 600_000 }, () => {
+describe('the runbooks for Compose', { timeout: 600_000 }, () => {
   let compose: LocalCompose;
   let app: LockWriter;
   const endpointOf = (name: string): string => `http://${compose.containers.address(name, 2379)}`;
@@ -94,56 +93,52 @@ describe.skipIf(!isFull)('the runbooks for Compose', { timeout: 600_000 }, () =>
     }));
 });
 
-describe.skipIf(!isFull || !hasProgram('helm'))(
-  'the runbooks for Helm, with TLS',
-  { timeout: 600_000 },
-  () => {
-    let helm: LocalHelm;
-    let app: LockWriter;
-    const password = 'a-long-root-password';
-    const ca = (): string => readFileSync(join(helm.containers.volume('peer'), 'ca.crt'), 'utf8');
-    const endpointOf = (pod: string): string =>
-      `https://${helm.containers.address(helm.container(pod).host, 2379)}`;
-    const keys = (pod = 'conclave-2'): Promise<string[]> =>
-      keysAt({ endpoints: [endpointOf(pod)], tls: { ca: ca() } });
+describe.skipIf(!hasProgram('helm'))('the runbooks for Helm, with TLS', { timeout: 600_000 }, () => {
+  let helm: LocalHelm;
+  let app: LockWriter;
+  const password = 'a-long-root-password';
+  const ca = (): string => readFileSync(join(helm.containers.volume('peer'), 'ca.crt'), 'utf8');
+  const endpointOf = (pod: string): string =>
+    `https://${helm.containers.address(helm.container(pod).host, 2379)}`;
+  const keys = (pod = 'conclave-2'): Promise<string[]> =>
+    keysAt({ endpoints: [endpointOf(pod)], tls: { ca: ca() } });
 
-    beforeAll(async () => {
-      const tls = { clientSecret: 'client', peerSecret: 'peer' };
-      helm = new LocalHelm(
-        new LocalContainers(),
-        { tls, requireAuth: false, extraArgs: ['--restore-grace=0s'] },
-        password,
-      );
-      await prepare(
-        helm.containers,
-        helm.pods.map((pod) => helm.container(pod).host),
-      );
-      await helm.containers.fillWithCertificates('client', 'peer');
-      await helm.run(`kubectl delete pod ${helm.pods.join(' ')}`);
-      await helm.ready(...helm.pods);
-      await helm.run('helm upgrade conclave docker/helm/conclave --reuse-values --set clusterState=existing');
-      app = await startApp(
-        helm.containers,
-        formatConnectionUrl({ endpoints: helm.pods.map(endpointOf), ca: [ca()] }),
-      );
-    });
-    afterAll(async () => {
-      await app?.stop();
-      await helm.remove();
-    });
+  beforeAll(async () => {
+    const tls = { clientSecret: 'client', peerSecret: 'peer' };
+    helm = new LocalHelm(
+      new LocalContainers(),
+      { tls, requireAuth: false, extraArgs: ['--restore-grace=0s'] },
+      password,
+    );
+    await prepare(
+      helm.containers,
+      helm.pods.map((pod) => helm.container(pod).host),
+    );
+    await helm.containers.fillWithCertificates('client', 'peer');
+    await helm.run(`kubectl delete pod ${helm.pods.join(' ')}`);
+    await helm.ready(...helm.pods);
+    await helm.run('helm upgrade conclave docker/helm/conclave --reuse-values --set clusterState=existing');
+    app = await startApp(
+      helm.containers,
+      formatConnectionUrl({ endpoints: helm.pods.map(endpointOf), ca: [ca()] }),
+    );
+  });
+  afterAll(async () => {
+    await app?.stop();
+    await helm.remove();
+  });
 
-    it('replace a disk, and lose neither a write nor the lock', async () => {
-      await helm.run(...commandsOf("Replace a member's disk"));
-      expect(app.tokens).toHaveLength(1);
-      await expectKept(app, keys, () => app.expectProgress());
-    });
+  it('replace a disk, and lose neither a write nor the lock', async () => {
+    await helm.run(...commandsOf("Replace a member's disk"));
+    expect(app.tokens).toHaveLength(1);
+    await expectKept(app, keys, () => app.expectProgress());
+  });
 
-    it('recover from quorum loss', () =>
-      expectKept(app, keys, async () => {
-        await keys('conclave-0');
-        await helm.run(...commandsOf('Quorum loss with Helm'));
-        const rejoin = commandsOf("Replace a member's disk").slice(-2);
-        await helm.run(...rejoin.map((line) => line.replaceAll('conclave-2', 'conclave-1')), ...rejoin);
-      }));
-  },
-);
+  it('recover from quorum loss', () =>
+    expectKept(app, keys, async () => {
+      await keys('conclave-0');
+      await helm.run(...commandsOf('Quorum loss with Helm'));
+      const rejoin = commandsOf("Replace a member's disk").slice(-2);
+      await helm.run(...rejoin.map((line) => line.replaceAll('conclave-2', 'conclave-1')), ...rejoin);
+    }));
+});

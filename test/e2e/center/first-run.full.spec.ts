@@ -9,7 +9,6 @@ import { CenterFixture } from './center-fixture.js';
 
 /** A screenshot of each step, for people. */
 const pictures = join(repositoryRoot, 'apps/console/dist/first-run');
-const isFull = process.env['CONCLAVE_FULL'] === '1';
 const toEnd: (() => Promise<void> | void)[] = [];
 afterEach(async () => {
   for (const end of toEnd.splice(0).reverse()) await end();
@@ -39,7 +38,7 @@ function startService(folder: string): void {
   });
 }
 
-it.runIf(isFull && browserPath !== undefined)(
+it.runIf(browserPath !== undefined)(
   'a new user types what the console shows into a new Nest service, and sees it run',
   async () => {
     const complaints: string[] = [];

@@ -8,8 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { hasProgram, MemberProcess } from '../members/member-process.js';
 
 const versions = '/usr/lib/postgresql';
-const isAsked = process.env['CONCLAVE_FULL'] === '1';
-const canRun = isAsked && hasProgram('patroni') && existsSync(versions) && process.getuid?.() === 0;
+const canRun = hasProgram('patroni') && existsSync(versions) && process.getuid?.() === 0;
 
 async function freePort(): Promise<number> {
   const server = createServer();
