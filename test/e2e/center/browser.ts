@@ -51,8 +51,9 @@ export async function openPage(browser: Browser, author: string, complaints: str
     locale: 'en',
     reducedMotion: 'reduce',
   });
-  if (author !== '')
-    await context.addInitScript(`localStorage.setItem('conclave.author', ${JSON.stringify(author)})`);
+  // The script also runs on about:blank, which has no storage.
+  const setAuthor = `if (origin !== 'null') localStorage.setItem('conclave.author', ${JSON.stringify(author)})`;
+  if (author !== '') await context.addInitScript(setAuthor);
   const page = await context.newPage();
   // The first page starts the config center, which has a low priority and is slow on a busy machine.
   page.setDefaultNavigationTimeout(120_000);
