@@ -10,6 +10,8 @@ import { economicalFlags } from './scripts/v8-flags.mjs';
 const conditions = ['conclave-source', 'module', 'node', 'import', 'default'];
 const serverConditions = ['conclave-source', 'node'];
 const isFull = process.env['CONCLAVE_FULL'] === '1';
+/** In CI, simulations get only the CPU time that other tiers leave. */
+const simulationMs = (isFull ? 10 : 1) * 3_600_000;
 
 delete process.env['CONCLAVE_CONTEXT'];
 
@@ -52,9 +54,8 @@ export default defineConfig({
       test: {
         name,
         include: specsOf(import.meta.dirname, name, isFull),
-        // In CI, simulations get only the CPU time that other tiers leave.
         ...(name === 'simulation' || name === 'mutants'
-          ? { testTimeout: 3_600_000, hookTimeout: 3_600_000 }
+          ? { testTimeout: simulationMs, hookTimeout: simulationMs }
           : {}),
         globalSetup: name === 'upgrade' ? ['test/members/build-previous-release.ts'] : [],
       },

@@ -1,22 +1,13 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, chownSync, existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { hasProgram, MemberProcess } from '../members/member-process.js';
+import { freePorts, hasProgram, MemberProcess } from '../members/member-process.js';
 
 const versions = '/usr/lib/postgresql';
 const canRun = hasProgram('patroni') && existsSync(versions) && process.getuid?.() === 0;
-
-async function freePort(): Promise<number> {
-  const server = createServer();
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  const { port } = server.address() as AddressInfo;
-  await new Promise((resolve) => server.close(resolve));
-  return port;
-}
 
 /** PostgreSQL refuses to run as root. */
 function postgresUser(): { readonly uid: number; readonly gid: number } {
@@ -66,10 +57,8 @@ describe.skipIf(!canRun)('Patroni with a user name', () => {
     const user = postgresUser();
     const file = join(folder, 'patroni.yml');
     // Written as JSON, which is valid YAML.
-    writeFileSync(
-      file,
-      JSON.stringify(configuration(folder, member.address, await freePort(), await freePort())),
-    );
+    const ports = await freePorts(2);
+    writeFileSync(file, JSON.stringify(configuration(folder, member.address, ports[0], ports[1])));
     chownSync(folder, user.uid, user.gid);
     chmodSync(file, 0o644);
     patroni = spawn('patroni', [file], { ...user, cwd: folder, stdio: ['ignore', 'pipe', 'pipe'] });

@@ -4,7 +4,7 @@ import { configClass, type ConfigRef } from '@conclave/client';
 import { type ReleaseOutcome } from '@conclave/client/admin';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { Retries } from '../../e2e/center/retries.js';
-import { quickTargets } from '../../e2e/client/targets.js';
+import { quickTargets } from '../../members/targets.js';
 import { freePorts, repositoryRoot } from '../../members/member-process.js';
 import { ImportFixture } from '../import-fixture.js';
 

@@ -3,7 +3,7 @@ import { appendFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { CenterClient } from '@conclave/center-api';
 import { expect, it } from 'vitest';
-import { quickTargets } from '../../e2e/client/targets.js';
+import { quickTargets } from '../../members/targets.js';
 import { startFixture } from '../behavior-fixture.js';
 import { clusterFlag, createMembers, type InProcessMember } from '../in-process-member.js';
 import { runCli } from '../run-cli.js';

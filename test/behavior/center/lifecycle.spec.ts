@@ -2,7 +2,7 @@ import { type ConclaveClient } from '@conclave/client';
 import { decodeTombstone, encodeTombstone, tombstoneKey } from '@conclave/config-model';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { Retries } from '../../e2e/center/retries.js';
-import { quickTargets } from '../../e2e/client/targets.js';
+import { quickTargets } from '../../members/targets.js';
 import { password, rootAuth, useFixture } from '../behavior-fixture.js';
 
 const billing = { env: 'prod', app: 'shop', namespace: 'billing' };

@@ -2,7 +2,7 @@ import { centerPrefixes, decodeAudit } from '@conclave/config-model';
 import { CronTime } from 'cron';
 import { describe, expect, it } from 'vitest';
 import { jobRecord } from '../../../apps/center/src/testing/job-records.js';
-import { quickTargets } from '../../e2e/client/targets.js';
+import { quickTargets } from '../../members/targets.js';
 import { useFixture } from '../behavior-fixture.js';
 
 const patiently = { timeout: 40_000, interval: 250 };

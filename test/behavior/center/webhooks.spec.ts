@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { WebhookReceiver } from '../../../apps/center/src/testing/webhook-receiver.js';
 import { startReceiver } from '../../e2e/center/webhook-receiver.js';
-import { quickTargets } from '../../e2e/client/targets.js';
+import { quickTargets } from '../../members/targets.js';
 import { useFixture } from '../behavior-fixture.js';
 
 const patience = { timeout: 60_000 };

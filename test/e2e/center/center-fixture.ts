@@ -1,7 +1,4 @@
-import { spawn } from 'node:child_process';
-import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { delimiter, join } from 'node:path';
+import { delimiter, dirname } from 'node:path';
 import { type ClientOptions, type ConclaveClient } from '@conclave/client';
 import { type MemberKind, MemberProcess, conclaveProgram } from '../../members/member-process.js';
 import { StoreFixture } from '../../members/store-fixture.js';
@@ -10,20 +7,10 @@ import { CenterProcess } from './center-process.js';
 
 const program = conclaveProgram;
 
-export interface InterruptibleCommand {
-  /** All output until now. */
-  printed(): string;
-  /** Sends an interrupt. Resolves with the exit code. */
-  interrupt(): Promise<number | null>;
-}
-
 /**
  * A store with its config center. The center runs beside our own member, or as a separate process for etcd.
  */
 export class CenterFixture extends StoreFixture {
-  /** A folder with the program under its real name, for scripts. */
-  private readonly path = mkdtempSync(join(tmpdir(), 'conclave-path-'));
-
   private constructor(
     readonly member: MemberProcess,
     /** The address of the config center. */
@@ -31,24 +18,15 @@ export class CenterFixture extends StoreFixture {
     private readonly center: CenterProcess | undefined,
   ) {
     super();
-    symlinkSync(program, join(this.path, 'conclave'));
   }
 
   /** Resolves when the config center responds. */
-  static async start(kind: MemberKind, standaloneFlags: readonly string[] = []): Promise<CenterFixture> {
-    const fixture = await CenterFixture.startLazily(kind, standaloneFlags);
-    return kind === 'conclave' ? fixture.started(fixture.member.waitForCenter()) : fixture;
-  }
-
-  /** Sends no request to the config center, for tests in which the member must start it. */
-  static async startLazily(
-    kind: MemberKind,
-    standaloneFlags: readonly string[] = [],
-  ): Promise<CenterFixture> {
+  static async start(kind: MemberKind): Promise<CenterFixture> {
     const member = await MemberProcess.create(kind, { flags: ['--bcrypt-cost=4'] });
     await member.start();
-    if (kind === 'conclave') return new CenterFixture(member, member.url, undefined);
-    const center = await CenterProcess.start(member.address, standaloneFlags);
+    if (kind === 'conclave')
+      return new CenterFixture(member, member.url, undefined).started(member.waitForCenter());
+    const center = await CenterProcess.start(member.address, []);
     return new CenterFixture(member, center.url, center);
   }
 
@@ -62,29 +40,12 @@ export class CenterFixture extends StoreFixture {
     return runCommand(process.execPath, [program, 'config', ...words], { environment: this.environment });
   }
 
-  /** Starts a `conclave config …` that runs until it is interrupted. */
-  begin(...words: readonly string[]): InterruptibleCommand {
-    const environment = { ...process.env, ...this.environment };
-    const child = spawn(process.execPath, [program, 'config', ...words], { env: environment });
-    const ended = new Promise<number | null>((resolve) => child.once('close', resolve));
-    let printed = '';
-    for (const stream of [child.stdout, child.stderr])
-      stream.on('data', (text: Buffer) => (printed += text.toString()));
-    return {
-      printed: () => printed,
-      interrupt: () => {
-        child.kill('SIGINT');
-        return ended;
-      },
-    };
-  }
-
   script(text: string): Promise<CommandResult> {
     return runCommand('sh', ['-c', text], { environment: this.environment });
   }
 
   private get environment(): NodeJS.ProcessEnv {
-    const path = `${this.path}${delimiter}${process.env['PATH'] ?? ''}`;
+    const path = `${dirname(program)}${delimiter}${process.env['PATH'] ?? ''}`;
     return { PATH: path, CONCLAVE_CENTER_URL: this.url, CONCLAVE_AUTHOR: 'Ann' };
   }
 
@@ -92,6 +53,5 @@ export class CenterFixture extends StoreFixture {
     await this.center?.end();
     await this.member.stop();
     await this.member.remove();
-    rmSync(this.path, { recursive: true, force: true });
   }
 }

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { CenterClient } from '@conclave/center-api';
 import { afterAll, expect, it } from 'vitest';
 import { openTestCenter, person } from '../../../apps/center/src/testing/test-center.js';
-import { Fixture } from '../client/fixture.js';
-import { targets } from '../client/targets.js';
+import { Fixture } from '../../members/member-fixture.js';
+import { targets } from '../../members/targets.js';
 import { CenterProcess } from './center-process.js';
 import { indexedRowsIn } from './indexed-rows-in.js';
 

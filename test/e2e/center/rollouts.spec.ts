@@ -5,7 +5,7 @@ import { type ConclaveClient, createClient } from '@conclave/client';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { useFixture } from '../../behavior/behavior-fixture.js';
 import { MemberCluster } from '../../members/member-cluster.js';
-import { quickTargets } from '../client/targets.js';
+import { quickTargets } from '../../members/targets.js';
 import { Retries } from './retries.js';
 
 const author = { kind: 'person', name: 'Ann' } as const;

@@ -1,10 +1,9 @@
-import { once } from 'node:events';
 import { mkdirSync, readdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
-import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { spawnSync } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { freePorts, hasProgram } from '../../members/member-process.js';
+import { Relay } from '../../members/relay.js';
 import { runApplication } from './joined-application.js';
 import { isRunning, type LockProcess, printPids } from './lock-process.js';
 import { interval, restarting, RunFixture, service } from './run-fixture.js';
@@ -429,21 +428,12 @@ it.skipIf(!canUnshare)('passes SIGTERM and the status as PID 1, and runs without
 
 it('exits without waiting for a store that does not respond', async (test) => {
   const namespace = await fixture.namespace('frozen', 'mode: one');
-  const sockets: Socket[] = [];
-  const relay = createServer((socket) => {
-    const member = connect(Number(new URL(fixture.member.url).port), '127.0.0.1');
-    for (const each of [socket, member]) sockets.push(each.on('error', () => undefined));
-    socket.pipe(member).pipe(socket);
-  });
-  test.onTestFinished(() => {
-    relay.close();
-    for (const socket of sockets) socket.destroy();
-  });
-  await once(relay.listen(0, '127.0.0.1'), 'listening');
-  const environment = { CONCLAVE_ENDPOINTS: `127.0.0.1:${(relay.address() as AddressInfo).port}` };
+  const relay = await Relay.to(Number(new URL(fixture.member.url).port));
+  test.onTestFinished(() => relay.close());
+  const environment = { CONCLAVE_ENDPOINTS: relay.address };
   const run = fixture.run(test, 'shop/frozen --prefix APP --settle 50ms', 'read x', { environment });
   await namespace.reports({ applied: 1 });
-  for (const socket of sockets) socket.unpipe().pause();
+  relay.fallSilent();
   const start = performance.now();
   run.child.kill('SIGTERM');
   expect(await run.status).toBe('SIGTERM');

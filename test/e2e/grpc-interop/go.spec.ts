@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { createServer, type AddressInfo } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { freePorts } from '../../members/free-ports.js';
 import { GrpcChannel, GrpcServer, GrpcStatus, nodeRuntime, openPort, type Port } from '@conclave/grpc';
 import { etcdserverpb } from '@conclave/protocol';
 import { isInstalled, run, temporaryFolder } from './command.js';
@@ -94,23 +94,13 @@ describe.skipIf(!isInstalled('etcdctl'))('etcdctl as client of our server', () =
   });
 });
 
-async function freePort(): Promise<number> {
-  const probe = createServer();
-  probe.listen(0, '127.0.0.1');
-  await once(probe, 'listening');
-  const { port } = probe.address() as AddressInfo;
-  probe.close();
-  await once(probe, 'close');
-  return port;
-}
-
 describe.skipIf(!isInstalled('etcd'))('our channel as client of etcd', () => {
   const folder = temporaryFolder();
   let etcd: ChildProcess;
   let channel: GrpcChannel;
 
   beforeAll(async () => {
-    const [clientPort, peerPort] = [await freePort(), await freePort()];
+    const [clientPort, peerPort] = await freePorts(2);
     const [clientUrl, peerUrl] = [`http://127.0.0.1:${clientPort}`, `http://127.0.0.1:${peerPort}`];
     const urls = [
       ...['--listen-client-urls', clientUrl, '--advertise-client-urls', clientUrl],

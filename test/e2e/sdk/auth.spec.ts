@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { type ClientWarning, createClient, type RevisionBatch } from '@conclave/client';
 import { afterAll, describe, expect, it, vi } from 'vitest';
 import { hasProgram } from '../../members/member-process.js';
-import { etcdctl } from '../client/etcdctl.js';
-import { type Fixture } from '../client/fixture.js';
-import { hasEtcdctl, targets } from '../client/targets.js';
+import { etcdctl } from '../../members/etcdctl.js';
+import { type Fixture } from '../../members/member-fixture.js';
+import { hasEtcdctl, targets } from '../../members/targets.js';
 import { ownMember } from './test-members.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'conclave-auth-'));

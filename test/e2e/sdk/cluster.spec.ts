@@ -9,9 +9,9 @@ import { BehaviorSubject, filter, firstValueFrom, map } from 'rxjs';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { MemberCluster } from '../../members/member-cluster.js';
 import { type MemberKind } from '../../members/member-process.js';
-import { etcdctl } from '../client/etcdctl.js';
-import { hasEtcdctl, quickTargets, targets } from '../client/targets.js';
-import { SilentLine } from './silent-line.js';
+import { etcdctl } from '../../members/etcdctl.js';
+import { hasEtcdctl, quickTargets, targets } from '../../members/targets.js';
+import { Relay } from '../../members/relay.js';
 import { ownMember } from './test-members.js';
 
 async function start(kind: MemberKind): Promise<MemberCluster> {
@@ -154,7 +154,7 @@ describe.runIf(hasEtcdctl)('a learner', () => {
 describe.each(targets)('a connection to %s', (kind) => {
   it('P28 that stays open and gives no sign of life is left, with its watch and its lease, for another', async () => {
     const fixture = await ownMember(kind);
-    const lines = await Promise.all([0, 1].map(() => SilentLine.to(fixture.member.clientPort)));
+    const lines = await Promise.all([0, 1].map(() => Relay.to(fixture.member.clientPort)));
     for (const line of lines) onTestFinished(() => line.close());
     const client = connect({
       endpoints: lines.map((line) => line.url),

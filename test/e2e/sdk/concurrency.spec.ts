@@ -1,9 +1,9 @@
 import { type ElectionState, type Leadership, memoryFencingGate, type Waiter } from '@conclave/client';
 import { BehaviorSubject, filter, firstValueFrom, ReplaySubject, Subject } from 'rxjs';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { RunningEtcdctl } from '../client/etcdctl.js';
-import { type Fixture } from '../client/fixture.js';
-import { hasEtcdctl, quickTargets, targets } from '../client/targets.js';
+import { RunningEtcdctl } from '../../members/etcdctl.js';
+import { type Fixture } from '../../members/member-fixture.js';
+import { hasEtcdctl, quickTargets, targets } from '../../members/targets.js';
 import { BlockedHolder } from './blocked-holder.js';
 import { ownMember, shareMembers } from './test-members.js';
 

@@ -12,8 +12,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { filter, firstValueFrom, type Observable } from 'rxjs';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import { type Fixture } from '../client/fixture.js';
-import { quickTargets } from '../client/targets.js';
+import { type Fixture } from '../../members/member-fixture.js';
+import { quickTargets } from '../../members/targets.js';
 import { release } from './release.js';
 import { ownMember, shareMembers } from './test-members.js';
 

@@ -1,7 +1,7 @@
 import { type LeaderInfo, type Message } from '@conclave/client';
 import { filter, firstValueFrom, ReplaySubject, toArray, take } from 'rxjs';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { Fixture } from '../client/fixture.js';
+import { Fixture } from '../../members/member-fixture.js';
 
 /** What many of a kind cost a member. The member counts it itself, so that no test depends on a speed. */
 let fixture: Fixture;

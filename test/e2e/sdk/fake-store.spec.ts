@@ -9,7 +9,7 @@ import {
 import { describe, expect, it } from 'vitest';
 import { FakeWorld } from '../../../libs/client/src/testing/fake-client.js';
 import { Chance } from '../../compat/chance.js';
-import { targets } from '../client/targets.js';
+import { targets } from '../../members/targets.js';
 import { ownMember } from './test-members.js';
 
 const keys = ['a', 'b', 'b/1', 'b/2', 'c'];

@@ -3,7 +3,7 @@ import { Test } from '@nestjs/testing';
 import { type Fence } from '@conclave/client';
 import { type DataSource } from 'typeorm';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { Fixture } from '../client/fixture.js';
+import { Fixture } from '../../members/member-fixture.js';
 import { hasMariaDb, MariaDbServer } from './mariadb-server.js';
 import { PageFiles } from './page-files.js';
 import { postgresPrograms, PostgresServer } from './postgres-server.js';

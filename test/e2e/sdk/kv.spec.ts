@@ -1,8 +1,8 @@
 import { compare, op } from '@conclave/client';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { etcdctl } from '../client/etcdctl.js';
-import { Fixture } from '../client/fixture.js';
-import { hasEtcdctl, targets } from '../client/targets.js';
+import { etcdctl } from '../../members/etcdctl.js';
+import { Fixture } from '../../members/member-fixture.js';
+import { hasEtcdctl, targets } from '../../members/targets.js';
 
 describe.each(targets)('keys and values on %s', (kind) => {
   let fixture: Fixture;

@@ -5,7 +5,7 @@ import { Test } from '@nestjs/testing';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { RedisServers } from '../../benchmark/latency/redis-servers.js';
 import { hasProgram } from '../../members/member-process.js';
-import { Fixture } from '../client/fixture.js';
+import { Fixture } from '../../members/member-fixture.js';
 import { PageFiles } from './page-files.js';
 import { stubService } from './stub-service.js';
 

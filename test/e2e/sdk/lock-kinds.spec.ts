@@ -1,7 +1,7 @@
 import { type DistributedMutex, type LockHandle, op } from '@conclave/client';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { Fixture } from '../client/fixture.js';
-import { targets } from '../client/targets.js';
+import { Fixture } from '../../members/member-fixture.js';
+import { targets } from '../../members/targets.js';
 
 const patience = { timeout: 30_000 };
 

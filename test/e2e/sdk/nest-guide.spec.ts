@@ -4,7 +4,7 @@ import { FastifyAdapter, type NestFastifyApplication } from '@nestjs/platform-fa
 import { ScheduleModule } from '@nestjs/schedule';
 import { Test } from '@nestjs/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { targets } from '../client/targets.js';
+import { targets } from '../../members/targets.js';
 import { PageFiles } from './page-files.js';
 import { stubService } from './stub-service.js';
 import { shareMembers } from './test-members.js';

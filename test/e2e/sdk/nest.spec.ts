@@ -1,6 +1,6 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { type Fixture } from '../client/fixture.js';
-import { quickTargets } from '../client/targets.js';
+import { type Fixture } from '../../members/member-fixture.js';
+import { quickTargets } from '../../members/targets.js';
 import { NestWorkerProcess } from './nest-worker-process.js';
 import { shareMembers } from './test-members.js';
 

@@ -1,8 +1,8 @@
 import { type ConclaveClient, op } from '@conclave/client';
 import { etcdserverpb as pb } from '@conclave/protocol';
 import { describe, expect, it } from 'vitest';
-import { quickTargets } from '../client/targets.js';
-import { SilentLine } from './silent-line.js';
+import { quickTargets } from '../../members/targets.js';
+import { Relay } from '../../members/relay.js';
 import { ownMember, shareMembers } from './test-members.js';
 
 const sharedMember = shareMembers();
@@ -105,7 +105,7 @@ describe.each(quickTargets)('large ranges on %s', (kind) => {
     for (let i = 0; i < total; i += 10) {
       await Promise.all(Array.from({ length: 10 }, (_, j) => client.kv.put(nameOf(i + j), large)));
     }
-    const line = await SilentLine.to(fixture.member.clientPort);
+    const line = await Relay.to(fixture.member.clientPort);
     const reader = fixture.client({ endpoints: [line.url] });
     const entries = reader.kv.stream('k', { prefix: true, pageSize: 10 })[Symbol.asyncIterator]();
     for (let i = 0; i < 15; i += 1) await entries.next();

@@ -3,7 +3,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { GrpcProxyProcess } from '../../members/grpc-proxy-process.js';
 import { hasProgram } from '../../members/member-process.js';
 import { NginxProcess } from '../../members/nginx-process.js';
-import { quickTargets } from '../client/targets.js';
+import { quickTargets } from '../../members/targets.js';
 import { shareMembers } from './test-members.js';
 
 const sharedMember = shareMembers();

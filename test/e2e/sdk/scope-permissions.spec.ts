@@ -2,7 +2,7 @@ import { type ConclaveClient, type MigrationOptions } from '@conclave/client';
 import { firstValueFrom } from 'rxjs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { conclaveProgram } from '../../members/member-process.js';
-import { Fixture } from '../client/fixture.js';
+import { Fixture } from '../../members/member-fixture.js';
 import { runCommand } from '../server/command.js';
 
 const username = 'shop@prod/k3f9xq';

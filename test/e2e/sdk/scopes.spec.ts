@@ -1,7 +1,7 @@
 import { lastValueFrom } from 'rxjs';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { Fixture } from '../client/fixture.js';
-import { targets } from '../client/targets.js';
+import { Fixture } from '../../members/member-fixture.js';
+import { targets } from '../../members/targets.js';
 
 const config = { app: 'shop', env: 'prod', cache: false, report: false } as const;
 

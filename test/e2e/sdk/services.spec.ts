@@ -1,7 +1,7 @@
 import { type Message, type ServiceInstance } from '@conclave/client';
 import { filter, firstValueFrom, ReplaySubject, take, toArray } from 'rxjs';
 import { describe, expect, it } from 'vitest';
-import { quickTargets } from '../client/targets.js';
+import { quickTargets } from '../../members/targets.js';
 import { ownMember } from './test-members.js';
 
 describe.each(quickTargets)('services, topics and schedules on %s', (kind) => {

@@ -8,8 +8,8 @@ import {
 import { firstValueFrom } from 'rxjs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { RecordingOpenTelemetry } from '../../../libs/client/src/telemetry/testing/recording-open-telemetry.js';
-import { Fixture } from '../client/fixture.js';
-import { targets } from '../client/targets.js';
+import { Fixture } from '../../members/member-fixture.js';
+import { targets } from '../../members/targets.js';
 import { release } from './release.js';
 
 interface Billing {

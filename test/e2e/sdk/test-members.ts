@@ -1,6 +1,6 @@
 import { afterAll, onTestFinished } from 'vitest';
 import { type MemberKind } from '../../members/member-process.js';
-import { Fixture } from '../client/fixture.js';
+import { Fixture } from '../../members/member-fixture.js';
 
 /** Starts a member for the current test, which may kill it or enable authentication. */
 export async function ownMember(kind: MemberKind, flags: readonly string[] = []): Promise<Fixture> {

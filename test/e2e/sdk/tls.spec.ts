@@ -12,7 +12,7 @@ import {
 import { firstValueFrom, filter } from 'rxjs';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { freePorts, type MemberKind, MemberProcess } from '../../members/member-process.js';
-import { quickTargets } from '../client/targets.js';
+import { quickTargets } from '../../members/targets.js';
 import { type KeyPair, TestAuthority } from '../grpc-interop/certificates.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'conclave-sdk-tls-'));

@@ -17,15 +17,15 @@ import {
 import { etcdserverpb } from '@conclave/protocol';
 import { filter, firstValueFrom, type Observable, ReplaySubject, Subject, take, toArray } from 'rxjs';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { type Fixture } from '../client/fixture.js';
-import { quickTargets } from '../client/targets.js';
-import { CuttableLine } from './cuttable-line.js';
+import { type Fixture } from '../../members/member-fixture.js';
+import { quickTargets } from '../../members/targets.js';
+import { Relay } from '../../members/relay.js';
 import { ownMember, shareMembers } from './test-members.js';
 
 const sharedMember = shareMembers();
 
-async function lineTo(fixture: Fixture): Promise<CuttableLine> {
-  const line = await CuttableLine.to(fixture.member.clientPort);
+async function lineTo(fixture: Fixture): Promise<Relay> {
+  const line = await Relay.to(fixture.member.clientPort);
   onTestFinished(() => line.close());
   return line;
 }
@@ -175,7 +175,7 @@ describe.each(quickTargets)('watch of the SDK on %s', (kind) => {
       // The events of this transaction are still on their way.
       if (round % 2 === 1) {
         line.cut();
-        line.mend();
+        line.restore();
       }
     }
     await watch.until((batch) => batch.revision === last);
@@ -223,7 +223,7 @@ describe.each(quickTargets)('watch of the SDK on %s', (kind) => {
     await near.kv.put('s/new', '1');
     const last = await near.kv.put('other', '1');
     await near.kv.compact(last.revision);
-    line.mend();
+    line.restore();
     const resync = await state.until((view) => view.cause === 'resync');
     expect(show(resync)).toBe('resync live s/kept=2 s/new=1 s/same=1 s/seen=1 (s/gone s/kept s/new)');
     expect(resync.entries.get('s/same')).toBe(state.all[0]?.entries.get('s/same'));
@@ -288,7 +288,7 @@ describe.each(quickTargets)('watch of the SDK on %s', (kind) => {
     const readOnly: CacheStore = { load: (key) => cache.load(key), save: () => Promise.resolve() };
     const state = record(second.watch.state('s/', { codec: text, cache: readOnly }));
     expect(show(await state.until(() => true))).toBe('initial cached s/a=1 (s/a)');
-    line.mend();
+    line.restore();
     await state.until((view) => view.freshness.kind === 'live');
   });
 

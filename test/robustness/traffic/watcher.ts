@@ -78,11 +78,6 @@ export class Watcher implements WatchLog {
     this.send({ $case: 'create_request', value });
   }
 
-  /** Requests a progress response. It arrives after all events up to its revision. */
-  askProgress(): void {
-    this.send({ $case: 'progress_request', value: {} });
-  }
-
   /**
    * Resolves when the watcher has everything up to `revision`. Rejects when the member cancels the watch
    * before.

@@ -1,7 +1,7 @@
 import { firstValueFrom } from 'rxjs';
 import { afterAll, beforeAll, describe, expect, it, type TestContext } from 'vitest';
-import { Fixture } from '../../client/fixture.js';
-import { quickTargets, targets } from '../../client/targets.js';
+import { Fixture } from '../../../members/member-fixture.js';
+import { quickTargets, targets } from '../../../members/targets.js';
 import { Belief } from './belief.js';
 import { ClientLine } from '../../../robustness/mutual-exclusion/client-line.js';
 import { expectDocumented } from './failure-table.js';

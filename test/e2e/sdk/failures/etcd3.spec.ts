@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { filter, firstValueFrom, ReplaySubject } from 'rxjs';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { hasProgram } from '../../../members/member-process.js';
-import { type Fixture } from '../../client/fixture.js';
+import { type Fixture } from '../../../members/member-fixture.js';
 import { ownMember } from '../test-members.js';
 import { Belief } from './belief.js';
 import { ClientLine } from '../../../robustness/mutual-exclusion/client-line.js';

@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { filter, firstValueFrom, ReplaySubject } from 'rxjs';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { RunningEtcdctl } from '../../client/etcdctl.js';
-import { type Fixture } from '../../client/fixture.js';
-import { hasEtcdctl, targets } from '../../client/targets.js';
+import { RunningEtcdctl } from '../../../members/etcdctl.js';
+import { type Fixture } from '../../../members/member-fixture.js';
+import { hasEtcdctl, targets } from '../../../members/targets.js';
 import { shareMembers } from '../test-members.js';
 
 const sharedMember = shareMembers();

@@ -1,8 +1,8 @@
 import { filter, firstValueFrom } from 'rxjs';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { type MemberProcess } from '../../../members/member-process.js';
-import { etcdctl } from '../../client/etcdctl.js';
-import { hasEtcdctl, quickTargets } from '../../client/targets.js';
+import { etcdctl } from '../../../members/etcdctl.js';
+import { hasEtcdctl, quickTargets } from '../../../members/targets.js';
 import { ClusterFixture } from '../../cluster/cluster-fixture.js';
 import { Belief } from './belief.js';
 import { expectDocumented } from './failure-table.js';

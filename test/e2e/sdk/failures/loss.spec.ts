@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { type Fixture } from '../../client/fixture.js';
-import { targets } from '../../client/targets.js';
+import { type Fixture } from '../../../members/member-fixture.js';
+import { targets } from '../../../members/targets.js';
 import { ownMember, shareMembers } from '../test-members.js';
 import { Belief } from './belief.js';
 import { expectDocumented } from './failure-table.js';

@@ -3,7 +3,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { type ConclaveClient, createClient } from '@conclave/client';
 import { between } from '../../../robustness/cluster/member-network.js';
 import { TestedCluster } from '../../../robustness/cluster/tested-cluster.js';
-import { targets } from '../../client/targets.js';
+import { targets } from '../../../members/targets.js';
 import { Belief } from './belief.js';
 import { expectDocumented } from './failure-table.js';
 

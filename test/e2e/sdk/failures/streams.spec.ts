@@ -1,8 +1,8 @@
 import { grpcTransport, type RevisionBatch, type StateView, type TransportFactory } from '@conclave/client';
 import { config, filter, firstValueFrom, ReplaySubject } from 'rxjs';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { Fixture } from '../../client/fixture.js';
-import { targets } from '../../client/targets.js';
+import { Fixture } from '../../../members/member-fixture.js';
+import { targets } from '../../../members/targets.js';
 import { ClientLine } from '../../../robustness/mutual-exclusion/client-line.js';
 import { expectDocumented } from './failure-table.js';
 

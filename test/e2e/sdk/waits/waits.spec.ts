@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { repositoryRoot } from '../../../members/member-process.js';
-import { CuttableLine } from '../cuttable-line.js';
+import { Relay } from '../../../members/relay.js';
 import { idles, idlesAway } from './idles.js';
 import { publicWaits } from './public-waits.js';
 import { WaitingProcess } from './waiting-process.js';
@@ -51,14 +51,14 @@ describe('a process', () => {
 
   async function outcome(name: string, scenario: 'away' | 'restart'): Promise<string> {
     const mark = `${(marks += 1)}`;
-    const line = await CuttableLine.to(port);
+    const line = await Relay.to(port);
     if (scenario === 'away') line.cut();
     const doing = await WhatOthersDo.begin(client, mark);
     const waiting = new WaitingProcess('waiting-program.js', [name, line.address, mark, scenario]);
     await waiting.said('prepared');
     line.cut();
-    await Promise.race([line.hasRefused(attempts), waiting.ended]);
-    line.mend();
+    await Promise.race([line.hasRejected(attempts), waiting.ended]);
+    line.restore();
     waiting.signal('SIGUSR2');
     await doing.until(waiting.ended);
     await line.close();
@@ -87,7 +87,7 @@ describe('a process', () => {
   });
 
   it.concurrent.each(some(idlesAway))('that %s, and is idle, ends by itself', async (name) => {
-    const line = await CuttableLine.to(port);
+    const line = await Relay.to(port);
     line.cut();
     expect(await idle(name, line.address)).toBe('kept by [], status 0');
     await line.close();

@@ -1,6 +1,6 @@
 /**
  * All persistent bytes of the engine pass through a `Disk`: `NodeDisk` in production, `SimulatedDisk` under
- * the simulator and the crash tests. Both pass `disk-contract.spec.ts`.
+ * the simulator and the crash tests. Both pass `disk-contract.system.spec.ts`.
  *
  * The engine expects that a crash (power loss, kernel panic) can do the following:
  * - Until a later `sync` of the file completes, written bytes may be lost, kept, or kept in part, per sector

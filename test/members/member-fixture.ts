@@ -1,6 +1,6 @@
 import { type ClientOptions, type ConclaveClient } from '@conclave/client';
-import { MemberProcess, type MemberKind, type MemberProcessOptions } from '../../members/member-process.js';
-import { StoreFixture } from '../../members/store-fixture.js';
+import { MemberProcess, type MemberKind, type MemberProcessOptions } from './member-process.js';
+import { StoreFixture } from './store-fixture.js';
 
 /** One running member with its clients. `end` stops everything. */
 export class Fixture extends StoreFixture {

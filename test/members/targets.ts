@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { hasProgram, type MemberKind, repositoryRoot } from '../../members/member-process.js';
+import { hasProgram, type MemberKind, repositoryRoot } from './member-process.js';
 
 /** The servers for end-to-end tests. CLIENT_TARGETS=etcd,conclave selects them. */
 export const targets: readonly MemberKind[] = chosen();
