@@ -28,6 +28,8 @@ export function secondVoter(commit: string): void {
 
     async function removeJoined(): Promise<void> {
       await vi.waitFor(() => cli.run('member remove b'), patience);
+      // 0.4.0 stores the removal's commit index with the next write. Restarted before that, it waits for b's vote.
+      await cli.run('put removed b');
       await joining.stop('SIGKILL');
       rmSync(joining.dataDirectory, { recursive: true });
     }
