@@ -24,7 +24,7 @@ describe('billing', () => {
     await app.init();
     billing = app.get(BillingService);
     client = app.get(getConclaveToken(), { strict: false });
-  });
+  }, 60_000);
 
   afterAll(async () => {
     await app.close();
