@@ -29,6 +29,7 @@ import { type ConcurrencyContext } from './concurrency/claims/context.js';
 import { attachLog, CoordinationLog } from './concurrency/claims/coordination-log.js';
 import { LocalQueues } from './concurrency/claims/local-queue.js';
 import { Elections, Locks } from './concurrency/locks.js';
+import { lockedFunctionsEnded } from './concurrency/locks/live-lock-handle.js';
 import { QueueHeads } from './concurrency/claims/queue-head.js';
 import { QueueWatches } from './concurrency/claims/queue-watch.js';
 import { type MigrationOptions, Scopes } from './concurrency/claims/scopes.js';
@@ -79,7 +80,7 @@ export interface ClientOptions extends NetworkOptions, MigrationOptions {
 }
 
 export interface CloseOptions {
-  /** How long to wait for locks to be released and leases to be revoked; default 5 s. */
+  /** The time limit for functions under a lock to end, and for the release of locks and leases; default 5 s. */
   readonly drain?: Duration;
   /**
    * Set it after a fatal error: the instance is listed as missing, and a rollout counts a crash. Default:
@@ -129,11 +130,15 @@ export interface ConclaveClient extends AsyncDisposable {
    */
   stopAcquiring(): void;
   /**
-   * Cancels all waits, releases locks and leaderships, revokes the leases and closes the connection. It takes a
-   * bounded time and never rejects.
+   * Cancels all waits, releases locks and leaderships, revokes the leases and closes the connection. The signals of
+   * locks abort at once, but each lock is kept until its function has ended, except the caller's. It takes at most
+   * `drain`, and never rejects.
    */
   close(options?: CloseOptions): Promise<void>;
 }
+
+/** The part of the drain of `close` that is reserved for the release. */
+const releaseMs = 1_000;
 
 /** The clock of this process. Its timers never keep the process running; the holds of the client do. */
 const backgroundClock: Clock = {
@@ -300,6 +305,8 @@ export class StoreClient implements ConclaveClient {
     attachSteps(this, {
       phase: this.phase,
       stopCampaigning: () => this.campaigning.close(stoppedError()),
+      stopAcquiring: () => this.closeGates(stoppedError()),
+      lockedFunctionsEnded: () => lockedFunctionsEnded(this.context),
       detachWaits: () => this.acquiring.detach(),
     });
     this.configs = new ClientConfigs(this.configContext(store), config);
@@ -400,7 +407,11 @@ export class StoreClient implements ConclaveClient {
 
   stopAcquiring(): void {
     this.phase.stop();
-    for (const gate of [this.acquiring, this.campaigning]) gate.close(stoppedError());
+    this.closeGates(stoppedError());
+  }
+
+  private closeGates(error: ClosedError): void {
+    for (const gate of [this.acquiring, this.campaigning]) gate.close(error);
   }
 
   close(options: CloseOptions = {}): Promise<void> {
@@ -416,16 +427,19 @@ export class StoreClient implements ConclaveClient {
   private async shutDown(drainMs: number, options: CloseOptions): Promise<void> {
     if (options.crashed !== true) this.phase.stop();
     this.closing.abort(new ClosedError());
-    for (const gate of [this.acquiring, this.campaigning]) gate.close(new ClosedError());
-    await heldUntil(this.host, () => settledWithin(this.runtime.clock, drainMs, this.giveBack(options)));
+    this.closeGates(new ClosedError());
+    await heldUntil(this.host, () =>
+      settledWithin(this.runtime.clock, drainMs, this.giveBack(drainMs, options)),
+    );
     this.network.close();
     this.disconnected.abort();
     this.holds.end();
   }
 
-  private async giveBack({ crashed = false }: CloseOptions): Promise<void> {
+  private async giveBack(drainMs: number, { crashed = false }: CloseOptions): Promise<void> {
+    const workMs = drainMs - Math.min(releaseMs, drainMs / 2);
     await Promise.allSettled([
-      ...[...this.context.open.keys()].map((item) => item.close()),
+      ...[...this.context.open.keys()].map((item) => item.close(workMs)),
       this.configs.close({ crashed }),
     ]);
     await this.context.sessions.close();

@@ -1,3 +1,5 @@
+import { Subject } from 'rxjs';
+
 type Listener = () => void;
 
 /**
@@ -11,8 +13,14 @@ export class ApplicationPhase {
   isObserved = false;
   /** False in a process that leaves jobs to other instances. */
   runsJobs = true;
+  /** True while a starting application serves work, but may never be up because nothing initializes it. */
+  isUninitialized = false;
+  readonly uninitializedChanges$ = new Subject<void>();
   private onMark: Listener = () => this.up();
-  private readonly listeners: Record<'up' | 'stopping', Listener[]> = { up: [], stopping: [] };
+  private readonly listeners: Record<'up' | 'stopping', Set<Listener>> = {
+    up: new Set(),
+    stopping: new Set(),
+  };
 
   get claimsJobs(): boolean {
     return this.runsJobs && this.current === 'up';
@@ -30,6 +38,12 @@ export class ApplicationPhase {
     this.onMark();
   }
 
+  setUninitialized(isUninitialized: boolean): void {
+    if (isUninitialized === this.isUninitialized) return;
+    this.isUninitialized = isUninitialized;
+    this.uninitializedChanges$.next();
+  }
+
   up(): void {
     if (this.current === 'starting') this.enter('up');
   }
@@ -40,12 +54,18 @@ export class ApplicationPhase {
 
   /** Calls the listener when that phase begins, but not for the current one. */
   on(phase: 'up' | 'stopping', listener: Listener): void {
-    this.listeners[phase].push(listener);
+    this.listeners[phase].add(listener);
+  }
+
+  off(phase: 'up' | 'stopping', listener: Listener): void {
+    this.listeners[phase].delete(listener);
   }
 
   private enter(phase: 'up' | 'stopping'): void {
     this.current = phase;
-    for (const listener of this.listeners[phase].splice(0)) listener();
+    const listeners = this.listeners[phase];
+    this.listeners[phase] = new Set();
+    for (const listener of listeners) listener();
   }
 }
 
@@ -54,8 +74,12 @@ export interface ClientSteps {
   readonly phase: ApplicationPhase;
   /** Rejects waiting and later campaigns. Leaderships stay held. */
   stopCampaigning(): void;
+  /** Like the client's method, but reports no stop. */
+  stopAcquiring(): void;
   /** Returns a function that cancels the lock acquisitions which have begun by now. Later ones are not affected. */
   detachWaits(): () => void;
+  /** Resolves when the functions that run under a lock now have ended, except the caller's. */
+  lockedFunctionsEnded(): Promise<unknown>;
 }
 
 const steps = new WeakMap<object, ClientSteps>();

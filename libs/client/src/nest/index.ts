@@ -22,9 +22,11 @@ export {
   type NamedConnection,
   /** @deprecated Internal to Conclave. Use `@InjectConclave()`. */
   Connections,
+} from './module/connections.js';
+export {
   /** @deprecated Internal to Conclave. Use `@InjectConclave()`. */
   connectionsOf,
-} from './module/connections.js';
+} from './module/application-registry.js';
 export {
   InjectConclave,
   InjectConfig,

@@ -29,5 +29,5 @@ export interface ServiceContext {
   readonly closing: AbortSignal;
   readonly phase: ApplicationPhase;
   /** Everything that must be released before the client closes. */
-  readonly open: ChurnSet<{ close(): Promise<void> }>;
+  readonly open: ChurnSet<{ close(workMs: number): Promise<void> }>;
 }

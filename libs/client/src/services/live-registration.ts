@@ -55,6 +55,8 @@ export class LiveRegistration implements Registration {
       next: (healthy) => void this.change({ healthy }).catch(() => undefined),
       error: () => void this.change({ healthy: false }).catch(() => undefined),
     });
+    if (this.context.phase.current === 'stopping') this.leaveList();
+    else this.context.phase.on('stopping', this.leaveList);
     try {
       await this.write();
     } catch (error) {
@@ -87,6 +89,12 @@ export class LiveRegistration implements Registration {
   [Symbol.asyncDispose](): Promise<void> {
     return this.deregister();
   }
+
+  /** A stopping instance is unhealthy. It stays registered, so that the application can still update its data. */
+  private readonly leaveList = (): void => {
+    this.health?.unsubscribe();
+    this.change({ healthy: false }).catch(() => undefined);
+  };
 
   private change(change: Partial<InstanceBody>): Promise<void> {
     this.body.next({ ...this.body.value, ...change });
@@ -177,6 +185,7 @@ export class LiveRegistration implements Registration {
   private async leave(): Promise<void> {
     this.stop.abort(new ClosedError(`instance '${this.id}' is deregistered`));
     this.context.open.delete(this);
+    this.context.phase.off('stopping', this.leaveList);
     this.health?.unsubscribe();
     await this.writing.catch(() => undefined);
     await this.lease?.revoke();

@@ -47,5 +47,5 @@ export interface ConcurrencyContext {
 }
 
 export interface Closable {
-  close(): Promise<void>;
+  close(workMs: number): Promise<void>;
 }

@@ -56,3 +56,10 @@ export function heldByChain(type: HeldLink['type'], name: string | undefined): H
   }
   return undefined;
 }
+
+/** True when the caller runs under this very handle. */
+export function isInChain(held: HeldLink['held']): boolean {
+  for (let link = storage().getStore(); link !== undefined; link = link.outer)
+    if (link.held === held) return true;
+  return false;
+}

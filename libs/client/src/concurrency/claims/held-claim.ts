@@ -16,6 +16,7 @@ import { type ConcurrencyContext } from './context.js';
 import { type Fence, type FencingToken } from '../fencing/fence.js';
 import { type HeldLink, runHolding } from './held-chain.js';
 import { type Held, type Validity } from './held.js';
+import { SessionWork } from './session-work.js';
 
 /** The words for error messages and warnings about a lock or a leadership. */
 export interface HeldKind {
@@ -68,6 +69,8 @@ export abstract class HeldClaim implements Held {
   private isInUse = true;
   private over: 'released' | LossReason | undefined;
   private releasing: Promise<void> | undefined;
+  /** The functions of {@link runWithin}. */
+  protected readonly functions: SessionWork;
 
   declare readonly signal: AbortSignal;
   readonly validity$: Observable<Validity>;
@@ -80,6 +83,7 @@ export abstract class HeldClaim implements Held {
   ) {
     Object.defineProperty(this, 'signal', HeldClaim.lazySignal);
     this.validity$ = this.validity.asObservable();
+    this.functions = new SessionWork(claim.session.work);
     claim.session.work.begin();
   }
 
@@ -148,7 +152,7 @@ export abstract class HeldClaim implements Held {
       keys.map(({ name, prefix }) => ({ ...link, name, prefix })),
       fn,
     );
-    return this.claim.session.work.track(result);
+    return this.functions.track(result);
   }
 
   get leaseId(): LeaseId {
@@ -251,7 +255,8 @@ export abstract class HeldClaim implements Held {
     return this.claim.keys.map(({ key }) => compare.createRevision(key).equals(this.token));
   }
 
-  protected lose(reason: LossReason): void {
+  /** @param withdrawn settles when the keys are deleted, if that is deferred. */
+  protected lose(reason: LossReason, withdrawn?: Promise<void>): void {
     if (this.over !== undefined) return;
     this.over = reason;
     this.stopListening();
@@ -261,7 +266,8 @@ export abstract class HeldClaim implements Held {
     this.ended(reason);
     // When one of several keys was deleted, the others would block their queues for as long as the session lives.
     // The next local caller may use the same keys, so it has to wait for their deletion.
-    if (this.claim.keys.length > 1) void this.claim.withdraw().then(this.onOver);
+    if (withdrawn !== undefined) void withdrawn.then(this.onOver);
+    else if (this.claim.keys.length > 1) void this.claim.withdraw().then(this.onOver);
     else this.onOver();
   }
 

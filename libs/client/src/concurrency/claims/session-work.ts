@@ -5,12 +5,21 @@ export class SessionWork {
   private count = 0;
   private readonly waiters: (() => void)[] = [];
 
+  /** @param whole also counts this work, if it is that of one handle. */
+  constructor(private readonly whole?: SessionWork) {}
+
+  get isIdle(): boolean {
+    return this.count === 0;
+  }
+
   begin(): void {
+    this.whole?.begin();
     this.count += 1;
   }
 
   /** Call it once for each `begin`. */
   readonly end = (): void => {
+    this.whole?.end();
     this.count -= 1;
     if (this.count === 0) while (this.waiters.length > 0) this.waiters.pop()?.();
   };

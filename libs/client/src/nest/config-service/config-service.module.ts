@@ -1,6 +1,7 @@
 import { Global, Module, type Type } from '@nestjs/common';
 import { ModulesContainer } from '@nestjs/core';
 import { Connections } from '../module/connections.js';
+import { oncePerApplication } from '../module/once-per-application.js';
 import { providersOf } from '../module/registrations.js';
 import { extendedNestConfig, injectedObjects, type NestConfig } from './config-host.js';
 import { LiveValues } from './live-values.js';
@@ -32,9 +33,11 @@ function makeModules(): readonly Type[] {
     providers: [
       {
         provide: configServiceAttached,
-        inject: [peer.ConfigService, Connections, ModulesContainer],
-        useFactory: (service: ConfigServiceLike, connections: Connections, modules: ModulesContainer) =>
-          attach(service, connections, modules, peer),
+        inject: [Connections, peer.ConfigService, ModulesContainer],
+        useFactory: oncePerApplication(
+          (connections: Connections, service: ConfigServiceLike, modules: ModulesContainer) =>
+            attach(service, connections, modules, peer),
+        ),
       },
     ],
     exports: [configServiceAttached],

@@ -3,7 +3,7 @@ import { type Leadership } from '../../concurrency/elections/leadership.js';
 import { namesOf } from '../../base/unknown-options.js';
 import { type MarkedParameters } from '../methods/marked-parameters.js';
 import { type AsyncMethod, type MethodCall, type Skippable, wrapMethod } from '../methods/wrapped-method.js';
-import { connectionsOf } from '../module/connections.js';
+import { withConnections } from '../methods/with-connections.js';
 import { applicationOf } from '../shutdown/application.js';
 import { joinElection } from './join-election.js';
 import { checkOptions } from '../module/option-checks.js';
@@ -58,8 +58,8 @@ export function LeaderOnly(election: string, options: LeaderOnlyOptions = {}): D
   checkOptions('@LeaderOnly', options, optionNames);
   const { onFollower = 'skip', connection } = options;
   return (target, key, descriptor) => {
-    const method = wrapMethod('@LeaderOnly', target, key, descriptor, async (call, { title }) => {
-      const { roles, work } = applicationOf(connectionsOf(call.instance));
+    const guarded = withConnections(connection, async (call, connections, { title }) => {
+      const { roles, work } = applicationOf(connections);
       const { leadership, leader } = roles.join(election, connection);
       if (leadership !== undefined) return work.track(underLeadership(leadership, call), title);
       if (onFollower === 'skip') return undefined;
@@ -70,7 +70,7 @@ export function LeaderOnly(election: string, options: LeaderOnlyOptions = {}): D
         leader,
       );
     });
-    joinElection({ election, connection }, method);
+    joinElection({ election, connection }, wrapMethod('@LeaderOnly', target, key, descriptor, guarded));
   };
 }
 

@@ -190,7 +190,7 @@ describe('@LeaderOnly', () => {
 
   it('does not run before the application has started', async () => {
     const module = await world.compile({ providers: [Worker] });
-    await expect(module.get(Worker).mustLead()).rejects.toThrow(/no running application/);
+    await expect(module.get(Worker).mustLead()).rejects.toMatchObject({ code: 'not-leader' });
   });
 
   it('knows by the clock that it does not lead any more, before any timer has fired', async () => {

@@ -202,7 +202,7 @@ describe('@WithLock', () => {
   });
 
   it('tells what is missing when the instance was not made by Nest', async () => {
-    await expect(new Billing().reportOrSkip()).rejects.toThrow(/belongs to no running application/);
+    await expect(new Billing().reportOrSkip()).rejects.toThrow('TestConclaveModule.with()');
     await instances(2);
     await expect(new Billing().reportOrSkip()).rejects.toThrow(/register it as a provider/);
   });

@@ -8,7 +8,8 @@ import { leaseTimes } from '../../lease/leases.js';
 import { namesOf } from '../../base/unknown-options.js';
 import { migrationNames } from '../../option-names.js';
 import { type Skippable, wrapMethod } from '../methods/wrapped-method.js';
-import { type Connections, connectionsOf } from '../module/connections.js';
+import { withConnections } from '../methods/with-connections.js';
+import { type Connections } from '../module/connections.js';
 import { declareAtStartup } from '../module/declared-names.js';
 import { commonScopingOf, scopeOptionsIn } from '../module/named-scopes.js';
 import { applicationOf } from '../shutdown/application.js';
@@ -137,13 +138,13 @@ export function WithLock(
   const plan = lockPlan(options);
   const fixedNames = typeof lock === 'function' ? [] : checkedNames(lock, plan);
   return (target, key, descriptor) => {
-    const method = wrapMethod('@WithLock', target as object, key, descriptor, (call, { title }) => {
-      const connections = connectionsOf(call.instance);
+    const locked = withConnections(plan.connection, (call, connections, { title }) => {
       const names = typeof lock === 'function' ? lock.apply(call.instance, [...call.args]) : fixedNames;
       const mutex = lockOf(connections, checkedNames(names, plan), plan);
       const { work } = applicationOf(connections);
       return work.trackLocked(new LockedCall(mutex, plan, call, work.stopping).run(), title);
     });
+    const method = wrapMethod('@WithLock', target as object, key, descriptor, locked);
     for (const name of fixedNames) declareAtStartup(method, plan.connection, 'locks', name, plan.lock);
   };
 }

@@ -8,7 +8,8 @@ import { FakeCenter } from '../../config/testing/fake-center.js';
 import { outcomeOf } from '../../testing/outcome.js';
 import { connectedTo } from '../testing/connected-to.js';
 import { ConclaveModule } from './conclave.module.js';
-import { Connections, connectionsOf } from './connections.js';
+import { connectionsOf } from './application-registry.js';
+import { Connections } from './connections.js';
 import { registerFeature } from './explorer.js';
 import { InjectConclave, InjectElection, InjectLock } from './inject.js';
 import { type ConclaveModuleOptions } from './options.js';
@@ -213,18 +214,17 @@ describe('the explorer', () => {
   });
 
   it('an instance that Nest did not make belongs to the application that runs, when there is one', async () => {
-    expect(() => connectionsOf(new Service())).toThrow('Service belongs to no running application');
+    expect(() => connectionsOf(new Service())).toThrow('TestConclaveModule.with()');
     const one = await start();
     expect(connectionsOf(new Service())).toBe(one.get(Connections));
     const two = await start(Service);
     expect(connectionsOf(two.get(Service))).toBe(two.get(Connections));
-    expect(() => connectionsOf(new Service())).toThrow(
-      'was not created by Nest, and 2 applications are running',
-    );
+    expect(connectionsOf(new Service())).toBe(two.get(Connections));
+    expect(() => connectionsOf({})).toThrow('was not created by Nest, and 2 applications are running');
     await two.close();
     expect(connectionsOf(new Service())).toBe(one.get(Connections));
     await one.close();
-    expect(() => connectionsOf(new Service())).toThrow('no running application');
+    expect(() => connectionsOf(new Service())).toThrow('was not created by a Nest application');
   });
 
   it('refuses decorators that need an instance on classes that are made for each request', async () => {

@@ -17,6 +17,7 @@ import {
 } from './options.js';
 import { fromClient } from './from-client.js';
 import { declareName } from './named-scopes.js';
+import { oncePerApplication } from './once-per-application.js';
 import { registrationProvider } from './registrations.js';
 import { startedClient } from './started-client.js';
 import {
@@ -97,12 +98,12 @@ export class ConclaveModule {
         {
           provide: started,
           inject: [
-            getOptionsToken(name),
             Connections,
+            getOptionsToken(name),
             ModulesContainer,
             { token: configServiceAttached, optional: true },
           ],
-          useFactory: startedClient,
+          useFactory: oncePerApplication(startedClient),
         },
       ],
       exports: [getOptionsToken(name), started],
@@ -168,7 +169,7 @@ export class ConclaveModule {
     checkOptions('forResource()', options, { ...resourceNames, connection: true });
     const { connection = defaultConnection, ...resource } = options;
     const provide = getResourceToken(resource.name, connection);
-    const useFactory = async (ref: ConfigRef<C>, connections: Connections): Promise<unknown> => {
+    const build = async (connections: Connections, ref: ConfigRef<C>): Promise<unknown> => {
       const client = connections.client(connection);
       const built = await client.config.resource(ref, resource).catch(async (error: unknown) => {
         await connections.abandon();
@@ -181,7 +182,13 @@ export class ConclaveModule {
     return {
       module: ConclaveResourceModule,
       imports: [ConclaveCoreModule, this.forFeature([configClass], { connection })],
-      providers: [{ provide, inject: [getConfigToken(configClass, connection), Connections], useFactory }],
+      providers: [
+        {
+          provide,
+          inject: [Connections, getConfigToken(configClass, connection)],
+          useFactory: oncePerApplication(build),
+        },
+      ],
       exports: [provide],
     };
   }

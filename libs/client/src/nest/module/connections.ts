@@ -61,6 +61,7 @@ export class Connections {
       );
     }
     this.byName.set(name, { name, client, options });
+    this.lifecycle.announceClient(name);
   }
 
   replaced(name: string): ReplacedConnection {
@@ -87,9 +88,9 @@ export class Connections {
     return this.named.filter((one) => one.kind === kind);
   }
 
-  /** Closes the clients after a failed start, because Nest calls no hook then. */
+  /** Closes the clients if Nest cannot create the application, because it calls no hook then. */
   async abandon(): Promise<void> {
-    if (this.lifecycle.isRunning) return;
+    if (this.lifecycle.isCreated) return;
     await Promise.allSettled(this.all().map(({ client }) => client.close({ drain: 0 })));
   }
 
@@ -101,52 +102,4 @@ export class Connections {
       `there is no connection '${name}' (existing: ${known}); import ConclaveModule.forRoot({ name: '${name}', … }) in the root module`,
     );
   }
-}
-
-/** All copies of the SDK in one process share this data. */
-interface Applications {
-  readonly instances: WeakMap<object, Connections>;
-  readonly running: Set<Connections>;
-}
-
-function applications(): Applications {
-  const holder = globalThis as unknown as Record<symbol, unknown>;
-  const instances = Symbol.for('@conclave/client/nest/instances');
-  const running = Symbol.for('@conclave/client/nest/applications');
-  return {
-    instances: (holder[instances] ??= new WeakMap()) as Applications['instances'],
-    running: (holder[running] ??= new Set()) as Applications['running'],
-  };
-}
-
-/** Records the application that an instance belongs to. */
-export function bindInstance(instance: object, connections: Connections): void {
-  applications().instances.set(instance, connections);
-}
-
-/** Records that an application has started or ended. */
-export function setRunning(connections: Connections, isRunning: boolean): void {
-  const { running } = applications();
-  if (isRunning) running.add(connections);
-  else running.delete(connections);
-}
-
-/**
- * Returns the connections of the application that a provider instance belongs to. Request-scoped instances, and those
- * that Nest did not create, are not recorded. They belong to the running application, if there is exactly one.
- *
- * @throws InvalidArgumentError when the application cannot be determined.
- */
-export function connectionsOf(instance: object): Connections {
-  const { instances, running } = applications();
-  const known = instances.get(instance);
-  if (known !== undefined) return known;
-  const [only, ...others] = running;
-  if (only !== undefined && others.length === 0) return only;
-  const name = instance.constructor?.name || 'this object';
-  throw new InvalidArgumentError(
-    only === undefined
-      ? `${name} belongs to no running application: import ConclaveModule.forRoot(…) and call it after startup`
-      : `${name} was not created by Nest, and ${running.size} applications are running: register it as a provider or controller`,
-  );
 }

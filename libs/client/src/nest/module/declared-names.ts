@@ -21,6 +21,7 @@ export function declareAtStartup(
 
 registerFeature<readonly Declaration[]>({
   key,
+  worksLazily: true,
   bind: ({ metadata, connections }) => {
     // An unknown connection or an empty name fails the call of the method, not the startup.
     for (const [connection, folder, name, own] of metadata)

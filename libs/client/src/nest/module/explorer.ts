@@ -1,20 +1,9 @@
-import {
-  Inject,
-  Injectable,
-  type OnApplicationBootstrap,
-  type OnApplicationShutdown,
-  type OnModuleDestroy,
-  type OnModuleInit,
-} from '@nestjs/common';
-import { DiscoveryService, MetadataScanner, ModulesContainer } from '@nestjs/core';
+import { DiscoveryService, MetadataScanner, type ModulesContainer } from '@nestjs/core';
 import { InvalidArgumentError } from '../../base/errors.js';
-import { ConclaveMetrics } from '../metrics/conclave-metrics.js';
-import { bindInstance, Connections, setRunning } from './connections.js';
-import { type ProviderWrapper as Wrapper } from './registrations.js';
-import { watchForShutdownHooks } from './shutdown-hooks.js';
-import { clockOf } from './started-client.js';
-import { afterBootstrap } from './bootstrap-end.js';
-import { beforeShutdown } from './shutdown-start.js';
+import { bindInstance } from './application-registry.js';
+import { type Connections } from './connections.js';
+import { logger } from './logger.js';
+import { instancesOf, type ProviderWrapper as Wrapper } from './registrations.js';
 
 /** A decorated method, on an instance that Nest made. */
 export interface FeatureTarget<M = unknown> {
@@ -31,13 +20,15 @@ export interface FeatureTarget<M = unknown> {
 /** Handles the methods that carry a certain metadata key. */
 export interface Feature<M = unknown> {
   readonly key: symbol;
-  /** Called once for each method before any onApplicationBootstrap. An error fails the start. */
+  /** Called once for each method before any hook. An error fails the start. */
   bind(target: FeatureTarget<M>): void;
   /**
    * The name of the decorator, for an error message. Set when the decorator cannot work on a class that Nest
    * instantiates for each request.
    */
   readonly onlyStatic?: string;
+  /** True if it also works in a module that is loaded after the start. */
+  readonly worksLazily?: boolean;
 }
 
 /**
@@ -56,67 +47,78 @@ function features(): Map<symbol, Feature> {
 }
 
 /** Finds the instances of the application, and their methods with the SDK's decorators. */
-@Injectable()
-export class ConclaveExplorer
-  implements OnModuleInit, OnApplicationBootstrap, OnModuleDestroy, OnApplicationShutdown
-{
+export class ConclaveExplorer {
+  private readonly scanner = new MetadataScanner();
+  private readonly seen = new WeakSet<object>();
+  private readonly warned = new Set<string>();
+  private startupModules = new Set<unknown>();
+
   constructor(
-    @Inject(DiscoveryService) private readonly discovery: DiscoveryService,
-    @Inject(MetadataScanner) private readonly scanner: MetadataScanner,
-    @Inject(Connections) private readonly connections: Connections,
-    @Inject(ConclaveMetrics) private readonly metrics: ConclaveMetrics,
-    @Inject(ModulesContainer) private readonly modules: ModulesContainer,
+    private readonly modules: ModulesContainer,
+    private readonly connections: Connections,
   ) {}
 
-  onModuleInit(): void {
-    const seen = new Set<object>();
-    for (const wrapper of [...this.discovery.getProviders(), ...this.discovery.getControllers()]) {
-      for (const instance of instancesOf(wrapper)) {
-        if (seen.has(instance)) continue;
-        seen.add(instance);
-        bindInstance(instance, this.connections);
-        this.bindMethods(instance, wrapper);
-      }
+  /** Call it once, before the first hook. */
+  bindAll(): void {
+    this.startupModules = new Set(this.modules.values());
+    for (const wrapper of this.wrappers()) {
       if (!wrapper.isDependencyTreeStatic()) this.refuse(wrapper);
+      else for (const [feature, target] of this.newTargets(wrapper)) feature.bind(target);
     }
-    setRunning(this.connections, true);
     const { lifecycle, values } = this.connections;
     const { readers } = values.variables;
-    lifecycle.onStart(() => readers.beginBootstrap([...seen]));
+    const instances = new Set(
+      this.wrappers()
+        .flatMap(instancesOf)
+        .filter((each) => this.seen.has(each)),
+    );
+    lifecycle.onStart(() => readers.beginBootstrap([...instances]));
     lifecycle.onUp(() => readers.endStartup());
-    afterBootstrap(this.modules, () => lifecycle.endBootstrap());
-    beforeShutdown(this.modules, lifecycle.application);
   }
 
-  onApplicationBootstrap(): void {
-    const [first] = this.connections.all();
-    if (first !== undefined) {
-      const watching = watchForShutdownHooks(clockOf(first.options));
-      this.connections.lifecycle.onStop(() => watching.cancel());
+  /** Call it after each lazy load. */
+  bindLazyModules(): void {
+    const lazy = [...this.modules.values()]
+      .filter((module) => !this.startupModules.has(module))
+      .flatMap(({ providers }) => [...providers.values()]);
+    for (const [feature, target] of lazy.flatMap((wrapper) => this.newTargets(wrapper))) {
+      if (feature.worksLazily === true) feature.bind(target);
+      else this.warnOfLazy(target);
     }
-    this.metrics.publish();
-    this.connections.lifecycle.start();
   }
 
-  async onModuleDestroy(): Promise<void> {
-    await this.connections.lifecycle.stop();
-    this.connections.values.close();
+  private warnOfLazy({ instance, methodName }: FeatureTarget): void {
+    const { name } = instance.constructor;
+    const title = `${name}.${methodName}`;
+    if (this.warned.has(title)) return;
+    this.warned.add(title);
+    logger.warn(
+      `${title} is in a lazy module, for which Nest calls no hooks, so its handler, election or job has not been started; move ${name} to a module that is imported at startup`,
+    );
   }
 
-  onApplicationShutdown(): void {
-    setRunning(this.connections, false);
-    this.connections.lifecycle.close();
+  private wrappers(): readonly Wrapper[] {
+    const discovery = new DiscoveryService(this.modules);
+    return [...discovery.getProviders(), ...discovery.getControllers()];
   }
 
-  private bindMethods(instance: object, { token, host }: Wrapper): void {
-    const provider = { instance, token, module: host?.metatype, connections: this.connections };
-    for (const [methodName, method] of this.methodsOf(Object.getPrototypeOf(instance) as object | null)) {
-      for (const feature of features().values()) {
-        const metadata: unknown = Reflect.getMetadata(feature.key, method);
-        if (metadata === undefined) continue;
-        feature.bind({ ...provider, methodName, metadata });
+  /** Records the application of a provider's new instances, and returns their decorated methods. */
+  private newTargets(wrapper: Wrapper): (readonly [Feature, FeatureTarget])[] {
+    const { connections } = this;
+    const targets: (readonly [Feature, FeatureTarget])[] = [];
+    for (const instance of instancesOf(wrapper)) {
+      if (this.seen.has(instance)) continue;
+      this.seen.add(instance);
+      bindInstance(instance, connections);
+      const provider = { instance, token: wrapper.token, module: wrapper.host?.metatype, connections };
+      for (const [methodName, method] of this.methodsOf(Object.getPrototypeOf(instance) as object | null)) {
+        for (const feature of features().values()) {
+          const metadata: unknown = Reflect.getMetadata(feature.key, method);
+          if (metadata !== undefined) targets.push([feature, { ...provider, methodName, metadata }]);
+        }
       }
     }
+    return targets;
   }
 
   private refuse(wrapper: Wrapper): void {
@@ -138,12 +140,4 @@ export class ConclaveExplorer
       .map((name): [string, object] => [name, (prototype as Record<string, object>)[name] ?? {}])
       .filter(([, method]) => typeof method === 'function');
   }
-}
-
-function instancesOf(wrapper: Wrapper): object[] {
-  if (!wrapper.isDependencyTreeStatic()) return [];
-  const made = wrapper.isTransient
-    ? wrapper.getStaticTransientInstances().map((host) => host?.instance as unknown)
-    : [wrapper.instance as unknown];
-  return made.filter((one) => typeof one === 'object' && one !== null);
 }

@@ -1,3 +1,4 @@
+import { filter, firstValueFrom, Subject } from 'rxjs';
 import { ApplicationPhase } from '../../base/application-phase.js';
 
 type Callback = () => void | Promise<void>;
@@ -13,9 +14,12 @@ export class Lifecycle {
   private readonly bootstrapping: (() => void)[] = [];
   private readonly stopping: Callback[] = [];
   private readonly closing: (() => void)[] = [];
-  /** Unlike `phase`, which follows the SDK's own hooks, this covers those of all modules. */
+  /** Unlike `phase`, which follows the SDK's own work, this covers the hooks of all modules. */
   readonly application = new ApplicationPhase();
   private readonly awaited = new Set<ApplicationPhase | 'bootstrap' | 'start'>(['start', 'bootstrap']);
+  private readonly clients$ = new Subject<string>();
+  /** True once a provider that fails is that of a lazy module, and does not end the application. */
+  isCreated = false;
 
   constructor() {
     this.application.defer();
@@ -27,6 +31,15 @@ export class Lifecycle {
 
   get isStopped(): boolean {
     return this.phase === 'stopped';
+  }
+
+  /** Resolves at the next {@link announceClient} of this connection. */
+  clientCreated(name: string): Promise<unknown> {
+    return firstValueFrom(this.clients$.pipe(filter((each) => each === name)));
+  }
+
+  announceClient(name: string): void {
+    this.clients$.next(name);
   }
 
   /**
@@ -68,7 +81,7 @@ export class Lifecycle {
     return this.awaited.has('bootstrap') ? 'bootstrap' : 'markUp';
   }
 
-  /** Registers a callback for onApplicationShutdown, when the server has closed. */
+  /** Registers a callback for the end of the last hook. */
   onClosed(callback: () => void): void {
     this.closing.push(callback);
   }

@@ -33,6 +33,23 @@ export function providersOf(modules: ModulesContainer): readonly ProviderWrapper
   return [...modules.values()].flatMap(({ providers }) => [...providers.values()]);
 }
 
+/** The providers, controllers, guards and other enhancers of an application. */
+export function wrappersOf(modules: ModulesContainer): readonly ProviderWrapper[] {
+  return [...modules.values()].flatMap(({ providers, controllers, injectables }) => [
+    ...providers.values(),
+    ...controllers.values(),
+    ...injectables.values(),
+  ]);
+}
+
+/** The instances that belong to no request. */
+export function instancesOf(wrapper: ProviderWrapper): readonly object[] {
+  const created = wrapper.isTransient
+    ? wrapper.getStaticTransientInstances().map((host) => host?.instance as unknown)
+    : [wrapper.instance as unknown];
+  return created.filter((one) => typeof one === 'object' && one !== null);
+}
+
 /** The config classes of a connection that read a namespace, from all modules of the application. */
 export function namespaceClassesOf(
   modules: ModulesContainer,

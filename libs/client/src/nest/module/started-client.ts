@@ -12,7 +12,7 @@ import { connectionUrlOf, scopeOptionOf } from '../../url-options.js';
 import { FollowedNamespaces } from '../config-service/followed-namespaces.js';
 import { liveSource } from '../config-service/live-variables.js';
 import { meteredTelemetry } from '../metrics/metrics-options.js';
-import { watchForSlowStart } from './bootstrap-end.js';
+import { watchForSlowStart } from './slow-start.js';
 import { type Connections } from './connections.js';
 import { toLog } from './logger.js';
 import { moduleNames } from './option-checks.js';
@@ -32,8 +32,8 @@ export function clockOf(options: ConclaveModuleOptions): Clock {
  * reached and is not.
  */
 export async function startedClient(
-  given: ConclaveModuleOptions,
   connections: Connections,
+  given: ConclaveModuleOptions,
   modules: ModulesContainer,
 ): Promise<ConclaveClient> {
   const name = given.name ?? defaultConnection;

@@ -7,7 +7,7 @@ import { migrationNames } from '../../option-names.js';
 import { type CronSchedule } from '../../services/jobs/schedule-source.js';
 import { jobTimes } from '../../services/jobs/timed-job.js';
 import { type AsyncMethod, type Skippable, wrapMethod } from '../methods/wrapped-method.js';
-import { connectionsOf } from '../module/connections.js';
+import { withConnections } from '../methods/with-connections.js';
 import { declareAtStartup } from '../module/declared-names.js';
 import { scopeOptionsIn } from '../module/named-scopes.js';
 import { checkOptions } from '../module/option-checks.js';
@@ -126,8 +126,7 @@ export function CronOnce(
     configured: isConfigured && schedule !== undefined ? { configClass: source, schedule } : undefined,
   };
   return (target, key, descriptor) => {
-    const method = wrapMethod('@CronOnce', target, key, descriptor, async (call) => {
-      const connections = connectionsOf(call.instance);
+    const claimed = withConnections(connection, async (call, connections) => {
       const { jobs } = applicationOf(connections);
       const tick = async (): Promise<unknown> => {
         const obstacle = OnceJob.obstacle(settings, connections);
@@ -140,6 +139,7 @@ export function CronOnce(
         tick().catch((error) => logFailure(`the job '${cron.name}' has failed`, error)),
       );
     });
+    const method = wrapMethod('@CronOnce', target, key, descriptor, claimed);
     addJob(method, {
       name: cron.name,
       prepare: (connections) => OnceJob.check(settings, connections),

@@ -2,7 +2,7 @@ import { type Connections } from '../module/connections.js';
 import { registerFeature } from '../module/explorer.js';
 import { applicationOf } from '../shutdown/application.js';
 import { type RecordedJob } from './recorded-job.js';
-import { type Job } from './scheduled-jobs.js';
+import { type JobTimers } from './scheduled-jobs.js';
 
 interface JobMetadata {
   /** The name of its record. */
@@ -10,7 +10,7 @@ interface JobMetadata {
   /** Throws to fail the start. */
   readonly prepare?: (connections: Connections) => void;
   readonly open: (connections: Connections) => RecordedJob;
-  readonly timers?: (connections: Connections) => Pick<Job, 'context' | 'keepsEarlyTick' | 'onTimers'>;
+  readonly timers?: (connections: Connections) => JobTimers;
 }
 
 const key = Symbol.for('@conclave/client/nest/jobs');

@@ -1,6 +1,7 @@
 import { namesOf } from '../../base/unknown-options.js';
 import { type AsyncMethod, type Skippable, titleOf, wrapMethod } from '../methods/wrapped-method.js';
-import { type Connections, connectionsOf } from '../module/connections.js';
+import { withConnections } from '../methods/with-connections.js';
+import { type Connections } from '../module/connections.js';
 import { registerFeature } from '../module/explorer.js';
 import { clockOf } from '../module/started-client.js';
 import { applicationOf } from '../shutdown/application.js';
@@ -62,8 +63,7 @@ export function LeaderCron(expression: string, options: LeaderCronOptions) {
       isDelayed: initialDelay > 0,
       context: ticks,
     };
-    const method = wrapMethod('@LeaderCron', target, key, descriptor, async (call) => {
-      const connections = connectionsOf(call.instance);
+    const guarded = withConnections(connection, async (call, connections) => {
       const { jobs } = applicationOf(connections);
       const run = (): Promise<unknown> =>
         jobs.recorded(name, () => new LeaderJob(settings, connections)).tick(call);
@@ -71,6 +71,7 @@ export function LeaderCron(expression: string, options: LeaderCronOptions) {
       if (jobs.isCalled(name)) return run();
       return ticks.get(connections)?.once(call.instance, clock, run) ?? run();
     });
+    const method = wrapMethod('@LeaderCron', target, key, descriptor, guarded);
     Reflect.defineMetadata(ticksKey, ticks, method);
     addJob(method, {
       name,

@@ -12,7 +12,7 @@ import { scopingOf } from '../module/named-scopes.js';
 import { clockOf } from '../module/started-client.js';
 import { type Application, applicationOf } from '../shutdown/application.js';
 import { isStarted, type RecordedJob, timerSource, toLogger } from './recorded-job.js';
-import { type CronJobLike, type Job, type ScheduledJobs } from './scheduled-jobs.js';
+import { type CronJobLike, type JobTimers, type ScheduledJobs } from './scheduled-jobs.js';
 
 export interface LeaderSettings {
   readonly name: string;
@@ -72,7 +72,7 @@ export class LeaderJob implements RecordedJob {
     const { jobs, work } = this.application;
     const { ledger, leadership } = this;
     // A bootstrap hook may repeat a direct call until it leads.
-    if (!this.settings.disabled || (ledger === undefined && jobs.isOpen))
+    if (jobs.hasCronJobs && (!this.settings.disabled || (ledger === undefined && jobs.isOpen)))
       this.application.roles.join(this.settings.election, this.settings.connection);
     const count = (outcome: RunOutcome): void => jobs.count(name, outcome);
     if (!work.takesRuns) return count('stopping');
@@ -111,13 +111,12 @@ export class LeaderJob implements RecordedJob {
 }
 
 /** An instance whose timer does not run must not win the election, or the job would run nowhere. */
-export function leaderTimers(
-  settings: LeaderSettings,
-  connections: Connections,
-): Pick<Job, 'context' | 'keepsEarlyTick' | 'onTimers'> {
+export function leaderTimers(settings: LeaderSettings, connections: Connections): JobTimers {
   const { election, connection, context, disabled, isDelayed } = settings;
   const { roles, jobs } = applicationOf(connections);
   const role = roles.declare(election, connection);
+  // A test that turns the timers off can still fire the job.
+  if (!jobs.hasCronJobs) return { context, beforeFire: () => void roles.join(election, connection) };
   const onTimers = (): void => {
     const timers = timersOf(settings, jobs);
     if (timers.some(isStarted) || (!disabled && (isDelayed || timers.length === 0)))

@@ -1,11 +1,13 @@
-import { type ModuleRef } from '@nestjs/core';
+import { type ModuleRef, type ModulesContainer } from '@nestjs/core';
 import { InvalidArgumentError } from '../../base/errors.js';
 import { type CronTimes } from '../../services/jobs/due-time.js';
 import { type Occasion } from '../../services/jobs/job-ledger.js';
 import { type RunOutcome } from '../../services/jobs/job-runner.js';
 import { type Timetable } from '../../services/jobs/timetable.js';
 import { logFailure } from '../methods/log-failure.js';
+import { logger } from '../module/logger.js';
 import { optionalPeer } from '../module/optional-peer.js';
+import { providersOf } from '../module/registrations.js';
 import { type RecordedJob } from './recorded-job.js';
 
 /** The part of the package cron's CronJob that is used. Version 4 renamed `running` to `isActive`. */
@@ -30,18 +32,23 @@ interface Registry {
   addCronJob(name: string, timer: CronJobLike): void;
 }
 
-export interface Job {
+export interface Job extends JobTimers {
   /** `Class.method`. */
   readonly title: string;
   readonly name: string;
   readonly run: () => Promise<unknown>;
   readonly open: () => RecordedJob;
+}
+
+export interface JobTimers {
   /** The `context` option of its timers, whose names may be random. */
   readonly context?: object | undefined;
   /** Whether a tick during the start runs once the application is up. Default: true. */
   readonly keepsEarlyTick?: () => boolean;
   /** Called when the application is up, and whenever one of its timers is started after that. */
   readonly onTimers?: () => void;
+  /** Called before a test fires the job. */
+  readonly beforeFire?: () => void;
 }
 
 /** The `@LeaderCron` and `@CronOnce` jobs of one application. */
@@ -61,19 +68,46 @@ export class ScheduledJobs {
   private moduleRef: ModuleRef | undefined;
   /** The ticks that came before the application was up. */
   private readonly heldTicks = new Map<object, () => unknown>();
+  private schedulerOptions: readonly { readonly instance: unknown }[] = [];
+  /** The explanations for names that several jobs have. */
+  private readonly duplicates = new Map<string, string>();
 
-  useModules(moduleRef: ModuleRef): void {
+  useModules(moduleRef: ModuleRef, modules: ModulesContainer): void {
     this.moduleRef = moduleRef;
+    this.schedulerOptions = providersOf(modules).filter(({ token }) => token === 'SCHEDULE_MODULE_OPTIONS');
+  }
+
+  /** False if every `ScheduleModule.forRoot()` has `cronJobs: false`. */
+  get hasCronJobs(): boolean {
+    const options = this.schedulerOptions.map(({ instance }) => instance as { cronJobs?: boolean } | null);
+    return options.length === 0 || options.some((each) => each?.cronJobs);
   }
 
   /** Call it before any bootstrap hook. @throws InvalidArgumentError when nothing would run the job. */
   add(job: Job): void {
     if (this.jobs.length === 0) this.findRegistries(job.title);
+    const other = this.jobs.find(({ name }) => name === job.name);
     this.jobs.push(job);
+    if (other === undefined) return;
+    const message =
+      other.title === job.title
+        ? `the provider of ${job.title} is listed twice, so the job '${job.name}' is registered twice; list it in one module, and export it from there`
+        : `${other.title} and ${job.title} both have the job name '${job.name}'; rename one of them`;
+    this.duplicates.set(job.name, message);
+    // Older schedulers accept a duplicate, and keep the last one. `@LeaderCron` merges its duplicates.
+    if (job.context === undefined) logger.warn(message);
+  }
+
+  /** Replaces the scheduler's error about a duplicate name by one that names the cause. */
+  explained(error: unknown): unknown {
+    const name =
+      error instanceof Error && /^Cron Job with the given name \((.*)\) already/.exec(error.message);
+    const message = name ? this.duplicates.get(name[1]!) : undefined;
+    return message === undefined ? error : new InvalidArgumentError(message, { cause: error });
   }
 
   /** Runs a job as if its next due time had come. @throws InvalidArgumentError for an unknown job (rejects). */
-  async fire(asked: string): Promise<unknown> {
+  async fire(asked: string, settle: () => Promise<void>): Promise<unknown> {
     const job = this.jobs.find(({ name, title }) => name === asked || title === asked);
     if (job === undefined) {
       const known = this.jobs.map(({ name }) => `'${name}'`).join(', ') || 'none';
@@ -81,6 +115,9 @@ export class ScheduledJobs {
         `there is no @CronOnce or @LeaderCron job '${asked}' (existing: ${known}); check the name, and call init() first`,
       );
     }
+    job.beforeFire?.();
+    // The application may still be campaigning.
+    await settle();
     return this.call(job, 'next');
   }
 

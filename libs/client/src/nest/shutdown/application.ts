@@ -17,12 +17,13 @@ const lateWaitMs = 1_000;
  *
  * Invariant: the end has three steps. Each runs at most once, takes a bounded time, and includes the steps
  * before it. Campaigns and schedules end first, then running work, and last leaderships, locks and leases.
- * Locks can be acquired until the last step, because Nest closes its servers just before it.
+ * Locks can be acquired until the last step, which follows the application's last hook.
  */
 export class Application {
   readonly work = new ApplicationWork();
   readonly roles: LeaderRoles;
   readonly jobs = new ScheduledJobs();
+  private stopping: Promise<void> | undefined;
   private draining: Promise<void> | undefined;
   private ending: Promise<void> | undefined;
   /** On the monotonic clock. */
@@ -43,13 +44,14 @@ export class Application {
     this.connections.lifecycle.onUp(() => this.jobs.openAll());
   }
 
-  /** First step: schedules start no more runs, and campaigns end. */
-  stopScheduling(): void {
-    this.connections.lifecycle.application.stop();
+  /** First step: schedules start no more runs, and campaigns and change handlers end. */
+  stopScheduling(): Promise<void> {
     this.work.takeNoMoreRuns();
     this.jobs.end();
     this.roles.withdraw();
     for (const { client } of this.connections.all()) stepsOf(client)?.stopCampaigning();
+    this.stopping ??= this.connections.lifecycle.stop();
+    return this.stopping;
   }
 
   /** Second step: running work is told to finish, and waited for. Its locks and leaderships stay held. */
@@ -64,14 +66,37 @@ export class Application {
     return this.ending;
   }
 
+  /**
+   * Takes the remaining steps when an error has ended Nest's. It resolves within the drain and the last step. The
+   * servers and workers may still be open, so work that outlasts the drain keeps its lock, and the clients close after it.
+   */
+  endAfterError(): Promise<void> {
+    this.ending ??= this.closeWhenIdle();
+    return this.ending;
+  }
+
+  /** An invalid option counts as 0, because it has already failed the start. */
+  drainMs(): number {
+    try {
+      return Math.max(0, ...this.connections.all().map(({ options }) => drainMsOf(options)));
+    } catch {
+      return 0;
+    }
+  }
+
+  clock(): Clock {
+    const [first] = this.connections.all();
+    return first === undefined ? nodeRuntime.clock : clockOf(first.options);
+  }
+
   private async untilSettled(): Promise<void> {
-    this.stopScheduling();
+    const stopped = this.stopScheduling();
     this.work.tellToStop(new ClosedError('the application is shutting down'));
     this.roles.drain();
     const limitMs = this.drainMs();
     this.drainEndsAt = this.clock().monotonic() + limitMs;
     this.limitWaits(Math.max(0, limitMs - lateWaitMs), Math.min(limitMs, lateWaitMs));
-    await settledWithin(this.clock(), limitMs, this.work.settled('early'));
+    await settledWithin(this.clock(), limitMs, Promise.all([stopped, this.work.settled('early')]));
   }
 
   /**
@@ -90,27 +115,45 @@ export class Application {
     });
   }
 
-  private drainMs(): number {
-    return Math.max(0, ...this.connections.all().map(({ options }) => drainMsOf(options)));
-  }
-
   private async giveBack(): Promise<void> {
     await this.drain();
-    this.waitLimit?.cancel();
-    for (const { client } of this.connections.all()) client.stopAcquiring();
-    await settledWithin(
-      this.clock(),
-      Math.max(0, this.drainEndsAt - this.clock().monotonic()),
-      this.work.settled('all'),
-    );
+    this.stopAcquiring();
+    await this.withinDrain(this.work.settled('all'));
     warnOfUnfinished(this.work.unfinished, this.drainMs());
-    await settledWithin(this.clock(), resignMs, this.roles.end());
-    await Promise.all(this.connections.all().map(({ client }) => client.close({ drain: closeMs })));
+    await this.close();
   }
 
-  private clock(): Clock {
-    const [first] = this.connections.all();
-    return first === undefined ? nodeRuntime.clock : clockOf(first.options);
+  private async closeWhenIdle(): Promise<void> {
+    await this.drain();
+    this.stopAcquiring();
+    const locked = this.connections
+      .all()
+      .flatMap(({ client }) => stepsOf(client)?.lockedFunctionsEnded() ?? []);
+    let isIdle = false;
+    const idle = Promise.all(locked).then(() => (isIdle = true));
+    await this.withinDrain(Promise.all([idle, this.work.settled('all')]));
+    const closed = idle.then(() => this.close());
+    if (isIdle) await closed;
+  }
+
+  private withinDrain(work: Promise<unknown>): Promise<void> {
+    return settledWithin(this.clock(), Math.max(0, this.drainEndsAt - this.clock().monotonic()), work);
+  }
+
+  private stopAcquiring(): void {
+    this.waitLimit?.cancel();
+    for (const { client } of this.connections.all()) (stepsOf(client) ?? client).stopAcquiring();
+  }
+
+  private async close(): Promise<void> {
+    const { lifecycle, values } = this.connections;
+    await settledWithin(this.clock(), resignMs, this.roles.end());
+    values.close();
+    // A start that has failed must count against its release, so it announces no stop.
+    const crashed = lifecycle.application.current !== 'stopping';
+    await Promise.all(this.connections.all().map(({ client }) => client.close({ drain: closeMs, crashed })));
+    lifecycle.application.stop();
+    lifecycle.close();
   }
 }
 

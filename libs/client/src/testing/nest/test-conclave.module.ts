@@ -76,7 +76,7 @@ export class TestConclaveModule {
       useFactory: () => ({ [standIn]: true, name }),
     });
     const provide = (connections: Connections): TestConclave => {
-      attachCronRunner(control, (job) => applicationOf(connections).jobs.fire(job));
+      attachCronRunner(control, (job) => applicationOf(connections).jobs.fire(job, () => fake.settle()));
       return control;
     };
     return {

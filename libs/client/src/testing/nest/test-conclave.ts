@@ -71,8 +71,6 @@ export class TestConclave {
     const fire = cronRunners.get(this);
     if (fire === undefined)
       throw new InvalidArgumentError('fireCron() needs an application; use module.get(TestConclave)');
-    // The application may still be campaigning.
-    await this.fake.settle();
     return fire(job);
   }
 

@@ -1,0 +1,155 @@
+import { type BeforeApplicationShutdown, type OnModuleDestroy } from '@nestjs/common';
+import { type ModuleRef, type ModulesContainer } from '@nestjs/core';
+import { type Timer } from '../../base/runtime.js';
+import { reportsOfProcess } from '../../config/reporting/report-group.js';
+import { observeStopSignals } from '../../process/stop-signals.js';
+import { type ConclaveMetrics } from '../metrics/conclave-metrics.js';
+import { type Application, applicationOf } from '../shutdown/application.js';
+import { closeMs, resignMs } from '../shutdown/shutdown-times.js';
+import { addApplication, setRunning } from './application-registry.js';
+import { type Connections } from './connections.js';
+import { ConclaveExplorer } from './explorer.js';
+import { type NestSteps, type Proceed, wrapNestSteps } from './nest-steps.js';
+import { watchForShutdownHooks } from './shutdown-hooks.js';
+import { watchForMissingInit } from './slow-start.js';
+
+/**
+ * Starts the SDK's work before the application's hooks, and ends it after them.
+ *
+ * Invariant: every step can be repeated. A microservice's `init()` calls the hooks twice before Nest 12.
+ */
+export class ApplicationHooks implements NestSteps, OnModuleDestroy, BeforeApplicationShutdown {
+  private readonly application: Application;
+  private readonly explorer: ConclaveExplorer;
+  private isActive = false;
+  private isExplored = false;
+  private missingInit: Timer | undefined;
+  private overdueStep: Timer | undefined;
+
+  constructor(
+    modules: ModulesContainer,
+    private readonly connections: Connections,
+    private readonly metrics: ConclaveMetrics,
+    moduleRef: ModuleRef,
+  ) {
+    this.application = applicationOf(connections);
+    this.application.jobs.useModules(moduleRef, modules);
+    this.explorer = new ConclaveExplorer(modules, connections);
+    addApplication(connections, modules);
+    wrapNestSteps(modules, this);
+  }
+
+  async startAllMicroservices(proceed: Proceed): Promise<void> {
+    this.activate();
+    await proceed();
+    if (!this.isExplored)
+      this.missingInit ??= watchForMissingInit(this.application.clock(), this.connections);
+  }
+
+  callInitHook(proceed: Proceed): Promise<void> {
+    return this.endOnError(async () => {
+      this.activate();
+      this.missingInit?.cancel();
+      if (!this.isExplored) this.explorer.bindAll();
+      this.isExplored = true;
+      await proceed();
+    });
+  }
+
+  callBootstrapHook(proceed: Proceed): Promise<void> {
+    return this.endOnError(async () => {
+      if (this.connections.lifecycle.awaits === 'start') this.start();
+      await proceed();
+      this.connections.lifecycle.endBootstrap();
+    });
+  }
+
+  async load(proceed: Proceed): Promise<void> {
+    this.connections.lifecycle.isCreated = true;
+    await proceed();
+    if (this.isExplored) this.explorer.bindLazyModules();
+  }
+
+  close(proceed: Proceed): Promise<void> {
+    this.connections.lifecycle.application.stop();
+    return this.endOnError(proceed);
+  }
+
+  callDestroyHook(proceed: Proceed): Promise<void> {
+    // A signal that `enableShutdownHooks` handles does not reach `close`.
+    this.connections.lifecycle.application.stop();
+    return this.afterHooks(proceed, () => this.application.stopScheduling());
+  }
+
+  callBeforeShutdownHook(proceed: Proceed): Promise<void> {
+    return this.afterHooks(proceed, () => this.application.drain());
+  }
+
+  callShutdownHook(proceed: Proceed): Promise<void> {
+    return this.afterHooks(proceed, () => this.application.end());
+  }
+
+  onModuleDestroy(): void {
+    this.takeIfOverdue(() => this.application.stopScheduling());
+  }
+
+  beforeApplicationShutdown(): void {
+    this.takeIfOverdue(() => this.application.drain());
+  }
+
+  /** Call it when the application can begin to get work. */
+  private activate(): void {
+    const { lifecycle } = this.connections;
+    if (this.isActive || lifecycle.application.current === 'stopping') return;
+    this.isActive = true;
+    lifecycle.isCreated = true;
+    setRunning(this.connections);
+    const stopObserving = observeStopSignals(() => {
+      lifecycle.application.stop();
+      for (const report of reportsOfProcess()) report.stop();
+    });
+    lifecycle.application.on('stopping', () => {
+      stopObserving();
+      this.missingInit?.cancel();
+    });
+  }
+
+  private start(): void {
+    const { lifecycle } = this.connections;
+    if (this.connections.all().length > 0) {
+      const watching = watchForShutdownHooks(this.application.clock());
+      lifecycle.onStop(() => watching.cancel());
+    }
+    this.metrics.publish();
+    lifecycle.start();
+    this.application.start();
+  }
+
+  private async afterHooks(proceed: Proceed, step: () => Promise<void>): Promise<void> {
+    await this.endOnError(proceed).finally(() => this.overdueStep?.cancel());
+    await this.keepingProcess(step());
+  }
+
+  /** The time limits of the steps do not keep the process running. An exit during one would change the exit code. */
+  private keepingProcess(step: Promise<void>): Promise<void> {
+    const limitMs = this.application.drainMs() + resignMs + closeMs;
+    const timer = this.application.clock().setTimer(limitMs, () => undefined, true);
+    return step.finally(() => timer.cancel());
+  }
+
+  /** Keeps the shutdown from hanging if a hook that runs after the SDK's own waits for the step, as for a `@StopSignal`. */
+  private takeIfOverdue(step: () => Promise<void>): void {
+    this.overdueStep?.cancel();
+    this.overdueStep = this.application.clock().setTimer(this.application.drainMs(), () => void step());
+  }
+
+  /** Nest calls no further hook after an error. */
+  private async endOnError(step: () => Promise<void>): Promise<void> {
+    try {
+      await step();
+    } catch (error) {
+      await this.keepingProcess(this.application.endAfterError());
+      throw this.application.jobs.explained(error);
+    }
+  }
+}
