@@ -138,6 +138,14 @@ export class CenterClient {
   private readonly transport: Transport;
   private readonly resolver: WriteResolver | undefined;
 
+  static {
+    // Keeps the credentials out of `console.log` and of JSON logs.
+    Object.defineProperties(this.prototype, {
+      toJSON: { value: () => ({}), writable: true },
+      [Symbol.for('nodejs.util.inspect.custom')]: { value: () => 'CenterClient {}', writable: true },
+    });
+  }
+
   constructor(options: CenterClientOptions) {
     const { resolveLostResponses: resolve = false } = options;
     this.transport = new Transport(options);

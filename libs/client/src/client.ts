@@ -1,4 +1,5 @@
 import { type Observable } from 'rxjs';
+import { withoutContext } from './base/async-context.js';
 import { ChurnSet } from './base/churn-map.js';
 import {
   attachOptionWarnings,
@@ -41,6 +42,7 @@ import { type Configs } from './config/configs.js';
 import { type Kv } from './kv/kv.js';
 import { type Leases } from './lease/leases.js';
 import { clientNames, closeNames, readyNames } from './option-names.js';
+import { printAs } from './printing.js';
 import { type ClientNetwork } from './remote/client-network.js';
 import { type ClusterApi, heldCluster, noCluster } from './remote/cluster/cluster.js';
 import { type NetworkOptions, positive, remoteNetwork } from './remote/remote-network.js';
@@ -140,10 +142,10 @@ export interface ConclaveClient extends AsyncDisposable {
 /** The part of the drain of `close` that is reserved for the release. */
 const releaseMs = 1_000;
 
-/** The clock of this process. Its timers never keep the process running; the holds of the client do. */
+/** The clock of this process. Its timers keep no caller's context, and only the client's holds keep the process running. */
 const backgroundClock: Clock = {
   ...nodeRuntime.clock,
-  setTimer: (delayMs, callback) => nodeRuntime.clock.setTimer(delayMs, callback),
+  setTimer: (delayMs, callback) => withoutContext(() => nodeRuntime.clock.setTimer(delayMs, callback)),
 };
 
 /**
@@ -227,6 +229,13 @@ function backoffOf(retry: RetryOptions): BackoffOptions {
 
 /** A client on any KvStore: remote members, a member in this machine, the in-memory store of tests. */
 export class StoreClient implements ConclaveClient {
+  static {
+    printAs(this, 'ConclaveClient', ({ network, closed }) => ({
+      username: network.username,
+      isClosed: closed !== undefined,
+    }));
+  }
+
   readonly kv: Kv;
   readonly watch: Watches;
   readonly leases: Leases;

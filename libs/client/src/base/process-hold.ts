@@ -1,4 +1,5 @@
 import { Observable } from 'rxjs';
+import { inSubscriberContext } from './async-context.js';
 
 /** Releases a hold on the process. Idempotent. */
 export type Release = () => void;
@@ -66,12 +67,12 @@ export function heldUntil<T>(holder: Holder, work: () => Promise<T>): Promise<T>
   });
 }
 
-/** Wraps the observable so that each subscription keeps the process running. */
+/** Prepares an observable for the application: a subscription keeps the process running, and keeps its async context. */
 export function heldWhileSubscribed<T>(holder: Holder, source$: Observable<T>): Observable<T> {
   if (holder.hold === undefined) return source$;
   return new Observable((subscriber) => {
     subscriber.add(holder.hold?.());
-    return source$.subscribe(subscriber);
+    return inSubscriberContext(source$).subscribe(subscriber);
   });
 }
 

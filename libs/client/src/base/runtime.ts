@@ -90,11 +90,16 @@ export function keepProcess(): () => void {
  * The timers of Node itself, even when a test has installed fake ones: turns of the event loop pass there
  * too.
  */
-const { setImmediate: inNextTurn } = timers;
+export const { setImmediate: inNextTurn } = timers;
 
 /** Resolves in a later turn of the event loop, after everything that is ready now was handled. */
 export function nextTurn(): Promise<void> {
   return new Promise((resolve) => inNextTurn(resolve));
+}
+
+/** Like `queueMicrotask`, which Jest's fake timers replace. The callback must not throw. */
+export function inMicrotask(callback: () => void): void {
+  void Promise.resolve().then(callback);
 }
 
 /** Converts milliseconds since the Unix epoch into a Date, without reading a clock. */

@@ -7,6 +7,8 @@ import {
   type UnaryResult,
 } from '@conclave/grpc';
 import { GrpcStatus } from '@conclave/protocol';
+import { inNextTurn } from '../base/runtime.js';
+import { withoutContext } from '../base/async-context.js';
 import {
   type PausableStream,
   type StreamOptions,
@@ -30,8 +32,16 @@ export function grpcTransportOver(runtime: GrpcRuntime): TransportFactory {
   return (endpoint, options) => new GrpcTransport(endpoint, options, runtime);
 }
 
+/** All requests share a connection, so its events keep the context of none. Writes do not wait for fake timers. */
+export const clientRuntime: GrpcRuntime = {
+  ...nodeRuntime,
+  connect: (target) => withoutContext(() => nodeRuntime.connect(target)),
+  after: (delayMs, callback) => withoutContext(() => nodeRuntime.after(delayMs, callback)),
+  defer: (callback) => void withoutContext(() => inNextTurn(callback)),
+};
+
 /** The default transport factory, which opens gRPC connections over TCP or TLS. */
-export const grpcTransport: TransportFactory = grpcTransportOver(nodeRuntime);
+export const grpcTransport: TransportFactory = grpcTransportOver(clientRuntime);
 
 /** A transport over one channel of `libs/grpc`. */
 class GrpcTransport implements Transport {

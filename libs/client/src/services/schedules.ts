@@ -1,3 +1,4 @@
+import { inThisContext } from '../base/async-context.js';
 import { throwIfCancelled } from '../base/cancellation.js';
 import { type Duration } from '../base/duration.js';
 import { InvalidArgumentError } from '../base/errors.js';
@@ -93,7 +94,9 @@ export class Schedules {
     const times = jobTimes(options);
     context.log.declare('schedules', name, scoping);
     return new TimedJob({
-      ...{ ...times, name, work },
+      ...times,
+      name,
+      work: inThisContext(work),
       context: { ...context, clock: context.time.delayed(context.clock) },
       source: sourceOf(name, options, support.configuration),
       markRunning: waitForCompletion ? (ttl) => this.markRunning(name, { ...scoping, ttl }) : undefined,

@@ -1,4 +1,5 @@
 import { defer, filter, finalize, map, type Observable, ReplaySubject, share } from 'rxjs';
+import { inSubscriberContext } from '../base/async-context.js';
 import { explain, explained } from '../concurrency/claims/permission-error.js';
 import { type Location, type ScopeOptions } from '../concurrency/claims/scopes.js';
 import { type ServiceContext } from './context.js';
@@ -43,7 +44,7 @@ export class Services {
     return defer(() => {
       const shared = this.lists.get(name) ?? this.list(location, all, () => this.lists.delete(name));
       this.lists.set(name, shared);
-      return shared;
+      return inSubscriberContext(shared);
     });
   }
 

@@ -1,9 +1,9 @@
-import { createMemoryPipePair, nodeRuntime, type Pipe } from '@conclave/grpc';
+import { createMemoryPipePair, type Pipe } from '@conclave/grpc';
 import { type LeaseId } from '../base/entry.js';
 import { InvalidArgumentError } from '../base/errors.js';
 import { type TransportFactory } from '../base/transport.js';
 import { type ClientOptions, type ConclaveClient, createClient } from '../client.js';
-import { grpcTransportOver } from '../remote/grpc-transport.js';
+import { clientRuntime, grpcTransportOver } from '../remote/grpc-transport.js';
 import {
   loadServerPackage,
   type RunningServer,
@@ -104,7 +104,7 @@ class InProcessMember implements EmbeddedMember {
     private readonly options: EmbeddedOptions,
     private running: RunningServer,
   ) {
-    const transport = grpcTransportOver({ ...nodeRuntime, connect: () => this.connect() });
+    const transport = grpcTransportOver({ ...clientRuntime, connect: () => this.connect() });
     this.connection = { endpoints: [endpoint], transport };
   }
 
@@ -173,7 +173,7 @@ class InProcessMember implements EmbeddedMember {
 
   /** Makes a change as an operator, over a connection that is never cut. */
   private async administer(work: (client: ConclaveClient) => Promise<void>): Promise<void> {
-    const transport = grpcTransportOver({ ...nodeRuntime, connect: () => this.running.connect() });
+    const transport = grpcTransportOver({ ...clientRuntime, connect: () => this.running.connect() });
     const client = createClient({ endpoints: [endpoint], transport, auth: 'none' });
     try {
       await work(client);
@@ -192,7 +192,7 @@ class InProcessMember implements EmbeddedMember {
 
 /** A connection that fails like one to a closed port. */
 function refused(): Pipe {
-  const [client] = createMemoryPipePair(nodeRuntime);
+  const [client] = createMemoryPipePair(clientRuntime);
   client.destroy(new Error('connection refused: the test cut the connections'));
   return client;
 }

@@ -1,5 +1,7 @@
 import { etcdserverpb as pb, type mvccpb } from '@conclave/protocol';
 import { Observable } from 'rxjs';
+import { inMicrotask } from '../base/runtime.js';
+import { withoutContext } from '../base/async-context.js';
 import { asConclaveError } from '../base/error-mapping.js';
 import { type KeyRange } from '../base/key-range.js';
 import { type KvStore, type OpenWatch, type StreamObserver } from '../base/kv-store.js';
@@ -50,8 +52,8 @@ export class StoreWatchSource implements WatchSource {
       const watch = openWatch(this.store, this.requestFrom(from), {
         // Subscribers run in a microtask, outside of the transport's call, so that their errors cannot
         // disturb the connection.
-        next: (response) => queueMicrotask(() => subscriber.next(response)),
-        error: (error) => queueMicrotask(() => subscriber.error(error)),
+        next: (response) => deliver(() => subscriber.next(response)),
+        error: (error) => deliver(() => subscriber.error(error)),
       });
       return () => watch.cancel();
     });
@@ -99,6 +101,11 @@ export class StoreWatchSource implements WatchSource {
     }
     return { clusterId: reader.clusterId, revision: reader.revision, kvs };
   }
+}
+
+/** A store in this process calls its watchers in the writer's context. */
+function deliver(notify: () => void): void {
+  withoutContext(() => inMicrotask(notify));
 }
 
 /** Opens the watch on a shared stream if the store has those, otherwise on a stream of its own. */

@@ -1,3 +1,4 @@
+import { inThisContext } from '../../base/async-context.js';
 import { pause, settledWithin } from '../../base/cancellation.js';
 import { type Duration, durationMs } from '../../base/duration.js';
 import { DeadlockError, isConclaveError, LeaseExpiredError, LockTimeoutError } from '../../base/errors.js';
@@ -109,7 +110,7 @@ export function acquirer<T>(
         ? new AcquisitionStop(context, signal)
         : AcquisitionStop.shared(context, signal);
       if (waitMs !== undefined) stop.limit(waitMs, target.what);
-      return enter(context, target, stop, onQueued).then(proceed);
+      return enter(context, target, stop, onQueued && inThisContext(onQueued)).then(proceed);
     } catch (error) {
       return Promise.reject(error);
     }

@@ -1,4 +1,4 @@
-import { AsyncLocalStorage } from 'node:async_hooks';
+import { heldChainStorage } from '../../base/async-context.js';
 
 /** One lock or leadership that a chain of calls holds. */
 export interface HeldLink {
@@ -19,14 +19,7 @@ interface Chain extends HeldLink {
   readonly outer: Chain | undefined;
 }
 
-/** Stored on globalThis, so that two copies of the package in one process see each other's locks. */
-const storageKey = Symbol.for('@conclave/client/held-chain');
-
-function storage(): AsyncLocalStorage<Chain | undefined> {
-  const known = globalThis as { [storageKey]?: AsyncLocalStorage<Chain | undefined> };
-  known[storageKey] ??= new AsyncLocalStorage<Chain | undefined>();
-  return known[storageKey];
-}
+const storage = heldChainStorage<Chain>;
 
 /** Runs the function so that everything it calls and awaits counts as holding these as well. */
 export function runHolding<T>(links: readonly HeldLink[], fn: () => T): T {

@@ -1,4 +1,5 @@
 import { merge, type Observable, ReplaySubject, type Subscription } from 'rxjs';
+import { withoutContext } from '../../base/async-context.js';
 import { type Duration, durationMs } from '../../base/duration.js';
 import { type LeaseId, type Revision } from '../../base/entry.js';
 import { asConclaveError } from '../../base/error-mapping.js';
@@ -260,10 +261,13 @@ export abstract class HeldClaim implements Held {
     if (this.over !== undefined) return;
     this.over = reason;
     this.stopListening();
-    this.validity.next({ kind: 'lost', reason });
-    this.validity.complete();
-    this.loss.abort(this.lossError(reason));
-    this.ended(reason);
+    // Any request that uses the shared session can be the first to notice its end.
+    withoutContext(() => {
+      this.validity.next({ kind: 'lost', reason });
+      this.validity.complete();
+      this.loss.abort(this.lossError(reason));
+      this.ended(reason);
+    });
     // When one of several keys was deleted, the others would block their queues for as long as the session lives.
     // The next local caller may use the same keys, so it has to wait for their deletion.
     if (withdrawn !== undefined) void withdrawn.then(this.onOver);

@@ -1,4 +1,4 @@
-import { type Clock } from '../../base/runtime.js';
+import { inMicrotask, type Clock } from '../../base/runtime.js';
 import { type SpanAttributes } from '../../base/telemetry-options.js';
 import { type Telemetry } from '../../base/telemetry.js';
 import { type Acquired } from './acquisition.js';
@@ -79,7 +79,7 @@ export function observeHeld(
     // The signal gets the error of the loss just after this event, so the span ends in the next microtask.
     complete: () => {
       if (!isLost) tell('has resigned the leadership of');
-      queueMicrotask(() => open?.end(isLost ? held.signal.reason : undefined));
+      inMicrotask(() => open?.end(isLost ? held.signal.reason : undefined));
     },
   });
 }

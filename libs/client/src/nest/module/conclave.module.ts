@@ -1,5 +1,6 @@
 import { type DynamicModule, Module, type Provider } from '@nestjs/common';
 import { ModulesContainer } from '@nestjs/core';
+import { withoutContext } from '../../base/async-context.js';
 import { type ConclaveClient } from '../../client.js';
 import { type ConfigClassRef } from '../../config/model/config-class.js';
 import { type ConfigRef } from '../../config/serving/config-ref.js';
@@ -171,10 +172,13 @@ export class ConclaveModule {
     const provide = getResourceToken(resource.name, connection);
     const build = async (connections: Connections, ref: ConfigRef<C>): Promise<unknown> => {
       const client = connections.client(connection);
-      const built = await client.config.resource(ref, resource).catch(async (error: unknown) => {
-        await connections.abandon();
-        throw error;
-      });
+      // The request that loads a lazy module is unrelated to later builds.
+      const built = await withoutContext(() => client.config.resource(ref, resource)).catch(
+        async (error: unknown) => {
+          await connections.abandon();
+          throw error;
+        },
+      );
       const { variables } = connections.values;
       variables.readers.addResourceKeys(variables.ofClass(client, configClass, resource.keys));
       return built;

@@ -1,6 +1,6 @@
 import { etcdserverpb, GrpcStatus } from '@conclave/protocol';
 import { ChurnSet } from '../../base/churn-map.js';
-import { type Clock, type Timer } from '../../base/runtime.js';
+import { inMicrotask, type Clock, type Timer } from '../../base/runtime.js';
 import {
   type Metadata,
   type PausableStream,
@@ -228,7 +228,7 @@ class GuardedObserver implements TransportObserver {
 
   /** Ends the stream after the current call, because streams never end inside the call that opens them. */
   endLater(error: TransportError): void {
-    queueMicrotask(() => this.end(error));
+    inMicrotask(() => this.end(error));
   }
 
   leave(): void {
