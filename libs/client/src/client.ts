@@ -441,6 +441,8 @@ export class StoreClient implements ConclaveClient {
       settledWithin(this.runtime.clock, drainMs, this.giveBack(drainMs, options)),
     );
     this.network.close();
+    // If the drain has run out, this ends the leases locally, and with them every wait for a release.
+    void this.closeLeases();
     this.disconnected.abort();
     this.holds.end();
   }
@@ -452,6 +454,10 @@ export class StoreClient implements ConclaveClient {
       this.configs.close({ crashed }),
     ]);
     await this.context.sessions.close();
+    await this.closeLeases();
+  }
+
+  private async closeLeases(): Promise<void> {
     await Promise.all([this.context.leases.close(), this.background.leases.close()]);
   }
 }

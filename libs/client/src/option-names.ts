@@ -193,7 +193,10 @@ export const methodOptions = {
     timeToLive: { ...call, keys: true },
     list: call,
   }),
-  locks: methodsOf<Locks>('locks', { wait: 'pass it to acquire() or run() of the lock' })({
+  locks: methodsOf<Locks>('locks', {
+    wait: 'pass it to acquire() or run() of the lock',
+    maxHold: 'pass it to run() of the lock',
+  })({
     mutex: lock,
     semaphore: { ...lock, limit: true },
     rwlock: lock,
@@ -202,7 +205,7 @@ export const methodOptions = {
   lock: methodsOf<DistributedMutex>('lock', { ttl: 'pass it to mutex(), semaphore() or rwlock()' })({
     acquire,
     tryAcquire: attempt,
-    run: { ...acquire, abortGrace: true },
+    run: { ...acquire, abortGrace: true, maxHold: true },
     hold$: acquire,
     queue: reading,
   }),
@@ -230,7 +233,15 @@ export const methodOptions = {
   schedules: methodsOf<Schedules>('schedules')({
     claim: once,
     markRunning: once,
-    job: { ...once, parser: true, schedule: true, config: true, catchUp: true, waitForCompletion: true },
+    job: {
+      ...once,
+      parser: true,
+      schedule: true,
+      config: true,
+      catchUp: true,
+      maxHold: true,
+      waitForCompletion: true,
+    },
   }),
   config: methodsOf<Configs>('config')({
     whenLive: { timeout: true, signal: true },

@@ -18,6 +18,7 @@ export type ErrorCode =
   | 'lease-expired'
   | 'lock-lost'
   | 'lock-timeout'
+  | 'hold-limit'
   | 'deadlock'
   | 'not-held'
   | 'leadership-lost'
@@ -35,6 +36,7 @@ export type LossReason =
   | 'key-deleted'
   | 'store-replaced'
   | 'clock-jump'
+  | 'hold-limit'
   | 'closed';
 
 /**
@@ -198,6 +200,22 @@ export class LockLostError extends ConclaveError {
   }
 }
 
+/** A function has held its lock, or a job has run, for longer than its `maxHold`. */
+export class HoldLimitError extends ConclaveError {
+  /** @param what the lock or job, for the message. */
+  constructor(
+    what: string,
+    /** True when the function was still running at the end of the grace period after the abort. */
+    readonly stillRunning: boolean = false,
+    details?: ErrorDetails,
+  ) {
+    const remedy = stillRunning
+      ? 'its function still runs, so make it end when its signal aborts'
+      : 'shorten the work, or increase the limit';
+    super('hold-limit', `${what} has exceeded its maxHold; ${remedy}`, false, details);
+  }
+}
+
 /** Leadership was lost before the leader resigned. */
 export class LeadershipLostError extends ConclaveError {
   constructor(
@@ -296,6 +314,7 @@ for (const [name, errorClass] of Object.entries({
   StoreReplacedError,
   LeaseExpiredError,
   LockLostError,
+  HoldLimitError,
   LeadershipLostError,
   NotLeaderError,
   LockTimeoutError,

@@ -13,6 +13,7 @@ export { type HealthResult } from './health/terminus-result.js';
 export { type LeaderGuardOptions, LeaderGuard } from './leadership/leader-guard.js';
 export { type FollowerContext, LeaderOnly, type LeaderOnlyOptions } from './leadership/leader-only.js';
 export { type Deposition, OnDeposed, OnElected, type RoleEventOptions } from './leadership/role-events.js';
+export { ConclaveExceptionFilter } from './locks/exception-filter.js';
 export { WithLock, type WithLockOptions } from './locks/with-lock.js';
 export { HeldLock, LeaderSignal, ScheduledAt, StopSignal } from './methods/marked-parameters.js';
 export { ConclaveMetrics, type ScrapedRegistry } from './metrics/conclave-metrics.js';

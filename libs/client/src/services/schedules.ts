@@ -1,3 +1,5 @@
+import { maxHoldMsOf } from '../concurrency/locks/hold-limit.js';
+import { withRunLimit } from './jobs/run-limit.js';
 import { inThisContext } from '../base/async-context.js';
 import { throwIfCancelled } from '../base/cancellation.js';
 import { type Duration } from '../base/duration.js';
@@ -92,11 +94,17 @@ export class Schedules {
     const scoping = { scope, migrateFrom };
     throwIfCancelled(context.closing);
     const times = jobTimes(options);
+    const limitMs = maxHoldMsOf(options.maxHold);
     context.log.declare('schedules', name, scoping);
     return new TimedJob({
       ...times,
       name,
-      work: inThisContext(work),
+      work: withRunLimit(
+        context.clock,
+        name,
+        limitMs,
+        inThisContext(async (run: JobRun) => work(run)),
+      ),
       context: { ...context, clock: context.time.delayed(context.clock) },
       source: sourceOf(name, options, support.configuration),
       markRunning: waitForCompletion ? (ttl) => this.markRunning(name, { ...scoping, ttl }) : undefined,

@@ -1,4 +1,5 @@
 import { Observable } from 'rxjs';
+import { InvalidArgumentError } from '../base/errors.js';
 import { type Duration, durationMs } from '../base/duration.js';
 import { type Entry } from '../base/entry.js';
 import { bytesOf } from '../base/key-range.js';
@@ -26,8 +27,8 @@ export interface PublishOptions extends ScopeOptions {
 }
 
 export interface SubscribeOptions extends ScopeOptions {
-  /** Begins after this message, or with the oldest one that is kept; default: from now on. */
-  readonly after?: Cursor | 'beginning';
+  /** Begins after this message, or with the oldest one that is kept (`'beginning'`). A cursor can be a decimal string. Default: from now on. */
+  readonly after?: Cursor | 'beginning' | (string & {});
 }
 
 /**
@@ -93,8 +94,9 @@ export class Topics {
   subscribe(topic: string, options: SubscribeOptions = {}): Observable<Message> {
     const location = this.context.scopes.locateInOneScope('topics', topic, options);
     const keys = topicKeys(location.prefix);
+    const after = startOf(options.after);
     const message$ = new Observable<Message>((subscriber) => {
-      const reader = new TopicReader(this.context, topic, keys, options.after, subscriber);
+      const reader = new TopicReader(this.context, topic, keys, after, subscriber);
       subscriber.add(() => reader.end());
       reader.begin();
     });
@@ -155,4 +157,15 @@ export class Topics {
       .commit();
     return succeeded && kept === -1;
   }
+}
+
+/** JavaScript callers also pass a number, or the null of an empty database column. */
+function startOf(after: unknown): Cursor | 'beginning' | undefined {
+  if (after === undefined || after === null || after === '') return undefined;
+  if (after === 'beginning' || typeof after === 'bigint') return after;
+  if ((typeof after === 'string' && /^\s*\d+\s*$/.test(after)) || Number.isSafeInteger(after))
+    return BigInt(after as string | number);
+  throw new InvalidArgumentError(
+    "after: must be 'beginning', or a message's cursor as a bigint or a decimal string",
+  );
 }

@@ -9,6 +9,7 @@ import { Claim, StandBack } from './claim.js';
 import { type ClaimKeys, claimKeys } from './claim-keys.js';
 import { type ConcurrencyContext } from './context.js';
 import { holdsAlready } from './held-chain.js';
+import { isHeldLocally, isUnanswered, placeAfterOccupant } from './local-holders.js';
 import { type QueueTicket, type Turn } from './local-queue.js';
 import { withGrant } from './permission-error.js';
 import { shortQueueMax } from './queue-watch.js';
@@ -209,9 +210,14 @@ class Acquisition {
     // waiting.
     const forget = this.context.outage.whenAway(() => this.stop.abort(this.context.outage.error()));
     try {
-      const place = this.context.queues.tryEnter(this.target.localQueue, this.target.places);
+      const place =
+        this.context.queues.tryEnter(this.target.localQueue, this.target.places) ??
+        (await placeAfterOccupant(this.context, this.target, this.stop));
       if (place === undefined) return null;
       return await this.contend(place, (claim) => claim.enqueueIfFree(this.stop));
+    } catch (error) {
+      if (isUnanswered(error) && isHeldLocally(this.context, this.target)) return null;
+      throw error;
     } finally {
       this.stop.leave();
       forget();
@@ -260,6 +266,7 @@ class Acquisition {
         own ?? (await this.context.sessions.get(this.target.ttlMs, this.target.marginMs, this.stop));
       session.use();
       claim = new Claim(this.context, session, keysOf(this.target, session), value, onOtherLimit);
+      place.claim = claim;
     } catch (error) {
       place.leave();
       throw error;

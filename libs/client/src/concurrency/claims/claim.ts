@@ -119,6 +119,15 @@ export class Claim {
     return this.confirmed;
   }
 
+  get isOwner(): boolean {
+    return this.confirmed > 0n && this.withdrawing === undefined && this.session.isAlive();
+  }
+
+  /** Undefined until {@link withdraw} is called. */
+  get withdrawal(): Promise<void> | undefined {
+    return this.withdrawing;
+  }
+
   /** True when a request has created the keys, or still may. */
   get mayHaveKeys(): boolean {
     return this.created > 0n || this.unknownPuts > 0;
@@ -248,7 +257,7 @@ export class Claim {
         return;
       } catch {
         // Deleting again does no harm: the condition names the create revision of this claim's key.
-        await pause(clock, backoff.next());
+        await pause(clock, backoff.next(), this.session.signal).catch(() => undefined);
       }
     }
   }

@@ -60,7 +60,7 @@ export abstract class HeldClaim implements Held {
     },
   };
 
-  private readonly loss = new Stop();
+  protected readonly loss = new Stop();
   private readonly validity = new ReplaySubject<Validity>(1);
   private readonly subscriptions: Subscription[] = [];
   private watchTimer: Timer | undefined;
@@ -168,6 +168,14 @@ export abstract class HeldClaim implements Held {
     // Checking the session reads the clock. If the term is over, this is marked as lost before the method
     // returns.
     return this.over === undefined && this.claim.session.isAlive();
+  }
+
+  /** True while the store has a key of this holder under one of the prefixes, as far as this process can know. */
+  ownsKeyIn(prefixes: readonly string[]): boolean {
+    return (
+      this.claim.isOwner &&
+      this.claim.keys.some(({ key }) => prefixes.some((prefix) => key.startsWith(prefix)))
+    );
   }
 
   assertHeld(minRemaining: Duration = 0): void {

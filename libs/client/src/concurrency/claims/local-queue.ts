@@ -5,6 +5,10 @@ import { type AbortListener, type Stop } from '../../base/stop.js';
 
 /** A place in a local queue. `leave` is idempotent. */
 export interface QueueTicket {
+  /** The caller's claim in the store, once it has one. */
+  claim?: { readonly isOwner: boolean; readonly withdrawal: Promise<void> | undefined };
+  /** A read that shows whether the store responds. All attempts that find this place taken share it. */
+  probe?: Promise<unknown> | undefined;
   leave(): void;
 }
 
@@ -94,6 +98,7 @@ class Line<S extends Stop> {
 
 interface Occupancy<S extends Stop> {
   taken: number;
+  newest?: QueueTicket;
   line: Line<S> | undefined;
 }
 
@@ -135,6 +140,11 @@ export class LocalQueues<S extends Stop> {
     });
   }
 
+  /** The place that was taken last; undefined when all are free. */
+  newest(name: string): QueueTicket | undefined {
+    return this.queues.get(name)?.newest;
+  }
+
   private queueOf(name: string): Occupancy<S> {
     const queue = this.queues.get(name) ?? { taken: 0, line: undefined };
     this.queues.set(name, queue);
@@ -143,7 +153,7 @@ export class LocalQueues<S extends Stop> {
 
   private place(name: string, queue: Occupancy<S>): QueueTicket {
     let left = false;
-    return {
+    queue.newest = {
       leave: () => {
         if (left) return;
         left = true;
@@ -152,6 +162,7 @@ export class LocalQueues<S extends Stop> {
         if (--queue.taken === 0) this.queues.delete(name);
       },
     };
+    return queue.newest;
   }
 }
 

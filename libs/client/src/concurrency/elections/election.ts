@@ -120,6 +120,7 @@ export class Election {
   /**
    * Campaigns, and runs the function while this process is the leader. If leadership is lost, it campaigns again by
    * default. Runs never overlap. When the function returns as the leader, the process resigns and the call resolves.
+   * It also resolves when the leader's client closes, whereas a follower gets a ClosedError.
    *
    * The function should finish its work when `leadership.stopping` aborts. The leader's key is deleted only after the
    * function has settled, or when `drain` or the local lease deadline expires.

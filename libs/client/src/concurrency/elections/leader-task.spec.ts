@@ -204,7 +204,7 @@ describe('runAsLeader', () => {
     expect(result.error).toMatchObject({ name: 'AbortError' });
   });
 
-  it('P19 lets the function end when the client closes, and rejects then', async () => {
+  it('P19 lets the function end when the client closes, and resolves then', async () => {
     const world = new FakeWorld();
     const client = world.client();
     const work = new Work();
@@ -218,7 +218,7 @@ describe('runAsLeader', () => {
     await world.clock.advance(2_000);
     expect(closed.settled).toBe(true);
     expect(world.store.keys()).toEqual([]);
-    expect(result.error).toMatchObject({ code: 'closed' });
+    expect(result).toEqual({ settled: true, value: undefined });
   });
 
   it('P16 refuses to campaign for what the same chain of calls leads', async () => {

@@ -49,8 +49,9 @@ export class LeaderTask {
         ...(value === undefined ? {} : { value }),
         ...(signal === undefined ? {} : { signal }),
       });
-      if (await this.lead(leadership)) return;
-      await pause(this.context.clock, cooldownMs(this.options.cooldown, this.context.random), signal);
+      const { clock, random, closing } = this.context;
+      if ((await this.lead(leadership)) || closing.aborted) return;
+      await abortable(pause(clock, cooldownMs(this.options.cooldown, random), closing), signal);
     }
   }
 
@@ -109,7 +110,8 @@ export class LeaderTask {
     );
     switch (onLost) {
       case 'restart':
-        return this.settledBeforeNext(outcome);
+        // A client that closes has already waited for the function.
+        return this.context.closing.aborted ? false : this.settledBeforeNext(outcome);
       case 'throw':
         await settledWithin(clock, this.drainMs, outcome);
         throw error;

@@ -1,6 +1,6 @@
 import { type Subscription } from 'rxjs';
 import { settledWithin } from '../../base/cancellation.js';
-import { isConclaveError, LockLostError, type LossReason } from '../../base/errors.js';
+import { HoldLimitError, LockLostError, type LossReason } from '../../base/errors.js';
 import { type Clock } from '../../base/runtime.js';
 import { type Held } from '../claims/held.js';
 
@@ -26,9 +26,21 @@ export async function runGuarded<T>(
       running = false;
     });
   work.catch(() => undefined);
-  await endOrLoss(clock, held, work, graceMs);
+  const loss = await endOrLoss(clock, held, work, graceMs);
+  // The function's own error is mostly a result of the abort.
+  if (loss === 'hold-limit')
+    throw new HoldLimitError(
+      what,
+      running,
+      running
+        ? {}
+        : await work.then(
+            () => ({}),
+            (cause: unknown) => ({ cause }),
+          ),
+    );
   if (running) {
-    const reason = lossReasonOf(held.signal.reason);
+    const reason = loss ?? 'lease-expired-local';
     throw new LockLostError(`${what} is lost (${reason}) and its function still runs`, reason, true);
   }
   const result = await work;
@@ -43,20 +55,18 @@ async function endOrLoss(
   { validity$ }: Held,
   work: Promise<unknown>,
   graceMs: number,
-): Promise<void> {
-  let isLost = false;
+): Promise<LossReason | undefined> {
+  let loss: LossReason | undefined;
   let subscription: Subscription | undefined;
   await new Promise<unknown>((resolve) => {
     work.then(resolve, resolve);
-    subscription = validity$.subscribe(({ kind }) => {
-      isLost = kind === 'lost';
-      if (isLost) resolve(undefined);
+    subscription = validity$.subscribe((validity) => {
+      if (validity.kind !== 'lost') return;
+      loss = validity.reason;
+      resolve(undefined);
     });
   });
   subscription?.unsubscribe();
-  if (isLost) await settledWithin(clock, graceMs, work);
-}
-
-function lossReasonOf(error: unknown): LossReason {
-  return isConclaveError(error) && error instanceof LockLostError ? error.lossReason : 'lease-expired-local';
+  if (loss !== undefined) await settledWithin(clock, graceMs, work);
+  return loss;
 }

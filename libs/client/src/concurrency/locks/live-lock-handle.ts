@@ -1,5 +1,5 @@
 import { settledWithin } from '../../base/cancellation.js';
-import { LockLostError, type LossReason } from '../../base/errors.js';
+import { type ConclaveError, HoldLimitError, LockLostError, type LossReason } from '../../base/errors.js';
 import { watchOwnKeyAfterMs } from '../claims/claim.js';
 import { type ConcurrencyContext } from '../claims/context.js';
 import { isInChain } from '../claims/held-chain.js';
@@ -14,8 +14,8 @@ export class LockKind implements HeldKind {
     readonly name: string,
     readonly what: string,
   ) {}
-  lost(message: string, reason: LossReason): LockLostError {
-    return new LockLostError(message, reason);
+  lost(message: string, reason: LossReason): ConclaveError {
+    return reason === 'hold-limit' ? new HoldLimitError(this.what) : new LockLostError(message, reason);
   }
 }
 
@@ -33,13 +33,26 @@ export class LiveLockHandle extends HeldClaim implements LockHandle {
     return this.functions.isIdle || isInChain(this) ? undefined : this.functions.idle();
   }
 
-  /** Aborts the signal at once, but keeps the key for at most `workMs`, so that the next holder does not overlap. */
   override close(workMs = 0): Promise<void> {
-    const ended = this.functionsEnded();
-    if (ended === undefined) return super.close();
-    const withdrawn = settledWithin(this.context.clock, workMs, ended).then(() => this.claim.withdraw());
-    this.lose('closed', withdrawn);
+    return this.functionsEnded() === undefined ? super.close() : this.endAfterFunctions('closed', workMs);
+  }
+
+  /** Aborts the signal at once, but keeps the key for at most `graceMs`, so that the next holder does not overlap. */
+  endAfterFunctions(reason: LossReason, graceMs: number): Promise<void> {
+    const { clock, open } = this.context;
+    const withdrawn = settledWithin(clock, graceMs, this.functions.idle()).then(async () => {
+      await this.claim.withdraw();
+      open.delete(this);
+    });
+    this.lose(reason, withdrawn);
+    // A client that closes meanwhile must not revoke the lease under the function.
+    open.add(this);
     return withdrawn;
+  }
+
+  /** Aborts the signal, but keeps the lock. */
+  abort(reason: Error): void {
+    this.loss.abort(reason);
   }
 }
 

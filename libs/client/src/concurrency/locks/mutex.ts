@@ -18,6 +18,8 @@ import { observeWaiters, readWaiters, type Waiter } from './lock-queue.js';
 import { observeHeld, tracedAcquiring, tracedHolding } from '../claims/observed-holding.js';
 import { queueLengthOf, type QueueReading } from '../claims/queue-entries.js';
 import { type MigrationOptions } from '../claims/scopes.js';
+import { isHeldLocally } from '../claims/local-holders.js';
+import { defaultAbortGraceMs, maxHoldMsOf } from './hold-limit.js';
 import { type Session } from '../claims/session.js';
 
 export interface LockOptions extends MigrationOptions {
@@ -44,9 +46,17 @@ export interface LockOptions extends MigrationOptions {
 export interface RunOptions extends AcquireOptions {
   /** How long to wait after a loss for the function to end, before rejecting; default 5 s. */
   readonly abortGrace?: Duration;
+  /**
+   * Aborts the signal after this time under the lock. The lock passes on when the function ends, or after `abortGrace`,
+   * and the call rejects with `HoldLimitError`. Default: no limit.
+   */
+  readonly maxHold?: Duration;
 }
 
-type HandleAcquirer = (options: AcquireOptions) => Promise<LockHandle>;
+type HandleAcquirer = (options: AcquireOptions) => Promise<LiveLockHandle>;
+
+/** True when the client of a lock holds it itself, so that it is busy even in an outage. */
+export let isHeldByClient: (mutex: DistributedMutex) => boolean;
 
 /** A lock that is held. `await using` releases it. */
 export interface LockHandle extends Held {
@@ -73,6 +83,11 @@ export function currentLock(name?: string): LockHandle | undefined {
  * A semaphore has the same methods, and admits up to `limit` holders.
  */
 export class DistributedMutex {
+  static {
+    isHeldByClient = (mutex) =>
+      mutex instanceof DistributedMutex && isHeldLocally(mutex.context, mutex.target);
+  }
+
   private readonly kind: LockKind;
   private acquireHandle: HandleAcquirer | undefined;
   private acquireForRun: HandleAcquirer | undefined;
@@ -99,7 +114,7 @@ export class DistributedMutex {
     return this.acquireHandle(options);
   }
 
-  /** Returns the lock, or null when the caller would have to wait. */
+  /** Returns the lock, or null when the caller would have to wait. In an outage it rejects, unless this client holds the lock. */
   async tryAcquire(options: Omit<AcquireOptions, 'wait'> = {}): Promise<LockHandle | null> {
     const acquired = await this.traced(() => tryAcquire(this.context, this.target, options));
     return acquired === null ? null : this.handle(acquired, true);
@@ -133,22 +148,31 @@ export class DistributedMutex {
    * ```
    */
   async run<T>(fn: (handle: LockHandle) => Promise<T>, options: RunOptions = {}): Promise<T> {
-    const graceMs = durationMs(options.abortGrace ?? '5s', 'abortGrace');
+    const graceMs = durationMs(options.abortGrace ?? defaultAbortGraceMs, 'abortGrace');
+    const limitMs = maxHoldMsOf(options.maxHold);
     this.acquireForRun ??= this.handleAcquirer(false);
-    return this.runHeld(await this.acquireForRun(options), fn, graceMs);
+    return this.runHeld(await this.acquireForRun(options), fn, graceMs, limitMs);
   }
 
   private async runHeld<T>(
-    handle: LockHandle,
+    handle: LiveLockHandle,
     fn: (handle: LockHandle) => Promise<T>,
     graceMs: number,
+    limitMs: number | undefined,
   ): Promise<T> {
     const release = this.context.host.hold?.();
+    let passedOn: Promise<void> | undefined;
+    const onLimit = (): void => {
+      if (handle.isHeld()) passedOn = handle.endAfterFunctions('hold-limit', graceMs);
+    };
+    const limit = limitMs === undefined ? undefined : this.context.clock.setTimer(limitMs, onLimit);
     const work = () => runGuarded(this.context.clock, handle, this.kind.what, () => fn(handle), graceMs);
     try {
       return await tracedHolding(this.context.host.telemetry, handle, this.name, work);
     } finally {
+      limit?.cancel();
       await handle.release();
+      if (passedOn !== undefined) await passedOn;
       release?.();
     }
   }
@@ -201,7 +225,7 @@ export class DistributedMutex {
 
   private handleAcquirer(span: boolean): HandleAcquirer {
     const { context, target } = this;
-    const own = (acquired: Acquired): LockHandle => this.handle(acquired, span);
+    const own = (acquired: Acquired): LiveLockHandle => this.handle(acquired, span);
     if (context.host.telemetry?.tracing === undefined) return acquirer(context, target, own);
     const acquire = acquirer(context, target, (acquired) => acquired);
     return (options) => this.traced(() => acquire(options)).then(own);
@@ -217,7 +241,7 @@ export class DistributedMutex {
   /**
    * Makes the handle. With `span` the time of holding gets a span of its own; otherwise the caller makes one.
    */
-  private handle(acquired: Acquired, span: boolean): LockHandle {
+  private handle(acquired: Acquired, span: boolean): LiveLockHandle {
     const handle = new LiveLockHandle(this.context, acquired.claim, this.kind, acquired.done).begin();
     observeHeld(this.context.host.telemetry, handle, { kind: 'lock', name: this.name }, span);
     return handle;

@@ -1,9 +1,19 @@
 import { NotLeaderError } from '../../base/errors.js';
+import { type Clock } from '../../base/runtime.js';
+import { defaultAbortGraceMs } from '../../concurrency/locks/hold-limit.js';
 import { type Leadership } from '../../concurrency/elections/leadership.js';
 import { namesOf } from '../../base/unknown-options.js';
 import { type MarkedParameters } from '../methods/marked-parameters.js';
-import { type AsyncMethod, type MethodCall, type Skippable, wrapMethod } from '../methods/wrapped-method.js';
+import {
+  type AsyncMethod,
+  type MethodCall,
+  type MethodSite,
+  type Skippable,
+  wrapMethod,
+} from '../methods/wrapped-method.js';
 import { withConnections } from '../methods/with-connections.js';
+import { type KeepHold, withHeldResult } from '../methods/held-result.js';
+import { clockOf } from '../module/started-client.js';
 import { applicationOf } from '../shutdown/application.js';
 import { joinElection } from './join-election.js';
 import { checkOptions } from '../module/option-checks.js';
@@ -43,7 +53,8 @@ const optionNames = namesOf<LeaderOnlyOptions>()({ onFollower: true, connection:
 /**
  * Runs an async method only while this instance is the leader. {@link LeaderSignal} passes it a signal that aborts when
  * it should stop. A resigning leader waits for the method, up to the drain time. If leadership ends before the method
- * has settled, the call rejects with LeadershipLostError, even if the method returned normally.
+ * has settled, the call rejects with LeadershipLostError, even if the method returned normally. All this also
+ * covers an Observable that the method resolves to, until it ends.
  *
  * @throws InvalidArgumentError, when the class is declared, for a method that does not return a promise.
  */
@@ -58,20 +69,46 @@ export function LeaderOnly(election: string, options: LeaderOnlyOptions = {}): D
   checkOptions('@LeaderOnly', options, optionNames);
   const { onFollower = 'skip', connection } = options;
   return (target, key, descriptor) => {
-    const guarded = withConnections(connection, async (call, connections, { title }) => {
+    const guarded = withConnections(connection, async (call, connections, site) => {
       const { roles, work } = applicationOf(connections);
       const { leadership, leader } = roles.join(election, connection);
-      if (leadership !== undefined) return work.track(underLeadership(leadership, call), title);
+      if (leadership !== undefined) {
+        const clock = clockOf(connections.options(connection));
+        return withHeldResult(site, (keep) =>
+          work.track(
+            underLeadership(leadership, keeping(call, site, keep, { held: leadership, clock })),
+            site.title,
+          ),
+        );
+      }
       if (onFollower === 'skip') return undefined;
       if (onFollower !== 'throw')
         return onFollower.call(call.instance, { election, leader, args: call.args });
       throw new NotLeaderError(
-        `${title} is for the leader of '${election}', and this process does not lead`,
+        `${site.title} is for the leader of '${election}', and this process does not lead`,
         leader,
       );
     });
     joinElection({ election, connection }, wrapMethod('@LeaderOnly', target, key, descriptor, guarded));
   };
+}
+
+/** Extends a call to the Observable that it returns. Its signals also abort when the subscriber unsubscribes. */
+function keeping(
+  call: MethodCall,
+  site: MethodSite,
+  keep: KeepHold,
+  hold: { held: Leadership; clock: Clock },
+): MethodCall {
+  const unsubscribed = new AbortController();
+  const abort = (reason: Error): void => unsubscribed.abort(reason);
+  const proceed = async (): Promise<unknown> => {
+    const { stopping } = hold.held;
+    const signal = site.parameters.length === 0 ? stopping : AbortSignal.any([stopping, unsubscribed.signal]);
+    const result = await call.proceed({ leaderSignal: signal, stopSignal: signal });
+    return keep(result, { ...hold, abort, graceMs: defaultAbortGraceMs });
+  };
+  return { ...call, proceed };
 }
 
 /**

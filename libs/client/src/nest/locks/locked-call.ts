@@ -1,15 +1,19 @@
-import { type ErrorCode, isConclaveError } from '../../base/errors.js';
-import { type DistributedMutex, type LockHandle } from '../../concurrency/locks/mutex.js';
+import { isConclaveError } from '../../base/errors.js';
+import { type Clock } from '../../base/runtime.js';
+import { isUnanswered } from '../../concurrency/claims/local-holders.js';
+import { LiveLockHandle } from '../../concurrency/locks/live-lock-handle.js';
+import { type DistributedMutex, isHeldByClient, type LockHandle } from '../../concurrency/locks/mutex.js';
+import { type KeepHold } from '../methods/held-result.js';
 import { type MethodCall } from '../methods/wrapped-method.js';
 import { logger } from '../module/logger.js';
 import { waitOfRequest } from './request-end.js';
 import { type LockPlan } from './with-lock.js';
 
-/**
- * With these errors the store gave no answer, or the outcome is unknown. A lease that was granted meanwhile
- * expires by itself.
- */
-const unanswered: ReadonlySet<ErrorCode> = new Set<ErrorCode>(['unavailable', 'timeout', 'maybe-applied']);
+interface CallContext {
+  readonly stopping: AbortSignal;
+  readonly clock: Clock;
+  readonly keep: KeepHold;
+}
 
 /** How long the store may take to answer the check whether it can be reached, in milliseconds. */
 const probeMs = 2_000;
@@ -25,15 +29,19 @@ export class LockedCall {
     private readonly mutex: DistributedMutex,
     private readonly plan: LockPlan,
     private readonly call: MethodCall,
-    private readonly stopping: AbortSignal,
+    private readonly context: CallContext,
   ) {}
 
   async run(): Promise<unknown> {
     const { signal, forget } = waitOfRequest(this.call.args);
     const options = { ...this.plan.run, ...(signal === undefined ? {} : { signal }) };
-    const locked = (handle: LockHandle): Promise<unknown> => {
+    const locked = async (held: LockHandle): Promise<unknown> => {
       forget();
-      return this.proceed(handle);
+      const { clock, keep } = this.context;
+      const abort = (reason: Error): void => {
+        if (held instanceof LiveLockHandle) held.abort(reason);
+      };
+      return keep(await this.proceed(held), { held, clock, abort, graceMs: options.abortGrace });
     };
     try {
       return await this.mutex.run(locked, options);
@@ -41,7 +49,6 @@ export class LockedCall {
       // The method itself may throw the same kinds of errors. Those are passed on.
       if (this.hasBegun || !isConclaveError(error)) throw error;
       if (error.code === 'lock-timeout') return this.busy(error);
-      if (!unanswered.has(error.code)) throw error;
       return this.unavailable(error);
     } finally {
       forget();
@@ -50,7 +57,7 @@ export class LockedCall {
 
   private proceed(handle: LockHandle | undefined): Promise<unknown> {
     this.hasBegun = true;
-    const { stopping } = this;
+    const { stopping } = this.context;
     const stopSignal = handle === undefined ? stopping : AbortSignal.any([stopping, handle.signal]);
     return this.call.proceed({ heldLock: handle, stopSignal });
   }
@@ -61,7 +68,7 @@ export class LockedCall {
    */
   private async busy(error: Error): Promise<unknown> {
     const { onBusy, onUnavailable, run } = this.plan;
-    const isCertain = run.wait === 0;
+    const isCertain = run.wait === 0 || isHeldByClient(this.mutex);
     if (!isCertain && (onBusy === 'skip' || onUnavailable === 'run')) {
       try {
         await this.mutex.queue({ timeoutMs: probeMs });
@@ -74,8 +81,7 @@ export class LockedCall {
   }
 
   private async unavailable(error: unknown): Promise<unknown> {
-    if (this.plan.onUnavailable === 'throw' || !isConclaveError(error) || !unanswered.has(error.code))
-      throw error;
+    if (this.plan.onUnavailable === 'throw' || !isUnanswered(error)) throw error;
     logger.warn(`lock '${this.mutex.name}' is unavailable, and the method runs without it: ${error.message}`);
     return this.proceed(undefined);
   }

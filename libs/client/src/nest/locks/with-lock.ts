@@ -1,17 +1,20 @@
 import { type Duration, durationMs } from '../../base/duration.js';
 import { InvalidArgumentError } from '../../base/errors.js';
+import { defaultAbortGraceMs, maxHoldMsOf } from '../../concurrency/locks/hold-limit.js';
 import { lockNames } from '../../concurrency/locks/lock-names.js';
-import { type DistributedMutex } from '../../concurrency/locks/mutex.js';
+import { type DistributedMutex, type LockOptions } from '../../concurrency/locks/mutex.js';
 import { type MigrationOptions } from '../../concurrency/claims/scopes.js';
 import { checkLimit } from '../../concurrency/locks/semaphore.js';
 import { leaseTimes } from '../../lease/leases.js';
 import { namesOf } from '../../base/unknown-options.js';
 import { migrationNames } from '../../option-names.js';
 import { type Skippable, wrapMethod } from '../methods/wrapped-method.js';
+import { withHeldResult } from '../methods/held-result.js';
 import { withConnections } from '../methods/with-connections.js';
 import { type Connections } from '../module/connections.js';
 import { declareAtStartup } from '../module/declared-names.js';
 import { commonScopingOf, scopeOptionsIn } from '../module/named-scopes.js';
+import { clockOf } from '../module/started-client.js';
 import { applicationOf } from '../shutdown/application.js';
 import { LockedCall } from './locked-call.js';
 import { checkOptions } from '../module/option-checks.js';
@@ -38,6 +41,16 @@ export interface WithLockOptions extends MigrationOptions {
   readonly onUnavailable?: 'throw' | 'run';
   /** How long the method may take to end after the lock was lost, before the call rejects; default 5 s. */
   readonly abortGrace?: Duration;
+  /**
+   * Aborts the signals after this time under the lock. The lock passes on when the method ends, or after `abortGrace`,
+   * and the call rejects with `HoldLimitError`. Default: no limit.
+   */
+  readonly maxHold?: Duration;
+  /**
+   * When code that a holder has started requests the same lock, `refuse` rejects with `DeadlockError`. Use `wait` if the
+   * holder does not await that code, as with an event listener. Default: `refuse`.
+   */
+  readonly reentry?: 'refuse' | 'wait';
   /** Uses the name without a scope or key prefix, as `etcdctl lock NAME` does. Default: false. */
   readonly raw?: boolean;
   /** The name of the connection; default `default`. */
@@ -66,13 +79,15 @@ const optionNames = namesOf<Omit<WithLockOptions, 'name'>>()({
   onBusy: true,
   onUnavailable: true,
   abortGrace: true,
+  maxHold: true,
+  reentry: true,
   raw: true,
   connection: true,
 });
 
 /**
  * Runs an async method under a distributed lock. Across all instances, one call runs at a time, in request order. The
- * lock is released when the method's promise settles.
+ * lock is released when the method's promise settles. If it resolves to an Observable, the lock is held until that ends.
  *
  * {@link HeldLock} passes the lock's handle to the method, and {@link StopSignal} a signal that aborts when it should
  * stop. `currentLock()` returns the handle in any function that the method calls. If the lock is lost, the signals
@@ -138,11 +153,17 @@ export function WithLock(
   const plan = lockPlan(options);
   const fixedNames = typeof lock === 'function' ? [] : checkedNames(lock, plan);
   return (target, key, descriptor) => {
-    const locked = withConnections(plan.connection, (call, connections, { title }) => {
+    const locked = withConnections(plan.connection, (call, connections, site) => {
       const names = typeof lock === 'function' ? lock.apply(call.instance, [...call.args]) : fixedNames;
       const mutex = lockOf(connections, checkedNames(names, plan), plan);
       const { work } = applicationOf(connections);
-      return work.trackLocked(new LockedCall(mutex, plan, call, work.stopping).run(), title);
+      const clock = clockOf(connections.options(plan.connection));
+      return withHeldResult(site, (keep) =>
+        work.trackLocked(
+          new LockedCall(mutex, plan, call, { stopping: work.stopping, clock, keep }).run(),
+          site.title,
+        ),
+      );
     });
     const method = wrapMethod('@WithLock', target as object, key, descriptor, locked);
     for (const name of fixedNames) declareAtStartup(method, plan.connection, 'locks', name, plan.lock);
@@ -172,21 +193,25 @@ function lockOf(
 
 /** The checked options of a lock, with the defaults. */
 export interface LockPlan {
-  readonly lock: { readonly ttl?: Duration; readonly raw?: boolean } & MigrationOptions;
+  readonly lock: LockOptions;
   readonly limit: number | undefined;
-  readonly run: { readonly wait: Duration | 'forever'; readonly abortGrace?: Duration };
+  readonly run: {
+    readonly wait: Duration | 'forever';
+    readonly abortGrace: number;
+    readonly maxHold: number | undefined;
+  };
   readonly onBusy: 'throw' | 'skip';
   readonly onUnavailable: 'throw' | 'run';
   readonly connection: string | undefined;
 }
 
 function lockPlan(options: WithLockOptions): LockPlan {
-  const { limit, ttl, raw, abortGrace, onBusy = 'wait', onUnavailable = 'throw', connection } = options;
+  const { limit, ttl, raw, reentry, onBusy = 'wait', onUnavailable = 'throw', connection } = options;
   const { wait = onBusy === 'wait' ? 'forever' : 0 } = options;
   if (limit !== undefined) checkLimit(limit);
   leaseTimes(ttl === undefined ? {} : { ttl });
   if (wait !== 'forever') durationMs(wait, 'wait');
-  if (abortGrace !== undefined) durationMs(abortGrace, 'abortGrace');
+  const abortGrace = durationMs(options.abortGrace ?? defaultAbortGraceMs, 'abortGrace');
   if (onUnavailable === 'run' && wait === 'forever') {
     throw new InvalidArgumentError(
       "onUnavailable: 'run' needs a limited wait, such as wait: '5s'; otherwise the call waits indefinitely for an unreachable store",
@@ -196,10 +221,11 @@ function lockPlan(options: WithLockOptions): LockPlan {
     lock: {
       ...(ttl === undefined ? {} : { ttl }),
       ...(raw === undefined ? {} : { raw }),
+      ...(reentry === undefined ? {} : { reentry }),
       ...scopeOptionsIn(options),
     },
     limit,
-    run: { wait, ...(abortGrace === undefined ? {} : { abortGrace }) },
+    run: { wait, abortGrace, maxHold: maxHoldMsOf(options.maxHold) },
     onBusy: onBusy === 'skip' ? 'skip' : 'throw',
     onUnavailable,
     connection,

@@ -26,6 +26,8 @@ export interface MethodSite {
   /** `Class.method`, for messages. */
   readonly title: string;
   readonly parameters: readonly (readonly [index: number, mark: keyof MarkedParameters])[];
+  /** True for an `@Sse` route. That decorator may be applied later than ours. */
+  isEventStream(): boolean;
 }
 
 type AnyMethod = (...args: unknown[]) => unknown;
@@ -50,7 +52,11 @@ export function wrapMethod(
   if (typeof original !== 'function' || descriptor === undefined)
     throw new InvalidArgumentError(`${decorator} on ${title}: it belongs on a method`);
   refuseSync(decorator, title, original, Reflect.getMetadata('design:returntype', target, key));
-  const site: MethodSite = { title, parameters: markedParameters(target, key) };
+  const site: MethodSite = {
+    title,
+    parameters: markedParameters(target, key),
+    isEventStream: () => Reflect.hasMetadata('__sse__', Reflect.get(target, key) as object),
+  };
   // The wrapper is async, so that every failure before the method becomes a rejection.
   const wrapper = async function (this: unknown, ...args: unknown[]): Promise<unknown> {
     const proceed = async (values?: MarkedParameters): Promise<unknown> =>

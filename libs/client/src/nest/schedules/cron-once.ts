@@ -1,3 +1,4 @@
+import { maxHoldMsOf } from '../../concurrency/locks/hold-limit.js';
 import { type Duration } from '../../base/duration.js';
 import { InvalidArgumentError } from '../../base/errors.js';
 import { namesOf } from '../../base/unknown-options.js';
@@ -32,6 +33,8 @@ export interface CronOnceOptions extends CronOptions, MigrationOptions {
    * expires. `@StopSignal` aborts if this instance cannot renew its marker in that time. Default: false.
    */
   readonly waitForCompletion?: boolean;
+  /** Aborts a run's signal after this time. At most 5 s later, the run counts as failed, and the next can start. Default: no limit. */
+  readonly maxHold?: Duration;
   /** The name of the connection; default `default`. */
   readonly connection?: string;
 }
@@ -51,6 +54,7 @@ const optionNames = namesOf<CronOnceOptions>()({
   name: true,
   ttl: true,
   catchUp: true,
+  maxHold: true,
   connection: true,
 });
 
@@ -114,7 +118,7 @@ export function CronOnce(
   const isConfigured = typeof source !== 'string' && !(source instanceof Date);
   checkOptions('@CronOnce', options, isConfigured ? { ...sharedNames, schedule: true } : optionNames);
   const { ttl: _ttl, catchUp: _catchUp, scope: _scope, migrateFrom: _migrateFrom, ...rest } = options;
-  const { connection, schedule, ...cron } = rest;
+  const { connection, schedule, maxHold, ...cron } = rest;
   if (cron.name === '')
     throw new InvalidArgumentError('@CronOnce: the name is empty; it needs at least one character');
   if (isConfigured && typeof schedule !== 'function')
@@ -123,6 +127,7 @@ export function CronOnce(
     );
   const settings: OnceSettings = {
     ...{ ...cron, ...jobTimes(options), connection, scoping: scopeOptionsIn(options) },
+    maxHoldMs: maxHoldMsOf(maxHold),
     configured: isConfigured && schedule !== undefined ? { configClass: source, schedule } : undefined,
   };
   return (target, key, descriptor) => {

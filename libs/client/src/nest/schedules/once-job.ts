@@ -1,3 +1,4 @@
+import { withRunLimit } from '../../services/jobs/run-limit.js';
 import { stepsOf } from '../../base/application-phase.js';
 import { InvalidArgumentError } from '../../base/errors.js';
 import { type Clock, dateAt } from '../../base/runtime.js';
@@ -27,6 +28,7 @@ export interface OnceSettings {
   readonly ttlMs: number;
   readonly catchUpMs: number | undefined;
   readonly waitForCompletion?: boolean;
+  readonly maxHoldMs: number | undefined;
   readonly disabled?: boolean;
   readonly connection: string | undefined;
   readonly scoping: MigrationOptions;
@@ -100,7 +102,7 @@ export class OnceJob implements RecordedJob {
   }
 
   async tick(call: MethodCall): Promise<unknown> {
-    const { name, ttlMs } = this.settings;
+    const { name, ttlMs, maxHoldMs } = this.settings;
     const { jobs, work } = this.application;
     const occasion = jobs.occasionOf(
       name,
@@ -116,10 +118,10 @@ export class OnceJob implements RecordedJob {
       );
       return jobs.count(name, 'missed');
     }
-    const running = this.runner.run(occasion, ({ signal, dueAt }) =>
+    const limited = withRunLimit(this.clock, name, maxHoldMs, ({ signal, dueAt }) =>
       call.proceed({ stopSignal: signal, scheduledAt: dueAt }),
     );
-    return work.track(running, `the job '${name}'`);
+    return work.track(this.runner.run(occasion, limited), `the job '${name}'`);
   }
 
   private follow(times: Timetable): void {

@@ -24,6 +24,8 @@ export interface JobOptions<C = unknown> extends MigrationOptions {
   readonly catchUp?: Duration;
   /** Skips runs while one is in progress on any instance; default false. */
   readonly waitForCompletion?: boolean;
+  /** Aborts a run's signal after this time. At most 5 s later, the run counts as failed, and the next can start. Default: no limit. */
+  readonly maxHold?: Duration;
 }
 
 /** A job of `client.schedules.job`. It keeps the process running until it is stopped. */
