@@ -114,7 +114,7 @@ const sdkDirections: readonly Direction[] = [
       'url-options.ts',
       'index.ts',
     ),
-    packages: [model, 'rxjs', '@nestjs/', 'node:http', 'node:module', 'node:util'],
+    packages: [model, 'rxjs', '@nestjs/', 'node:http', 'node:module', 'node:net', 'node:util'],
   },
   {
     folder: `${sdk}/testing`,

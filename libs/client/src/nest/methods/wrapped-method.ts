@@ -30,6 +30,8 @@ export interface MethodSite {
   isEventStream(): boolean;
 }
 
+const wrappedKey = Symbol.for('@conclave/client/nest/wrapped');
+
 type AnyMethod = (...args: unknown[]) => unknown;
 
 /**
@@ -65,7 +67,13 @@ export function wrapMethod(
   };
   copyIdentity(original, wrapper);
   descriptor.value = wrapper;
+  Reflect.defineMetadata(wrappedKey, true, target);
   return wrapper;
+}
+
+/** True for the prototype of a class that has or inherits a method of {@link wrapMethod}. */
+export function hasWrappedMethod(prototype: unknown): boolean {
+  return typeof prototype === 'object' && prototype !== null && Reflect.hasMetadata(wrappedKey, prototype);
 }
 
 /** `Class.method`. */

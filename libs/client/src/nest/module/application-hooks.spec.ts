@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { Global, Module, type ModuleMetadata, type Provider } from '@nestjs/common';
+import { Global, Module, type ModuleMetadata, type Provider, Scope } from '@nestjs/common';
 import { LazyModuleLoader } from '@nestjs/core';
 import { ScheduleModule } from '@nestjs/schedule';
 import { Test } from '@nestjs/testing';
@@ -106,6 +106,29 @@ describe('a locked method', () => {
     );
     await world.clock.settle();
     expect(creating.value?.get('user')).toContain('orders');
+  });
+
+  it.each([Scope.REQUEST, Scope.TRANSIENT])(
+    'of a provider in scope %d uses the application that has created it',
+    async (scope) => {
+      const providers = [{ provide: 'scoped', useClass: Orders, scope }];
+      await world.start({ providers });
+      await world.client().locks.mutex('orders').acquire();
+      const app = await (await create(providers, ConclaveModule.forRoot(optionsOf(new NestWorld())))).init();
+      expect(await (await app.resolve<Orders>('scoped')).work()).toContain('orders');
+    },
+  );
+
+  it('that begins during the drain ends before the last hooks', async () => {
+    const events: string[] = [];
+    const app = await create([using(() => ({ onApplicationShutdown: () => events.push('pool closed') }))]);
+    const orders = (await app.init()).get(Orders);
+    void orders.work(1_000);
+    void app.close();
+    await world.clock.advance(500);
+    void orders.work(1_000).then(() => events.push('stored'));
+    await world.clock.advance(2_000);
+    expect(events).toEqual(['stored', 'pool closed']);
   });
 
   it('fails in an indirect dependency of forRootAsync', async () => {

@@ -5,11 +5,12 @@ import { reportsOfProcess } from '../../config/reporting/report-group.js';
 import { observeStopSignals } from '../../process/stop-signals.js';
 import { type ConclaveMetrics } from '../metrics/conclave-metrics.js';
 import { type Application, applicationOf } from '../shutdown/application.js';
+import { MessageConnections } from '../shutdown/message-connections.js';
 import { closeMs, resignMs } from '../shutdown/shutdown-times.js';
 import { addApplication, setRunning } from './application-registry.js';
 import { type Connections } from './connections.js';
 import { ConclaveExplorer } from './explorer.js';
-import { type NestSteps, type Proceed, wrapNestSteps } from './nest-steps.js';
+import { type NestCall, type NestSteps, type Proceed, wrapNestSteps } from './nest-steps.js';
 import { watchForShutdownHooks } from './shutdown-hooks.js';
 import { watchForMissingInit } from './slow-start.js';
 
@@ -21,6 +22,7 @@ import { watchForMissingInit } from './slow-start.js';
 export class ApplicationHooks implements NestSteps, OnModuleDestroy, BeforeApplicationShutdown {
   private readonly application: Application;
   private readonly explorer: ConclaveExplorer;
+  private readonly messageConnections = new MessageConnections();
   private isActive = false;
   private isExplored = false;
   private missingInit: Timer | undefined;
@@ -39,16 +41,16 @@ export class ApplicationHooks implements NestSteps, OnModuleDestroy, BeforeAppli
     wrapNestSteps(modules, this);
   }
 
-  async startAllMicroservices(proceed: Proceed): Promise<void> {
-    this.activate();
+  async startAllMicroservices(proceed: Proceed, { target }: NestCall): Promise<void> {
+    this.activate(target);
     await proceed();
     if (!this.isExplored)
       this.missingInit ??= watchForMissingInit(this.application.clock(), this.connections);
   }
 
-  callInitHook(proceed: Proceed): Promise<void> {
+  callInitHook(proceed: Proceed, { target }: NestCall): Promise<void> {
     return this.endOnError(async () => {
-      this.activate();
+      this.activate(target);
       this.missingInit?.cancel();
       if (!this.isExplored) this.explorer.bindAll();
       this.isExplored = true;
@@ -85,8 +87,13 @@ export class ApplicationHooks implements NestSteps, OnModuleDestroy, BeforeAppli
     return this.afterHooks(proceed, () => this.application.drain());
   }
 
-  callShutdownHook(proceed: Proceed): Promise<void> {
-    return this.afterHooks(proceed, () => this.application.end());
+  async callShutdownHook(proceed: Proceed, { args: [signal] }: NestCall): Promise<void> {
+    await this.keepingProcess(this.application.drainLateCalls());
+    await this.afterHooks(proceed, () => {
+      // After a signal, this is the moment at which Nest would end the process.
+      if (signal !== undefined) this.messageConnections.close();
+      return this.application.end();
+    });
   }
 
   onModuleDestroy(): void {
@@ -98,7 +105,8 @@ export class ApplicationHooks implements NestSteps, OnModuleDestroy, BeforeAppli
   }
 
   /** Call it when the application can begin to get work. */
-  private activate(): void {
+  private activate(nestApplication: object): void {
+    this.messageConnections.observe(nestApplication);
     const { lifecycle } = this.connections;
     if (this.isActive || lifecycle.application.current === 'stopping') return;
     this.isActive = true;

@@ -45,8 +45,8 @@ export function wrappersOfApplication(connections: Connections): readonly Provid
 }
 
 /**
- * Returns the connections of the application that a provider instance belongs to. An instance that is in no container,
- * such as a request-scoped one, belongs to the only running application, or to the only one that provides its class.
+ * Returns the connections of the application that a provider instance belongs to. An instance that is in no container
+ * belongs to the only running application, or to the only one that provides its class.
  *
  * @throws InvalidArgumentError when the application cannot be determined.
  */
@@ -58,7 +58,7 @@ export function connectionsOf(instance: object): Connections {
     running.size === 0
       ? `${name} was not created by a Nest application that imports ConclaveModule.forRoot(…): register it as a provider. ` +
           `In a test, get it from Test.createTestingModule({ imports: [TestConclaveModule.with()], providers: [${name}] })`
-      : `${name} is request-scoped or was not created by Nest, and ${running.size} applications are running: register it as a provider with the default scope`,
+      : `${name} was not created by Nest, and ${running.size} applications are running: register it as a provider or controller`,
   );
 }
 

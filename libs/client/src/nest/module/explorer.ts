@@ -3,7 +3,8 @@ import { InvalidArgumentError } from '../../base/errors.js';
 import { bindInstance } from './application-registry.js';
 import { type Connections } from './connections.js';
 import { logger } from './logger.js';
-import { instancesOf, type ProviderWrapper as Wrapper } from './registrations.js';
+import { instancesOf, type ProviderWrapper as Wrapper, wrappersOf } from './registrations.js';
+import { bindScopedInstances } from './scoped-instances.js';
 
 /** A decorated method, on an instance that Nest made. */
 export interface FeatureTarget<M = unknown> {
@@ -56,7 +57,9 @@ export class ConclaveExplorer {
   constructor(
     private readonly modules: ModulesContainer,
     private readonly connections: Connections,
-  ) {}
+  ) {
+    bindScopedInstances(wrappersOf(modules), connections);
+  }
 
   /** Call it once, before the first hook. */
   bindAll(): void {
@@ -81,6 +84,7 @@ export class ConclaveExplorer {
     const lazy = [...this.modules.values()]
       .filter((module) => !this.startupModules.has(module))
       .flatMap(({ providers }) => [...providers.values()]);
+    bindScopedInstances(lazy, this.connections);
     for (const [feature, target] of lazy.flatMap((wrapper) => this.newTargets(wrapper))) {
       if (feature.worksLazily === true) feature.bind(target);
       else this.warnOfLazy(target);

@@ -20,8 +20,15 @@ const owners = {
 /** Runs Nest's own method. */
 export type Proceed = () => Promise<void>;
 
+export interface NestCall {
+  readonly target: object;
+  readonly args: readonly unknown[];
+}
+
 /** What runs in place of Nest's methods for one application. */
-export type NestSteps = Readonly<Record<keyof typeof owners, (proceed: Proceed) => Promise<void>>>;
+export type NestSteps = Readonly<
+  Record<keyof typeof owners, (proceed: Proceed, call: NestCall) => Promise<void>>
+>;
 
 /** The private members of those classes that identify the application. */
 interface Owner {
@@ -54,6 +61,6 @@ function wrap(method: keyof NestSteps): void {
     const proceed: Proceed = async () => {
       result = await original.apply(this, args);
     };
-    return steps[method](proceed).then(() => result);
+    return steps[method](proceed, { target: this, args }).then(() => result);
   });
 }

@@ -48,6 +48,11 @@ export class ApplicationWork {
     this.stop.abort(reason);
   }
 
+  /** Resolves when the work that is running now has ended. */
+  currentSettled(): Promise<unknown> {
+    return Promise.allSettled(this.running.keys());
+  }
+
   /** Resolves when no work is running any more, including work that began during the wait. */
   async settled(which: 'early' | 'all'): Promise<void> {
     const awaited = (): Promise<unknown>[] =>

@@ -60,6 +60,11 @@ export class Application {
     return this.draining;
   }
 
+  /** Waits for the calls that have begun during the drain, because the last hooks may close their database. */
+  async drainLateCalls(): Promise<void> {
+    if (this.work.unfinished.length > 0) await this.withinDrain(this.work.currentSettled());
+  }
+
   /** Last step: leaders resign, and the clients release what is left. */
   end(): Promise<void> {
     this.ending ??= this.giveBack();
