@@ -225,8 +225,10 @@ describe('mutex: acquire and release', () => {
     stop.abort();
     await world.clock.advance(2_000);
     expect(acquiring.error).toMatchObject({ name: 'AbortError' });
-    // the place in the local queue is still taken
-    expect(await client.locks.mutex('m').tryAcquire()).toBeNull();
+    // The place in the local queue is still taken, but the lock is not busy.
+    const attempt = outcomeOf(client.locks.mutex('m').tryAcquire());
+    await world.clock.advance(6_000);
+    expect(attempt.error).toMatchObject({ code: 'unavailable' });
     arrive();
     await world.clock.settle();
     expect(world.store.keys()).toEqual([]);

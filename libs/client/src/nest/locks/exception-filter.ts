@@ -38,6 +38,7 @@ const bodies: Partial<Record<ErrorCode, Body>> = {
   unavailable,
   timeout: unavailable,
   closed: unavailable,
+  'lease-expired': unavailable,
 };
 
 function bodyOf(error: unknown): Body | undefined {
