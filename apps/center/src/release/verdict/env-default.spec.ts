@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { ann, billing } from '../../testing/rollout-world.js';
 import { type Pod, VerdictWorld } from '../../testing/verdict-world.js';
+import { EnvPolicyService } from './env-policy.service.js';
 
 let world: VerdictWorld;
 beforeEach(async () => {
@@ -17,6 +18,11 @@ const failLater = ({ clock }: Pod) =>
 const stateAfter = async (seconds: number) => (await world.verdictAfter(seconds))?.state;
 
 describe("an environment's default", () => {
+  it('is not found for an unknown environment', async () => {
+    const policies = world.base.any.center.app.get(EnvPolicyService);
+    await expect(policies.read(ann, 'prdo')).rejects.toMatchObject({ code: 'not-found' });
+  });
+
   it('rolls back a release without a policy, after an older CLI has had time to see the failure', async () => {
     await world.start('a');
     await world.release('bad', {});

@@ -28,6 +28,7 @@ export class EnvPolicyService {
 
   async read(principal: Principal, env: string): Promise<EnvPolicy> {
     principal.check('viewer', [{ env }]);
+    await this.catalogue.require({ kind: 'env', env }, principal);
     return shown(decodeEnvPolicy((await this.client.kv.get(policyKey(env)))?.text));
   }
 
