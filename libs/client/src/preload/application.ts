@@ -4,7 +4,8 @@ import { ConfigInvalidError, ConfigUnavailableError, InvalidArgumentError } from
 import { type ConclaveClient } from '../client.js';
 import { shownName } from '../config/model/config-options.js';
 import { envFileValues, filesIn } from '../process/application-files.js';
-import { defaultVarsFile, type ProcessPlan } from '../process/process-plan.js';
+import { defaultVarsFile } from '../process/example-file.js';
+import { type ProcessPlan } from '../process/process-plan.js';
 import { loadSchema } from './schema-files.js';
 import { type Documents, Variables } from './variables.js';
 

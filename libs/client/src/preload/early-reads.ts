@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
+import { findExampleFile } from '../process/example-file.js';
 
 const warning =
   "conclave: warning: the imports after '@conclave/client/register' do not wait for it, and one has read process.env without the released values; start the application with node --import @conclave/client/register\n";
@@ -44,8 +45,9 @@ export function warnOfEarlyReads(): void {
 
 /** An estimate, because the code that knows the permitted names has not loaded yet. */
 function releasedNames(url: string): (name: string) => boolean {
-  const usesExample = !/[?&](prefix|vars|varsFile)=/.test(url) && existsSync('.env.example');
-  const words =
-    usesExample && new Set(readFileSync('.env.example', 'latin1').replaceAll('\0', '').split(/\W+/));
+  const read = (path: string): string | undefined =>
+    existsSync(path) ? readFileSync(path, 'latin1').replaceAll('\0', '') : undefined;
+  const example = /[?&](prefix|vars|varsFile)=/.test(url) ? undefined : findExampleFile(read);
+  const words = example !== undefined && new Set(read(example)?.split(/\W+/));
   return (name) => !/^(NODE_|WATCH_REPORT_|CONCLAVE_)/.test(name) && (words === false || words.has(name));
 }

@@ -13,6 +13,7 @@ import {
 } from '@conclave/config-model';
 import { InvalidArgumentError } from '../base/errors.js';
 import { type ReadFile } from './application-files.js';
+import { findExampleFile } from './example-file.js';
 import { type Environment } from './marks.js';
 
 /** `conclave-check` and `ConclaveModule` use the rules of the preload. */
@@ -81,7 +82,6 @@ const rules: Readonly<Record<EntryPoint, Rules>> = {
 
 /** Where `conclave config import` puts a `.env` file. */
 export const defaultNamespace = 'env';
-export const defaultVarsFile = '.env.example';
 
 /** @throws InvalidArgumentError */
 export function planOf(entry: EntryPoint, input: PlanInput): ProcessPlan {
@@ -150,7 +150,7 @@ function nameChoiceOf({ url, given = {}, read }: PlanInput): NameChoice {
     (prefix ?? vars ?? varsFile) !== undefined;
   if (given.hasFile === true || hasNames(given)) return given;
   if (url !== undefined && hasNames(url)) return url;
-  return read(defaultVarsFile) === undefined ? {} : { varsFile: defaultVarsFile };
+  return { varsFile: findExampleFile(read) };
 }
 
 function variablesOf(choice: NameChoice, own: Rules, read: ReadFile): VariableOptions | undefined {
