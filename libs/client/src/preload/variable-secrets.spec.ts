@@ -10,6 +10,7 @@ import { firstDocuments } from './application.js';
 import { checkEnvironment } from './deploy-check.js';
 import { type Environment } from '../process/marks.js';
 import { planOf } from '../process/process-plan.js';
+import { redactedViolations, schemaIn } from './schema.js';
 import { type PreloadPlan, Variables } from './variables.js';
 
 const key = Buffer.alloc(32, 7);
@@ -118,3 +119,26 @@ it.each([true, false])(
     expectRedacted(violations.join('\n'));
   },
 );
+
+it.each<[string, (url: URL) => string, RegExp]>([
+  ['a missing variable', () => 'APP_SECRET must be set', /^APP_SECRET must be set$/],
+  ['a reason that resembles the URL', () => 'MAIL must be postmark', /^MAIL must be postmark$/],
+  ['a reason without the quoted URL', (url) => `DB: ${url.href} needs TLS`, /^DB: \[secret\] needs TLS$/],
+  [
+    'the missing variable of a hidden message',
+    (url) => `APP_SECRET: ${url.password}`,
+    /^APP_SECRET: is invalid \(/,
+  ],
+  [
+    'no part of the URL as a variable',
+    (url) => `BAD_${url.password.toUpperCase()}`,
+    /^the configuration is invalid \(/,
+  ],
+])('reports %s when a validator parses a secret URL', async (_, messageOf, expected) => {
+  const validate = ({ DB = '' }: Environment): never => {
+    const url = new URL(DB);
+    throw new Error(url.protocol === 'postgre:' ? messageOf(url) : 'DB has the wrong scheme');
+  };
+  const violations = await redactedViolations(schemaIn({ validate }), { DB: secret, MAIL: 'x' }, ['DB']);
+  expect(violations).toEqual([expect.stringMatching(expected)]);
+});

@@ -12,6 +12,18 @@ export interface Secret {
 export const placeholder = '[secret]';
 /** A message that shares this many consecutive characters with a secret is assumed to quote it. */
 const fragmentLength = 4;
+const variableName = /^[A-Z][A-Z\d]*(_[A-Z\d]+)+$/;
+
+/** The leading `scheme://` of a URL, which is not secret. Empty for any other value. */
+export function schemeOf(secret: string): string {
+  return /^[a-z][a-z\d+.-]*:\/\/(?=.)/i.exec(secret)?.[0] ?? '';
+}
+
+/** What a validator gets instead of a secret. A URL stays valid, so that the placeholder causes no violation of its own. */
+export function placeholderFor(secret: string): string {
+  const scheme = schemeOf(secret);
+  return scheme === '' ? placeholder : `${scheme}secret.invalid`;
+}
 
 /**
  * Removes decrypted values from violations, which reach logs and the config center.
@@ -40,11 +52,10 @@ export function redactViolations(
     ...inView.flatMap((path) => stringsIn(view.values.get(path))),
     ...indirect.map(({ text }) => text),
   ];
-  const independent = new Set(violationsOf(maskedView(view, inView)));
+  const masked = violationsOf(maskedView(view, inView));
   const redacted = violations.map((message) => {
-    if (independent.has(message)) return message;
-    const masked = secrets.reduce((text, secret) => text.replaceAll(secret, placeholder), message);
-    if (independent.has(masked)) return masked;
+    const independent = independentText(message, masked, secrets);
+    if (independent !== undefined) return independent;
     const path = leadingPath(message, paths);
     if (path === undefined) return withheld('the configuration is invalid', readByClass);
     const affected = readByClass.filter((secret) => overlaps(path, secret));
@@ -69,17 +80,37 @@ export function redactVariableViolations(
   secrets: readonly Secret[],
 ): readonly string[] {
   const secretNames = secrets.map(({ path }) => path);
+  const texts = secrets.map(({ text }) => text);
+  const publicWords = new Set(masked.flatMap((message) => message.split(/\W+/)));
   const redacted = violations.map((message) => {
-    const replaced = secrets.reduce((all, { text }) => all.replaceAll(text, placeholder), message);
-    const independent = [message, replaced].find((text) => masked.includes(text));
+    const independent = independentText(message, masked, texts);
     if (independent !== undefined) return independent;
-    const named = message.split(/\W+/).filter((word) => variables.includes(word));
+    const words = message.split(/\W+/);
+    const named = words.filter((word) => variables.includes(word));
     const affected = secretNames.filter((name) => named.includes(name));
     if (affected.length > 0) return withheld(`${affected[0]}: is invalid`, affected);
-    if (named.length === 0) return withheld('the configuration is invalid', secretNames);
+    if (named.length === 0) {
+      const unset = words.find((word) => variableName.test(word) && publicWords.has(word));
+      return withheld(
+        unset === undefined ? 'the configuration is invalid' : `${unset}: is invalid`,
+        secretNames,
+      );
+    }
     return redactText(message, secrets, (paths) => withheld(`${named[0]}: is invalid`, paths));
   });
   return [...new Set(redacted)];
+}
+
+/** Returns the message without the secrets that it quotes whole, if the run with placeholders has reported it too. */
+function independentText(
+  message: string,
+  masked: readonly string[],
+  secrets: readonly string[],
+): string | undefined {
+  if (masked.includes(message)) return message;
+  const replaced = (substitute: (secret: string) => string): string =>
+    secrets.reduce((text, secret) => text.replaceAll(secret, substitute), message);
+  return masked.includes(replaced(placeholderFor)) ? replaced(() => placeholder) : undefined;
 }
 
 /**
@@ -94,8 +125,7 @@ export function redactMessages(
 ): readonly string[] {
   const isPath = (word: string): boolean => views.some(({ values }) => values.has(word));
   const isVariable = (word: string): boolean =>
-    /^[A-Z][A-Z\d]*(_[A-Z\d]+)+$/.test(word) &&
-    (isPath(word) || !secrets.some(({ text }) => quotes(word, text)));
+    variableName.test(word) && (isPath(word) || !secrets.some(({ text }) => quotes(word, text)));
   return messages.map((message) =>
     redactText(message, secrets, (paths) => {
       const words = message.match(/[^\s":]+/g) ?? [];
@@ -143,9 +173,7 @@ function redactText(
   const pieces = [...secrets]
     .sort((a, b) => b.text.length - a.text.length)
     .reduce((all, { text }) => all.flatMap((piece) => piece.split(text)), [message]);
-  const quoted = secrets.filter(({ text }) =>
-    [text, ...passwordsIn(text)].some((part) => pieces.some((piece) => quotes(piece, part))),
-  );
+  const quoted = secrets.filter(({ text }) => pieces.some((piece) => quotes(piece, text)));
   if (quoted.length === 0) return pieces.join(placeholder);
   return substitute([...new Set(quoted.map(({ path }) => path))]);
 }
@@ -192,6 +220,14 @@ function overlaps(one: string, other: string): boolean {
 
 /** A rule that compares two properties can quote a secret under the path of the other property. */
 function quotes(message: string, secret: string): boolean {
+  const { length } = schemeOf(secret);
+  // A truncated URL can end less than a fragment after its scheme.
+  if (length > 0 && message.toLowerCase().includes(secret.slice(0, length + 1).toLowerCase())) return true;
+  const rest = secret.slice(-Math.max(fragmentLength, secret.length - length));
+  return [rest, ...passwordsIn(secret)].some((part) => sharesFragment(message, part));
+}
+
+function sharesFragment(message: string, secret: string): boolean {
   const text = message.toLowerCase();
   const length = Math.min(fragmentLength, secret.length);
   for (let start = 0; start + length <= secret.length; start += 1) {
@@ -207,7 +243,7 @@ function maskedView(view: DocumentView, paths: readonly string[]): DocumentView 
 }
 
 export function maskedValue(value: ConfigValue): ConfigValue {
-  if (typeof value === 'string') return placeholder;
+  if (typeof value === 'string') return placeholderFor(value);
   if (Array.isArray(value)) return value.map(maskedValue);
   if (!isTree(value)) return value;
   return Object.fromEntries(Object.entries(value).map(([name, member]) => [name, maskedValue(member)]));

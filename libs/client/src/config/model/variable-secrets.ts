@@ -1,5 +1,5 @@
 import { type ConfigValue, secretVariablesIn } from '@conclave/config-model';
-import { maskedValue, placeholder, type Secret, stringsIn } from './redaction.js';
+import { maskedValue, placeholderFor, schemeOf, type Secret, stringsIn } from './redaction.js';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -20,14 +20,22 @@ export function variableSecrets(environment: Environment, more: readonly string[
 /** True for a value that contains a secret, or a part of one such as the password of a URL. */
 export function derivesFrom(value: ConfigValue | undefined, secrets: readonly Secret[]): boolean {
   return stringsIn(value).some((own) =>
-    secrets.some(({ text }) => own.includes(text) || (own.length >= partLength && text.includes(own))),
+    secrets.some(({ text }) => own.includes(text) || isPartOf(own, text)),
   );
+}
+
+/** A part must reach beyond a URL's scheme, which often equals a public value such as the database type. */
+function isPartOf(value: string, secret: string): boolean {
+  return value.length >= partLength && secret.includes(value, schemeOf(secret).length - value.length + 1);
 }
 
 export function maskedEnvironment(environment: Environment, secrets: readonly Secret[]): Environment {
   const texts = new Set(secrets.map(({ text }) => text));
   return Object.fromEntries(
-    Object.entries(environment).map(([name, value]) => [name, texts.has(value ?? '') ? placeholder : value]),
+    Object.entries(environment).map(([name, value]) => [
+      name,
+      value !== undefined && texts.has(value) ? placeholderFor(value) : value,
+    ]),
   );
 }
 
