@@ -181,6 +181,8 @@ export {
   encodeInstance,
   restartCapability,
   restartLimits,
+  loadingCapability,
+  loadingMaxMs,
   preloadCapability,
   stopCapability,
   type ExtendedRelease,

@@ -4,6 +4,7 @@ import { decodeInstance, type InstanceRow, instancesPrefix } from '@conclave/con
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, type TestContext, vi } from 'vitest';
@@ -38,6 +39,9 @@ const sdk = (atEnd: string): string[] =>
     await client.config.ref(configClass({ name: 'C', namespace: 'main', validate: (value) => ({ value }) }));
     process.stdin.on('end', () => { ${atEnd} })`);
 const preload = ['--import', '@conclave/client/register'];
+const { resolve } = createRequire(import.meta.url);
+const signalExit = `(await import('file://${resolve('signal-exit')}')).onExit(() => {})`;
+const onSignal = (code: string): string => `process.once('SIGTERM', () => { ${code} })`;
 const run = (status: number, settle = '1ms'): string[] => [
   conclaveProgram,
   'run',
@@ -97,7 +101,7 @@ async function start({ onTestFinished }: TestContext, args: readonly string[], s
     expect(lastRows.size).toBeGreaterThan(0);
     return [...lastRows.values()].every(({ stopping }) => stopping === true);
   };
-  return { id, stop };
+  return { id, stop, child, exited, stderr: () => stderr };
 }
 
 describe.concurrent('a real process', () => {
@@ -130,6 +134,56 @@ describe.concurrent('a real process', () => {
       expect(await stop(signal)).toBe(true);
     },
   );
+
+  it.for([
+    ['signal-exit', [null, 'SIGTERM'], [...preload, ...script(signalExit)]],
+    [
+      'signal-exit, loaded first',
+      [null, 'SIGTERM'],
+      ['--import', `data:text/javascript,${signalExit}`, ...preload, ...script('')],
+    ],
+    [
+      'an exit with an open client',
+      [143, null],
+      [...preload, ...script(`${onSignal('process.exit(143)')}; ${sdk('').at(-1)}`)],
+    ],
+    [
+      'an error',
+      [1, null],
+      ['--unhandled-rejections=none', ...preload, ...script(onSignal('throw new Error()'))],
+    ],
+  ] as const)('with the preload announces a SIGTERM that ends in %s', async ([, ending, args], test) => {
+    const { stop, exited } = await start(test, args);
+    expect(await stop('SIGTERM')).toBe(true);
+    expect(await exited).toEqual(ending);
+  });
+
+  it('with the preload keeps its report while loading blocks it, until it listens', async (test) => {
+    const { id, stop, child, stderr } = await start(test, [
+      ...preload,
+      '-e',
+      `setInterval(() => {}, 1000);
+      process.on('SIGUSR2', () => {
+        console.error('loading');
+        require('node:fs').readFileSync(0);
+        require('node:net').createServer().listen(0, '127.0.0.1');
+      })`,
+    ]);
+    const capabilities = async () => (await center.instances(env, id.app))[0].capabilities;
+    child.kill('SIGUSR2');
+    await test.expect.poll(stderr).toBe('loading\n');
+    // Without the thread, the report would expire before this lease.
+    const later = await client.leases.grantOnce('16s');
+    await vi.waitFor(async () => expect(await client.leases.list()).not.toContain(later), {
+      interval: 500,
+      timeout: 60_000,
+    });
+    expect(await capabilities()).toContain('loading');
+    child.stdin.end();
+    await vi.waitFor(async () => expect(await capabilities()).not.toContain('loading'));
+    expect(await stop('SIGTERM')).toBe(true);
+    expect(stderr()).toBe('loading\n');
+  });
 
   it('of conclave run is pending until its command has settled', async (test) => {
     expect(await (await start(test, run(0, '10m'), 'pending')).stop('SIGTERM')).toBe(true);

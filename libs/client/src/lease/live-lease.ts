@@ -18,6 +18,14 @@ interface Renewals {
   sent: Stamp | undefined;
 }
 
+/** Another thread that renews a lease while this one is blocked. Copies of the SDK share it. */
+export interface Standby {
+  /** The time since it sent its last acknowledged renewal. Undefined if there was none. */
+  renewalAgeMs(): number | undefined;
+  /** True if it was still active this many milliseconds ago. */
+  wasActive(agoMs: number): boolean;
+}
+
 /** Callbacks for the owner of a lease. */
 export interface LeaseEvents {
   ended(lease: LiveLease): void;
@@ -40,6 +48,7 @@ export interface LeaseEvents {
 export class LiveLease implements Lease {
   private readonly states = new ReplaySubject<LeaseState>(1);
   readonly state$: Observable<LeaseState> = this.states.asObservable();
+  standby: Standby | undefined;
   private loss: LossReason | undefined;
   private readonly abort = new AbortController();
   readonly signal: AbortSignal = this.abort.signal;
@@ -85,6 +94,7 @@ export class LiveLease implements Lease {
 
   isAlive(): boolean {
     if (this.loss !== undefined) return false;
+    this.countStandbyRenewal();
     const reason = this.term.over();
     if (reason === undefined) return true;
     this.lose(reason);
@@ -139,6 +149,13 @@ export class LiveLease implements Lease {
       .catch(() => undefined);
   }
 
+  private countStandbyRenewal(): void {
+    const ageMs = this.standby?.renewalAgeMs();
+    if (ageMs === undefined) return;
+    const { monotonicMs, wallMs } = stampOf(this.clock);
+    this.term.renew({ monotonicMs: monotonicMs - ageMs, wallMs: wallMs - ageMs }, this.ttlMs);
+  }
+
   private intervalMs(): number {
     return this.term.grantedMs / 3;
   }
@@ -154,7 +171,8 @@ export class LiveLease implements Lease {
 
   private beat(): void {
     const lateMs = this.clock.monotonic() - this.dueAt;
-    if (lateMs > this.term.grantedMs / 6) this.events.starved(lateMs);
+    const isCovered = this.standby?.wasActive(lateMs) === true && this.isAlive();
+    if (lateMs > this.term.grantedMs / 6 && !isCovered) this.events.starved(lateMs);
     if (!this.isAlive()) return;
     if (this.current?.sent !== undefined) {
       this.suspect();

@@ -2,7 +2,13 @@ import { type VariableOptions } from '@conclave/config-model';
 import { createHash } from 'node:crypto';
 import { shownName } from '../config/model/config-options.js';
 import { type DocumentView } from '../config/model/document-view.js';
-import { type OwnRow, type Predecessor, type Preloaded, type Reporter } from '../config/model/preloaded.js';
+import {
+  type Loading,
+  type OwnRow,
+  type Predecessor,
+  type Preloaded,
+  type Reporter,
+} from '../config/model/preloaded.js';
 import { type Rejections } from './rejections.js';
 import { type Documents, type Variables } from './variables.js';
 
@@ -10,6 +16,7 @@ export interface InstanceContext {
   /** The value of CONCLAVE_SCHEMA. */
   readonly schema: string | undefined;
   readonly rejections: Rejections;
+  readonly loading?: Loading | undefined;
   /** Called when the application has closed its last client. */
   readonly abandoned: () => void;
   /** Closes the preload's own client. */
@@ -26,6 +33,7 @@ export class PreloadedInstance implements Preloaded {
   readonly signature: string;
   readonly hasSchema: boolean;
   readonly schemaId: string | undefined;
+  readonly loading: Loading | undefined;
   isTool = false;
   private own: Reporter | undefined;
   /** The open clients of the application. */
@@ -39,6 +47,7 @@ export class PreloadedInstance implements Preloaded {
   ) {
     const { plan } = variables;
     ({ app: this.app, env: this.env, endpoints: this.endpoints, namespaces: this.namespaces } = plan);
+    this.loading = context.loading;
     this.permitted = plan.variables;
     this.signature = JSON.stringify([plan.variables, plan.required, context.schema]);
     this.hasSchema = context.schema !== undefined;

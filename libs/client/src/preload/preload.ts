@@ -21,8 +21,9 @@ import {
   startTimeout,
   warn,
 } from './application.js';
-import { closeAtExit, removeReportsOnSuccess } from './exit.js';
+import { closeAtExit } from './exit.js';
 import { PreloadedInstance } from './instance.js';
+import { beginLoading } from './loading.js';
 import { type Pm2Worker } from './pm2.js';
 import { Rejections } from './rejections.js';
 import { type Documents, type Variables } from './variables.js';
@@ -88,6 +89,7 @@ async function load(variables: Variables, { role, isInline }: PreloadedProcess):
   const instance = new PreloadedInstance(variables, {
     schema: setting('CONCLAVE_SCHEMA'),
     rejections,
+    loading: role === 'instance' ? beginLoading() : undefined,
     abandoned: () => nodeRuntime.clock.setTimer(resumeMs, resume),
     close: () => void close(),
   });
@@ -112,8 +114,9 @@ async function load(variables: Variables, { role, isInline }: PreloadedProcess):
   }
   printWarnings();
   if (role === 'instance') {
-    isExiting = closeAtExit(close, confirmOnSuccess(cache, instance));
-    return removeReportsOnSuccess(() => instance.openRows());
+    const signalled = confirmOnSuccess(cache, instance);
+    isExiting = closeAtExit({ close, signalled, openRows: () => instance.openRows() });
+    return;
   }
   // A client in a known tool, such as a migration's, reports the locks that it holds.
   if (setting('CONCLAVE_PRELOAD') === 'tool') instance.isTool = true;

@@ -9,6 +9,12 @@ export interface ExitTask {
   readonly done: Int32Array;
 }
 
+/** The thread receives leases, and renews them while the main thread is blocked. */
+export interface StandbyTask {
+  readonly kind: 'standby';
+  readonly endsAt: number;
+}
+
 export interface SchemaFile {
   readonly path: string;
   readonly exported: string | undefined;
@@ -33,7 +39,7 @@ export interface SchemaResult {
 }
 
 export interface ThreadData {
-  readonly conclaveTask: ExitTask | SchemaTask;
+  readonly conclaveTask: ExitTask | SchemaTask | StandbyTask;
 }
 
 /** Runs a task of `thread-tasks.ts` with its own copy of the variables. Its output is discarded, as it can quote secrets. */

@@ -106,6 +106,11 @@ export const stopCapability = 'announces-stop';
  */
 export const preloadCapability = 'preload';
 
+/** Marks a report whose lease a thread renews while the application loads. That lease is no sign of life. */
+export const loadingCapability = 'loading';
+/** How long that thread can run. */
+export const loadingMaxMs = 120_000;
+
 /** The number of paths awaiting a restart that a report or a verdict names, and their length. */
 export const restartLimits = { paths: 50, length: 200 } as const;
 

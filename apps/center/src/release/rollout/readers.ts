@@ -3,6 +3,7 @@ import {
   formatRef,
   type InstanceHealth,
   matches,
+  loadingCapability,
   probeCapability,
   requestsCapability,
   restartCapability,
@@ -34,6 +35,8 @@ export interface Reader {
   /** True when its SDK reports `stopping`. */
   readonly isNewSdk: boolean;
   readonly takesProbes: boolean;
+  /** True while a thread renews its lease, even if the application is frozen. */
+  readonly isLoading: boolean;
   readonly countsRequests?: boolean;
   /** False under an alias, because an instance looks up only its id. */
   readonly readsShards: boolean;
@@ -115,6 +118,7 @@ export class Readers {
       build: row.build,
       isOwnApp,
       takesProbes: row.capabilities?.includes(probeCapability) === true,
+      isLoading: row.capabilities?.includes(loadingCapability) === true,
       countsRequests: row.capabilities?.includes(requestsCapability) === true,
       readsShards:
         row.capabilities?.includes(shardsCapability) === true &&

@@ -1,3 +1,4 @@
+import { instanceKey, loadingMaxMs } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { firstValueFrom, fromEvent, merge, type Observable } from 'rxjs';
 import { CheckExchange } from '../../pipeline/preflight/check-exchange.js';
@@ -8,7 +9,10 @@ import { after } from '../../platform/runtime/timing.js';
 import { type Reader } from './readers.js';
 import { activeRoot } from './rollout-row.js';
 
-export type Probed = Pick<Reader, 'app' | 'instance' | 'sharedId' | 'startedAt' | 'takesProbes'>;
+export type Probed = Pick<
+  Reader,
+  'app' | 'instance' | 'sharedId' | 'startedAt' | 'takesProbes' | 'isLoading'
+>;
 
 /** A health check in progress and a new one can take 5 s each. */
 const probeMs = 11_000;
@@ -35,6 +39,8 @@ export class SignsOfLife {
       return true;
     if (signal.aborted) return false;
     await firstValueFrom(merge(this.at(until), fromEvent(signal, 'abort')));
+    const loading = canaries.filter(({ isLoading }) => isLoading);
+    if (loading.length > 0 && !(await this.confirmLoading(env, loading, signal))) return false;
     return !signal.aborted && (await this.raftTerm()) === term;
   }
 
@@ -42,6 +48,27 @@ export class SignsOfLife {
   async outwaitCrashed(env: string, candidates: readonly Probed[]): Promise<void> {
     const until = this.clock.wall() + outlivedMs;
     if ((await this.probe(env, candidates)) === 'silent') await firstValueFrom(this.at(until));
+  }
+
+  /**
+   * The report of a loading process outlasts a freeze, so this waits until each has responded or its renewals must have
+   * ended. Resolves to false when a report has gone, which the caller may not have seen yet.
+   */
+  private async confirmLoading(
+    env: string,
+    loading: readonly Probed[],
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    for (let waitedMs = 0; waitedMs < loadingMaxMs && !signal.aborted; waitedMs += outlivedMs) {
+      const until = this.clock.wall() + outlivedMs;
+      const reports = await Promise.all(
+        loading.map(({ app, instance }) => this.client.kv.get(instanceKey({ env, app, instance }))),
+      );
+      if (reports.includes(null)) return false;
+      if ((await this.probe(env, loading)) === 'alive' || signal.aborted) break;
+      await firstValueFrom(merge(this.at(until), fromEvent(signal, 'abort')));
+    }
+    return true;
   }
 
   private at(time: number): Observable<unknown> {

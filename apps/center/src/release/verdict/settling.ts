@@ -1,4 +1,4 @@
-import { isFailing, probeCapability } from '@conclave/config-model';
+import { isFailing, loadingCapability, probeCapability } from '@conclave/config-model';
 import { type Report } from '../../fleet/instance/taken-releases.js';
 import { type VerdictRow } from '../../fleet/verdict/verdict-row.js';
 import { append } from '../../platform/namespace/link-graph.js';
@@ -57,6 +57,7 @@ export class Settling {
         sharedId: row.sharedId?.instanceId,
         startedAt: row.startedAt,
         takesProbes: true,
+        isLoading: row.capabilities?.includes(loadingCapability) === true,
       }));
     const probe = (this.probe = {
       result: this.signs.confirm(env, probed, this.signal),

@@ -1,5 +1,7 @@
 import { type VariableOptions } from '@conclave/config-model';
 import { type CachedState } from '../../cache/cache-store.js';
+import { type Lease } from '../../lease/lease.js';
+import { type Standby } from '../../lease/live-lease.js';
 import { type DocumentView } from './document-view.js';
 import { type ConfigValidator } from './config-validator.js';
 
@@ -29,6 +31,16 @@ export interface Predecessor {
   close(): void;
 }
 
+/** The time in which loading the application may block the main thread, so that another one keeps its reports alive. */
+export interface Loading {
+  readonly isActive: boolean;
+  /** Only for the lease of a report: a blocked process must lose its locks. Undefined after the end. */
+  standbyFor(lease: Lease): Standby | undefined;
+  /** Returns a function that removes the listener. */
+  onEnd(listener: () => void): () => void;
+  end(): void;
+}
+
 /**
  * What the preload has put into the environment of this process. The application may use another copy of the SDK,
  * such as the CommonJS one, so this has no classes, and later versions may only add to it.
@@ -50,6 +62,8 @@ export interface Preloaded {
   readonly schemaId?: string | undefined;
   /** True when the application's clients do not report by default. Absent in earlier versions. */
   readonly isTool?: boolean;
+  /** Absent in a tool, and in earlier versions. */
+  readonly loading?: Loading | undefined;
   /** The document that the variables came from; undefined while the preload waits for it. */
   startupView(name: string): DocumentView | undefined;
   /** True when the path gives a variable that the preload may set. */

@@ -6,6 +6,7 @@ import {
   type InstanceHealth,
   instanceKey,
   type InstanceRow,
+  loadingCapability,
   preflightCapability,
   preloadCapability,
   probeCapability,
@@ -20,7 +21,7 @@ import { type Host } from '../../base/host.js';
 import { heldUntil, type Holder } from '../../base/process-hold.js';
 import { type Clock, type Timer } from '../../base/runtime.js';
 import { type Lease } from '../../lease/lease.js';
-import { type Leases } from '../../lease/leases.js';
+import { type ClientLeases } from '../../lease/client-leases.js';
 import { capabilities } from './capabilities.js';
 import { combinedRow, linkedPlacement, sharedRow } from './combined-report.js';
 import { DeclarationReport } from './declaration-report.js';
@@ -34,7 +35,7 @@ import { ReportGroup, type ReportPeer } from './report-group.js';
 
 export interface ReportDependencies extends PlacementDependencies {
   readonly phase: ApplicationPhase;
-  readonly leases: Leases;
+  readonly leases: ClientLeases;
   readonly clock: Clock;
   readonly newBackoff: () => Backoff;
   /** Returns the scope, lock leases and declared names, if the instance has any. */
@@ -73,6 +74,7 @@ const resumedMs = 5_000;
 export class InstanceReport implements ReportPeer {
   readonly group: ReportGroup;
   row: InstanceRow | undefined;
+  announcement: Promise<void> | undefined;
   private readonly placement: Placement;
   private readonly declared: DeclarationReport;
   private readonly stopping = new Stop();
@@ -169,7 +171,7 @@ export class InstanceReport implements ReportPeer {
   announceStop(): void {
     if (this.isStopAnnounced || this.stopping.aborted) return;
     this.isStopAnnounced = true;
-    void this.reportStop(lastReportMs);
+    this.announcement = this.reportStop(lastReportMs);
   }
 
   /** Deletes the key. Never rejects. */
@@ -326,12 +328,14 @@ export class InstanceReport implements ReportPeer {
       ...(this.respond && this.context.countsRequests() ? [requestsCapability] : []),
       ...(settings.restartsApplication ? [restartCapability] : []),
       ...(settings.wiring.isPreload ? [preloadCapability] : []),
+      ...(settings.preloaded?.loading?.isActive === true ? [loadingCapability] : []),
     ];
   }
 
   private async leaseToUse(): Promise<Lease> {
     if (this.lease?.isAlive() === true) return this.lease;
     const lease = await this.context.leases.grant({ ttl: '15s', signal: this.stopping.signal });
+    lease.standby = this.context.settings.preloaded?.loading?.standbyFor(lease);
     this.lease = lease;
     this.told = this.sent = undefined;
     // When the key is lost with its lease, the report is written again under a new lease.

@@ -5,7 +5,7 @@ import { type Host } from '../../base/host.js';
 import { type RequestSource } from '../../base/request-source.js';
 import { redactRoute } from '../model/redaction.js';
 import { type Holder } from '../../base/process-hold.js';
-import { type Leases } from '../../lease/leases.js';
+import { type ClientLeases } from '../../lease/client-leases.js';
 import { BuildId } from './build-id.js';
 import { type ClassRefs } from '../serving/class-refs.js';
 import { type ConfigSettings } from '../model/config-options.js';
@@ -17,7 +17,7 @@ import { HealthChecks, type RolloutPresence } from './health-checks.js';
 import { InstanceReport } from './instance-report.js';
 import { type KnownSecrets } from '../model/known-secrets.js';
 import { PreflightResponder } from './preflight-responder.js';
-import { type Preloaded, type Reporter } from '../model/preloaded.js';
+import { type Loading, type Preloaded, type Reporter } from '../model/preloaded.js';
 import { type Resources } from '../resources/resources.js';
 import { type Rotations } from '../resources/rotations.js';
 import { type JobOutcomes } from '../serving/job-outcomes.js';
@@ -35,7 +35,7 @@ import { type ApplicationPhase } from '../../base/application-phase.js';
 
 export interface ReportingContext extends ReaderDependencies {
   readonly phase: ApplicationPhase;
-  readonly leases: Leases;
+  readonly leases: ClientLeases;
   readonly random: () => number;
   readonly warn: OnConfigWarning;
   /** Keeps the process running while a caller waits. Reading in the background does not. */
@@ -111,6 +111,7 @@ export class InstanceReporter {
       this.startCounting(settings.wiring.requests ?? this.context.countRequests?.());
     const report = this.startReporting(reader, settings);
     if (settings.preloaded) this.followPreload(reader, freezes, report, settings.preloaded);
+    if (settings.preloaded?.loading) this.followLoading(reader, settings.preloaded.loading);
   }
 
   rollouts(): RolloutPresence {
@@ -214,6 +215,14 @@ export class InstanceReporter {
       this.parts.declarations.addOpaque(reader.ask(name), preloaded.permitted);
       this.running.open(name);
     }
+  }
+
+  private followLoading(reader: ConfigReader, loading: Loading): void {
+    this.subscriptions.add(loading.onEnd(() => this.due()));
+    if (reader.settings.wiring.isPreload) return;
+    this.context.phase.on('up', () => loading.end());
+    // A release can freeze the application that receives it, and the renewals would hide that from a rollout.
+    this.subscriptions.add(reader.releaseChanges$.subscribe(() => loading.end()));
   }
 
   private startReporting(reader: ConfigReader, settings: ConfigSettings): InstanceReport {
