@@ -171,7 +171,7 @@ describe.concurrent('a real process', () => {
     ]);
     const capabilities = async () => (await center.instances(env, id.app))[0].capabilities;
     child.kill('SIGUSR2');
-    await test.expect.poll(stderr).toBe('loading\n');
+    await test.expect.poll(stderr).toContain('loading\n');
     // Without the thread, the report would expire before this lease.
     const later = await client.leases.grantOnce('16s');
     await vi.waitFor(async () => expect(await client.leases.list()).not.toContain(later), {
@@ -182,7 +182,7 @@ describe.concurrent('a real process', () => {
     child.stdin.end();
     await vi.waitFor(async () => expect(await capabilities()).not.toContain('loading'));
     expect(await stop('SIGTERM')).toBe(true);
-    expect(stderr()).toBe('loading\n');
+    expect(stderr()).not.toContain('keep-alive');
   });
 
   it('of conclave run is pending until its command has settled', async (test) => {

@@ -7,8 +7,8 @@ import { holdStopSignals } from './held-signals.js';
 
 /** Includes the start of a thread on a busy machine. */
 const exitReportMs = 5_000;
-/** The total time by which an unreachable store can delay a stop by signal. */
-const signalDelayMs = 1_000;
+/** The total wait for the store after a signal. It leaves time to exit within a second. */
+const signalDelayMs = 900;
 
 export interface ExitContext {
   /** Closes the preload's own client. */
