@@ -2,13 +2,12 @@ import { decodeInstance, instanceKey, loadingCapability, parseConnectionUrl } fr
 import { describe, expect, it } from 'vitest';
 import { internal, type InternalConfigOptions } from '../config/model/config-options.js';
 import { FakeCenter } from '../config/testing/fake-center.js';
-import { readTtl } from '../lease/adoption.js';
 import { planOf } from '../process/process-plan.js';
 import { VirtualClock } from '../testing/virtual-clock.js';
 import { PreloadedInstance } from './instance.js';
-import { LoadingPeriod } from './loading.js';
+import { LoadingPeriod } from '../config/reporting/loading-period.js';
 import { Rejections } from './rejections.js';
-import { renewWhileBlocked } from './standby-renewals.js';
+import { renewWhileBlocked } from '../config/reporting/standby-renewals.js';
 import { type PreloadPlan, Variables } from './variables.js';
 
 /** The main thread has its own clock, so that it can be blocked while the store and the standby thread run. */
@@ -16,14 +15,14 @@ async function start({ isPreload = false, allowsThreads = true } = {}) {
   const center = new FakeCenter();
   const main = new VirtualClock();
   const thread = { renewals: 0, isStopped: false };
-  const renew = (id: bigint): Promise<bigint> => {
+  const connect = () => {
     thread.renewals += 1;
-    return readTtl(center.store, center.clock, id, {});
+    return Promise.resolve(center.store);
   };
   const loading = new LoadingPeriod(main, (endsAt) => {
     if (!allowsThreads) throw new Error('access denied');
     return {
-      add: (lease) => void renewWhileBlocked(lease, endsAt, center.clock, renew),
+      add: (lease) => void renewWhileBlocked(lease, endsAt, center.clock, connect),
       stop: () => (thread.isStopped = true),
     };
   });

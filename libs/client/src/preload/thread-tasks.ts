@@ -1,6 +1,7 @@
 import { parentPort } from 'node:worker_threads';
+import { type KvStore } from '../base/kv-store.js';
 import { type ConclaveClient } from '../client.js';
-import { processClock, renewWhileBlocked, type SharedLease } from './standby-renewals.js';
+import { processClock, renewWhileBlocked, type SharedLease } from '../config/reporting/standby-renewals.js';
 import { type ExitTask, type StandbyTask, type ThreadData } from './thread.js';
 
 /** An unreachable store must not delay an exit. The report then expires by itself. */
@@ -24,14 +25,10 @@ async function connect(): Promise<ConclaveClient> {
 /** Most starts need no renewal, so the SDK loads and connects only for the first. */
 function standBy({ endsAt }: StandbyTask): void {
   let client: Promise<ConclaveClient> | undefined;
-  const renew = async (id: bigint): Promise<bigint> => {
-    const { store } = await (client ??= connect());
-    const { readTtl } = await import('../lease/adoption.js');
-    return readTtl(store, processClock, id, {});
-  };
+  const store = async (): Promise<KvStore> => (await (client ??= connect())).store;
   parentPort?.on(
     'message',
-    (lease: SharedLease) => void renewWhileBlocked(lease, endsAt, processClock, renew),
+    (lease: SharedLease) => void renewWhileBlocked(lease, endsAt, processClock, store),
   );
 }
 

@@ -1,4 +1,6 @@
-import { type Clock, nodeRuntime } from '../base/runtime.js';
+import { type KvStore } from '../../base/kv-store.js';
+import { type Clock, nodeRuntime } from '../../base/runtime.js';
+import { readTtl } from '../../lease/adoption.js';
 
 /** A report's lease, as the main thread shares it with the standby thread. */
 export interface SharedLease {
@@ -27,19 +29,20 @@ const renewalIntervalMs = 3_000;
 /**
  * Renews a lease whenever the main thread has not, until `endsAt`.
  *
- * @param renew resolves to the TTL in seconds.
+ * @param connect is called for each renewal.
  */
 export async function renewWhileBlocked(
   { id, times }: SharedLease,
   endsAt: number,
   clock: Clock,
-  renew: (id: bigint) => Promise<bigint>,
+  connect: () => Promise<KvStore>,
 ): Promise<void> {
+  const renew = async (): Promise<bigint> => readTtl(await connect(), clock, id, {});
   const pause = (ms: number): Promise<void> => new Promise((resolve) => clock.setTimer(ms, resolve, true));
   for (let now = clock.monotonic(); now < endsAt; now = clock.monotonic()) {
     const overdueAt = Atomics.load(times, slots.overdueAt);
     if (overdueAt === never) return;
-    const ttl = now < overdueAt ? undefined : await renew(id).catch(() => undefined);
+    const ttl = now < overdueAt ? undefined : await renew().catch(() => undefined);
     if (ttl !== undefined && ttl <= 0n) return;
     if (ttl !== undefined) Atomics.store(times, slots.renewedAt, BigInt(Math.floor(now)));
     await pause(ttl === undefined ? pollMs : now + renewalIntervalMs - clock.monotonic());
