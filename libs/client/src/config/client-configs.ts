@@ -144,6 +144,7 @@ export class ClientConfigs implements Configs {
       rollouts: () => this.reporter.rollouts(),
     });
     context.phase.on('up', () => this.onUp());
+    context.phase.uninitializedChanges$.subscribe(() => this.outcomes.changed());
     if (settings?.report === true) this.reportCoordination(settings);
   }
 

@@ -291,7 +291,9 @@ export class InstanceReport implements ReportPeer {
       health,
       restart: this.context.restart(),
       jobs: this.context.jobs(),
-      starting: (!stopping && this.context.phase.current === 'starting') || undefined,
+      starting:
+        (!stopping && this.context.phase.current === 'starting' && !this.context.phase.isUninitialized) ||
+        undefined,
       stopping: stopping || undefined,
       coordination,
       capabilities: supported,

@@ -12,7 +12,7 @@ import { type ApplicationPhase } from '../../base/application-phase.js';
 
 export interface OutcomeDependencies {
   readonly clock: Clock;
-  readonly phase: Pick<ApplicationPhase, 'current'>;
+  readonly phase: Pick<ApplicationPhase, 'current'> & { readonly isUninitialized?: boolean };
   readonly hasChecks: () => boolean;
   /** The view with the startup values of restart-only paths. */
   readonly effective: (name: string, view: DocumentView) => DocumentView;
@@ -183,10 +183,14 @@ export class Outcomes {
    * that start with it later, because a deployment always has some.
    */
   private inPhase(outcome: InstanceOutcome, { arrivedWhile, isInitial, health }: Evidence): InstanceOutcome {
-    const { current } = this.context.phase;
+    const { current, isUninitialized = false } = this.context.phase;
     const stopped = { state: 'not-exercised', cause: 'stop' } as const;
     if (arrivedWhile === 'stopping') return stopped;
     if (current === 'up' || outcome.state === 'failed') return outcome;
+    if (isUninitialized)
+      return outcome.state === 'in-progress' && outcome.cause === 'resource'
+        ? outcome
+        : { state: 'not-exercised', cause: 'unchecked' };
     if (current === 'starting') return { state: isInitial ? 'not-exercised' : 'in-progress', cause: 'start' };
     return outcome.state === 'in-progress' && !health.isFailing ? stopped : outcome;
   }

@@ -1,6 +1,7 @@
 import { decodeInstance, instanceKey } from '@conclave/config-model';
 import { Global, Inject, Injectable, Module, type Provider, Scope } from '@nestjs/common';
 import { LazyModuleLoader, NestFactory } from '@nestjs/core';
+import { FastifyAdapter } from '@nestjs/platform-fastify';
 import { ScheduleModule, SchedulerRegistry } from '@nestjs/schedule';
 import { Test } from '@nestjs/testing';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -66,12 +67,14 @@ async function start(instanceId: string, providers: Provider[], { hookMs = 0, ..
   cleanups.push(() => app.close());
   await pass(1);
   const client = app.get(Connections).client();
-  const report = async () => {
-    const key = instanceKey({ env: 'dev', app: 'shop', instance: instanceId });
-    const row = decodeInstance((await center.world.client().kv.get(key))!.text);
-    return { ...row, outcome: row.namespaces.get('shop/main')?.outcome };
-  };
-  return { app, client, started, report };
+  return { app, client, started, report: () => reportOf(instanceId) };
+}
+
+async function reportOf(instance: string) {
+  const row = decodeInstance(
+    (await center.world.client().kv.get(instanceKey({ env: 'dev', app: 'shop', instance })))!.text,
+  );
+  return { ...row, outcome: row.namespaces.get('shop/main')?.outcome };
 }
 
 @Injectable()
@@ -166,6 +169,42 @@ describe('an application that is starting', () => {
     cleanups.push(() => app.close());
     await center.clock.advance(60_000);
     expect(logs.has('still starting', 'app.init()')).toBe(true);
+  });
+
+  it('delays no release while its microservices listen without init(), until its first hook', async () => {
+    const conclave = ConclaveModule.forRoot(connectedTo(center, { instanceId: 'a', report: true }));
+    const imports = [conclave, ConclaveModule.forFeature([Settings])];
+    const providers = [{ provide: 'slow', useValue: { onModuleInit: () => pause(10_000) } }];
+    const module = await Test.createTestingModule({ imports, providers }).setLogger(logs).compile();
+    const app = await module.createNestApplication(new FastifyAdapter()).startAllMicroservices();
+    cleanups.push(() => app.close());
+    release(2);
+    await pass(4);
+    const waiting = { starting: true, outcome: { state: 'in-progress' } };
+    expect(await reportOf('a')).toMatchObject(waiting);
+    await pass(3);
+    const { starting, outcome } = await reportOf('a');
+    expect([starting, outcome]).toEqual([undefined, { state: 'not-exercised', cause: 'unchecked' }]);
+    void module.init();
+    await pass(3);
+    expect(await reportOf('a')).toMatchObject(waiting);
+  });
+
+  it('reports a crash, and no stop, if a hook fails', async () => {
+    const rows: string[] = [];
+    const key = instanceKey({ env: 'dev', app: 'shop', instance: 'a' });
+    center.world
+      .client()
+      .watch.events(key)
+      .subscribe(({ changes }) => {
+        for (const change of changes)
+          rows.push(change.type === 'put' ? `stopping: ${decodeInstance(change.text).stopping}` : 'gone');
+      });
+    const onModuleInit = () => pause(2_000).then(() => Promise.reject(new Error('no database')));
+    const { started } = await start('a', [{ provide: 'failing', useValue: { onModuleInit } }]);
+    await pass(3);
+    expect(started.error).toMatchObject({ message: 'no database' });
+    expect(rows.slice(-2)).toEqual(['stopping: undefined', 'gone']);
   });
 
   it('lets a bootstrap hook await its leadership, a lock, an initial handler and a job', async () => {
