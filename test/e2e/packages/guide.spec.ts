@@ -4,7 +4,9 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import ts from 'typescript';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { MemberProcess, repositoryRoot } from '../../members/member-process.js';
+import { RedisServers } from '../../benchmark/latency/redis-servers.js';
+import { readPage } from '../../docs/markdown.js';
+import { hasProgram, MemberProcess, repositoryRoot } from '../../members/member-process.js';
 import { PackedPackages } from './packed-packages.js';
 import { sampleErrors } from './page-samples.js';
 
@@ -92,6 +94,29 @@ describe('the guide', () => {
     expect({ status, stderr }, stdout).toEqual({ status: 0, stderr: '' });
     expect(stdout).not.toBe('');
   });
+});
+
+describe.runIf(hasProgram('redis-server'))('the RxJS guide (install redis-server)', () => {
+  const redis = new RedisServers();
+  beforeAll(() => redis.start(false, 1));
+  afterAll(() => redis.remove());
+  const chapters = readPage('docs/guides/rxjs.md').split(/^## /m).slice(1);
+
+  it.each(chapters.map((text) => [text.split('\n')[0], text]))(
+    'prints what it shows: %s',
+    (chapter, text) => {
+      const [, code, output] = /^```ts\n([^]*?)^```\n\n```text\n([^]*?)^```$/m.exec(text)!;
+      const file = compile(chapter, code.replace('127.0.0.1:6379', redis.firstAddress));
+      const env = { ...process.env, XDG_CACHE_HOME: folder };
+      const result = spawnSync(process.execPath, [file], {
+        cwd: folder,
+        env,
+        encoding: 'utf8',
+        timeout: 30_000,
+      });
+      expect(result).toMatchObject({ status: 0, stdout: output, stderr: '' });
+    },
+  );
 });
 
 describe('the samples of all pages', () => {

@@ -198,7 +198,11 @@ describe('an application that is starting', () => {
       .watch.events(key)
       .subscribe(({ changes }) => {
         for (const change of changes)
-          rows.push(change.type === 'put' ? `stopping: ${decodeInstance(change.text).stopping}` : 'gone');
+          rows.push(
+            change.type === 'put'
+              ? `stopping: ${decodeInstance(Buffer.from(change.value).toString()).stopping}`
+              : 'gone',
+          );
       });
     const onModuleInit = () => pause(2_000).then(() => Promise.reject(new Error('no database')));
     const { started } = await start('a', [{ provide: 'failing', useValue: { onModuleInit } }]);
