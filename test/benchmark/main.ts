@@ -95,6 +95,8 @@ const usage = `npm run bench -- [options]
   --keys=N                     keys of the parts keys and start, default 1000000
   --kills=N                    kills of a leader, default 50
   --tokens=N                   lock holders of token-restart, default 1000
+  --busy-loops=N               processes that compete for the CPU during token-restart, default 0
+  --build=FOLDER               the built checkout that token-restart measures, default this one
   --jobs=N                     jobs of the part jobs, default 1000
   --quota-mib=N                quota of sustained, default 2048; 80% of it must hold two minutes of the load
   --quick                      one short round of everything, to see that it works`;
@@ -114,6 +116,8 @@ const { values } = parseArgs({
     seconds: { type: 'string' },
     keys: { type: 'string', default: '1000000' },
     tokens: { type: 'string', default: '1000' },
+    'busy-loops': { type: 'string', default: '0' },
+    build: { type: 'string', default: repositoryRoot },
     jobs: { type: 'string', default: '1000' },
     'quota-mib': { type: 'string' },
     kills: { type: 'string', default: '50' },
@@ -264,7 +268,9 @@ async function capacityFigures(parts: readonly string[]): Promise<void> {
   if (parts.includes('token-restart')) {
     const { rounds } = effortOf({ rounds: 1, seconds: 0 });
     const tokens = values.quick ? 20 : Number(values.tokens);
-    process.stdout.write(`${limitTable(await measureTokenRestart({ ...values, tokens, rounds }))}\n\n`);
+    const busyLoops = Number(values['busy-loops']);
+    const limits = await measureTokenRestart({ ...values, tokens, rounds, busyLoops });
+    process.stdout.write(`${limitTable(limits)}\n\n`);
   }
 }
 

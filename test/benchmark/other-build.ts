@@ -1,7 +1,5 @@
-import { existsSync } from 'node:fs';
-import { resolve } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import type * as currentSdk from '@conclave/client';
+import { builtCheckout } from './built-checkout.js';
 import { compareDuringScan } from './during-scan.js';
 import { measureMillionKeys } from './million-keys.js';
 import { comparedRow, ratioRowTable } from './ratio-row.js';
@@ -24,13 +22,8 @@ export async function compareBuilds(
   keys: number,
   shape: string,
 ): Promise<void> {
-  const [program, sdk] = ['bin/conclave', 'libs/client/dist/index.js'].map((path) => {
-    const file = resolve(folder, path);
-    if (!existsSync(file))
-      throw new Error(`--against: ${file} is missing; name the folder of a built checkout`);
-    return file;
-  });
-  const otherSdk = (await import(pathToFileURL(sdk).href)) as typeof currentSdk;
+  const { program, sdkUrl } = builtCheckout(folder);
+  const otherSdk = (await import(sdkUrl)) as typeof currentSdk;
   const short = { ...effort, warmUpSeconds: Math.min(effort.warmUpSeconds, effort.seconds / 2) };
   if (shape === 'scan')
     return void process.stdout.write(`${ratioRowTable(await compareDuringScan(program, short, keys))}\n\n`);

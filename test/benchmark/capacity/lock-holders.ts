@@ -1,13 +1,15 @@
-import { type ClientOptions, type ConclaveClient, createClient, type LockHandle } from '@conclave/client';
+import type * as Sdk from '@conclave/client';
 
 /** A request to this process, which holds one lock per app token. It responds with the number of lost locks. */
 export type HoldersRequest =
-  | { readonly kind: 'connect'; readonly options: ClientOptions; readonly tokens: readonly string[] }
+  | { readonly kind: 'connect'; readonly options: Sdk.ClientOptions; readonly tokens: readonly string[] }
   | { readonly kind: 'acquire'; readonly prefix: string }
   | { readonly kind: 'release' };
 
-const clients: ConclaveClient[] = [];
-const locks: LockHandle[] = [];
+const [sdkUrl] = process.argv.slice(2);
+const { createClient } = (await import(sdkUrl)) as typeof Sdk;
+const clients: Sdk.ConclaveClient[] = [];
+const locks: Sdk.LockHandle[] = [];
 
 async function handle(request: HoldersRequest): Promise<number> {
   const lost = locks.filter((lock) => !lock.isHeld()).length;

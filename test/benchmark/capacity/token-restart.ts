@@ -1,20 +1,25 @@
 import { type ChildProcess, fork } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
+import { connect, type EphemeralKeyInfo } from 'node:tls';
 import { CenterClient } from '@conclave/center-api';
 import { createClient } from '@conclave/client';
 import { type MemberCluster } from '../../members/member-cluster.js';
+import { builtCheckout } from '../built-checkout.js';
 import { type Limit } from '../cluster/limit.js';
 import { trustingFetch } from '../latency/release-delays.js';
 import { MixTarget } from '../mix/mix-target.js';
 import { thousands } from '../report.js';
 import { median } from '../rounds.js';
 import { password } from '../secured-user.js';
+import { withBusyLoops } from './busy-loops.js';
 import { type HoldersRequest } from './lock-holders.js';
 
 const place = { env: 'prod', app: 'shop' };
 const root = { name: 'root', password };
 const defaultTtlMs = 15_000;
-const holdersPerProcess = 1_000;
+const holderProcesses = 4;
 const keyPrefix = 'benchmark/';
 /** This share of the tokens starts with the slow hash of earlier releases. */
 const olderShare = 0.15;
@@ -31,6 +36,10 @@ interface RestartSetting {
   readonly rounds: number;
   /** Selects the restarts whose name contains it. */
   readonly shape: string;
+  /** The number of processes that compete for the CPU from a restart until the locks are counted. */
+  readonly busyLoops: number;
+  /** The built checkout whose members and SDK are measured. */
+  readonly build: string;
 }
 
 interface Loss {
@@ -39,19 +48,25 @@ interface Loss {
 }
 
 /** Restarts three members while each client holds one lock with an app token of its own. */
-export async function measureTokenRestart({ tokens, tls, rounds, shape }: RestartSetting): Promise<Limit[]> {
+export async function measureTokenRestart(setting: RestartSetting): Promise<Limit[]> {
+  const { tokens, tls, rounds, shape, busyLoops, build } = setting;
   const names = Object.keys(restarts).filter((name) => name.includes(shape));
   if (names.length === 0)
     throw new Error(`--shape: pass a part of one of: ${Object.keys(restarts).join('; ')}`);
   if (!Number.isInteger(tokens) || tokens < 1) throw new Error('--tokens: pass a positive integer');
-  const target = await MixTarget.start('conclave', { members: 3, tls, asUser: true });
+  if (!Number.isInteger(busyLoops) || busyLoops < 0)
+    throw new Error('--busy-loops: pass 0 or a positive integer');
+  const { program, sdkUrl } = builtCheckout(build);
+  const target = await MixTarget.start('conclave', { members: 3, tls, peerTls: tls, asUser: true, program });
   const { cluster } = target;
   const processes: ChildProcess[] = [];
   try {
+    if (tls) process.stdout.write(`Key exchange: ${await keyExchangeOf(target)}\n\n`);
+    const holdersPerProcess = Math.ceil(tokens / holderProcesses);
     const waiting = await createTokens(target, tokens);
     const options = { ...target.clientOptions, endpoints: cluster.urls, keyPrefix };
     while (waiting.length > 0) {
-      const child = fork(new URL('lock-holders.js', import.meta.url));
+      const child = fork(new URL('lock-holders.js', import.meta.url), [sdkUrl]);
       processes.push(child);
       await ask([child], { kind: 'connect', options, tokens: waiting.splice(0, holdersPerProcess) });
     }
@@ -60,7 +75,9 @@ export async function measureTokenRestart({ tokens, tls, rounds, shape }: Restar
       const losses: Loss[] = [];
       while (losses.length < rounds)
         losses.push(
-          await lostIn(`${name}, round ${losses.length + 1}`, processes, () => restarts[name](cluster)),
+          await lostIn(`${name}, round ${losses.length + 1}`, processes, busyLoops, () =>
+            restarts[name](cluster),
+          ),
         );
       limits.push(limitOf(`lost in ${name}, of ${thousands(tokens)} with one app token each`, losses));
     }
@@ -69,6 +86,16 @@ export async function measureTokenRestart({ tokens, tls, rounds, shape }: Restar
     for (const child of processes) child.kill();
     await target.remove();
   }
+}
+
+/** The system's OpenSSL configuration selects the key exchange, which determines the cost of a handshake. */
+async function keyExchangeOf({ cluster, caFile }: MixTarget): Promise<string> {
+  const [{ host, clientPort: port }] = cluster.members;
+  const socket = connect({ host, port, ca: readFileSync(caFile) });
+  await once(socket, 'secureConnect');
+  const { name = 'unknown' } = socket.getEphemeralKeyInfo() as EphemeralKeyInfo;
+  socket.destroy();
+  return name;
 }
 
 /** Resolves with the number of locks that the processes have lost. */
@@ -102,15 +129,19 @@ async function restartAtOnce(cluster: MemberCluster): Promise<void> {
 async function lostIn(
   what: string,
   processes: readonly ChildProcess[],
+  busyLoops: number,
   restart: () => Promise<void>,
 ): Promise<Loss> {
   process.stderr.write(`  acquiring the locks before ${what}\n`);
   await ask(processes, { kind: 'acquire', prefix: what });
-  const stoppedAt = performance.now();
-  await restart();
-  const seconds = (performance.now() - stoppedAt) / 1_000;
-  // A lock that is held one TTL later has been renewed by the new processes.
-  await delay(defaultTtlMs);
+  const seconds = await withBusyLoops(busyLoops, async () => {
+    const stoppedAt = performance.now();
+    await restart();
+    const restartMs = performance.now() - stoppedAt;
+    // A lock that is held one TTL later has been renewed by the new processes.
+    await delay(defaultTtlMs);
+    return restartMs / 1_000;
+  });
   const lost = await ask(processes, { kind: 'release' });
   process.stderr.write(`  ${thousands(lost)} lost; the restart took ${seconds.toFixed(1)} s\n`);
   return { lost, seconds };

@@ -18,6 +18,8 @@ import { folder } from './keys.js';
 export interface MixSetting {
   readonly members: 1 | 3;
   readonly tls: boolean;
+  /** With `tls`: true for mutual TLS between the members too. */
+  readonly peerTls?: boolean;
   /** True to send the requests as a user with 20 permissions. */
   readonly asUser: boolean;
   /** The executable of another Conclave build. */
@@ -43,7 +45,7 @@ export class MixTarget {
 
   static async start(
     name: MemberKind,
-    { members, tls, program }: MixSetting,
+    { members, tls, peerTls = false, program }: MixSetting,
     nodeArguments: readonly string[] = [],
   ): Promise<MixTarget> {
     const certificates = mkdtempSync(join(tmpdir(), 'bench-mix-'));
@@ -52,11 +54,17 @@ export class MixTarget {
       `--cert-file=${join(certificates, 'server.pem')}`,
       `--key-file=${join(certificates, 'server.key')}`,
     ];
-    const flags = ['--quota-backend-bytes=8589934592', ...(tls ? pair : [])];
+    const peerFlags = [
+      ...pair.map((flag) => flag.replace('--', '--peer-')),
+      `--peer-trusted-ca-file=${join(certificates, 'ca.pem')}`,
+      '--peer-client-cert-auth',
+    ];
+    const flags = ['--quota-backend-bytes=8589934592', ...(tls ? pair : []), ...(peerTls ? peerFlags : [])];
     const cluster = await MemberCluster.create(name, members, {
       flags,
       nodeArguments,
       clientScheme: tls ? 'https' : 'http',
+      peerScheme: peerTls ? 'https' : 'http',
     });
     if (program !== undefined) for (const member of cluster.members) member.program = program;
     const target = new MixTarget(name, cluster, certificates, cluster.members[0], tls);
