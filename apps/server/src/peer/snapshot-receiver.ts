@@ -83,7 +83,8 @@ export class SnapshotReceiver {
   private decode(call: StreamCall, from: MemberId, bytes: Uint8Array): SnapshotPart | undefined {
     this.context.metrics.of(from).receivedBytes.add(bytes.length);
     try {
-      return decodePart(bytes.slice());
+      // `slice` would not copy a Buffer.
+      return decodePart(new Uint8Array(bytes));
     } catch (error) {
       this.context.metrics.of(from).receiveFailures.add(1);
       if (error instanceof DamagedChunkError) call.fail(GrpcStatus.DataLoss, error.message);
