@@ -44,7 +44,7 @@ async function connectAsMember(url: string, pair: KeyPair): Promise<string[]> {
   let now = 0;
   const failures = new ConnectFailures('b', { warn: (line) => void lines.push(line) }, { now: () => now });
   const tls = (): ClientTlsOptions => ({ ca: authority.certificate, ...pair });
-  const limits = { ...defaultLimits, connectTimeoutMs: 60_000 };
+  const limits = { ...defaultLimits, handshakeTimeoutMs: 60_000 };
   for (; now < 15_000; now += 5_000) {
     const channel = openPeerChannel({ runtime: nodeRuntime, limits, tls, onDefect: () => undefined }, url);
     await channel

@@ -6,7 +6,7 @@ export * from './transport/pipe.js';
 export * from './transport/memory-pipe.js';
 export * from './transport/port.js';
 export { ClientMemory, type HeldMemory } from './transport/client-memory.js';
-export { type KeepaliveOptions } from './transport/keepalive.js';
+export { type KeepaliveOptions, stallToleranceMs } from './transport/keepalive.js';
 export * from './http2/error-code.js';
 export { type ConnectionOptions } from './http2/options.js';
 export { type CloseReason } from './http2/events.js';

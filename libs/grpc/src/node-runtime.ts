@@ -13,6 +13,7 @@ import {
   type Timer,
 } from './runtime.js';
 import { writeDirectly } from './transport/direct-write.js';
+import { HandshakeQueue } from './transport/handshake-queue.js';
 import { Handshakes } from './transport/handshakes.js';
 import { clientSecureContext, secureContextOptions } from './transport/secure-context.js';
 import { SilentSockets } from './transport/silent-sockets.js';
@@ -102,8 +103,8 @@ async function listenSocket(target: ListenTarget, handler: ListenHandler): Promi
   const secure = target.tls === undefined ? undefined : tlsServer(target, target.tls, handler);
   const silent = new SilentSockets(nodeRuntime.after, target.handshakeTimeoutMs);
   const server =
-    secure !== undefined && target.alsoPlain === true
-      ? mixedServer(secure.server, handler, silent)
+    secure !== undefined && (target.alsoPlain === true || target.throttlesHandshakes !== undefined)
+      ? dispatchingServer(target, secure.server, handler, silent)
       : (secure?.server ?? plainServer(handler));
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject);
@@ -158,17 +159,28 @@ function plainServer(handler: ListenHandler): net.Server {
 const tlsHandshake = 0x16;
 
 /**
- * Accepts connections for two servers that do not listen themselves: one for TLS, the other for everything
- * else.
+ * Accepts connections for two servers that do not listen themselves. The first byte selects the server, and TLS
+ * handshakes wait in a queue.
  */
-function mixedServer(secure: tls.Server, handler: ListenHandler, silent: SilentSockets): net.Server {
+function dispatchingServer(
+  { alsoPlain = false, throttlesHandshakes = () => false }: ListenTarget,
+  secure: tls.Server,
+  handler: ListenHandler,
+  silent: SilentSockets,
+): net.Server {
   const plain = plainServer(handler);
+  const queue = new HandshakeQueue(nodeRuntime, throttlesHandshakes);
   return net.createServer({ noDelay: true, allowHalfOpen: true }, (socket) => {
     const arrival = handler.arrived(remoteOf(socket), () => socket.destroy());
-    silent.add(socket, (firstByte) => {
-      // For the next server the socket arrives anew.
+    const passTo = (server: net.Server): void => {
+      // The next server reports the arrival again.
       arrival.dropped();
-      if (firstByte !== undefined) (firstByte === tlsHandshake ? secure : plain).emit('connection', socket);
+      server.emit('connection', socket);
+    };
+    silent.add(socket, (firstByte) => {
+      if (firstByte === undefined) arrival.dropped();
+      else if (alsoPlain && firstByte !== tlsHandshake) passTo(plain);
+      else queue.add(socket, (isOpen) => (isOpen ? passTo(secure) : arrival.dropped()));
     });
   });
 }
@@ -187,7 +199,6 @@ function tlsServer(target: ListenTarget, options: ServerTlsOptions, handler: Lis
     rejectUnauthorized: options.requireClientCertificate === true,
     handshakeTimeout: target.handshakeTimeoutMs,
     noDelay: true,
-    allowHalfOpen: true,
     ALPNCallback: ({ protocols }) => alpn.find((protocol) => protocols.includes(protocol)),
   });
   const handshakes = new Handshakes(handler, remoteOf);
@@ -353,7 +364,9 @@ class SocketPipe implements Pipe {
   }
 
   end(): void {
-    this.socket.end();
+    // Node would first complete the handshake, at the expense of a server that may be overloaded.
+    if (this.isOpening) this.socket.destroy();
+    else this.socket.end();
   }
 
   destroy(error?: Error): void {

@@ -83,6 +83,8 @@ export interface ListenTarget {
   readonly alpn?: readonly string[];
   /** A TLS handshake that takes longer is aborted, and so is a connection whose first byte is late. */
   readonly handshakeTimeoutMs: number;
+  /** If set, TLS handshakes wait in a queue, which is throttled while this returns true. */
+  readonly throttlesHandshakes?: (() => boolean) | undefined;
   /** The most open connections. Further ones are closed as they arrive. */
   readonly connectionsMax: number;
 }

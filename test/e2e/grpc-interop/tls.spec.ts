@@ -160,6 +160,30 @@ describe.skipIf(!isInstalled('openssl'))('TLS', () => {
     await channel(server, { ca }).unary('/interop.T/Echo', Buffer.alloc(0));
   });
 
+  it('serves every client of a throttled port', async () => {
+    let turns = 0;
+    const throttled = await startServer({}, { tls: serverPair, throttlesHandshakes: () => ++turns > 0 });
+    const crowd = Array.from({ length: 6 }, () => channel(throttled, { ca: authority.certificate }));
+    await Promise.all(crowd.map((client) => client.unary('/interop.T/Echo', Buffer.alloc(100_000))));
+    expect(turns).toBeGreaterThanOrEqual(3);
+    expect(throttled.port.stats).toMatchObject({ accepted: 6, pending: 0 });
+    await throttled.close();
+  });
+
+  it('ends a handshake on both sides when the client abandons it', async () => {
+    const abandon = (): boolean => {
+      void client.close();
+      return false;
+    };
+    const options = { tls: serverPair, handshakeTimeoutMs: 3_600_000, throttlesHandshakes: abandon };
+    const patient = await startServer({}, options);
+    const client = channel(patient, { ca: authority.certificate });
+    await expect(client.connect()).rejects.toMatchObject({ code: GrpcStatus.Canceled });
+    await expect.poll(() => patient.port.stats.pending).toBe(0);
+    expect(patient.port.stats.accepted).toBe(0);
+    await patient.close();
+  });
+
   it('closes clients that do not finish the handshake', async () => {
     const impatient = await startServer({}, { tls: serverPair, handshakeTimeoutMs: 100 });
     const silent = connectTcp(impatient.port.local.port, '127.0.0.1');

@@ -131,6 +131,13 @@ export class GrpcPeerTransport implements PeerTransport, PeerReceiver {
     return this.strangers.size;
   }
 
+  /** True when this member and the peers that are connected in both directions are a majority, counting learners. */
+  get reachesMajority(): boolean {
+    const peers = [...this.peers.values()];
+    const connected = peers.filter((peer) => peer.isConnected && this.service.hasStreamFrom(peer.id));
+    return 2 * (connected.length + 1) > peers.length + 1;
+  }
+
   /** Sets what other members, and members that join, are told about the cluster. */
   set listMembers(list: ListMembers) {
     this.service.listMembers = list;

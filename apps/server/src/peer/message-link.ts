@@ -12,7 +12,8 @@ import {
 import { encodeBatch } from './message-codec.js';
 import { type Lane, type WireMessage } from './message-kinds.js';
 import { OutgoingQueue } from './outgoing-queue.js';
-import { isConnectionRefused, openPeerChannel, type PeerDependencies } from './peer-dependencies.js';
+import { isConnectionRefused, type PeerDependencies } from './peer-dependencies.js';
+import { type PeerConnection, PeerDialer } from './peer-dialer.js';
 import { RetryDelay } from './retry-delay.js';
 
 /** The owner's callbacks. None is called after `close`. */
@@ -36,13 +37,14 @@ const provenAfterMs = 1_000;
  * Messages leave in order. When an attempt to connect fails, the waiting messages are dropped; raft sends
  * newer ones later.
  *
- * Invariant: `stream` and `channel` are defined exactly in the states connecting and ready. `timer` is
- * defined in all states but ready and closed. It measures the pause before the next attempt, or the time for
- * a member to send its greeting.
+ * Invariant: `stream` and `channel` are defined from the dialer's success until the stream ends. There is one
+ * stream at a time, because the member replaces an older one. `timer` measures the pause before the next attempt, or
+ * the time for a member to send its greeting.
  */
 export class MessageLink {
   private readonly queue: OutgoingQueue;
   private readonly delay: RetryDelay;
+  private readonly dialer: PeerDialer;
   private state: 'waiting' | 'connecting' | 'ready' | 'closed' = 'waiting';
   private openChannel: GrpcChannel | undefined;
   private stream: ClientStream | undefined;
@@ -68,6 +70,7 @@ export class MessageLink {
     const { runtime, limits } = context;
     this.queue = new OutgoingQueue(lane, limits.queueBytes[lane]);
     this.delay = new RetryDelay(runtime, limits.retryFirstMs, limits.retryLongestMs);
+    this.dialer = new PeerDialer(context);
     this.connectLater();
   }
 
@@ -107,6 +110,7 @@ export class MessageLink {
   setUrls(urls: readonly string[]): void {
     if (this.state === 'closed') return;
     const current = this.urls[this.url];
+    this.dialer.cancel(urls);
     this.urls = urls;
     this.url = current === undefined ? -1 : urls.indexOf(current);
     if (this.url >= 0) return;
@@ -128,6 +132,7 @@ export class MessageLink {
   close(): void {
     if (this.state === 'closed') return;
     this.state = 'closed';
+    this.dialer.cancel();
     this.release();
     this.queue.clear();
   }
@@ -139,16 +144,23 @@ export class MessageLink {
   }
 
   private connect(): void {
+    this.state = 'connecting';
+    this.dialer.dial(this.urls[this.url] ?? '', (result) =>
+      result instanceof Error ? this.ended(result) : this.introduce(result),
+    );
+  }
+
+  private introduce({ url, channel }: PeerConnection): void {
     const { context, lane, to } = this;
     const { clusterId, memberId: from, peerUrls, limits, runtime } = context;
-    this.state = 'connecting';
-    this.timer = runtime.after(limits.connectTimeoutMs, () => this.stream?.cancel());
+    this.url = this.urls.indexOf(url);
+    this.openChannel = channel;
+    this.timer = runtime.after(limits.handshakeTimeoutMs, () => this.stream?.cancel());
     try {
-      this.openChannel = openPeerChannel(context, this.urls[this.url] ?? '');
       const metadata = metadataOf({ clusterId, from, to, peerUrls, lane });
-      this.attach(this.openChannel.stream(peerPaths.messages, { metadata }));
+      this.attach(channel.stream(peerPaths.messages, { metadata }));
     } catch (error) {
-      // A URL is malformed, or certificates cannot be read.
+      // A peer URL of this member is not valid as metadata.
       this.ended(error instanceof Error ? error : new Error(String(error)));
     }
   }
@@ -190,6 +202,7 @@ export class MessageLink {
     }
     this.timer?.cancel();
     this.timer = undefined;
+    this.dialer.cancel();
     this.state = 'ready';
     this.isBlocked = false;
     this.readyAt = runtime.now();

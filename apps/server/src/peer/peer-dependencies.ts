@@ -13,7 +13,12 @@ export interface PeerLimits {
   readonly batchBytes: number;
   /** The largest batch that is accepted from a member. A single message may be as large. */
   readonly receiveBytesMax: number;
+  /** An attempt to connect is slow after this time. It stays open, and the next one may start. */
   readonly connectTimeoutMs: number;
+  /** The most open attempts for one connection. A further attempt replaces the oldest. */
+  readonly connectAttemptsMax: number;
+  /** Either side closes a connection whose handshake takes longer. */
+  readonly handshakeTimeoutMs: number;
   /**
    * A member that is silent for `keepaliveIntervalMs` is pinged. After further silence of
    * `keepaliveTimeoutMs` the connection counts as dead.
@@ -35,6 +40,8 @@ export const defaultLimits: PeerLimits = {
   batchBytes: 1 << 20,
   receiveBytesMax: 64 << 20,
   connectTimeoutMs: 3_000,
+  connectAttemptsMax: 8,
+  handshakeTimeoutMs: 30_000,
   keepaliveIntervalMs: 1_000,
   keepaliveTimeoutMs: 2_000,
   retryFirstMs: 20,
@@ -85,10 +92,11 @@ export function openPeerChannel(
   return new GrpcChannel(
     {
       target,
-      connectTimeoutMs: limits.connectTimeoutMs,
+      connectTimeoutMs: limits.handshakeTimeoutMs,
       keepaliveIntervalMs: limits.keepaliveIntervalMs,
       keepaliveTimeoutMs: limits.keepaliveTimeoutMs,
       keepaliveWithoutStreams: true,
+      keepaliveToleratesStalls: true,
       onDefect: (error) => onDefect(error, 'the network between members'),
     },
     runtime,

@@ -3,6 +3,7 @@ import {
   GrpcStatus,
   type Pipe,
   type ServerCall,
+  stallToleranceMs,
   type StreamCall,
   type StreamHandler,
   type UnaryCall,
@@ -81,14 +82,14 @@ export class PeerService {
       () => runtime.now(),
       // The longest time that a dead connection stays open. That is an interval (or the wait for a ping that
       // was answered), and then the wait for a ping that was not.
-      keepaliveIntervalMs + 2 * limits.keepaliveTimeoutMs,
+      keepaliveIntervalMs + 2 * limits.keepaliveTimeoutMs + stallToleranceMs,
     );
     this.server = new GrpcServer(
       {
         maxReceiveBytes: limits.receiveBytesMax,
         keepaliveIntervalMs,
         keepaliveTimeoutMs: limits.keepaliveTimeoutMs,
-        handshakeTimeoutMs: limits.connectTimeoutMs,
+        handshakeTimeoutMs: limits.handshakeTimeoutMs,
         // Members may ping each other as often as they like.
         minPingIntervalMs: 0,
         maxConcurrentStreams: 64,
@@ -132,6 +133,10 @@ export class PeerService {
 
   serve(pipe: Pipe, head: Uint8Array): void {
     this.server.serve(pipe, head);
+  }
+
+  hasStreamFrom(member: MemberId): boolean {
+    return this.incoming.urlsOf(member) !== undefined;
   }
 
   /** Ends the streams of members that were removed. The error tells them about their removal. */

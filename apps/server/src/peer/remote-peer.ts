@@ -51,6 +51,10 @@ export class RemotePeer implements LinkOwner {
     return this.urgent.isDown;
   }
 
+  get isConnected(): boolean {
+    return this.urgent.isReady && this.bulk.isReady;
+  }
+
   get queuedBytes(): number {
     return this.urgent.queuedBytes + this.bulk.queuedBytes;
   }

@@ -1,10 +1,11 @@
 import { createHash, type Hash } from 'node:crypto';
-import { type ClientStream, GrpcError, GrpcStatus, type Timer } from '@conclave/grpc';
+import { type ClientStream, type GrpcChannel, GrpcError, GrpcStatus, type Timer } from '@conclave/grpc';
 import { type Disk, type DiskFile } from '../engine/platform/disk.js';
 import { type MemberId } from '../engine/raft/message.js';
 import { ReceiverFullError, type SnapshotFile } from '../engine/replica/peer-transport.js';
 import { metadataOf, peerPaths, refusalCauseOf } from './introduction.js';
-import { openPeerChannel, type PeerDependencies } from './peer-dependencies.js';
+import { type PeerDependencies } from './peer-dependencies.js';
+import { PeerDialer } from './peer-dialer.js';
 import { RetryDelay } from './retry-delay.js';
 import { decodeAnswer, encodeChunk, encodeEnd, encodeHeader, type SnapshotHeader } from './snapshot-codec.js';
 
@@ -39,6 +40,7 @@ function isFinal(error: GrpcError): boolean {
  * Invariant: `hash` covers exactly the first `hashed` bytes of the file, and `hashed` only grows.
  */
 export class SnapshotSender {
+  private readonly dialer: PeerDialer;
   private hash: Hash = createHash('sha256');
   private hashed = 0;
   private isCancelled = false;
@@ -54,7 +56,9 @@ export class SnapshotSender {
     /** Called before each attempt, because the member may have new URLs. */
     private readonly urls: () => readonly string[],
     private readonly transfer: bigint,
-  ) {}
+  ) {
+    this.dialer = new PeerDialer(context);
+  }
 
   /**
    * @throws SnapshotTransferError when the member refuses or cannot be reached, DiskError when the file
@@ -68,6 +72,7 @@ export class SnapshotSender {
       this.header = { transfer: this.transfer, size, senderTerm, index, term, confState };
       await this.tryUntilDone();
     } finally {
+      this.dialer.cancel();
       await this.file.close();
     }
   }
@@ -75,6 +80,7 @@ export class SnapshotSender {
   /** Gives the transfer up. `send` then rejects. */
   cancel(): void {
     this.isCancelled = true;
+    this.dialer.cancel();
     this.cancelAttempt?.();
     this.wake?.();
   }
@@ -122,15 +128,16 @@ export class SnapshotSender {
     const { clusterId, memberId: from, peerUrls } = this.context;
     const urls = this.urls();
     let acceptedTo = -1;
-    let channel: ReturnType<typeof openPeerChannel> | undefined;
+    let channel: GrpcChannel | undefined;
     try {
-      channel = openPeerChannel(this.context, urls[attempt % Math.max(1, urls.length)] ?? '');
+      channel = await this.connect(urls[attempt % Math.max(1, urls.length)] ?? '');
       const metadata = metadataOf({ clusterId, from, to: this.to, peerUrls, lane: 'bulk' });
       const call = new SnapshotCall(this.context, channel.stream(peerPaths.state, { metadata }));
       this.cancelAttempt = () => call.giveUp('abandoned by the sender');
       if (this.isCancelled) this.cancelAttempt();
       call.send(encodeHeader(this.header));
       acceptedTo = await call.resumeOffset();
+      this.dialer.cancel();
       const sent = (offset: number): void => void (acceptedTo = Math.max(acceptedTo, offset));
       await this.sendFrom(acceptedTo, call, sent);
       await call.done();
@@ -142,6 +149,13 @@ export class SnapshotSender {
       this.cancelAttempt = undefined;
       void channel?.close();
     }
+  }
+
+  private connect(url: string): Promise<GrpcChannel> {
+    return new Promise((resolve, reject) => {
+      this.dialer.dial(url, (result) => (result instanceof Error ? reject(result) : resolve(result.channel)));
+      if (this.isCancelled) this.dialer.cancel();
+    });
   }
 
   private async sendFrom(start: number, call: SnapshotCall, sent: (offset: number) => void): Promise<void> {

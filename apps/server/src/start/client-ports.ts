@@ -1,4 +1,11 @@
-import { GrpcServer, type Pipe, type PipeHandler, type Port, type PortStats } from '@conclave/grpc';
+import {
+  GrpcServer,
+  nodeRuntime,
+  type Pipe,
+  type PipeHandler,
+  type Port,
+  type PortStats,
+} from '@conclave/grpc';
 import { type Logger } from '../engine/platform/logger.js';
 import { type HttpFront } from '../http-api/http-front.js';
 import { bridgeHttp2 } from '../http-api/http2-bridge.js';
@@ -16,6 +23,7 @@ import { type CertificateExpiry } from './certificate-expiry.js';
 import { explainListenError, type ListenFlag } from './listen-error.js';
 import { connectionLimits } from './connection-limits.js';
 import { removeLeftSocket } from './left-socket.js';
+import { PeerPriority } from './peer-priority.js';
 import { TlsContext } from './tls-context.js';
 
 /** The maximum number of connections that wait until the member can serve them. */
@@ -41,6 +49,7 @@ interface OpenPort {
  * Invariant: `waiting` is undefined after `serve` or `close`.
  */
 export class ClientPorts {
+  readonly peerPriority = new PeerPriority(nodeRuntime);
   private readonly ports: OpenPort[] = [];
   private waiting: Set<WaitingConnection> | undefined = new Set();
   private takeHttp2: TakeHttp2 | undefined;
@@ -152,9 +161,10 @@ export class ClientPorts {
     if (socket !== undefined) await removeLeftSocket(socket);
     const address = socket === undefined ? { host: bindAddress(url), port: url.port } : { path: socket };
     const place = { ...address, connectionsMax: connectionLimits().port };
+    const throttlesHandshakes = use === 'metrics' ? undefined : this.peerPriority.isActive;
     const port = await this.tls
       .listen(
-        { ...place, isSecure, alsoPlain },
+        { ...place, isSecure, alsoPlain, throttlesHandshakes },
         {
           http2: (pipe, head) => this.http2(pipe, head, use),
           ...(use === 'grpc' ? {} : { http1: (pipe: Pipe, head: Uint8Array) => this.http1(pipe, head, use) }),

@@ -1,3 +1,4 @@
+import { GrpcError, GrpcStatus } from '@conclave/grpc';
 import { type etcdserverpb } from '@conclave/protocol';
 import { sameUrls } from '../options/initial-cluster.js';
 import { type ServerOptions } from '../options/server-options.js';
@@ -15,7 +16,8 @@ export class MembershipError extends Error {
  */
 const joinRounds = 20;
 const pauseMs = 250;
-const askTimeoutMs = 2_000;
+/** Each timeout at a URL selects the next limit, so that a slow member can respond. After the last, the URL is skipped. */
+const askTimeoutsMs = [2_000, 6_000, 12_000, 20_000];
 
 /**
  * Finds this member in a running cluster, which must have added it before. It is identified by its peer URLs.
@@ -31,18 +33,21 @@ export async function joinCluster(
   const urls = [...options.initialMembers]
     .filter(([name]) => name !== options.name)
     .flatMap(([, list]) => list);
+  const timeouts = new Map(urls.map((url) => [url, [...askTimeoutsMs]]));
   let refusal: MembershipError | undefined;
   let lastError: unknown;
   for (let round = 0; round < joinRounds; round++) {
     if (round > 0) await pause(pauseMs);
-    for (const url of urls) {
+    for (const [url, timeoutsMs] of timeouts) {
+      if (timeoutsMs.length === 0) continue;
       try {
-        const view = await ask(url, askTimeoutMs);
+        const view = await ask(url, timeoutsMs[0]);
         const own = findOwn(view, options);
         if (!(own instanceof MembershipError)) return membershipIn(view, own, options);
         refusal = own;
       } catch (error) {
         if (error instanceof MembershipError) throw error;
+        if (error instanceof GrpcError && error.code === GrpcStatus.DeadlineExceeded) timeoutsMs.shift();
         lastError = error;
       }
     }

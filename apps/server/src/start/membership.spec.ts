@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { GrpcError, GrpcStatus } from '@conclave/grpc';
 import { etcdserverpb } from '@conclave/protocol';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type LogFields, type Logger } from '../engine/platform/logger.js';
@@ -151,6 +152,21 @@ describe('the membership of a joining member', () => {
     expect(joined.identity.memberId).toBe(0xabcn);
     expect(asked).toEqual([urls.a, urls.b, urls.a, urls.b, urls.a, urls.b]);
     expect(pauses).toHaveLength(2);
+  });
+
+  it('is awaited longer after each timeout, for 40 s per URL in total', async () => {
+    let waitedMs = 0;
+    const respondingAfter =
+      (delayMs: number): AskMembers =>
+      (_url, timeoutMs) => {
+        if (delayMs < timeoutMs) return Promise.resolve(view(...others, added));
+        waitedMs += timeoutMs;
+        return Promise.reject(new GrpcError(GrpcStatus.DeadlineExceeded, 'no response'));
+      };
+    const joining = options('c', existing);
+    await expect(joinCluster(joining, respondingAfter(Infinity), pause)).rejects.toThrow('cannot join');
+    expect(waitedMs).toBe(2 * 40_000);
+    expect((await joinCluster(joining, respondingAfter(4_000), pause)).identity.memberId).toBe(0xabcn);
   });
 
   it('is refused with a remedy when the cluster does not know it, knows it elsewhere, or knew it before', async () => {

@@ -6,6 +6,7 @@ import { PipeDuplex } from '../http-api/pipe-duplex.js';
 import { bindAddress, type HostUrl } from '../options/listen-url.js';
 import { type ServerOptions } from '../options/server-options.js';
 import { type ClusterView, membersAsJson } from '../peer/member-list.js';
+import { defaultLimits } from '../peer/peer-dependencies.js';
 import { ThrottledLog } from '../peer/throttled-log.js';
 import { type CertificateExpiry } from './certificate-expiry.js';
 import { explainListenError } from './listen-error.js';
@@ -100,6 +101,7 @@ export class PeerPorts {
         host: bindAddress(url),
         port: url.port,
         connectionsMax,
+        handshakeTimeoutMs: defaultLimits.handshakeTimeoutMs,
         // Members only offer HTTP/2. All other clients want the paths that are served over HTTP/1.1.
         prefersHttp1: true,
         isSecure: url.scheme === 'https',

@@ -133,6 +133,13 @@ export async function startServer(options: ServerOptions, parts: ServerDependenc
     // The clients of the last run will log in again.
     if (engine.state.isAuthEnabled()) platform.passwords.prepare();
     if (transport instanceof GrpcPeerTransport) servePeers(peerPorts, transport, engine);
+    // The election needs little CPU time, so clients can connect while it runs.
+    ports.peerPriority.endWhen(
+      () =>
+        !(transport instanceof GrpcPeerTransport) ||
+        transport.reachesMajority ||
+        engine.state.leader() !== 0n,
+    );
     const monitor = startMonitor(options, { engine, transport, registry, logger, clock: platform.clock });
     opened.push({ close: () => Promise.resolve(monitor.stop()) });
     retentionClock.follow(monitor.time, engine.ready);

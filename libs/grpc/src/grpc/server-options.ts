@@ -90,6 +90,7 @@ export function resolveServerOptions(options: GrpcServerOptions): ServerSettings
         intervalMs: positive('keepaliveIntervalMs', options.keepaliveIntervalMs ?? 2 * 3_600_000),
         timeoutMs: positive('keepaliveTimeoutMs', options.keepaliveTimeoutMs ?? 20_000),
         withoutStreams: true,
+        toleratesStalls: true,
       },
       handshakeTimeoutMs: positive('handshakeTimeoutMs', options.handshakeTimeoutMs ?? 10_000),
       headersTimeoutMs: positive('headersTimeoutMs', options.headersTimeoutMs ?? 10_000),

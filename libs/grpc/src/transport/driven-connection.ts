@@ -38,7 +38,8 @@ export abstract class DrivenConnection
   implements PipeHandler, ConnectionEvents, KeepaliveTarget, Flushable, Reader
 {
   protected readonly connection: Connection;
-  private readonly keepalive: Keepalive;
+  /** Starts after the handshake, which has its own time limit. */
+  private keepalive: Keepalive | undefined;
   private probe: Keepalive | undefined;
   private isPipeBlocked = false;
   /** True while other connections have their turn, so that nothing is read. Only on a server. */
@@ -63,7 +64,6 @@ export abstract class DrivenConnection
     /** Only for servers: the connections of a server take turns. */
     private readonly turns?: ReadingTurns | undefined,
   ) {
-    this.keepalive = new Keepalive(runtime, options.keepalive, this);
     this.handshakeTimer = runtime.after(options.handshakeTimeoutMs, () => {
       this.close(ErrorCode.SETTINGS_TIMEOUT, 'no preface and SETTINGS in time');
     });
@@ -103,7 +103,7 @@ export abstract class DrivenConnection
   }
 
   protected noteStreamOpened(): void {
-    this.keepalive.noteStreamOpened();
+    this.keepalive?.noteStreamOpened();
     this.probe?.noteStreamOpened();
   }
 
@@ -125,7 +125,7 @@ export abstract class DrivenConnection
 
   onBytes(chunk: Uint8Array): void {
     if (this.isOver) return;
-    this.keepalive.noteReceived();
+    this.keepalive?.noteReceived();
     this.probe?.noteReceived();
     try {
       this.connection.receive(chunk);
@@ -184,7 +184,9 @@ export abstract class DrivenConnection
   settings(): void {
     this.handshakeTimer?.cancel();
     this.handshakeTimer = undefined;
-    if (!this.isOver) this.probe ??= this.startProbe();
+    if (this.isOver) return;
+    this.keepalive ??= new Keepalive(this.runtime, this.options.keepalive, this);
+    this.probe ??= this.startProbe();
   }
 
   private startProbe(): Keepalive | undefined {
@@ -218,7 +220,7 @@ export abstract class DrivenConnection
 
   closed(reason: CloseReason): void {
     this.isOver = true;
-    this.keepalive.stop();
+    this.keepalive?.stop();
     this.probe?.stop();
     this.handshakeTimer?.cancel();
     this.cancelHeadersTimer();

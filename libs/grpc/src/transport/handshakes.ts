@@ -17,6 +17,8 @@ export class Handshakes {
   ) {}
 
   begin(raw: Socket): void {
+    // The TLS socket inherits this. Otherwise it would stay open until the timeout after its client has left.
+    raw.allowHalfOpen = false;
     const remote = this.remoteOf(raw);
     const key = keyOf(remote);
     const arrival = this.handler.arrived(remote, () => raw.destroy());
@@ -28,6 +30,7 @@ export class Handshakes {
 
   /** Returns undefined when the raw socket has closed. */
   end(secure: Socket): Arrival | undefined {
+    secure.allowHalfOpen = true;
     const key = keyOf(this.remoteOf(secure));
     const arrival = this.arrivals.get(key)?.[0];
     if (arrival !== undefined) this.take(key, arrival);
@@ -44,7 +47,6 @@ export class Handshakes {
     // The TLS socket may already be closed. Only the raw socket still has the address, which `begin` read.
     const raw = secure._parent ?? secure;
     if (raw.bytesRead === 0) return;
-    // With half-open sockets, a client that leaves during the handshake shows up as a timeout.
     const reason =
       error.code === 'ECONNRESET' || error.code === 'ERR_TLS_HANDSHAKE_TIMEOUT'
         ? "it did not finish the handshake, and may have rejected this server's certificate"

@@ -15,6 +15,8 @@ export interface KeepaliveOptions {
 /** Each extension is as long as the response is overdue, up to this, and allows one more turn of the event loop. */
 const extensionMaxMs = 250;
 const extensionsPerPing = 3;
+/** The most time that `toleratesStalls` adds to a timeout. */
+export const stallToleranceMs = extensionsPerPing * extensionMaxMs;
 
 /** Pings that detect silence earlier than the keepalive, and only report it. */
 export interface ProbeOptions {

@@ -38,6 +38,8 @@ export interface PortOptions {
   readonly pendingPerAddressMax?: number;
   /** The time limit for the TLS handshake, and again for the first bytes. Default 10,000. */
   readonly handshakeTimeoutMs?: number;
+  /** If set, TLS handshakes wait in a queue, which is throttled while this returns true. */
+  readonly throttlesHandshakes?: (() => boolean) | undefined;
 }
 
 /**
@@ -133,11 +135,11 @@ class ListeningPort implements Port, ListenHandler {
   }
 
   private bind(host: string): Promise<Listener> {
-    const { port, path, tls, alsoPlain = false } = this.options;
+    const { port, path, tls, alsoPlain = false, throttlesHandshakes } = this.options;
     return this.runtime.listen(
       {
         ...(path !== undefined ? { path } : { host, port: port ?? 0 }),
-        ...(tls === undefined ? {} : { tls, alsoPlain }),
+        ...(tls === undefined ? {} : { tls, alsoPlain, throttlesHandshakes }),
         alpn: this.protocols(),
         handshakeTimeoutMs: this.handshakeTimeoutMs,
         connectionsMax: this.connectionsMax,
