@@ -62,13 +62,13 @@ export async function measureTokenRestart(setting: RestartSetting): Promise<Limi
   const processes: ChildProcess[] = [];
   try {
     if (tls) process.stdout.write(`Key exchange: ${await keyExchangeOf(target)}\n\n`);
-    const holdersPerProcess = Math.ceil(tokens / holderProcesses);
-    const waiting = await createTokens(target, tokens);
+    const created = await createTokens(target, tokens);
     const options = { ...target.clientOptions, endpoints: cluster.urls, keyPrefix };
-    while (waiting.length > 0) {
+    for (let index = 0; index < holderProcesses; index++) {
+      const own = created.filter((_, at) => at % holderProcesses === index);
       const child = fork(new URL('lock-holders.js', import.meta.url), [sdkUrl]);
       processes.push(child);
-      await ask([child], { kind: 'connect', options, tokens: waiting.splice(0, holdersPerProcess) });
+      await ask([child], { kind: 'connect', options, tokens: own });
     }
     const limits: Limit[] = [];
     for (const name of names) {
@@ -107,8 +107,11 @@ async function ask(processes: readonly ChildProcess[], request: HoldersRequest):
 
 function responseOf(child: ChildProcess, request: HoldersRequest): Promise<number> {
   return new Promise((resolve, reject) => {
-    child.once('message', resolve);
-    child.once('exit', () => reject(new Error('a process of lock holders has ended; see its output above')));
+    const onExit = (): void => reject(new Error('a process of lock holders has ended; see its output above'));
+    child.once('exit', onExit).once('message', (lost: number) => {
+      child.off('exit', onExit);
+      resolve(lost);
+    });
     child.send(request);
   });
 }
