@@ -15,6 +15,7 @@ import {
 import { writeDirectly } from './transport/direct-write.js';
 import { HandshakeQueue } from './transport/handshake-queue.js';
 import { Handshakes } from './transport/handshakes.js';
+import { inPollPhase } from './transport/poll-phase.js';
 import { clientSecureContext, secureContextOptions } from './transport/secure-context.js';
 import { SilentSockets } from './transport/silent-sockets.js';
 import { shareReads } from './transport/shared-reads.js';
@@ -169,7 +170,7 @@ function dispatchingServer(
   silent: SilentSockets,
 ): net.Server {
   const plain = plainServer(handler);
-  const queue = new HandshakeQueue(nodeRuntime, throttlesHandshakes);
+  const queue = new HandshakeQueue({ after: nodeRuntime.after, defer: inPollPhase }, throttlesHandshakes);
   return net.createServer({ noDelay: true, allowHalfOpen: true }, (socket) => {
     const arrival = handler.arrived(remoteOf(socket), () => socket.destroy());
     const passTo = (server: net.Server): void => {

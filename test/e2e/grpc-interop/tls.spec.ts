@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { connect as connectTcp } from 'node:net';
 import { join } from 'node:path';
 import { connect as connectTls, type ConnectionOptions, type TLSSocket } from 'node:tls';
+import { Worker } from 'node:worker_threads';
 import { Client, credentials } from '@grpc/grpc-js';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type ClientTlsOptions, GrpcChannel, GrpcStatus, type TlsPeer } from '@conclave/grpc';
@@ -168,6 +169,29 @@ describe.skipIf(!isInstalled('openssl'))('TLS', () => {
     expect(turns).toBeGreaterThanOrEqual(3);
     expect(throttled.port.stats).toMatchObject({ accepted: 6, pending: 0 });
     await throttled.close();
+  });
+
+  it('sends the alert for a missing certificate, even if the client replies within one turn', async () => {
+    const replied = new Int32Array(new SharedArrayBuffer(4));
+    const blockAfterStart = (): boolean => {
+      // The handshake starts in a tick that is queued after this call.
+      process.nextTick(() => process.nextTick(() => Atomics.wait(replied, 0, 0, 20_000)));
+      return false;
+    };
+    const tls = { ...serverPair, ca: authority.certificate, requireClientCertificate: true };
+    const queued = await startServer({}, { tls, throttlesHandshakes: blockAfterStart });
+    const client = `
+      const { parentPort, workerData: { replied, ...target } } = require('node:worker_threads');
+      const socket = require('node:tls').connect(target, () => setImmediate(() => {
+        Atomics.store(replied, 0, 1);
+        Atomics.notify(replied, 0);
+      }));
+      socket.on('error', ({ code }) => parentPort.postMessage(code));
+      socket.on('close', () => parentPort.postMessage('no alert')).resume();`;
+    const workerData = { replied, host: '127.0.0.1', port: queued.port.local.port, ca: tls.ca };
+    const worker = new Worker(client, { eval: true, execArgv: [], workerData });
+    expect(await once(worker, 'message')).toEqual([expect.stringContaining('CERTIFICATE_REQUIRED')]);
+    await Promise.all([worker.terminate(), queued.close()]);
   });
 
   it('ends a handshake on both sides when the client abandons it', async () => {

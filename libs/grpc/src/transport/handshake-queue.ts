@@ -38,7 +38,10 @@ export class HandshakeQueue {
     };
     socket.on('end', drop).on('error', drop).on('close', release);
     this.waiting.add(release);
-    if (this.isScheduled) return;
+    if (!this.isScheduled) this.schedule();
+  }
+
+  private schedule(): void {
     this.isScheduled = true;
     this.runtime.defer(() => this.startNext());
   }
@@ -46,8 +49,8 @@ export class HandshakeQueue {
   private startNext(): void {
     this.isScheduled = this.waiting.size > 0;
     if (!this.isScheduled) return;
-    if (this.isThrottled()) this.runtime.after(throttledPauseMs, () => this.startNext());
-    else this.runtime.defer(() => this.startNext());
+    if (this.isThrottled()) this.runtime.after(throttledPauseMs, () => this.schedule());
+    else this.schedule();
     let started = 0;
     for (const release of this.waiting) {
       release();
