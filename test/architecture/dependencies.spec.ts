@@ -76,6 +76,7 @@ describe('dependencies', () => {
       'package-lock.json',
       'examples/adopted-app/package-lock.json',
       'site/package-lock.json',
+      ...entriesOf('test/guest/packages').map(({ name }) => `test/guest/packages/${name}/package-lock.json`),
     ])
       expect(read(file).match(/"resolved": "https?:.*/g)).toBeNull();
   });

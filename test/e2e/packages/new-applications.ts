@@ -151,7 +151,7 @@ export function install(application: Application, packed: PackedPackages): strin
 }
 
 /** It runs on Node.js 24 where that is installed. The reference application is installed with the default version. */
-function npmInstall(cwd: string, ...flags: readonly string[]): void {
+export function npmInstall(cwd: string, ...flags: readonly string[]): void {
   const env = { ...process.env, ...releaseEnvironment, PATH: `${dirname(node24)}:${process.env['PATH']}` };
   const quiet = ['--no-audit', '--no-fund', '--ignore-scripts', '--loglevel=error'];
   execFileSync('npm', ['install', ...quiet, ...flags], { cwd, env });

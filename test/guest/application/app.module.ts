@@ -1,0 +1,35 @@
+import { integration } from '#integration';
+import { Global, Module } from '@nestjs/common';
+import { migrationFactory, Migrator, warmUpFactory } from './factories.js';
+import { Hooks } from './hooks.js';
+import { OrdersController } from './orders.controller.js';
+import { queueImports } from './queue.module.js';
+import { shape } from './setup.js';
+import { Work, WorkModule } from './work.js';
+
+const factories = shape.factoryCalls ? [migrationFactory('shop'), warmUpFactory] : [];
+
+@Module({ imports: [WorkModule], providers: [Migrator, ...factories, Hooks.providerFor('database')] })
+class DatabaseModule {}
+
+if (shape.globalModule) Global()(DatabaseModule);
+
+@Module({ imports: [WorkModule], providers: [Hooks.providerFor('payments')] })
+class PaymentsModule {}
+
+@Module({
+  imports: [PaymentsModule, WorkModule],
+  controllers: [OrdersController],
+  providers: [Hooks.providerFor('orders')],
+})
+class OrdersModule {}
+
+const own = [...(shape.queue ? queueImports : []), DatabaseModule, OrdersModule, WorkModule];
+const conclave = integration.rootImports();
+
+@Module({ imports: shape.position === 'first' ? [...conclave, ...own] : [...own, ...conclave] })
+export class AppModule extends Hooks {
+  constructor(work: Work) {
+    super('root', work);
+  }
+}

@@ -1,0 +1,92 @@
+import { ClosedError, currentLock } from '@conclave/client';
+import {
+  ConclaveModule,
+  type ConclaveModuleOptions,
+  ConfigClass,
+  ConfigKey,
+  InjectConfig,
+  InjectResource,
+  OnConfigChange,
+  type StandardSchema,
+  WithLock,
+} from '@conclave/client/nest';
+import { type DynamicModule } from '@nestjs/common';
+import assert from 'node:assert/strict';
+import { busyLock } from '../protocol.js';
+import { type Integration, type Pool } from './integration.js';
+import { record } from './journal.js';
+import { reached } from './milestones.js';
+import { ending, setup, shape } from './setup.js';
+
+const schema: StandardSchema = {
+  '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) },
+};
+
+@ConfigClass({ namespace: 'orders', schema })
+class OrdersConfig {
+  @ConfigKey('MODE') mode: string = 'default';
+}
+
+@ConfigClass({ namespace: 'reports', schema })
+class ReportsConfig {
+  @ConfigKey('MODE') mode: string = 'default';
+}
+
+const configClasses = { orders: OrdersConfig, reports: ReportsConfig };
+
+/** The limits exceed the test's, so that a needless wait for one is a hang. Only a busy lock uses up the drain. */
+const options: ConclaveModuleOptions = {
+  scope: 'app',
+  start: { timeout: '2m' },
+  shutdown: { drain: ending.hasBusyLock ? '1s' : '2m' },
+  elections: { ttl: '3m' },
+};
+
+function optionsOf(app: string): ConclaveModuleOptions {
+  return { ...options, endpoints: [setup.endpoint], app, env: 'dev' };
+}
+
+function rootModule(): DynamicModule {
+  const rootOptions = shape.preload ? options : optionsOf('shop');
+  if (shape.registration === 'forRoot') return ConclaveModule.forRoot(rootOptions);
+  return ConclaveModule.forRootAsync({
+    useFactory: async () => {
+      // The first locked call then comes before its client exists.
+      if (shape.factoryCalls) await reached('migration called');
+      return rootOptions;
+    },
+  });
+}
+
+function poolModule(): DynamicModule {
+  return ConclaveModule.forResource(OrdersConfig, {
+    name: 'pool',
+    create: (): Pool => ({ isOpen: true }),
+    dispose: (pool) => {
+      pool.isOpen = false;
+      record('disposed', 'pool');
+    },
+  });
+}
+
+async function verifyLock(app = 'shop'): Promise<void> {
+  const lock = currentLock();
+  assert.ok(lock, 'the method runs without a lock');
+  assert.ok(lock.key.includes(`/${app}/`), `the lock ${lock.key} does not belong to ${app}`);
+  const { succeeded } = await lock.guardTxn((txn) => txn);
+  assert.ok(succeeded, 'the lock was released under running work');
+}
+
+export const integration: Integration = {
+  rootImports: () => [rootModule()],
+  neighborImports: () => [ConclaveModule.forRoot(optionsOf('neighbor'))],
+  settingsModule: (namespace) => ConclaveModule.forFeature([configClasses[namespace]]),
+  poolModule,
+  InjectSettings: (namespace) => InjectConfig(configClasses[namespace]),
+  InjectPool: () => InjectResource('pool'),
+  OnChange: (namespace) => OnConfigChange(configClasses[namespace]) as MethodDecorator,
+  Locked: () => WithLock((name: string) => `${setup.id}/${name}`, { ttl: '3m' }) as MethodDecorator,
+  LockedByBusyLock: () => WithLock(busyLock, { raw: true, ttl: '3m' }) as MethodDecorator,
+  verifyLock,
+  verifyEndOfBusyWait: (call) => assert.rejects(call, ClosedError),
+};

@@ -1,0 +1,50 @@
+import { cpSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'vitest';
+import { compile } from '../e2e/packages/compilers.js';
+import { npmInstall } from '../e2e/packages/new-applications.js';
+import { type PackedPackages, unpack } from '../e2e/packages/packed-packages.js';
+import { withLinkedPackages } from '../members/locked-packages.js';
+import { repositoryRoot } from '../members/member-process.js';
+import { choices, type Shape } from './choices.js';
+
+const sources = join(repositoryRoot, 'test/guest');
+
+const compilerOptions = {
+  module: 'nodenext',
+  target: 'ES2023',
+  strict: true,
+  skipLibCheck: true,
+  experimentalDecorators: true,
+  emitDecoratorMetadata: true,
+  types: ['node'],
+  typeRoots: [join(repositoryRoot, 'node_modules/@types')],
+};
+
+const imports = {
+  '#integration': {
+    'without-conclave': './application/without-conclave.js',
+    default: './application/with-conclave.js',
+  },
+};
+
+export function folderOf(packed: PackedPackages, { nest, format }: Pick<Shape, 'nest' | 'format'>): string {
+  return packed.emptyFolder(`nest-${nest}/${format}`);
+}
+
+/** Installs one Nest version with the packed SDK, and compiles the application in each module format. */
+export function install(packed: PackedPackages, nest: Shape['nest']): void {
+  const project = packed.emptyFolder(`nest-${nest}`);
+  cpSync(join(sources, `packages/nest-${nest}`), project, { recursive: true });
+  withLinkedPackages(project, () => npmInstall(project, '--omit=optional', '--prefer-offline'));
+  const sdk = process.env['CONCLAVE_GUEST_SDK'] ?? packed.tarball('client');
+  unpack(sdk, join(project, 'node_modules/@conclave/client'));
+  for (const format of choices.format) {
+    const folder = folderOf(packed, { nest, format });
+    for (const name of ['application', 'choices.ts', 'protocol.ts'])
+      cpSync(join(sources, name), join(folder, name), { recursive: true });
+    writeFileSync(join(folder, 'package.json'), JSON.stringify({ type: format, imports }));
+    writeFileSync(join(folder, '.env.example'), 'MODE=\n');
+    expect(compile(folder, { compilerOptions })).toBe('');
+  }
+}

@@ -1,0 +1,58 @@
+// @slow
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { hasProgram } from '../members/member-process.js';
+import { type Ending, endings, titleOf } from './choices.js';
+import { GuestFixture, type Run } from './guest-fixture.js';
+import { type JournalEntry } from './protocol.js';
+import { allShapes, sampleShapes } from './shapes.js';
+
+const shapes = process.env['CONCLAVE_FULL'] === '1' ? allShapes : sampleShapes;
+
+function entries({ journal }: Run, type: JournalEntry['type']): string[] {
+  return journal.filter((entry) => entry.type === type).map(({ text }) => text);
+}
+
+/** What Conclave must not change. Concurrent work may finish in any order. */
+function behaviorOf(run: Run): object {
+  return {
+    steps: entries(run, 'step'),
+    finished: entries(run, 'finished').sort(),
+    failed: entries(run, 'failed'),
+    exit: run.exit,
+  };
+}
+
+/** Two runs that fail for the same unrelated reason would also be equal. */
+function expectPlannedEnding(run: Run, { stop, failingHook }: Ending): void {
+  expect(entries(run, 'failed'), run.output).toEqual([]);
+  if (stop) expect(entries(run, 'step'), run.output).toContain('stopping');
+  const lastStep = failingHook ? `orders ${failingHook} throws` : 'database onApplicationShutdown ends';
+  expect(entries(run, 'step'), run.output).toContain(lastStep);
+  const orderlyExit = stop === 'SIGTERM' ? 'SIGTERM' : 0;
+  // Nest 12 logs the error of a shutdown hook, and continues.
+  expect(run.exit, run.output).toBeOneOf(failingHook ? [orderlyExit, 1, 2] : [orderlyExit]);
+}
+
+describe.skipIf(!hasProgram('redis-server'))('an application behaves as without Conclave', () => {
+  let fixture: GuestFixture;
+
+  beforeAll(async () => void (fixture = await GuestFixture.start()), 600_000);
+  afterAll(() => fixture?.end());
+
+  it.for(shapes.map((shape) => [titleOf(shape), shape] as const))('%s', async ([, shape]) => {
+    const ending: Ending = endings[shape.ending];
+    const [baseline, run] = await Promise.all([
+      fixture.runWithoutConclave(shape),
+      fixture.runWithConclave(shape),
+    ]);
+    expectPlannedEnding(baseline, ending);
+
+    expect.soft(behaviorOf(run), run.output).toEqual(behaviorOf(baseline));
+    expect.soft(entries(run, 'disposed'), 'closes the resource once').toEqual(['pool']);
+    if (!ending.hasBusyLock) expect.soft(entries(run, 'drained'), 'drains work').toEqual(['background work']);
+    if (shape.lazyModule && ending.stop) {
+      const warnings = run.output.match(/WARN.*/g) ?? [];
+      expect.soft(warnings.join('\n'), 'warns of a lazy handler').toContain('ReportsService');
+    }
+  });
+});
