@@ -1,4 +1,5 @@
 import { type Observable } from 'rxjs';
+import { withoutContext } from './base/async-context.js';
 import { ChurnSet } from './base/churn-map.js';
 import {
   attachOptionWarnings,
@@ -29,6 +30,7 @@ import { type ConcurrencyContext } from './concurrency/claims/context.js';
 import { attachLog, CoordinationLog } from './concurrency/claims/coordination-log.js';
 import { LocalQueues } from './concurrency/claims/local-queue.js';
 import { Elections, Locks } from './concurrency/locks.js';
+import { lockedFunctionsEnded } from './concurrency/locks/live-lock-handle.js';
 import { QueueHeads } from './concurrency/claims/queue-head.js';
 import { QueueWatches } from './concurrency/claims/queue-watch.js';
 import { type MigrationOptions, Scopes } from './concurrency/claims/scopes.js';
@@ -40,6 +42,7 @@ import { type Configs } from './config/configs.js';
 import { type Kv } from './kv/kv.js';
 import { type Leases } from './lease/leases.js';
 import { clientNames, closeNames, readyNames } from './option-names.js';
+import { printAs } from './printing.js';
 import { type ClientNetwork } from './remote/client-network.js';
 import { type ClusterApi, heldCluster, noCluster } from './remote/cluster/cluster.js';
 import { type NetworkOptions, positive, remoteNetwork } from './remote/remote-network.js';
@@ -79,7 +82,7 @@ export interface ClientOptions extends NetworkOptions, MigrationOptions {
 }
 
 export interface CloseOptions {
-  /** How long to wait for locks to be released and leases to be revoked; default 5 s. */
+  /** The time limit for functions under a lock to end, and for the release of locks and leases; default 5 s. */
   readonly drain?: Duration;
   /**
    * Set it after a fatal error: the instance is listed as missing, and a rollout counts a crash. Default:
@@ -129,16 +132,20 @@ export interface ConclaveClient extends AsyncDisposable {
    */
   stopAcquiring(): void;
   /**
-   * Cancels all waits, releases locks and leaderships, revokes the leases and closes the connection. It takes a
-   * bounded time and never rejects.
+   * Cancels all waits, releases locks and leaderships, revokes the leases and closes the connection. The signals of
+   * locks abort at once, but each lock is kept until its function has ended, except the caller's. It takes at most
+   * `drain`, and never rejects.
    */
   close(options?: CloseOptions): Promise<void>;
 }
 
-/** The clock of this process. Its timers never keep the process running; the holds of the client do. */
+/** The part of the drain of `close` that is reserved for the release. */
+const releaseMs = 1_000;
+
+/** The clock of this process. Its timers keep no caller's context, and only the client's holds keep the process running. */
 const backgroundClock: Clock = {
   ...nodeRuntime.clock,
-  setTimer: (delayMs, callback) => nodeRuntime.clock.setTimer(delayMs, callback),
+  setTimer: (delayMs, callback) => withoutContext(() => nodeRuntime.clock.setTimer(delayMs, callback)),
 };
 
 /**
@@ -222,6 +229,13 @@ function backoffOf(retry: RetryOptions): BackoffOptions {
 
 /** A client on any KvStore: remote members, a member in this machine, the in-memory store of tests. */
 export class StoreClient implements ConclaveClient {
+  static {
+    printAs(this, 'ConclaveClient', ({ network, closed }) => ({
+      username: network.username,
+      isClosed: closed !== undefined,
+    }));
+  }
+
   readonly kv: Kv;
   readonly watch: Watches;
   readonly leases: Leases;
@@ -300,6 +314,8 @@ export class StoreClient implements ConclaveClient {
     attachSteps(this, {
       phase: this.phase,
       stopCampaigning: () => this.campaigning.close(stoppedError()),
+      stopAcquiring: () => this.closeGates(stoppedError()),
+      lockedFunctionsEnded: () => lockedFunctionsEnded(this.context),
       detachWaits: () => this.acquiring.detach(),
     });
     this.configs = new ClientConfigs(this.configContext(store), config);
@@ -400,7 +416,11 @@ export class StoreClient implements ConclaveClient {
 
   stopAcquiring(): void {
     this.phase.stop();
-    for (const gate of [this.acquiring, this.campaigning]) gate.close(stoppedError());
+    this.closeGates(stoppedError());
+  }
+
+  private closeGates(error: ClosedError): void {
+    for (const gate of [this.acquiring, this.campaigning]) gate.close(error);
   }
 
   close(options: CloseOptions = {}): Promise<void> {
@@ -416,16 +436,19 @@ export class StoreClient implements ConclaveClient {
   private async shutDown(drainMs: number, options: CloseOptions): Promise<void> {
     if (options.crashed !== true) this.phase.stop();
     this.closing.abort(new ClosedError());
-    for (const gate of [this.acquiring, this.campaigning]) gate.close(new ClosedError());
-    await heldUntil(this.host, () => settledWithin(this.runtime.clock, drainMs, this.giveBack(options)));
+    this.closeGates(new ClosedError());
+    await heldUntil(this.host, () =>
+      settledWithin(this.runtime.clock, drainMs, this.giveBack(drainMs, options)),
+    );
     this.network.close();
     this.disconnected.abort();
     this.holds.end();
   }
 
-  private async giveBack({ crashed = false }: CloseOptions): Promise<void> {
+  private async giveBack(drainMs: number, { crashed = false }: CloseOptions): Promise<void> {
+    const workMs = drainMs - Math.min(releaseMs, drainMs / 2);
     await Promise.allSettled([
-      ...[...this.context.open.keys()].map((item) => item.close()),
+      ...[...this.context.open.keys()].map((item) => item.close(workMs)),
       this.configs.close({ crashed }),
     ]);
     await this.context.sessions.close();

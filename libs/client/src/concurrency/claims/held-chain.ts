@@ -1,4 +1,4 @@
-import { AsyncLocalStorage } from 'node:async_hooks';
+import { heldChainStorage } from '../../base/async-context.js';
 
 /** One lock or leadership that a chain of calls holds. */
 export interface HeldLink {
@@ -19,14 +19,7 @@ interface Chain extends HeldLink {
   readonly outer: Chain | undefined;
 }
 
-/** Stored on globalThis, so that two copies of the package in one process see each other's locks. */
-const storageKey = Symbol.for('@conclave/client/held-chain');
-
-function storage(): AsyncLocalStorage<Chain | undefined> {
-  const known = globalThis as { [storageKey]?: AsyncLocalStorage<Chain | undefined> };
-  known[storageKey] ??= new AsyncLocalStorage<Chain | undefined>();
-  return known[storageKey];
-}
+const storage = heldChainStorage<Chain>;
 
 /** Runs the function so that everything it calls and awaits counts as holding these as well. */
 export function runHolding<T>(links: readonly HeldLink[], fn: () => T): T {
@@ -55,4 +48,11 @@ export function heldByChain(type: HeldLink['type'], name: string | undefined): H
     if (link.type === type && (name === undefined || link.name === name)) return link.held;
   }
   return undefined;
+}
+
+/** True when the caller runs under this very handle. */
+export function isInChain(held: HeldLink['held']): boolean {
+  for (let link = storage().getStore(); link !== undefined; link = link.outer)
+    if (link.held === held) return true;
+  return false;
 }

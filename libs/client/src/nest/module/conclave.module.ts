@@ -1,5 +1,6 @@
 import { type DynamicModule, Module, type Provider } from '@nestjs/common';
 import { ModulesContainer } from '@nestjs/core';
+import { withoutContext } from '../../base/async-context.js';
 import { type ConclaveClient } from '../../client.js';
 import { type ConfigClassRef } from '../../config/model/config-class.js';
 import { type ConfigRef } from '../../config/serving/config-ref.js';
@@ -17,6 +18,7 @@ import {
 } from './options.js';
 import { fromClient } from './from-client.js';
 import { declareName } from './named-scopes.js';
+import { oncePerApplication } from './once-per-application.js';
 import { registrationProvider } from './registrations.js';
 import { startedClient } from './started-client.js';
 import {
@@ -97,12 +99,12 @@ export class ConclaveModule {
         {
           provide: started,
           inject: [
-            getOptionsToken(name),
             Connections,
+            getOptionsToken(name),
             ModulesContainer,
             { token: configServiceAttached, optional: true },
           ],
-          useFactory: startedClient,
+          useFactory: oncePerApplication(startedClient),
         },
       ],
       exports: [getOptionsToken(name), started],
@@ -168,12 +170,15 @@ export class ConclaveModule {
     checkOptions('forResource()', options, { ...resourceNames, connection: true });
     const { connection = defaultConnection, ...resource } = options;
     const provide = getResourceToken(resource.name, connection);
-    const useFactory = async (ref: ConfigRef<C>, connections: Connections): Promise<unknown> => {
+    const build = async (connections: Connections, ref: ConfigRef<C>): Promise<unknown> => {
       const client = connections.client(connection);
-      const built = await client.config.resource(ref, resource).catch(async (error: unknown) => {
-        await connections.abandon();
-        throw error;
-      });
+      // The request that loads a lazy module is unrelated to later builds.
+      const built = await withoutContext(() => client.config.resource(ref, resource)).catch(
+        async (error: unknown) => {
+          await connections.abandon();
+          throw error;
+        },
+      );
       const { variables } = connections.values;
       variables.readers.addResourceKeys(variables.ofClass(client, configClass, resource.keys));
       return built;
@@ -181,7 +186,13 @@ export class ConclaveModule {
     return {
       module: ConclaveResourceModule,
       imports: [ConclaveCoreModule, this.forFeature([configClass], { connection })],
-      providers: [{ provide, inject: [getConfigToken(configClass, connection), Connections], useFactory }],
+      providers: [
+        {
+          provide,
+          inject: [Connections, getConfigToken(configClass, connection)],
+          useFactory: oncePerApplication(build),
+        },
+      ],
       exports: [provide],
     };
   }
