@@ -1,5 +1,4 @@
 import { CenterClient } from '@conclave/center-api';
-import { join } from 'node:path';
 import { vi } from 'vitest';
 import { RedisServers } from '../benchmark/latency/redis-servers.js';
 import { preload } from '../e2e/packages/adoption-fixture.js';
@@ -80,7 +79,8 @@ export class GuestFixture extends StoreFixture {
     const setup: Setup = { shape, id, endpoint: this.member.address, redisPort, httpPort, messagePort };
     const folder = folderOf(this.packed, shape);
     const words = [process.execPath, ...flags, 'application/main.js', JSON.stringify(setup)];
-    const command = new Command(words, folder, { HOME: join(folder, id), NO_COLOR: '1', ...variables });
+    const home = this.packed.emptyFolder(id);
+    const command = new Command(words, folder, { HOME: home, TMPDIR: home, NO_COLOR: '1', ...variables });
     const exit = await vi
       .waitUntil(() => command.hasEnded, { timeout: hangMs })
       .then(() => command.ended)

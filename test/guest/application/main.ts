@@ -6,7 +6,7 @@ import { AppModule } from './app.module.js';
 import { plannedError } from './hooks.js';
 import { record } from './journal.js';
 import { reach } from './milestones.js';
-import { runNeighbor } from './neighbor.js';
+import { finishNeighbor, startNeighbor } from './neighbor.js';
 import { cleanups, ending, host, setup, shape } from './setup.js';
 import { sendMessage, serve, startLastWork } from './traffic.js';
 
@@ -64,10 +64,16 @@ async function stop(app: INestApplicationContext): Promise<void> {
 }
 
 async function main(): Promise<void> {
-  const neighbor = shape.neighbor ? runNeighbor() : undefined;
-  const app = await start().finally(() => neighbor);
-  record('step', 'started');
-  await serve(app);
+  const neighbor = shape.neighbor ? startNeighbor() : undefined;
+  let app: INestApplicationContext;
+  try {
+    app = await start();
+    record('step', 'started');
+    await neighbor;
+    await serve(app);
+  } finally {
+    if (neighbor) await finishNeighbor(await neighbor);
+  }
   // A hook's error closes the client, so a later request or job could not take its lock.
   if (!ending.failingHook) await startLastWork(app);
   await stop(app);
