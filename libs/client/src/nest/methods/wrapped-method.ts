@@ -26,7 +26,11 @@ export interface MethodSite {
   /** `Class.method`, for messages. */
   readonly title: string;
   readonly parameters: readonly (readonly [index: number, mark: keyof MarkedParameters])[];
+  /** True for an `@Sse` route. That decorator may be applied later than ours. */
+  isEventStream(): boolean;
 }
+
+const wrappedKey = Symbol.for('@conclave/client/nest/wrapped');
 
 type AnyMethod = (...args: unknown[]) => unknown;
 
@@ -50,7 +54,11 @@ export function wrapMethod(
   if (typeof original !== 'function' || descriptor === undefined)
     throw new InvalidArgumentError(`${decorator} on ${title}: it belongs on a method`);
   refuseSync(decorator, title, original, Reflect.getMetadata('design:returntype', target, key));
-  const site: MethodSite = { title, parameters: markedParameters(target, key) };
+  const site: MethodSite = {
+    title,
+    parameters: markedParameters(target, key),
+    isEventStream: () => Reflect.hasMetadata('__sse__', Reflect.get(target, key) as object),
+  };
   // The wrapper is async, so that every failure before the method becomes a rejection.
   const wrapper = async function (this: unknown, ...args: unknown[]): Promise<unknown> {
     const proceed = async (values?: MarkedParameters): Promise<unknown> =>
@@ -59,7 +67,13 @@ export function wrapMethod(
   };
   copyIdentity(original, wrapper);
   descriptor.value = wrapper;
+  Reflect.defineMetadata(wrappedKey, true, target);
   return wrapper;
+}
+
+/** True for the prototype of a class that has or inherits a method of {@link wrapMethod}. */
+export function hasWrappedMethod(prototype: unknown): boolean {
+  return typeof prototype === 'object' && prototype !== null && Reflect.hasMetadata(wrappedKey, prototype);
 }
 
 /** `Class.method`. */
