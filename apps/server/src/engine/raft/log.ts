@@ -84,6 +84,12 @@ export class RaftLog {
     return this.configs.length > 0 && this.configs[0]! <= this.committedIndex;
   }
 
+  /** The index of the first undecided membership change after `index`; Infinity if there is none. */
+  configAfter(index: number): number {
+    for (const config of this.configs) if (config > index) return config;
+    return Infinity;
+  }
+
   /** The term of the entry at `index`, which must lie between the base and `lastIndex`. */
   termAt(index: number): number {
     if (index === this.newestIndex) return this.newestTerm;

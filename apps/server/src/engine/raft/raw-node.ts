@@ -146,7 +146,7 @@ export class RawNode {
       role.hasPending() ||
       reads.length > 0 ||
       outbox.hasLeaving(term, unstable, isInstalling) ||
-      log.hasCommitted(unstable.persisted) ||
+      log.hasCommitted(unstable.applyLimit(log)) ||
       this.mustPersist() ||
       this.isRoleNews() ||
       snapshots.length > 0 ||
@@ -165,7 +165,7 @@ export class RawNode {
       persist = unstable.takeBatch(log, raft.term, raft.vote, afterPersist);
       this.isCommitDue = false;
     }
-    const committed = log.takeCommitted(unstable.persisted);
+    const committed = log.takeCommitted(unstable.applyLimit(log));
     return {
       persist,
       messages: now,
@@ -291,13 +291,13 @@ export class RawNode {
   }
 
   /**
-   * True when a batch must be written. If only the commit index moved, it waits for the next batch or the
-   * next tick, because losing it does no harm.
+   * True when a batch must be written. A commit index that covers no new membership change waits for the next
+   * batch or the next tick, because losing it does no harm.
    */
   private mustPersist(): boolean {
     const { log, unstable, term, vote, isInstalling } = this.raft;
     if (isInstalling) return false;
-    if (unstable.needsSync(log.lastIndex, term, vote)) return true;
+    if (unstable.needsSync(log, term, vote)) return true;
     return this.isCommitDue && log.commit > unstable.handedCommit;
   }
 

@@ -64,9 +64,18 @@ export class Unstable {
     return this.durable.term > term || (this.durable.term === term && this.durable.vote === vote);
   }
 
-  /** True when there is something to sync: entries, a new term or a new vote. */
-  needsSync(lastIndex: number, term: number, vote: MemberId): boolean {
-    return lastIndex > this.handed || this.isNewVote(term, vote);
+  /** True when there is something to sync: entries, a new term, a new vote, or the commit of a membership change. */
+  needsSync(log: RaftLog, term: number, vote: MemberId): boolean {
+    const commitsChange = log.configAfter(this.handedCommit) <= log.commit;
+    return log.lastIndex > this.handed || this.isNewVote(term, vote) || commitsChange;
+  }
+
+  /**
+   * The last index that may be applied once it is committed. A membership change also waits for a durable commit
+   * index. Otherwise a restart would restore the former voters, whose quorum may no longer exist.
+   */
+  applyLimit(log: RaftLog): number {
+    return Math.min(this.persistedIndex, log.configAfter(this.durable.commit) - 1);
   }
 
   /** The entries from `index` on were replaced. */
@@ -78,7 +87,7 @@ export class Unstable {
 
   /** Makes a batch of all that is new since the last one, and of the messages that wait for it. */
   takeBatch(log: RaftLog, term: number, vote: MemberId, messages: readonly Message[]): PersistBatch {
-    const mustSync = this.needsSync(log.lastIndex, term, vote);
+    const mustSync = this.needsSync(log, term, vote);
     const isNew = this.isNewVote(term, vote) || log.commit !== this.handedHardState.commit;
     if (isNew) this.hand({ term, vote, commit: log.commit });
     const entries: readonly Entry[] = log.slice(this.handed + 1, log.lastIndex);

@@ -22,8 +22,8 @@ export interface PersistBatch {
   /** Messages that may leave only when this batch, and so every earlier one, is durable. */
   readonly messages: readonly Message[];
   /**
-   * False when this batch needs no sync of its own: only the commit index moved, or `messages` wait for
-   * earlier batches.
+   * False when this batch needs no sync of its own: only the commit index moved, past no membership change, or
+   * `messages` wait for earlier batches.
    */
   readonly mustSync: boolean;
 }

@@ -64,6 +64,16 @@ describe('the removal of a leader', () => {
     expect((await cluster.answered(cluster.put(next, 'after'))).error).toBeUndefined();
   });
 
+  it('of two members is rejected when the other cannot take over in time', async () => {
+    const cluster = await TestCluster.found(2);
+    await cluster.run(500);
+    cluster.network.fateOf = ({ kind }) => (kind === 'timeout-now' ? lost : delivered);
+    const { leader } = cluster;
+    expect((await cluster.answered(remove(leader, leader.id))).error).toBe('Unhealthy');
+    cluster.network.fateOf = () => delivered;
+    expect((await cluster.answered(remove(leader, leader.id))).error).toBeUndefined();
+  });
+
   it('does not move the leadership when it is refused', async () => {
     const cluster = await TestCluster.found(3);
     const { leader, followers } = cluster;
@@ -83,4 +93,21 @@ describe('the removal of a leader', () => {
     leader.kill();
     expect((await cluster.answered(call)).error).toBe('LeaderChanged');
   });
+});
+
+it.each([
+  ['follower', 'leader'],
+  ['follower', 'follower'],
+  ['leader', 'leader'],
+  ['leader', 'follower'],
+] as const)('the removal of the %s of two through the %s survives an immediate crash', async (role, via) => {
+  const cluster = await TestCluster.found(2);
+  await cluster.run(6_000);
+  const members = { leader: cluster.leader, follower: cluster.followers[0] };
+  const survivor = role === 'leader' ? members.follower : members.leader;
+  expect((await cluster.answered(remove(members[via], members[role].id))).error).toBeUndefined();
+  members[role].kill();
+  survivor.kill();
+  await cluster.restart(survivor);
+  expect((await cluster.answered(cluster.put(survivor, 'alone'))).error).toBeUndefined();
 });

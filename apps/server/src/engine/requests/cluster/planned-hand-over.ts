@@ -1,5 +1,6 @@
 import { ProtocolError } from '@conclave/protocol';
 import { type MemberId } from '../../raft/message.js';
+import { type RaftStatus } from '../../raft/status.js';
 import { type QueryDone } from '../../replica/queries.js';
 import { asProtocolError } from '../decode.js';
 import { type MemberComponents } from '../member-components.js';
@@ -33,10 +34,11 @@ export function whenSettled(parts: MemberComponents, reply: QueryDone, work: () 
  * Before a leader is removed, it hands leadership over, and its successor makes the change. The answer "not
  * leader" makes the caller ask the successor. Otherwise the removed member could be the last one to know that
  * the change is committed, and the others would wait for its vote. If no member can take over, the leader
- * makes the change itself.
+ * makes the change itself. After a failed transfer, it does so only if the others can elect a leader without the
+ * removed members.
  */
 export function handOverFirst(
-  { transfer }: MemberComponents,
+  { transfer, replica }: MemberComponents,
   reply: QueryDone,
   propose: () => void,
   /** Other members that are being removed, too. */
@@ -46,6 +48,12 @@ export function handOverFirst(
   if (heir === undefined) return propose();
   transfer.handOver(heir, (isDone) => {
     if (isDone) reply(ProtocolError.of('NotLeader'), undefined);
-    else propose();
+    else if (keepsQuorum(replica.status, leaving)) propose();
+    else reply(ProtocolError.of('Unhealthy'), undefined);
   });
+}
+
+function keepsQuorum({ id, confState: { voters } }: RaftStatus, leaving: readonly MemberId[]): boolean {
+  const remaining = voters.filter((voter) => voter !== id && !leaving.includes(voter));
+  return 2 * remaining.length > voters.length;
 }
