@@ -29,17 +29,26 @@ export interface AppUsage {
   readonly isLimited: boolean;
 }
 
+/** Keys under a granted prefix whose writer is unknown, for example after a restart. They count for no app. */
+export interface PrefixUsage {
+  readonly prefix: string;
+  /** The approximate size of those keys and their history. */
+  readonly bytes: number;
+}
+
 /** The storage usage by app. */
 export interface StoreUsage {
   /** The apps that the caller can view, largest first. */
   readonly apps: readonly AppUsage[];
+  /** The ten largest, in that order. Only for administrators. */
+  readonly prefixes?: readonly PrefixUsage[];
   /** False while the bytes are being counted after a restart. */
   readonly isComplete: boolean;
   /** True if history within the retention was compacted in the last ten minutes, and the store is still nearly full. */
   readonly compactsEarly: boolean;
   /** True if automatic compaction is enabled. */
   readonly hasRetention?: boolean;
-  /** The net growth over up to six minutes, but at most the last minute's growth. Absent just after a start. */
+  /** The net growth over the last hour, but at most the last minute's growth. Absent for an hour after a start. */
   readonly growthBytesPerSecond?: number;
   /** The time until that growth reaches the quota. Absent without growth or a quota, and while early compaction keeps up. */
   readonly fullInSeconds?: number;

@@ -9,16 +9,16 @@ const shownAtFirst = 10;
 export function UsageByApp({ usage }: { readonly usage: StoreUsage }): ReactElement {
   const { say, language } = useTexts();
   const [showsAll, setShowsAll] = useState(false);
-  const { apps, isComplete } = usage;
+  const { apps, isComplete, prefixes = [] } = usage;
   const shown = apps.filter(({ isLimited }, at) => showsAll || isLimited || at < shownAtFirst);
   return (
     <section className="app-usage" aria-label={say('usageByApp')}>
       <h2 className="section">{say('usageByApp')}</h2>
       <p className="dim">
         {forecast(usage, say, language)}{' '}
-        {say(!isComplete ? 'usageCounting' : apps.length === 0 ? 'usageNone' : 'usageHint')}
+        {say(!isComplete ? 'usageCounting' : apps.length + prefixes.length === 0 ? 'usageNone' : 'usageHint')}
       </p>
-      {apps.length > 0 && (
+      {apps.length + prefixes.length > 0 && (
         <div className="sheet stacked">
           <table>
             <thead>
@@ -33,6 +33,16 @@ export function UsageByApp({ usage }: { readonly usage: StoreUsage }): ReactElem
             <tbody>
               {shown.map((each) => (
                 <UsageRow key={JSON.stringify([each.env, each.app])} usage={each} />
+              ))}
+              {prefixes.map(({ prefix, bytes }) => (
+                <tr key={prefix}>
+                  <td>
+                    <code>{prefix}</code> <span className="chip">{say('usageUnknownWriter')}</span>
+                  </td>
+                  <td data-label={say('storage')} colSpan={4}>
+                    {formatBytes(bytes, language)}
+                  </td>
+                </tr>
               ))}
             </tbody>
           </table>

@@ -15,7 +15,7 @@ const shop: AppUsage = {
 };
 
 /** The first member leads. */
-function statusOf(databaseBytes: number, ...usages: readonly Partial<StoreUsage>[]): ClusterStatus {
+function reported(databaseBytes: number, ...usages: readonly Partial<StoreUsage>[]): ClusterStatus {
   const members = usages.map((changes, at) => {
     const usage = {
       apps: [shop],
@@ -27,8 +27,20 @@ function statusOf(databaseBytes: number, ...usages: readonly Partial<StoreUsage>
     const report = { version: '1', commitIndex: 1, appliedIndex: 1, databaseBytes, quotaBytes: 1_000, usage };
     return { id: String(at), name: `m${at}`, clientUrls: [], isLearner: false, isReachable: true, report };
   });
-  return withUsage(clusterStatusOf({ leaderId: '0', members, alarms: [] }), () => true);
+  return clusterStatusOf({ leaderId: '0', members, alarms: [] });
 }
+
+function statusOf(...reports: Parameters<typeof reported>): ClusterStatus {
+  return withUsage(reported(...reports), () => true, true);
+}
+
+it('shows the prefixes of unknown writers only to administrators', () => {
+  const prefixes = [{ prefix: 'sessions/', bytes: 100 }];
+  expect(statusOf(600, { prefixes }).usage).toMatchObject({ prefixes });
+  expect(JSON.stringify(withUsage(reported(600, { prefixes }), () => true, false))).not.toContain(
+    'sessions/',
+  );
+});
 
 it('sums the clients of all members, and takes the size from one that has finished counting', () => {
   const { usage } = statusOf(600, { isComplete: false, apps: [{ ...shop, bytes: 1, isLimited: true }] }, {});

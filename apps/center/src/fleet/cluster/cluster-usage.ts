@@ -10,8 +10,16 @@ import { decodeSegment } from '@conclave/config-model';
 /** From this percentage of the quota, members reject the writes of heavy apps. */
 const limitedFromPercent = 90;
 
-/** Merges the usage that the members report, and leaves out the apps that the caller cannot view. */
-export function withUsage(status: ClusterStatus, mayView: (app: AppUsage) => boolean): ClusterStatus {
+/**
+ * Merges the usage that the members report, and leaves out the apps that the caller cannot view.
+ *
+ * @param showsPrefixes a prefix can contain any team's keys.
+ */
+export function withUsage(
+  status: ClusterStatus,
+  mayView: (app: AppUsage) => boolean,
+  showsPrefixes: boolean,
+): ClusterStatus {
   const reports = status.members
     .flatMap(({ report, role }) =>
       report?.usage === undefined ? [] : [{ ...report.usage, leads: role === 'leader' }],
@@ -19,7 +27,7 @@ export function withUsage(status: ClusterStatus, mayView: (app: AppUsage) => boo
     .sort((a, b) => Number(b.isComplete) - Number(a.isComplete) || Number(b.leads) - Number(a.leads));
   const [best] = reports;
   if (best === undefined) return status;
-  const { isComplete, growthBytesPerSecond, hasRetention } = best;
+  const { isComplete, growthBytesPerSecond, hasRetention, prefixes = [] } = best;
   const all = mergedApps(reports);
   const apps = all.filter(mayView);
   const compactsEarly = reports.some((each) => each.compactsEarly);
@@ -43,6 +51,7 @@ export function withUsage(status: ClusterStatus, mayView: (app: AppUsage) => boo
     ],
     usage: {
       apps,
+      ...(showsPrefixes && prefixes.length > 0 ? { prefixes } : {}),
       isComplete,
       compactsEarly,
       ...(hasRetention === undefined ? {} : { hasRetention }),

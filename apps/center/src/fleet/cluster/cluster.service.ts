@@ -26,7 +26,11 @@ export class ClusterService {
       .observe()
       .then(clusterStatusOf)
       .finally(() => (this.pending = undefined));
-    const status = withUsage(await this.pending, ({ env, app }) => principal.may('viewer', { env, app }));
+    const status = withUsage(
+      await this.pending,
+      ({ env, app }) => principal.may('viewer', { env, app }),
+      principal.isAdministrator,
+    );
     return withJobs(status, this.jobs.statuses(), principal.isAdministrator);
   }
 

@@ -30,11 +30,13 @@ export async function usage(session: ConfigSession, { env }: { readonly env?: st
     String(each.watches),
     each.isLimited ? 'writes rejected' : 'ok',
   ]);
+  const prefixes = (all.prefixes ?? []).map(({ prefix, bytes }) => [prefix, formatBytes(bytes)]);
   session.show({ ...all, apps, databaseBytes, quotaBytes }, () => [
     `store: ${formatBytes(databaseBytes)}${quotaBytes > 0 ? ` of ${formatBytes(quotaBytes)}` : ''}, ${forecast(all)}`,
     ...(rows.length === 0
       ? ['no app that you can view uses the store with an app token']
       : tableLines(['APP', 'ENV', 'SIZE', 'WRITES/S', 'BYTES/S', 'CONNECTIONS', 'WATCHES', 'STATE'], rows)),
+    ...(prefixes.length === 0 ? [] : ['', ...tableLines(['PREFIX (WRITER UNKNOWN)', 'SIZE'], prefixes)]),
   ]);
   if (!all.isComplete)
     session.terminal.tell('sizes are incomplete: the members are still counting after a restart');
@@ -43,7 +45,7 @@ export async function usage(session: ConfigSession, { env }: { readonly env?: st
 function forecast({ fullInSeconds, compactsEarly, growthBytesPerSecond }: StoreUsage): string {
   if (fullInSeconds !== undefined) return `full in about ${roughly(fullInSeconds)} at the recent growth rate`;
   if (compactsEarly) return 'history is compacted early';
-  if (growthBytesPerSecond === undefined) return 'growth not measured yet';
+  if (growthBytesPerSecond === undefined) return 'a forecast needs an hour of data';
   return growthBytesPerSecond > 0 ? 'no quota' : 'not growing';
 }
 

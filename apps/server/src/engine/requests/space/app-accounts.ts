@@ -14,8 +14,6 @@ export class AppAccount {
   allowanceBytes = 0;
   /** Proposed by this member, and not applied yet. */
   pendingBytes = 0;
-  /** The size of all keys that it has created without a lease. Only those can leak. */
-  createdBytes = 0;
   /** The counts of the current rate interval. */
   recentWrites = 0;
   recentBytes = 0;
@@ -25,12 +23,22 @@ export class AppAccount {
   /** The cost of the last rejected write. */
   rejectedBytes = 0;
   warnedAt = -Infinity;
+  private readonly scope: string;
+  private readonly reports: string;
 
   /** Both names are encoded as in keys. */
   constructor(
     readonly env: string,
     readonly app: string,
-  ) {}
+  ) {
+    this.scope = `/conclave/scopes/${env}/${app}/`;
+    this.reports = `/conclave/instances/${env}/${app}/`;
+  }
+
+  /** True for a key in the app's scope or its reports. */
+  owns(key: string): boolean {
+    return key.startsWith(this.scope) || key.startsWith(this.reports);
+  }
 
   /** Replaces `bytes`. Space that the app has freed is credited to its reserve and its allowance. */
   recount(bytes: number): void {

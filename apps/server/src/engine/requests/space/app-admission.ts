@@ -2,12 +2,12 @@ import { appLimitMessage, GrpcStatus, ProtocolError } from '@conclave/protocol';
 import { type MemberComponents } from '../member-components.js';
 import { type Reply } from '../method.js';
 import { type AppAccount } from './app-accounts.js';
-import { rowOverheadBytes, spaceLimits } from './space-limits.js';
+import { type GrantedPrefix, nameOf } from './key-owners.js';
+import { heavyFrom, rowOverheadBytes, spaceLimits } from './space-limits.js';
 import { type StoreUsage } from './store-usage.js';
-import { costOf, freesSpace, isStatusWrite, type Write } from './write-kinds.js';
+import { costOf, freesSpace, isStatusWrite, putKeysOf, type Write } from './write-kinds.js';
 
 // Fractions of the quota.
-const heavyFrom = 0.05;
 const allowance = 0.002;
 const pendingMax = 0.02;
 /** An app may take this fraction of the free reserve, so that some is left after any number of floods. */
@@ -38,11 +38,18 @@ export class AppAdmission {
    */
   admit(account: AppAccount, write: Write, cost: number, reply: Reply): Reply {
     const used = this.parts.backend.spaceInUse;
-    const room = this.roomFor(account, used) - cost;
-    if (room < 0) this.admitExempt(account, write, cost, used);
+    const unreserved = spaceLimits.heavyApps * this.quotaBytes - used;
+    const isHeavy = this.usage.isHeavy(account);
+    const prefix = isHeavy || cost <= unreserved ? undefined : this.heavyPrefixOf(write, cost);
+    const mayUseReserve = !isHeavy && prefix === undefined;
+    const room = (mayUseReserve ? Math.max(unreserved, this.reserveFor(account)) : unreserved) - cost;
+    if (room < 0) this.admitExempt(account, write, cost, prefix);
     else if (this.mustWait(account, cost, room)) throw ProtocolError.of('RequestTooManyRequests');
     // A lease has no revision and no owner, so it is counted here, and only until the next compaction.
-    if (write === 'lease') this.usage.add(account, cost);
+    if (write === 'lease') {
+      this.usage.add(account, cost);
+      this.usage.lightReserve.spend(cost);
+    }
     this.pendingBytes += cost;
     account.pendingBytes += cost;
     return (error, response) => {
@@ -52,11 +59,23 @@ export class AppAdmission {
     };
   }
 
-  private roomFor({ bytes, reserveBytes }: AppAccount, used: number): number {
-    const { quotaBytes } = this;
-    const unreserved = spaceLimits.heavyApps * quotaBytes - used;
-    if (bytes >= heavyFrom * quotaBytes && 2 * bytes >= this.usage.largestBytes) return unreserved;
-    return Math.max(unreserved, reservePerApp * (spaceLimits.lightApps * quotaBytes - used) - reserveBytes);
+  /** What a light app may still write. Only its own deletions count against it. */
+  private reserveFor({ reserveBytes }: AppAccount): number {
+    const freeBytes = spaceLimits.lightApps * this.quotaBytes - this.usage.lightReserve.usedBytes;
+    return reservePerApp * freeBytes - reserveBytes;
+  }
+
+  /**
+   * Keeps a flood limited when its writer is no longer known. Small writes to a shared prefix are exempt, because
+   * they include the other apps' locks.
+   */
+  private heavyPrefixOf(write: Write, cost: number): GrantedPrefix | undefined {
+    for (const key of putKeysOf(write)) {
+      const prefix = this.usage.owners.prefixOf(key);
+      if (prefix === undefined || (prefix.isShared && cost <= smallWriteBytes)) continue;
+      if (this.usage.isHeavy(prefix)) return prefix;
+    }
+    return undefined;
   }
 
   /**
@@ -83,24 +102,28 @@ export class AppAdmission {
     void this.parts.backend.flush().then(() => (this.isFlushing = false));
   }
 
-  private admitExempt(account: AppAccount, write: Write, cost: number, used: number): void {
+  private admitExempt(account: AppAccount, write: Write, cost: number, prefix?: GrantedPrefix): void {
     if (freesSpace(write, this.parts.store)) {
       // Deleted keys stay until they are compacted, so a chain of such transactions could fill the disk.
-      if (used + this.pendingBytes + cost <= this.quotaBytes) return;
-      throw this.reject(account, cost, used, deleteSeparately);
+      if (this.parts.backend.spaceInUse + this.pendingBytes + cost <= this.quotaBytes) return;
+      throw this.reject(account, cost, prefix, deleteSeparately);
     }
-    const fits = used + account.pendingBytes + cost <= spaceLimits.allowance * this.quotaBytes;
+    const { usedBytes } = this.usage.lightReserve;
+    const fits = usedBytes + account.pendingBytes + cost <= spaceLimits.allowance * this.quotaBytes;
     const left = Math.max(allowanceBytesMin, allowance * this.quotaBytes) - account.allowanceBytes;
-    if (!fits || cost > left || !isStatusWrite(write)) throw this.reject(account, cost, used);
+    if (!fits || cost > left || !isStatusWrite(write)) throw this.reject(account, cost, prefix);
     // More than the row's size would not be credited back by its compaction.
     account.allowanceBytes += costOf(write, rowOverheadBytes);
   }
 
-  private reject(account: AppAccount, cost: number, usedBytes: number, advice?: string): ProtocolError {
+  private reject(account: AppAccount, cost: number, prefix?: GrantedPrefix, advice?: string): ProtocolError {
     const { quotaBytes } = this;
-    const { app, env, bytes } = account;
+    const usedBytes = this.parts.backend.spaceInUse;
+    const { app, env } = account;
+    const { bytes } = prefix ?? account;
+    const subject = prefix === undefined ? `${app} in ${env}` : `the prefix ${nameOf(prefix)}`;
     const percent = (part: number): string => `${Math.round((100 * part) / quotaBytes)}%`;
-    const cause = `the store is ${percent(usedBytes)} full, and ${app} in ${env} uses ${percent(bytes)} of the quota`;
+    const cause = `the store is ${percent(usedBytes)} full, and ${subject} uses ${percent(bytes)} of the quota`;
     const action =
       bytes < heavyFrom * quotaBytes
         ? 'the remaining space is reserved, so an operator must free space or raise --quota-backend-bytes'
@@ -113,7 +136,7 @@ export class AppAdmission {
       this.parts.logger.warn(`rejecting an app's writes: ${cause}; ${remedy}`, {
         app,
         env,
-        bytes,
+        bytes: account.bytes,
         usedBytes,
         quotaBytes,
       });

@@ -1,7 +1,11 @@
+import { Buffer } from 'node:buffer';
 import { type AuthState } from '../../auth/auth-state.js';
 import { type ByteString } from '../../backend/backend.js';
+import { type ChangeSet } from '../../mvcc/mvcc-store.js';
 import { type RangeBounds, rangeBounds } from '../../mvcc/range-bounds.js';
 import { type AppAccount, type AppAccounts } from './app-accounts.js';
+import { type Writer } from './revision-writers.js';
+import { lastIndexAtMost } from './sorted-search.js';
 
 /** An app's scope and its reports. The segment of a shared scope begins with an underscore. */
 const appKey = /^\/conclave\/(?:scopes|instances)\/([^/]{1,765})\/([^/_][^/]{0,764})\//;
@@ -9,64 +13,82 @@ const centerKey = /^\/conclave\/(?!scopes\/)/;
 /** A client with wide permissions can put any number of app names into keys. */
 const accountsMax = 20_000;
 
+/** Keys that an app token may write outside its own scope. */
+export interface GrantedPrefix {
+  readonly key: ByteString;
+  /** True if it is part of another app's scope. */
+  readonly isInScope: boolean;
+  /** True if several apps may write there. */
+  isShared: boolean;
+  /** The rows whose writer is unknown. */
+  bytes: number;
+}
+
+export function nameOf({ key }: GrantedPrefix): string {
+  return Buffer.from(key, 'latin1').toString();
+}
+
 /**
- * Sums stored rows by app. A row does not name its writer, so it belongs to the app in its key, or else to the apps
- * whose tokens may write that key.
+ * Sums stored rows by app. A row whose writer is unknown belongs to the app whose scope contains it, or else to the
+ * narrowest granted prefix and to no app. A permission is no evidence: the writer's token may have been revoked.
  */
 export class KeyOwners {
-  private readonly own = new Map<AppAccount, number>();
+  readonly apps = new Map<AppAccount, number>();
+  readonly prefixes = new Set<GrantedPrefix>();
   /** Sorted. Each interval ends where the next one begins. */
-  private readonly intervals: {
-    readonly from: ByteString;
-    readonly writers: Set<AppAccount>;
-    bytes: number;
-  }[];
+  private readonly starts: readonly ByteString[];
+  private readonly intervals: readonly { prefix?: GrantedPrefix; firstApp?: AppAccount }[];
 
   constructor(
     private readonly accounts: AppAccounts,
     auth: AuthState,
   ) {
-    const grants = [...writeGrants(accounts, auth)];
-    const starts = new Set(['', ...grants.flatMap(({ from, to }) => [from, to ?? ''])]);
-    this.intervals = [...starts].sort().map((from) => ({ from, writers: new Set(), bytes: 0 }));
+    const grants = [...writeGrants(accounts, auth)].sort((a, b) => a.from.length - b.from.length);
+    this.starts = [...new Set(['', ...grants.flatMap(({ from, to }) => [from, to ?? ''])])].sort();
+    this.intervals = this.starts.map(() => ({}));
     for (const { from, to, account } of grants) {
-      const end = to === undefined ? undefined : this.indexOf(to);
-      for (const { writers } of this.intervals.slice(this.indexOf(from), end)) writers.add(account);
-    }
-  }
-
-  add(key: ByteString, bytes: number): void {
-    const { accounts, own } = this;
-    const match = appKey.exec(key);
-    if (match !== null) {
-      const [, env, app] = match;
-      const account =
-        accounts.find(env, app) ?? (accounts.size < accountsMax ? accounts.ofApp(env, app) : undefined);
-      if (account !== undefined) own.set(account, (own.get(account) ?? 0) + bytes);
-    } else if (!centerKey.test(key)) this.intervals[this.indexOf(key)].bytes += bytes;
-  }
-
-  /** Apps that share keys are charged in proportion to what each has created. */
-  totals(): Map<AppAccount, number> {
-    const totals = new Map(this.own);
-    for (const { writers, bytes } of this.intervals) {
-      const weights = [...writers].reduce((sum, { createdBytes }) => sum + createdBytes + 1, 0);
-      for (const account of writers) {
-        const part = Math.round((bytes * (account.createdBytes + 1)) / weights);
-        totals.set(account, (totals.get(account) ?? 0) + part);
+      const isInScope = appKey.test(from);
+      const prefix: GrantedPrefix = { key: from, isInScope, isShared: isInScope, bytes: 0 };
+      const end = to === undefined ? undefined : lastIndexAtMost(this.starts, to);
+      for (const interval of this.intervals.slice(lastIndexAtMost(this.starts, from), end)) {
+        interval.firstApp ??= account;
+        prefix.isShared ||= interval.firstApp !== account || interval.prefix?.isShared === true;
+        interval.prefix = prefix;
       }
     }
-    return totals;
   }
 
-  private indexOf(key: ByteString): number {
-    let low = 0;
-    for (let high = this.intervals.length; high - low > 1;) {
-      const middle = (low + high) >>> 1;
-      if (this.intervals[middle].from <= key) low = middle;
-      else high = middle;
+  add(key: ByteString, bytes: number, writer: Writer): void {
+    if (writer === 'no-app') return;
+    const prefix = writer === 'by-key' ? this.prefixOf(key) : undefined;
+    if (prefix !== undefined) {
+      prefix.bytes += bytes;
+      this.prefixes.add(prefix);
+      return;
     }
-    return low;
+    const account = writer === 'by-key' ? this.accountIn(key) : writer;
+    if (account !== undefined) this.apps.set(account, (this.apps.get(account) ?? 0) + bytes);
+  }
+
+  prefixOf(key: ByteString): GrantedPrefix | undefined {
+    const { prefix } = this.intervals[lastIndexAtMost(this.starts, key)];
+    if (prefix === undefined || prefix.isInScope) return prefix;
+    return appKey.test(key) || centerKey.test(key) ? undefined : prefix;
+  }
+
+  /** The writer to remember for a revision. Most revisions need none, because their keys give the same result. */
+  writerOf({ changes, isComplete }: ChangeSet, account: AppAccount | undefined): Writer {
+    const isEvident = ({ key }: { readonly key: ByteString }): boolean =>
+      account === undefined ? centerKey.test(key) : account.owns(key) && this.prefixOf(key) === undefined;
+    return isComplete && changes.every(isEvident) ? 'by-key' : (account ?? 'no-app');
+  }
+
+  private accountIn(key: ByteString): AppAccount | undefined {
+    const { accounts } = this;
+    const match = appKey.exec(key);
+    if (match === null) return undefined;
+    const [, env, app] = match;
+    return accounts.find(env, app) ?? (accounts.size < accountsMax ? accounts.ofApp(env, app) : undefined);
   }
 }
 
@@ -78,6 +100,6 @@ function* writeGrants(
     const account = accounts.ofUser(name);
     if (account === undefined) continue;
     for (const { key, rangeEnd, type } of roles.flatMap((role) => auth.role(role)?.permissions ?? []))
-      if (type !== 'read' && !appKey.test(key)) yield { ...rangeBounds(key, rangeEnd), account };
+      if (type !== 'read' && !account.owns(key)) yield { ...rangeBounds(key, rangeEnd), account };
   }
 }

@@ -65,7 +65,7 @@ export class SpaceQuota {
     if (account !== undefined) return this.apps.admit(account, write, cost, reply);
     if (backend.spaceInUse + cost <= limits.quotaBackendBytes) return reply;
     const { hasApps, lastReserve } = this.usage;
-    if (hasApps && lastReserve.hasRoomFor(cost)) {
+    if (hasApps && lastReserve.usedBytes + cost <= limits.quotaBackendBytes) {
       // A lease has no revision that would be recorded.
       if (write === 'lease') lastReserve.spend(cost);
       return reply;

@@ -1,5 +1,7 @@
 import { type MemberComponents } from '../member-components.js';
 import { type AppAccount } from './app-accounts.js';
+import { GrowthRate } from './growth-rate.js';
+import { nameOf } from './key-owners.js';
 import { type StoreUsage } from './store-usage.js';
 
 /** Names are encoded as in keys. Connections, watches and rejections are those of this member. */
@@ -16,6 +18,8 @@ export interface AppReport {
 
 export interface UsageReport {
   readonly apps: readonly AppReport[];
+  /** The bytes whose writer this member does not know. */
+  readonly prefixes: readonly { readonly prefix: string; readonly bytes: number }[];
   readonly isComplete: boolean;
   readonly compactsEarly: boolean;
   readonly hasRetention: boolean;
@@ -23,10 +27,7 @@ export interface UsageReport {
 }
 
 const sampleEveryMs = 10_000;
-/** Six minutes, which is the longest interval between periodic compactions. A shorter window could miss them. */
-const samplesMax = 37;
-/** One minute. */
-const recentSamples = 6;
+const prefixesMax = 10;
 const limitedForMs = 60_000;
 const compactsEarlyForMs = 10 * 60_000;
 
@@ -36,7 +37,7 @@ const compactsEarlyFrom = 0.65;
 
 /** Measures rates, and reports the usage for the Cluster page. App names are private, so there are no metrics. */
 export class UsageReporter {
-  private readonly sizes: { readonly at: number; readonly bytes: number }[] = [];
+  private readonly growth = new GrowthRate();
   private sampledAt: number;
 
   constructor(
@@ -51,7 +52,7 @@ export class UsageReporter {
     if (now - this.sampledAt < sampleEveryMs) return;
     const seconds = (now - this.sampledAt) / 1_000;
     this.sampledAt = now;
-    if (this.sizes.push({ at: now, bytes: this.parts.backend.spaceInUse }) > samplesMax) this.sizes.shift();
+    this.growth.sample(now, this.parts.backend.spaceInUse);
     for (const account of this.usage.accounts) {
       account.writesPerSecond = Math.round((10 * account.recentWrites) / seconds) / 10;
       account.bytesPerSecond = Math.round(account.recentBytes / seconds);
@@ -61,34 +62,25 @@ export class UsageReporter {
 
   report(compactedEarlyAt: number): UsageReport {
     const now = this.parts.clock.now();
+    const growthBytesPerSecond = this.growth.bytesPerSecond(now, this.parts.backend.spaceInUse);
     return {
       apps: this.apps(now).filter(
         (each) => each.isLimited || each.bytes + each.connections + each.watches > 0,
       ),
+      prefixes: [...this.usage.owners.prefixes]
+        .sort((a, b) => b.bytes - a.bytes)
+        .slice(0, prefixesMax)
+        .map((each) => ({ prefix: nameOf(each), bytes: each.bytes })),
       isComplete: this.usage.isComplete,
       compactsEarly: now - compactedEarlyAt < compactsEarlyForMs && this.reaches(compactsEarlyFrom),
       hasRetention: this.hasRetention,
-      ...(this.sizes.length < 2 ? {} : { growthBytesPerSecond: this.growth(now) }),
+      ...(growthBytesPerSecond === undefined ? {} : { growthBytesPerSecond }),
     };
   }
 
   private reaches(fraction: number, addedBytes = 0): boolean {
     const { backend, limits } = this.parts;
     return backend.spaceInUse + addedBytes >= fraction * limits.quotaBackendBytes;
-  }
-
-  /**
-   * The net growth up to now, limited to the last minute's so that a finished burst predicts nothing. That limit
-   * ignores decreases, because a periodic compaction would otherwise hide a leak.
-   */
-  private growth(now: number): number {
-    const bytes = this.parts.backend.spaceInUse;
-    const [first] = this.sizes;
-    const recent = [...this.sizes.slice(-recentSamples), { at: now, bytes }];
-    const added = recent
-      .slice(1)
-      .reduce((sum, size, at) => sum + Math.max(0, size.bytes - recent[at].bytes), 0);
-    return 1_000 * Math.min((bytes - first.bytes) / (now - first.at), added / (now - recent[0].at));
   }
 
   private apps(now: number): AppReport[] {

@@ -28,6 +28,15 @@ function branchCost(branch: readonly KvOperation[], overhead: number): number {
   return cost;
 }
 
+/** The keys that a write may put, in either branch. */
+export function putKeysOf(write: Write): readonly string[] {
+  if (write === 'lease') return [];
+  if (!('compare' in write)) return [write.key];
+  return [...write.success, ...write.failure].flatMap(({ kind, request }) =>
+    kind === 'put' || kind === 'txn' ? putKeysOf(request) : [],
+  );
+}
+
 /** True for the writes without which the status of an app would be wrong: reports, leases and the end of a run. */
 export function isStatusWrite(write: Write): boolean {
   if (write === 'lease') return true;

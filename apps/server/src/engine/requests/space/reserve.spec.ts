@@ -4,11 +4,12 @@ import { quotaBytes, SmallStore } from './testing/small-store.js';
 
 const scoped = (name: string | number): string => `/conclave/scopes/dev/blog/${name}`;
 const range = (from: string, to = ''): object => ({ key: Buffer.from(from), range_end: Buffer.from(to) });
+const lightKey = '/conclave/scopes/dev/pay/k';
 const rollbackBytes = 0.015 * quotaBytes;
 
 async function storeWithApp(): Promise<SmallStore> {
   const store = await SmallStore.start();
-  await store.secure('blog');
+  await store.secure('blog', 'pay');
   return store;
 }
 
@@ -23,16 +24,45 @@ async function expectReserve(store: SmallStore): Promise<void> {
   expect(errors).toEqual([undefined, undefined, 'NoSpace']);
 }
 
-describe('the last reserve', () => {
-  /** The names are the data, so the tombstones are as large as the keys. */
-  async function overfill(store: SmallStore): Promise<void> {
-    expect(await store.fill('blog', (at) => scoped(at).padEnd(10_000, '-'), 1)).toContain(appLimitMessage);
-    const all = range(scoped(''), scoped('z'));
-    expect(await store.call('blog', 'KV/DeleteRange', pb.DeleteRangeRequest, all)).toBeUndefined();
-    await store.flush();
-    expect(store.usedFraction).toBeGreaterThan(1.2);
-  }
+/** The names are the data, so the tombstones are as large as the keys. */
+async function overfill(store: SmallStore, deleter = 'blog'): Promise<void> {
+  expect(await store.fill('blog', (at) => scoped(at).padEnd(10_000, '-'), 1)).toContain(appLimitMessage);
+  const all = range(scoped(''), scoped('z'));
+  expect(await store.call(deleter, 'KV/DeleteRange', pb.DeleteRangeRequest, all)).toBeUndefined();
+  await store.flush();
+  expect(store.usedFraction).toBeGreaterThan(1.2);
+}
 
+describe("the light apps' reserve", () => {
+  it.each(['blog', 'root'])(
+    'stays after a deletion by %s, also across a restart, and is bounded',
+    async (deleter) => {
+      const store = await storeWithApp();
+      await overfill(store, deleter);
+      const before = store.usedFraction;
+      expect(await store.put('pay', lightKey, 2_000)).toBeUndefined();
+      expect(await store.call('pay', 'Lease/LeaseGrant', pb.LeaseGrantRequest, { TTL: 10n })).toBeUndefined();
+      await store.restart();
+      expect(await store.put('pay', lightKey, 2_000)).toBeUndefined();
+      expect(await store.put('blog', scoped('k'), 10)).toContain(appLimitMessage);
+      expect(await store.fill('pay', () => lightKey, 2_000)).toContain(appLimitMessage);
+      expect(store.usedFraction - before).toBeLessThan(0.02);
+    },
+  );
+
+  it('is not renewed by a restart', async () => {
+    const store = await storeWithApp();
+    await store.fill('blog', scoped);
+    for (const key of ['a', 'b', 'c']) {
+      await store.put('root', key, 40_000);
+      await store.flush();
+    }
+    await store.restart();
+    expect(await store.put('pay', lightKey, 10)).toContain(appLimitMessage);
+  });
+});
+
+describe('the last reserve', () => {
   it("stays after an app's deletion has passed the quota, also across a restart", async () => {
     const store = await storeWithApp();
     await overfill(store);
@@ -90,6 +120,7 @@ describe('transactions that free more than they add', () => {
     expect(error).toMatch(/nothing was written; deleted keys take space .* reserved for rollbacks/);
     expect(store.usedFraction).toBeGreaterThan(0.99);
     expect(store.usedFraction).toBeLessThanOrEqual(1);
+    expect(await store.put('pay', lightKey, 100)).toBeUndefined();
     const rest = range(scoped(100));
     expect(await store.call('blog', 'KV/DeleteRange', pb.DeleteRangeRequest, rest)).toBeUndefined();
     await expectReserve(store);
