@@ -9,6 +9,8 @@ export interface MedianTime {
   readonly kind: 'median';
   readonly earliest: number;
   readonly latest: number;
+  /** How many clocks were compared. Members of 0.4.0 omit it. */
+  readonly clocks?: number;
 }
 
 /** `pending`: the member has not reached a majority yet. `unknown`: too few members can report their time. */

@@ -49,3 +49,7 @@ it('ignores a jump of its own clock at once, also while another member is down',
   await skew.measure('1');
   expect(await read()).toEqual([0, 0]);
 });
+
+it.each([[[0]], [[0, 0, 0]]])('reports how many clocks it has compared: %j', async (clocks) => {
+  expect(await cluster(clocks).median.read()).toMatchObject({ clocks: clocks.length });
+});

@@ -71,6 +71,7 @@ export class MedianClock {
       kind: 'median',
       earliest: Math.round(times[Math.floor(middle)]!),
       latest: Math.round(times[Math.ceil(middle)]!),
+      clocks: times.length,
     };
   }
 

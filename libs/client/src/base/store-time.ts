@@ -5,7 +5,7 @@ import { type Clock, isDateMocked } from './runtime.js';
 /** Smaller differences are within the error of a measurement. */
 const toleranceMs = 1_000;
 /** Jobs follow the local clock unless it is further ahead. */
-const aheadMaxMs = 60_000;
+export const aheadMaxMs = 60_000;
 const refreshMs = 600_000;
 const skewedRefreshMs = 10_000;
 const retryMs = 1_000;
@@ -48,6 +48,11 @@ export class StoreTime {
     if (Math.abs(clock.wall() - last.wall - ageMs) > toleranceMs) return true;
     const offsetMs = Math.max(last.wall - last.time.earliest, last.time.latest - last.wall);
     return offsetMs > aheadMaxMs && ageMs >= skewedRefreshMs;
+  }
+
+  /** True if the time comes from several members, so that one slow clock cannot delay jobs. */
+  get hasSeveralClocks(): boolean {
+    return this.last?.time.kind === 'median' && (this.last.time.clocks ?? 1) > 1;
   }
 
   /** Concurrent callers share a request, and continue in order. @throws any ConclaveError of the store (rejects). */

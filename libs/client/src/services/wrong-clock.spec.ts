@@ -1,4 +1,5 @@
 import { jobRows } from '@conclave/config-model';
+import { type MedianTime } from '@conclave/protocol';
 import { CronTime } from 'cron';
 import { beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { StoreTime } from '../base/store-time.js';
@@ -11,6 +12,7 @@ let requests: number;
 let runs: string[];
 const wall = () => Date.parse('2026-03-01T00:01:00Z') + world.clock.monotonic() - began;
 let began: number;
+let storeTime: () => Omit<MedianTime, 'kind'>;
 const hhmm = (ms: number) => new Date(ms).toISOString().slice(11, 16);
 const pass = (minutes: number) => world.clock.advance(minutes * minute);
 const warnings = () => world.warnings.map(({ message }) => message);
@@ -20,9 +22,10 @@ const record = async () =>
 beforeEach(() => {
   world = new FakeWorld();
   [began, requests, runs] = [world.clock.monotonic(), 0, []];
+  setStoreBack(0, 1);
   world.time = () => {
     requests += 1;
-    return Promise.resolve({ kind: 'median', earliest: wall(), latest: wall() });
+    return Promise.resolve({ kind: 'median', ...storeTime() });
   };
 });
 
@@ -65,6 +68,45 @@ it('loses no time when a clock jumps eight hours ahead and is corrected', async 
     await pass(5);
   }
   expect(runs).toEqual(['00:05 at 00:05', '00:10 at 00:10', '00:15 at 00:15']);
+});
+
+function setStoreBack(behindMs: number, clocks: number): void {
+  storeTime = () => ({ earliest: wall() - behindMs, latest: wall() - behindMs, clocks });
+}
+
+it.each([0, 480 * minute])(
+  'keeps a job on time on an instance %i ms ahead when a lone member is set back',
+  async (aheadMs) => {
+    instance(aheadMs).start();
+    await pass(5);
+    setStoreBack(60 * minute, 1);
+    await pass(20);
+    expect(runs).toEqual(['05', '10', '15', '20', '25'].map((at) => `00:${at} at 00:${at}`));
+  },
+);
+
+it.each([0, 480 * minute])(
+  'continues from the record on a new instance %i ms ahead while a lone member is behind',
+  async (aheadMs) => {
+    const first = instance(0).start();
+    await pass(6);
+    await first.stop();
+    setStoreBack(60 * minute, 1);
+    instance(aheadMs).start();
+    await pass(11);
+    expect(runs).toEqual(['00:05 at 00:05', '00:10 at 00:12', '00:15 at 00:17']);
+    expect(warnings()).toContainEqual(expect.stringContaining("synchronize the member's clock"));
+  },
+);
+
+it('trusts the median of several members more than a record', async () => {
+  const first = instance(0).start();
+  await pass(6);
+  await first.stop();
+  setStoreBack(60 * minute, 3);
+  instance(0).start();
+  await pass(11);
+  expect(runs.join()).not.toContain('00:10 at');
 });
 
 it('follows the local clock where the time is unknown', async () => {

@@ -12,6 +12,7 @@ import { type ClaimLeases } from './claim-leases.js';
 import { claimDelayMs } from './claim-order.js';
 import { entryAt } from './entries.js';
 import { delayedTimes$ } from './fast-clock.js';
+import { JobClock } from './job-clock.js';
 import { type JobAccess, type JobLog } from './job-context.js';
 import { JobStore } from './job-store.js';
 import { JobWarnings } from './job-warnings.js';
@@ -64,6 +65,8 @@ const dayMs = 86_400_000;
  * may have been missed. While all times are run, a review never becomes due.
  */
 export class JobLedger {
+  readonly clock: JobClock;
+  private readonly parts: LedgerParts;
   private readonly unsaved = new Map<string, JobEntry>();
   private readonly store: JobStore;
   private readonly writer: RecordWriter;
@@ -91,10 +94,13 @@ export class JobLedger {
   private readonly stopped = new Stop();
 
   constructor(
-    private readonly parts: LedgerParts,
+    parts: LedgerParts,
     private readonly options: LedgerOptions,
   ) {
-    const { context, access, lease, claimLeases, location } = parts;
+    this.clock = new JobClock(parts.context.clock, parts.context.time);
+    const context = { ...parts.context, clock: this.clock };
+    this.parts = { ...parts, context };
+    const { access, lease, claimLeases, location } = parts;
     const { kind, source, graceMs, catchUpMs } = options;
     const { app, env } = context.scopes.settings;
     this.createdAt = context.clock.wall();
@@ -160,6 +166,7 @@ export class JobLedger {
   /** True when both timers have reached a time, and it has had its run. */
   isRepeated({ at, trigger }: Occasion): boolean {
     if (trigger !== undefined || !this.hasOwnTimer) return false;
+    if (this.clock.isOutdated(at, this.options.graceMs)) return true;
     const stored = this.record && entryAt(this.record, at);
     const own = [...this.unsaved.values(), ...this.results];
     return (stored !== undefined && stored.state !== 'missed') || own.some((run) => run.at === at);
@@ -194,7 +201,7 @@ export class JobLedger {
       this.reviewIn(this.retryMs(error));
       throw error;
     });
-    if (result === 'not-claimed' && occasion.trigger === undefined)
+    if (result === 'not-claimed' && occasion.trigger === undefined && this.clock.correctionMs() === 0)
       this.warnings.ifBehind(this.record, run.at);
     return result === 'claimed' ? this.track(run) : undefined;
   }
@@ -321,6 +328,8 @@ export class JobLedger {
     const { context, access, location } = this.parts;
     const isRescheduled = !isSameSchedule(record.schedule, this.record?.schedule);
     this.record = record;
+    this.clock.observe(record);
+    if (this.clock.correctionMs() > 0) this.warnings.slowMember();
     for (const gap of missed) this.warnings.missed(gap);
     this.follow(record);
     if (isRescheduled && this.isOutdated()) void this.review();

@@ -32,7 +32,7 @@ export interface RunnerParts {
   readonly name: string;
   readonly ttlMs: number;
   readonly clock: Clock;
-  readonly ledger: Pick<JobLedger, 'claim'>;
+  readonly ledger: Pick<JobLedger, 'claim'> & { readonly clock?: Clock };
   /** Present for a job with `waitForCompletion`. */
   readonly markRunning: ((ttlMs: number) => Promise<Lease | null>) | undefined;
   readonly stopping: AbortSignal;
@@ -75,7 +75,7 @@ export class JobRunner {
       return 'unavailable' as const;
     });
     if (typeof end !== 'function') return void count(end ?? (stopping.aborted ? 'stopping' : 'taken'));
-    const lateMs = clock.wall() - occasion.at;
+    const lateMs = (ledger.clock ?? clock).wall() - occasion.at;
     if (occasion.trigger === 'catch-up')
       log('warn', `${this.title(occasion)} was missed, and is caught up now`);
     // Earlier SDKs rely on the claim alone, which may have expired by then.

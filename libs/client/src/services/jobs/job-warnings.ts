@@ -47,6 +47,13 @@ export class JobWarnings {
     this.once(reason, `has no stored schedule, and ${reason}`);
   }
 
+  slowMember(): void {
+    this.once(
+      'slow-member',
+      "continues from the time of its record, because the store's clock is behind that; synchronize the member's clock with NTP",
+    );
+  }
+
   ifBehind(record: JobRecord | undefined, dueMs: number): void {
     if (record === undefined || record.through <= dueMs + 2 * this.options.graceMs) return;
     const through = dateAt(record.through).toISOString();

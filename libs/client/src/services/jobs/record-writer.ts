@@ -7,6 +7,7 @@ import { type Comparison, type Operation } from '../../kv/operations.js';
 import { type ServiceContext } from '../context.js';
 import { type ClaimLeases } from './claim-leases.js';
 import { isSameRun } from './entries.js';
+import { type JobClock } from './job-clock.js';
 import { isCurrent, type JobStore, type StoredJob, type Subject } from './job-store.js';
 import { type DraftContext, RecordDraft, type RecordSettings } from './record-draft.js';
 import { type RunLease } from './run-lease.js';
@@ -14,7 +15,7 @@ import { maySetSchedule, type ScheduleSource, supersedes, withLocalValues } from
 import { isSameSchedule, Timetable } from './timetable.js';
 
 export interface WriterParts {
-  readonly context: ServiceContext;
+  readonly context: ServiceContext & { readonly clock: JobClock };
   readonly store: JobStore;
   readonly lease: RunLease;
   readonly claimLeases: ClaimLeases;
@@ -120,10 +121,11 @@ export class RecordWriter {
     const { store, source, onRecord } = this.parts;
     const { run, subject } = attempt;
     const stored = await store.load(subject);
-    const { time } = this.parts.context;
+    const { time, clock } = this.parts.context;
+    if (stored.record !== undefined) clock.observe(stored.record);
     // This follows the read, so that it succeeds also for an instance that started during an outage.
     if (time.isUnconfirmed) await time.measure().catch(() => undefined);
-    if (run !== undefined && this.isEarly(run)) return 'not-claimed';
+    if (run !== undefined && this.isMistimed(run)) return 'not-claimed';
     const { record, claim } = stored;
     if (record !== undefined) onRecord(record, []);
     if (run !== undefined && attempt.isUncertain === true && hasClaim(stored, run)) return 'claimed';
@@ -141,9 +143,10 @@ export class RecordWriter {
     return claimed === undefined ? 'not-claimed' : 'claimed';
   }
 
-  /** True for a time that a fast clock chose before it was measured. */
-  private isEarly({ at, trigger }: JobEntry): boolean {
+  /** True for a time that a fast clock chose before it was measured, or that a slow member's clock chose. */
+  private isMistimed({ at, trigger }: JobEntry): boolean {
     const { context, settings } = this.parts;
+    if (trigger === undefined && context.clock.isOutdated(at, settings.graceMs)) return true;
     return (
       trigger !== 'request' && context.time.aheadMs() > 0 && at > context.clock.wall() + settings.graceMs
     );
