@@ -50,7 +50,7 @@ it('keeps the newest damaged backup of a lone member, and prunes no good one', a
 it('reports the damage, and stays ready', async () => {
   const get = async (path: string): Promise<string> => (await fetch(member.ownUrl + path)).text();
   const text = `member test has damaged data in ${member.dataDirectory}`;
-  expect(await get('/health')).toContain(`DAMAGED:${text}`);
+  expect(await get('/health')).toContain(`"health":"true","reason":"","warning":"DAMAGED:${text}`);
   const metrics = await get('/metrics');
   expect(metrics).toContain('\nconclave_server_data_damaged 1');
   expect(metrics).toContain('\nconclave_server_data_damage_total 1');

@@ -37,3 +37,15 @@ it('a member that is out of service is alive, but neither ready nor healthy', as
   expect(await checker.run('readyz', new Set())).toContainEqual(expect.objectContaining({ problem }));
   expect(await checker.run('livez', new Set())).toMatchObject([{ problem: undefined }]);
 });
+
+it('a damaged member is healthy with a warning, until it leaves service', async () => {
+  const state = Object.assign(new FakeState(), { damageText: () => 'member b has damaged data' });
+  const checker = checkerOf(state, new MemoryMethods());
+  expect(await checker.health(new Set(), false)).toEqual({
+    health: 'true',
+    reason: '',
+    warning: 'DAMAGED:member b has damaged data',
+  });
+  state.outOfServiceNow = 'member b is out of service (damaged)';
+  expect(await checker.health(new Set(), false)).toMatchObject({ health: 'false' });
+});

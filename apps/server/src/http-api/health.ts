@@ -81,12 +81,18 @@ export class HealthChecker {
     const reason = await this.reason(excluded, serializable);
     (reason === undefined ? this.successes : this.failures).add(1);
     if (reason !== undefined) return { health: 'false', reason };
-    const warning = this.warning();
-    return { health: 'true', reason: '', ...(warning === undefined ? {} : { warning }) };
+    const warning = [this.damageWarning(), this.openPeerWarning()].filter(Boolean).join('; ');
+    return { health: 'true', reason: '', ...(warning === '' ? {} : { warning }) };
+  }
+
+  /** Damage alone fails no check: the member leaves service by itself as soon as a sound one can replace it. */
+  private damageWarning(): string | undefined {
+    const damage = this.services.state.damageText?.();
+    return damage && `DAMAGED:${damage}`;
   }
 
   /** Logins keep nobody out who can pass for a member. */
-  private warning(): string | undefined {
+  private openPeerWarning(): string | undefined {
     const { openPeerUrls, state } = this.services;
     if (openPeerUrls.length === 0 || !state.isAuthEnabled()) return undefined;
     return `authentication is enabled, but any host that reaches ${openPeerUrls.join(', ')} can impersonate a member`;
@@ -99,9 +105,6 @@ export class HealthChecker {
     const outOfService = this.services.state.outOfServiceText();
     if (doubt !== undefined) return `IN DOUBT:${[doubt, outOfService ?? []].flat().join('; ')}`;
     if (outOfService !== undefined) return `OUT OF SERVICE:${outOfService}`;
-    const damage = this.services.state.damageText?.();
-    // The serializable form serves as a liveness probe, and a restart would not help.
-    if (damage !== undefined && !serializable) return `DAMAGED:${damage}`;
     if (isRestoring(this.services.state)) return serializable ? undefined : restoring;
     if (!serializable && this.services.state.leader() === 0n) return 'RAFT NO LEADER';
     const problem = await this.read(serializable || this.services.state.isLearner());
