@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { type ClientOptions, ConclaveError, createClient } from '@conclave/client';
 import { clientspb, etcdserverpb as pb } from '@conclave/protocol';
 import { lastValueFrom } from 'rxjs';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { RpcClient } from '../../compat/rpc-client.js';
 import { MemberCluster } from '../../members/member-cluster.js';
 import { hasProgram, type MemberProcess } from '../../members/member-process.js';
@@ -64,6 +64,16 @@ describe.skipIf(!hasProgram('etcdctl')).each([1, 3])('users and roles on %i memb
       expect(await etcdctl(member, `--user=app:wrong get app/a`)).toContain('authentication failed');
       expect(await etcdctl(member, `--user=root:${root} user list`)).toBe('app\nroot');
     }
+  });
+
+  it('accepts a token with the prefix Bearer over gRPC', async () => {
+    const rpc = new RpcClient(cluster.members[0]!.address);
+    onTestFinished(() => rpc.close());
+    const request = pb.RangeRequest.fromPartial({ key: Buffer.from('app/a') });
+    const read = (sent: string): Promise<object> =>
+      rpc.call('/etcdserverpb.KV/Range', request, pb.RangeRequest, pb.RangeResponse, `Bearer ${sent}`);
+    expect(await read(await logIn('app', app, rpc))).toHaveProperty('ok');
+    expect(await read('wrong.1')).not.toHaveProperty('ok');
   });
 
   it('the SDK logs in, locks and watches with the rights of its user', async () => {

@@ -17,6 +17,7 @@ import {
   type ResponseStream,
   type SendFramed,
   type StreamMethod,
+  tokenIn,
   type UnaryMethod,
 } from '../engine/requests/method.js';
 
@@ -73,7 +74,7 @@ class GrpcContext {
   }
 
   get token(): string | undefined {
-    return this.call.metadata.get('token') ?? this.call.metadata.get('authorization');
+    return tokenIn(this.call.metadata.get('token') ?? this.call.metadata.get('authorization'));
   }
 
   get requireLeader(): boolean {

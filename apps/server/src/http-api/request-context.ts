@@ -1,6 +1,6 @@
 import { type IncomingMessage } from 'node:http';
 import { type Socket } from 'node:net';
-import { type ClientConnection, type RequestCaller } from '../engine/requests/method.js';
+import { type ClientConnection, type RequestCaller, tokenIn } from '../engine/requests/method.js';
 
 /** Headers with this prefix carry gRPC metadata. */
 const metadataPrefix = 'grpc-metadata-';
@@ -13,7 +13,7 @@ const metadataPrefix = 'grpc-metadata-';
 export function contextOf({ headers, socket }: IncomingMessage): RequestCaller {
   const authorization = headers.authorization ?? single(headers[`${metadataPrefix}token`]);
   return {
-    token: authorization?.replace(/^Bearer +/i, ''),
+    token: tokenIn(authorization),
     isCertificateIgnored: 'hasCommonName' in socket && socket.hasCommonName === true,
     requireLeader: single(headers[`${metadataPrefix}hasleader`]) === 'true',
     address: socket.remoteAddress,

@@ -109,3 +109,8 @@ export type Method = UnaryMethod | StreamMethod;
 
 /** The served methods by gRPC path, for example `/etcdserverpb.KV/Range`. */
 export type MethodTable = ReadonlyMap<string, Method>;
+
+/** The token in a header or in gRPC metadata. Generic clients and proxies send it as `Bearer TOKEN`. */
+export function tokenIn(value: string | undefined): string | undefined {
+  return value?.replace(/^Bearer +/i, '');
+}
