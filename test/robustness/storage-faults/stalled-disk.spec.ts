@@ -1,6 +1,7 @@
 import { type ConclaveClient } from '@conclave/client';
 import { BehaviorSubject } from 'rxjs';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { WebhookReceiver } from '../../../apps/center/src/testing/webhook-receiver.js';
 import { type MemberProcess } from '../../members/member-process.js';
 import { MainConfig } from '../../production/example-config.js';
 import { httpsFetch } from '../../production/https-fetch.js';
@@ -12,13 +13,21 @@ const patiently = { timeout: 60_000, interval: 200 };
 describe.skipIf(!canInject())('a member of a secured cluster whose disk stalls', () => {
   let fixture: ProductionFixture;
   let deployment: Deployment;
+  let receiver: WebhookReceiver;
 
   beforeAll(async () => {
     fixture = await ProductionFixture.start();
     deployment = await fixture.deploy('dev', 'shop');
+    // A webhook gives the centers an elected job.
+    receiver = await WebhookReceiver.start();
+    await fixture.root.webhooks.create({ name: 'all', url: receiver.url });
+    await Promise.all(fixture.cluster.urls.map((url) => fixture.center('root', url).cluster()));
   });
 
-  afterAll(() => fixture?.end());
+  afterAll(async () => {
+    await fixture?.end();
+    receiver?.close();
+  });
 
   /** A client that is connected to this member, and knows the others. */
   async function clientAt({ url }: MemberProcess): Promise<ConclaveClient> {
@@ -32,6 +41,11 @@ describe.skipIf(!canInject())('a member of a secured cluster whose disk stalls',
   async function get({ url }: MemberProcess, path: string): Promise<string> {
     const response = await httpsFetch({ ca: Buffer.from(fixture.cluster.credentials.ca) })(url + path);
     return `${response.status} ${await response.text()}`;
+  }
+
+  async function expiredLeases(): Promise<readonly string[]> {
+    const pages = await Promise.all(fixture.cluster.members.map((member) => get(member, '/metrics')));
+    return pages.map((page) => /^etcd_debugging_server_lease_expired_total (\d+)/m.exec(page)![1]);
   }
 
   async function expectReported(sick: MemberProcess, sound: MemberProcess): Promise<void> {
@@ -67,6 +81,11 @@ describe.skipIf(!canInject())('a member of a secured cluster whose disk stalls',
     const held = await mutex.acquire();
     const turn = idle.locks.mutex(role).acquire({ wait: 'forever' });
     await expect.poll(() => mutex.queue(), patiently).toHaveLength(2);
+    const { kv } = fixture.client({ endpoints: [sound.url] });
+    const candidates = (): Promise<number> =>
+      kv.range('/conclave/drivers/webhooks/', { prefix: true }).then(({ count }) => Number(count));
+    await expect.poll(candidates, patiently).toBe(3);
+    const expired = await expiredLeases();
 
     const resume = await injectIntoSyncs(sick.pid, 'delay_enter=600s');
     onTestFinished(resume);
@@ -75,6 +94,9 @@ describe.skipIf(!canInject())('a member of a secured cluster whose disk stalls',
     await center.release({ env: 'dev', documents: [main] });
     await expect.poll(() => config.value.maxRetries, patiently).toBe(maxRetries);
     await expect.poll(() => sick.output, patiently).toContain('out of service');
+    // Its center gives up the job, without waiting for the lease to expire.
+    await expect.poll(candidates, patiently).toBe(2);
+    expect(await expiredLeases()).toEqual(expired);
     await expectReported(sick, sound);
     expect(kept.isHeld()).toBe(true);
 

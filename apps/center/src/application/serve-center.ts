@@ -31,6 +31,8 @@ export interface RunningCenter {
   /** The URL of the center; undefined for a Unix socket. */
   readonly url: string | undefined;
   jobs(): readonly JobStatus[];
+  /** Stops the elected jobs, and returns the leases that keep other centers from taking them over. */
+  resign(): readonly bigint[];
   samples(): readonly CenterSample[];
   close(): Promise<void>;
 }
@@ -91,6 +93,7 @@ export async function serveCenter(serving: CenterServing): Promise<RunningCenter
   return {
     url: 'path' in listen ? undefined : await app.getUrl(),
     jobs: () => app.get(Jobs).statuses(),
+    resign: () => app.get(Jobs).resign(),
     samples: () => metrics.samples(),
     close,
   };

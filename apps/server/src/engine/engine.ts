@@ -91,6 +91,8 @@ export interface Engine {
   readonly failed: Promise<Error>;
   /** Called when this member leaves service. */
   onOutOfService?: (() => void) | undefined;
+  /** Revokes leases of this member's own processes, even while it is out of service. If that fails, they expire. */
+  abandonLeases(leases: readonly bigint[]): void;
   /** Prepares for its clients to leave: reports the progress of watches, and transfers leadership. It keeps serving. */
   prepareMoves(): Promise<void>;
   /** Ends the requests that wait, and steps down. */
@@ -187,6 +189,13 @@ class RunningEngine implements Engine {
     waiting.stop();
     if (waiting.count > 0) await waiting.cleanedUp(2 * this.options.electionMs);
     await this.stepDown();
+  }
+
+  abandonLeases(leases: readonly bigint[]): void {
+    for (const ID of leases) {
+      const request = etcdserverpb.LeaseRevokeRequest.encode({ ID }).finish();
+      this.replica.forwardToLeader(CommandKind.LeaseRevoke, request);
+    }
   }
 
   prepareMoves(): Promise<void> {

@@ -292,12 +292,16 @@ class RunningServer implements Server {
       takeHttp2: (pipe, head) => this.ownGrpc.serve(pipe, head),
       clock: this.platform.clock,
       onKilled: () => proxy.disconnect(),
+      onResigned: (leases) => this.engine.abandonLeases(leases),
       registry: this.parts.registry,
     });
     const proxy: CenterProxy = new CenterProxy(center);
     proxy.outOfServiceText = () => this.engine.state.outOfServiceText();
-    // Long polls would otherwise miss releases until they expire.
-    this.engine.onOutOfService = () => proxy.disconnect();
+    this.engine.onOutOfService = () => {
+      // Long polls would otherwise miss releases until they expire.
+      proxy.disconnect();
+      center.resign();
+    };
     this.front.delegate(proxy);
     this.monitor.centerJobs = () => center.jobs();
     this.monitor.masterKeys = () => center.masterKeys();

@@ -3,7 +3,7 @@ import { type CenterSample } from '@conclave/center/member';
 import { type JobStatus } from '@conclave/center-api';
 import { type Clock } from '../engine/platform/clock.js';
 import { CenterHeartbeat } from './center-heartbeat.js';
-import { type CenterReport, pingMessage } from './running-center.js';
+import { type CenterReport, pingMessage, resignMessage } from './running-center.js';
 
 /** How long the center may take to exit. */
 const stopGraceMs = 2_000;
@@ -19,6 +19,7 @@ export interface CenterEnd {
 export interface CenterProcessListener {
   onReady(): void;
   onDefect(error: string): void;
+  onResigned(leases: readonly bigint[]): void;
   /** Called exactly once. No other call follows it. */
   onEnd(end: CenterEnd): void;
 }
@@ -55,6 +56,10 @@ export class CenterProcess {
     return this.heartbeat.isResponsive ? this.lastSamples : undefined;
   }
 
+  resign(): void {
+    if (this.child.connected) this.child.send(resignMessage, () => undefined);
+  }
+
   async stop(): Promise<void> {
     this.heartbeat.stop();
     const closed = new Promise((resolve) => this.child.once('close', resolve));
@@ -80,6 +85,8 @@ export class CenterProcess {
         this.jobs = report.jobs;
         this.lastSamples = report.samples;
         return;
+      case 'resigned':
+        return this.listener.onResigned(report.leases.map(BigInt));
       case 'defect':
         return this.listener.onDefect(report.error);
     }

@@ -38,6 +38,8 @@ export interface CenterSupervisorOptions {
   readonly clock?: Pick<Clock, 'after'>;
   /** Called after a center that hangs was killed. If it is stuck in disk I/O, its connections stay open. */
   readonly onKilled?: () => void;
+  /** Receives the leases of the jobs that the center has stopped after `resign()`. */
+  readonly onResigned?: (leases: readonly bigint[]) => void;
   /** Receives the center's metrics. */
   readonly registry?: MetricRegistry;
   /** The program to run; default: the config center. */
@@ -92,6 +94,11 @@ export class CenterSupervisor {
     return this.process?.jobs;
   }
 
+  /** Makes a running center stop its elected jobs. */
+  resign(): void {
+    this.process?.resign();
+  }
+
   /** The fingerprints in the center's keyring file, also while no center runs. */
   async masterKeys(): Promise<readonly string[]> {
     const { directory = this.folder } = this.options;
@@ -137,6 +144,7 @@ export class CenterSupervisor {
       this.process = new CenterProcess(this.fork(folder), clock, {
         onReady: resolve,
         onDefect: (error) => logger.warn('error in the config center', { error }),
+        onResigned: (leases) => this.options.onResigned?.(leases),
         onEnd: ({ wasReady, wasKilled, error }) => {
           this.process = undefined;
           if (wasKilled) onKilled?.();

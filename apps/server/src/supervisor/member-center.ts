@@ -5,7 +5,7 @@ import { createClient } from '@conclave/client';
 import { grpcTransportOver } from '@conclave/client/internal';
 import { nodeRuntime } from '@conclave/grpc';
 import { openCenterSockets } from './center-folder.js';
-import { placeVariable, type RunningCenter, type CenterReport } from './running-center.js';
+import { placeVariable, resignMessage, type RunningCenter, type CenterReport } from './running-center.js';
 
 const { folder, publicHosts, version, history, index, keyring, proxy, certificates, administratorLink } =
   JSON.parse(process.env[placeVariable] ?? '') as RunningCenter;
@@ -62,4 +62,7 @@ const center = await serveCenter({
 });
 process.on('SIGTERM', () => void center.close().finally(() => process.exit(0)));
 heartbeat = () => ({ kind: 'heartbeat', jobs: center.jobs(), samples: center.samples() });
+process.on('message', (message) => {
+  if (message === resignMessage) report({ kind: 'resigned', leases: center.resign().map(String) });
+});
 report({ kind: 'ready' });

@@ -22,8 +22,10 @@ export interface RunningCenter {
   readonly administratorLink?: string;
 }
 
-/** The only message from the member to that process, which responds with a heartbeat. */
+/** A message from the member to that process, which responds with a heartbeat. */
 export const pingMessage = 'ping';
+/** The member has left service. The center stops its elected jobs, and responds with `resigned`. */
+export const resignMessage = 'resign';
 
 /** The messages from that process to the member. */
 export type CenterReport =
@@ -34,4 +36,6 @@ export type CenterReport =
       readonly jobs?: readonly JobStatus[];
       readonly samples?: readonly CenterSample[];
     }
+  /** Lease IDs are decimal. */
+  | { readonly kind: 'resigned'; readonly leases: readonly string[] }
   | { readonly kind: 'defect'; readonly error: string };

@@ -25,7 +25,7 @@ function twoCenters() {
   const centers = [center(conclave, defects), center(conclave, defects)];
   for (const { jobs } of centers) jobs.add({ name: 'rollouts', electedWhile$: isNeeded$, trigger });
   const states = () => centers.map(({ status }) => status().state).sort();
-  return { conclave, client: conclave.client(), isNeeded$, terms, defects, states };
+  return { conclave, client: conclave.client(), isNeeded$, terms, defects, states, centers };
 }
 
 describe('the tasks of a job', () => {
@@ -122,6 +122,19 @@ describe('a denied watch', () => {
 });
 
 describe('the election of a job', () => {
+  it('ends a term at once when its center resigns, and campaigns again', async () => {
+    const { conclave, isNeeded$, terms, centers, defects } = twoCenters();
+    isNeeded$.next(true);
+    await conclave.advance('1s');
+    const active = centers.find(({ status }) => status().state === 'ok')!;
+    expect(active.jobs.resign()).toHaveLength(1);
+    expect(terms[0].signal.aborted).toBe(true);
+    await conclave.advance('2s');
+    expect([terms.length, active.status().state, defects]).toEqual([2, 'standby', []]);
+    // A campaign has a lease too, which would block the queue.
+    expect(active.jobs.resign()).toHaveLength(1);
+  });
+
   it('writes nothing without work, and leaves no key or lease after it', async () => {
     const { conclave, client, isNeeded$, terms, states } = twoCenters();
     await conclave.advance('1m');

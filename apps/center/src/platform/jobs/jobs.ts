@@ -1,5 +1,5 @@
 import { type JobStatus } from '@conclave/center-api';
-import { compare } from '@conclave/client';
+import { compare, type LeaseId } from '@conclave/client';
 import { Injectable, type OnModuleDestroy } from '@nestjs/common';
 import {
   defer,
@@ -14,6 +14,7 @@ import {
   Observable,
   repeat,
   retry,
+  Subject,
   Subscription,
   switchMap,
   takeUntil,
@@ -44,6 +45,9 @@ export type JobQueue<Task> = Pick<TaskQueue<Task>, 'push' | 'pushAfter'>;
 export class Jobs implements OnModuleDestroy {
   private readonly records: JobRecord[] = [];
   private readonly running = new Subscription();
+  /** The leases of all terms and campaigns. */
+  private readonly leases = new Set<LeaseId>();
+  private readonly resignations = new Subject<void>();
 
   constructor(
     private readonly client: StoreClient,
@@ -57,6 +61,17 @@ export class Jobs implements OnModuleDestroy {
 
   statuses(): readonly JobStatus[] {
     return this.records.map((record) => record.status()).sort((a, b) => a.name.localeCompare(b.name));
+  }
+
+  /**
+   * Ends all terms and campaigns, without waiting for the store. The jobs campaign again after a pause.
+   *
+   * @returns their leases, which are now safe to revoke.
+   */
+  resign(): readonly LeaseId[] {
+    const leases = [...this.leases];
+    this.resignations.next();
+    return leases;
   }
 
   /** Runs the job until the center stops. */
@@ -84,6 +99,7 @@ export class Jobs implements OnModuleDestroy {
       this.retried(record, triggerPart),
     );
     const terms$ = term$.pipe(
+      takeUntil(this.resignations),
       repeat({ delay: () => after(this.clock, campaignPauseMs) }),
       finalize(() => record.clear(triggerPart)),
     );
@@ -103,6 +119,7 @@ export class Jobs implements OnModuleDestroy {
   private async serveTerm<Task>(job: Job<Task>, record: JobRecord, needed: AbortSignal): Promise<void> {
     const session = await this.client.locks.session({ ttl: electionTtl, signal: needed });
     const ended = new AbortController();
+    this.leases.add(session.leaseId);
     try {
       record.phase = 'standby';
       const election = this.client.elections.election(electionOf(job.name), { raw: true, session });
@@ -123,7 +140,7 @@ export class Jobs implements OnModuleDestroy {
     } finally {
       ended.abort();
       record.phase = 'idle';
-      await session.close();
+      await session.close().finally(() => this.leases.delete(session.leaseId));
     }
   }
 

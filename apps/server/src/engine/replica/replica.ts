@@ -222,6 +222,11 @@ export class Replica {
     this.submissions.propose(caller, kind, payload, done);
   }
 
+  /** Sends a command to the leader even if this member cannot apply it. The outcome is not reported. */
+  forwardToLeader(kind: CommandKind, payload: Uint8Array): void {
+    if (!this.stopped) this.submissions.forwardToLeader(kind, payload);
+  }
+
   /**
    * Proposes a command that only the leader may propose, and only in its own term. It is never forwarded and
    * never proposed again.

@@ -259,3 +259,20 @@ describe('a member with a full disk', () => {
     expect(leader.engine!.state.alarms()).toEqual(['NOSPACE']);
   });
 });
+
+it.each(['stalled', 'damaged'])('a %s member revokes the leases that it abandons', async (cause) => {
+  const cluster = await TestCluster.found(3, { scanIntervalMs: 2_000 });
+  const { leader } = cluster;
+  const [member] = cluster.followers;
+  const { LeaseGrantRequest, LeaseGrantResponse } = etcdserverpb;
+  await cluster.answered(
+    member.call('Lease/LeaseGrant', LeaseGrantRequest, { ID: 7n, TTL: 600n }, LeaseGrantResponse),
+  );
+  await cluster.answered(cluster.put(member, 'job', 'v', 7n));
+  if (cause === 'stalled') await stallUntilOut(cluster, member);
+  else await member.flipBit({ table: 'log', key: 'job', part: 'value' });
+  await cluster.until(() => causeOf(member) === cause);
+  member.engine!.abandonLeases([7n]);
+  await cluster.run(100);
+  expect(await cluster.read(leader, 'job')).toBeUndefined();
+});

@@ -99,6 +99,11 @@ export class Submissions {
     this.submit(this.encode(caller, kind, payload), this.deadline(), done, false);
   }
 
+  /** Skips the backpressure of `propose`, which never ends while this member's disk is stalled or full. */
+  forwardToLeader(kind: CommandKind, payload: Uint8Array): void {
+    this.submit(this.encode(ownMember, kind, payload), this.deadline(), () => undefined, false);
+  }
+
   proposeAsLeader(kind: CommandKind, payload: Uint8Array, done: ProposalDone): void {
     this.submit(this.encode(ownMember, kind, payload), this.deadline(), done, true);
   }
