@@ -28,6 +28,7 @@ import { OptionWarnings } from './base/unknown-options.js';
 import { AcquisitionGate } from './concurrency/claims/acquisition-gate.js';
 import { type ConcurrencyContext } from './concurrency/claims/context.js';
 import { attachLog, CoordinationLog } from './concurrency/claims/coordination-log.js';
+import { ExitClaims } from './concurrency/claims/exit-claims.js';
 import { LocalQueues } from './concurrency/claims/local-queue.js';
 import { Elections, Locks } from './concurrency/locks.js';
 import { lockedFunctionsEnded } from './concurrency/locks/live-lock-handle.js';
@@ -317,6 +318,7 @@ export class StoreClient implements ConclaveClient {
       stopAcquiring: () => this.closeGates(stoppedError()),
       lockedFunctionsEnded: () => lockedFunctionsEnded(this.context),
       detachWaits: () => this.acquiring.detach(),
+      exit: () => this.context.exitClaims.exit(),
     });
     this.configs = new ClientConfigs(this.configContext(store), config);
     this.config = this.configs;
@@ -356,6 +358,7 @@ export class StoreClient implements ConclaveClient {
       outage: this.outage,
       sessions: new SessionPool(this.background.leases, this.host, log),
       queues: new LocalQueues(this.host),
+      exitClaims: new ExitClaims(this.network.onExit),
       heads: new QueueHeads(),
       queueWatches: new QueueWatches(this.background.absolute.watches, clock),
       closing: this.closing.signal,

@@ -144,6 +144,7 @@ const lock = {
   raw: true,
   value: true,
   reentry: true,
+  releaseOnExit: true,
 } as const;
 const attempt = { signal: true, onQueued: true } as const;
 const acquire = { ...attempt, wait: true } as const;

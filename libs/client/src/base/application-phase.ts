@@ -80,6 +80,8 @@ export interface ClientSteps {
   detachWaits(): () => void;
   /** Resolves when the functions that run under a lock now have ended, except the caller's. */
   lockedFunctionsEnded(): Promise<unknown>;
+  /** Simulates the exit of the process: marks handles as lost, and returns the encoded transactions that delete their keys. */
+  exit(): readonly Uint8Array[];
 }
 
 const steps = new WeakMap<object, ClientSteps>();

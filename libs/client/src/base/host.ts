@@ -122,6 +122,12 @@ export interface Host extends Holder {
   readonly countRequests?: (() => RequestSource) | undefined;
 }
 
+/**
+ * Calls `abandon` when the process exits, and sends the encoded transactions that it returns. Returns a function that
+ * cancels this.
+ */
+export type OnExit = (abandon: () => readonly Uint8Array[]) => () => void;
+
 const processHold = new CountedHold(keepProcess);
 
 export const nodeHost: Host = {

@@ -187,6 +187,8 @@ function target(
     places: 1,
     localQueue: `${owner} ${prefix}`,
     reentry: options.reentry ?? 'refuse',
+    // The application may resume its own session in another process.
+    releaseOnExit: options.session === undefined && (options.releaseOnExit ?? kind === 'elections'),
     value: options.value ?? context.host.identity,
     ttlMs,
     marginMs,

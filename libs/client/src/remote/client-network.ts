@@ -1,6 +1,7 @@
 import { type ClusterTime } from '@conclave/protocol';
 import { type Observable } from 'rxjs';
 import { type ConnectionState } from '../base/connection-state.js';
+import { type OnExit } from '../base/host.js';
 import { type ClusterApi } from './cluster/cluster.js';
 
 /** The client's connection to the store, as the rest of the client sees it. */
@@ -12,6 +13,8 @@ export interface ClientNetwork {
   readonly username?: string | undefined;
   /** Requests the members' time; absent when the client must not use it. */
   readonly time?: (() => Promise<ClusterTime>) | undefined;
+  /** Absent when the store cannot be reached from another thread. */
+  readonly onExit?: OnExit | undefined;
   ready(signal: AbortSignal | undefined): Promise<void>;
   close(): void;
 }

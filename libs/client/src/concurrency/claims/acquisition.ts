@@ -61,6 +61,7 @@ export interface Target {
   /** The prefix of readers' keys, for a read-write lock. */
   readonly readers?: string;
   readonly reentry: 'refuse' | 'wait';
+  readonly releaseOnExit: boolean;
   readonly ttlMs: number;
   readonly marginMs: number;
   /** The session that the caller passed; undefined for the client's shared session with this TTL. */
@@ -271,7 +272,9 @@ class Acquisition {
       place.leave();
       throw error;
     }
+    if (this.target.releaseOnExit) this.context.exitClaims.add(claim);
     const done = (): void => {
+      this.context.exitClaims.delete(claim);
       place.leave();
       claim.session.unuse();
     };

@@ -7,7 +7,7 @@ import { ConclaveError, LeaseExpiredError } from '../../base/errors.js';
 import { type Value } from '../../base/key-range.js';
 import { type InternalCallOptions, repeatable } from '../../base/kv-store.js';
 import { type StopSignal } from '../../base/stop.js';
-import { rangeResult, type TxnResult } from '../../kv/txn.js';
+import { rangeResult, type TxnBuilder, type TxnResult } from '../../kv/txn.js';
 import { aborted$ } from '../../watch/aborted.js';
 import { delayed$ } from '../../watch/delayed.js';
 import {
@@ -243,17 +243,22 @@ export class Claim {
     return this.withdrawing;
   }
 
+  /** The transaction that deletes the keys if they still belong to this claim. */
+  deletion(): TxnBuilder {
+    return withdrawTxn(() => this.context.kv.txn(), this.keys, this.created, this.session.leaseId);
+  }
+
   private async remove(): Promise<void> {
     await this.attempt.catch(() => undefined);
     // The delete would be denied too, for as long as the session lives.
     if (this.wasDenied && !this.mayHaveKeys) return;
     if (this.unknownPuts > 0) this.session.retire();
-    const { kv, clock } = this.context;
+    const { clock } = this.context;
     const backoff = this.context.newBackoff();
     while (this.session.isAlive()) {
       try {
         const options = { [repeatable]: true, timeoutMs: Math.max(1, this.session.remainingMs()) };
-        await withdrawTxn(() => kv.txn(), this.keys, this.created, this.session.leaseId).commit(options);
+        await this.deletion().commit(options);
         return;
       } catch {
         // Deleting again does no harm: the condition names the create revision of this claim's key.

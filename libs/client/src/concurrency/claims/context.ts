@@ -9,6 +9,7 @@ import { type ClientLeases } from '../../lease/client-leases.js';
 import { type Watches } from '../../watch/watches.js';
 import { type AcquisitionStop } from './acquisition-stop.js';
 import { type CoordinationLog } from './coordination-log.js';
+import { type ExitClaims } from './exit-claims.js';
 import { type LocalQueues } from './local-queue.js';
 import { type QueueHeads } from './queue-head.js';
 import { type QueueWatches } from './queue-watch.js';
@@ -33,6 +34,7 @@ export interface ConcurrencyContext {
   readonly outage: StoreOutage;
   readonly sessions: SessionPool;
   readonly queues: LocalQueues<AcquisitionStop>;
+  readonly exitClaims: ExitClaims;
   readonly heads: QueueHeads;
   readonly queueWatches: QueueWatches;
   /** Aborts with a ClosedError when the client closes. */

@@ -92,6 +92,7 @@ export abstract class HeldClaim implements Held {
   begin(): this {
     const { session } = this.claim;
     this.context.open.add(this);
+    this.context.exitClaims.setHandle(this.claim, this);
     this.subscriptions.push(
       session.state$.subscribe((state) => {
         if (state.kind === 'lost') this.lose(state.reason);
@@ -237,6 +238,12 @@ export abstract class HeldClaim implements Held {
   async close(): Promise<void> {
     this.lose('closed');
     await heldUntil(this.context.host, () => this.claim.withdraw());
+  }
+
+  /** Ends this because the process exits. The caller deletes the keys. */
+  abandon(): void {
+    // The local place stays taken, or the next caller would adopt the key that is about to be deleted.
+    this.lose('closed', new Promise(() => undefined));
   }
 
   [Symbol.asyncDispose](): Promise<void> {

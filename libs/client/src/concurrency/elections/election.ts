@@ -26,9 +26,14 @@ import { explain, explained } from '../claims/permission-error.js';
 import { type QueueEntry, queueLengthOf, type QueueReading } from '../claims/queue-entries.js';
 import { LiveSession } from '../claims/live-session.js';
 
-export type ElectionOptions = Omit<LockOptions, 'value'> & {
+export type ElectionOptions = Omit<LockOptions, 'value' | 'releaseOnExit'> & {
   /** The value that observers see for this candidate. Default: host and process ID. */
   readonly value?: Value;
+  /**
+   * Leaves the election when the process exits, also after an uncaught error, so that the next candidate need not wait
+   * for the TTL. It has no effect with `session`. Default: true.
+   */
+  readonly releaseOnExit?: boolean;
 };
 
 export interface CampaignOptions extends AcquireOptions {

@@ -41,6 +41,11 @@ export interface LockOptions extends MigrationOptions {
    * and `wait` queues. Default: `refuse`.
    */
   readonly reentry?: 'refuse' | 'wait';
+  /**
+   * Releases the lock when the process exits, also after an uncaught error. A query that was already sent can then
+   * overlap with the next holder. It has no effect with `session`. Default: false.
+   */
+  readonly releaseOnExit?: boolean;
 }
 
 export interface RunOptions extends AcquireOptions {
