@@ -4,7 +4,8 @@ import { abortable } from '../base/cancellation.js';
 import { type Duration, durationMs } from '../base/duration.js';
 import { classify } from '../base/error-mapping.js';
 import { InvalidArgumentError } from '../base/errors.js';
-import { type Host } from '../base/host.js';
+import { sendAtExit } from '../base/exit/process-exit.js';
+import { type Host, type OnExit } from '../base/host.js';
 import { type Runtime } from '../base/runtime.js';
 import { type TlsOptions, type TransportFactory, type TransportOptions } from '../base/transport.js';
 import { methodLabel, observedTransports } from '../telemetry/observed-transport.js';
@@ -19,6 +20,7 @@ import { Caller } from './connection/caller.js';
 import { ClusterConnection } from './connection/connection.js';
 import { parseEndpoint } from './connection/endpoint.js';
 import { RetryBudget } from './connection/retry-budget.js';
+import { exitRoute } from './exit-route.js';
 import { grpcTransport } from './grpc-transport.js';
 import { RemoteKvStore } from './remote-kv-store.js';
 import { type TlsFiles } from './tls/tls-options.js';
@@ -110,6 +112,7 @@ export function remoteNetwork(
   const background = host.hold !== undefined;
   const userAgent = clientName(options.config, runtime.random);
   const transport: TransportFactory = (endpoint, rest) => given(endpoint, { ...rest, background, userAgent });
+  const tls = tlsSource(options.tls, { clock, warn, defaultCa: options.defaultCa });
   const connection: ClusterConnection = new ClusterConnection({
     endpoints: options.endpoints,
     transports: observedTransports(transport, host.telemetry, clock),
@@ -118,7 +121,7 @@ export function remoteNetwork(
     leaseRemainingMs,
     dialTimeoutMs: positive(options.dialTimeout ?? '2s', 'dialTimeout'),
     keepalive: keepaliveOf(options),
-    tls: tlsSource(options.tls, { clock, warn, defaultCa: options.defaultCa }),
+    tls,
     tokens,
     warn,
   });
@@ -138,12 +141,15 @@ export function remoteNetwork(
   });
   const cluster = new RemoteCluster(connection, caller, requestTimeoutMs);
   const discovery = discoveryOf(options, runtime, connection, cluster);
+  const onExit: OnExit = (abandon) =>
+    sendAtExit(() => ({ ...exitRoute(connection, tokens, tls), transactions: abandon() }));
   const network: ClientNetwork = {
     connection$: connection.state$,
     cluster,
     // Only a client with the system clock has holds. A simulated clock differs from the members' on purpose.
     time: background ? () => requestClusterTime(caller) : undefined,
     username: credentials !== undefined && 'username' in credentials ? credentials.username : undefined,
+    onExit: background && given === grpcTransport ? onExit : undefined,
     ready: async (signal) => {
       await abortable(connection.acquire(), signal);
     },

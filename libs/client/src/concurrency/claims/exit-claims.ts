@@ -1,9 +1,9 @@
-import { etcdserverpb as pb } from '@conclave/protocol';
 import { ChurnMap } from '../../base/churn-map.js';
+import { encodedTxn, type UnsentTxn } from '../../base/exit/encoded-txn.js';
 import { type OnExit } from '../../base/host.js';
 
 interface ExitClaim {
-  deletion(): { toRequest(): pb.TxnRequest };
+  deletion(): UnsentTxn;
 }
 
 interface ExitHandle {
@@ -47,6 +47,6 @@ export class ExitClaims {
   exit(): readonly Uint8Array[] {
     const claims = [...this.claims.keys()];
     for (const claim of claims) this.claims.get(claim)?.handle?.abandon();
-    return claims.map((claim) => pb.TxnRequest.encode(claim.deletion().toRequest()).finish());
+    return claims.map((claim) => encodedTxn(claim.deletion()));
   }
 }

@@ -83,11 +83,12 @@ export class LeaderRole {
   /** Starts to take part. */
   begin(): void {
     if (this.isOver || this.participation !== undefined) return;
-    const { ttl, cooldown, advertiseUrl, scoping } = this.options;
-    const election = this.client.elections.election(
-      this.election,
-      ttl === undefined ? scoping : { ...scoping, ttl },
-    );
+    const { ttl, cooldown, releaseOnExit, advertiseUrl, scoping } = this.options;
+    const election = this.client.elections.election(this.election, {
+      ...scoping,
+      ...(ttl === undefined ? {} : { ttl }),
+      ...(releaseOnExit === undefined ? {} : { releaseOnExit }),
+    });
     const drain = this.surroundings.drainMs;
     const states = election.participate({
       drain,

@@ -51,6 +51,11 @@ export interface WithLockOptions extends MigrationOptions {
    * holder does not await that code, as with an event listener. Default: `refuse`.
    */
   readonly reentry?: 'refuse' | 'wait';
+  /**
+   * Releases the lock when the process exits, also after an uncaught error. A query that was already sent can then
+   * overlap with the next holder. Default: false.
+   */
+  readonly releaseOnExit?: boolean;
   /** Uses the name without a scope or key prefix, as `etcdctl lock NAME` does. Default: false. */
   readonly raw?: boolean;
   /** The name of the connection; default `default`. */
@@ -81,6 +86,7 @@ const optionNames = namesOf<Omit<WithLockOptions, 'name'>>()({
   abortGrace: true,
   maxHold: true,
   reentry: true,
+  releaseOnExit: true,
   raw: true,
   connection: true,
 });
@@ -206,7 +212,16 @@ export interface LockPlan {
 }
 
 function lockPlan(options: WithLockOptions): LockPlan {
-  const { limit, ttl, raw, reentry, onBusy = 'wait', onUnavailable = 'throw', connection } = options;
+  const {
+    limit,
+    ttl,
+    raw,
+    reentry,
+    releaseOnExit,
+    onBusy = 'wait',
+    onUnavailable = 'throw',
+    connection,
+  } = options;
   const { wait = onBusy === 'wait' ? 'forever' : 0 } = options;
   if (limit !== undefined) checkLimit(limit);
   leaseTimes(ttl === undefined ? {} : { ttl });
@@ -222,6 +237,7 @@ function lockPlan(options: WithLockOptions): LockPlan {
       ...(ttl === undefined ? {} : { ttl }),
       ...(raw === undefined ? {} : { raw }),
       ...(reentry === undefined ? {} : { reentry }),
+      ...(releaseOnExit === undefined ? {} : { releaseOnExit }),
       ...scopeOptionsIn(options),
     },
     limit,

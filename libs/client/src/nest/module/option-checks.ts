@@ -12,7 +12,7 @@ export const moduleNames = namesOf<ConclaveModuleOptions>()({
   isGlobal: true,
   background: true,
   shutdown: { drain: true },
-  elections: { ttl: true, cooldown: true, advertiseUrl: true },
+  elections: { ttl: true, cooldown: true, releaseOnExit: true, advertiseUrl: true },
   scopes: { locks: { '*': migrationNames }, elections: { '*': migrationNames } },
   configService: { namespaces: true },
   metrics: { registry: true },

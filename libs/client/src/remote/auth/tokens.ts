@@ -56,6 +56,7 @@ export class Tokens {
   private refusal: Refusal | undefined;
   private lastRefusedToken: string | undefined;
   private hasWarned = false;
+  #lastLogin: Uint8Array | undefined;
 
   constructor(private readonly options: TokensOptions) {
     if (options.credentials === undefined) this.current = { token: '', metadata: options.metadata };
@@ -69,6 +70,11 @@ export class Tokens {
   get hasPassword(): boolean {
     const { credentials } = this.options;
     return credentials !== undefined && 'username' in credentials;
+  }
+
+  /** The request of the last successful login, for an exit that cannot await the password. */
+  get lastLogin(): Uint8Array | undefined {
+    return this.#lastLogin;
   }
 
   /** The authorization in force, if there is one. Without credentials there always is. */
@@ -196,6 +202,7 @@ export class Tokens {
     const { metadata, timeoutMs } = this.options;
     try {
       const bytes = await link.unary(authenticatePath, request, { metadata, timeoutMs }, true);
+      this.#lastLogin = request;
       return pb.AuthenticateResponse.decode(bytes).token;
     } catch (error) {
       if (!(error instanceof TransportError)) throw error;

@@ -108,6 +108,13 @@ export class ClusterConnection {
     return this.link;
   }
 
+  /** Every endpoint once, the connected one first. A closed connection has none. */
+  knownEndpoints(): readonly string[] {
+    if (this.stop.signal.aborted) return [];
+    const connected = this.link === undefined ? [] : [this.link.endpoint];
+    return [...new Set([...connected, ...this.endpoints.all])];
+  }
+
   /** Defined while the link is being verified after a freeze. Resolves when calls can be sent again. */
   verification(): Promise<void> | undefined {
     return this.thawCheck?.pending();

@@ -73,6 +73,11 @@ export class Endpoints {
     return !this.given.includes(endpoint) && !this.current.includes(endpoint);
   }
 
+  /** The known addresses, the preferred ones first. It can have duplicates. */
+  get all(): readonly string[] {
+    return [...this.current, ...this.given, ...this.fallback.all];
+  }
+
   /** The number of known addresses. */
   get size(): number {
     return new Set([...this.current, ...this.given]).size + this.fallback.size;

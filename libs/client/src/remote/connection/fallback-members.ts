@@ -16,6 +16,10 @@ export class FallbackMembers {
 
   constructor(private readonly random: () => number) {}
 
+  get all(): readonly string[] {
+    return this.urls;
+  }
+
   get size(): number {
     return this.urls.length;
   }

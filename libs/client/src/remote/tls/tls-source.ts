@@ -14,6 +14,8 @@ export type ReadPemFile = (path: string) => Promise<Uint8Array>;
 export interface TlsSource {
   /** Undefined when there are no TLS options. @throws TlsError (rejects) when the files were never usable. */
   next(): Promise<TlsOptions | undefined>;
+  /** Like `next`, without reading the files again. */
+  current(): TlsOptions | undefined;
   stop(): void;
 }
 
@@ -34,7 +36,7 @@ export function tlsSource(tls: TlsOptions | TlsFiles | undefined, options: TlsSo
   if (tls !== undefined) checkTls(tls);
   if (tls !== undefined && areFiles(tls)) return new FileTlsSource(tls, options);
   const fixed = withDefaultCa(tls, options);
-  return { next: () => Promise.resolve(fixed), stop: () => undefined };
+  return { next: () => Promise.resolve(fixed), current: () => fixed, stop: () => undefined };
 }
 
 function withDefaultCa(tls: TlsOptions | undefined, { defaultCa }: TlsSourceOptions): TlsOptions | undefined {
@@ -70,7 +72,10 @@ class FileTlsSource implements TlsSource {
   }
 
   async next(): Promise<TlsOptions | undefined> {
-    const fault = await this.look();
+    return this.current(await this.look());
+  }
+
+  current(fault?: string): TlsOptions {
     if (this.good !== undefined) return this.good;
     throw new TlsError('files', `tls: ${fault ?? 'the files could not be read'}`);
   }
