@@ -46,13 +46,14 @@ import { sizeTable } from './sizes/size-table.js';
 import { measureSizes } from './sizes/sizes.js';
 import { measureRestore } from './restore.js';
 import { measureStart } from './start.js';
+import { measureTakeover } from './takeover/takeover.js';
 import { withTargets } from './target.js';
 import { measureCounting } from './sdk/request-counting.js';
 import { measureUsers } from './users.js';
 import { compareWatch } from './watch.js';
 
 const usage = `npm run bench -- [options]
-  --only=requests,mix,watch,keys,cluster,sdk,costs,profile   parts to run, default all; of the cluster part alone
+  --only=requests,mix,watch,keys,cluster,sdk,takeover,costs,profile   parts to run, default all; of the cluster part alone
                                cluster-requests, failover, freeze, transfer, catch-up; not by default: center, the config
                                center, and crowd, many watches and leases of one client behind nginx;
                                preflight, the time of a check with 1,000 instances;
@@ -68,6 +69,7 @@ const usage = `npm run bench -- [options]
                                each console page with 1,000 apps; preload, its CPU time against an import of the SDK
   --only=costs                 lock hand-offs over the latest release, and costs that must not grow with the fleet;
                                --shape takes hand-off, center, clients or processes
+  --only=takeover              the time until a successor leads after a crash, next to a PostgreSQL advisory lock
   --only=counting              the throughput of a bare Fastify server whose requests the SDK counts
   --only=lock-names            a member's heap after 165,000 lock names
   --only=soak                  the memory that a member, its center and the SDK keep after 20,000 closed clients
@@ -89,7 +91,7 @@ const usage = `npm run bench -- [options]
   --all-settings               the mix on one member, as a user, over TLS, on three members and with all three
   --tls                        mix, latency, failover, freeze, fleet, lock-names and token-restart go over TLS
   --user                       those, and profile, start and sizes run as a user with 20 permissions
-  --rounds=N                   alternating rounds per figure, default 5; for latency, freeze and fleet 7; for costs 15;
+  --rounds=N                   alternating rounds per figure, default 5; for latency, freeze, takeover and fleet 7; for costs 15;
                                for token-restart 1; for jobs, the minutes to measure
   --seconds=N                  length of a round, default 5; for latency, costs and --against 1, for headline 0.5
   --keys=N                     keys of the parts keys and start, default 1000000
@@ -101,7 +103,7 @@ const usage = `npm run bench -- [options]
 
 const { values } = parseArgs({
   options: {
-    only: { type: 'string', default: 'requests,mix,watch,keys,cluster,sdk,costs,profile' },
+    only: { type: 'string', default: 'requests,mix,watch,keys,cluster,sdk,takeover,costs,profile' },
     etcd: { type: 'string', default: 'etcd' },
     against: { type: 'string' },
     'backup-volume': { type: 'string' },
@@ -300,6 +302,8 @@ async function main(): Promise<void> {
   if (millionKeys !== undefined) process.stdout.write(`${millionKeyTable(millionKeys)}\n\n`);
   const cluster = await clusterFigures(parts, effort);
   const sdk = parts.includes('sdk') ? await sdkFigures(effort) : undefined;
+  if (parts.includes('takeover'))
+    process.stdout.write(`${await measureTakeover(effortOf({ rounds: 7, seconds: 0 }).rounds)}\n\n`);
   if (parts.includes('costs'))
     await printCosts(effortOf({ rounds: 15, seconds: 1 }), values.quick, values.shape);
   if (parts.includes('crowd')) await crowdFigures();
