@@ -184,9 +184,9 @@ describe('a leader that exits', () => {
   });
 
   it.each([
-    { title: 'uses another endpoint when its own is silent', count: 2, outcome: released },
-    { title: 'still exits when its only endpoint is silent', count: 1, outcome: kept },
-  ])('$title', async ({ count, outcome }) => {
+    ['uses another endpoint when its own is silent', 2, released],
+    ['still exits when its only endpoint is silent', 1, kept],
+  ])('%s', async (_, count, outcome) => {
     const fixture = await sharedMember('conclave');
     const relays = await Promise.all(Array.from({ length: count }, () => relayTo(fixture)));
     const scenario: Scenario = {
