@@ -1,6 +1,7 @@
 type Resolve = (specifier: string, context: object) => Promise<{ url: string }>;
 
 const sources = '/apps/server/src/';
+const clientSources = '/libs/client/src/';
 
 let mutant: string | undefined;
 
@@ -10,7 +11,7 @@ export function initialize(data: { readonly engine: string | undefined }): void 
 }
 
 /**
- * A module hook for built files. It finds in the server's `dist` what they import from the server's sources.
+ * A module hook for built files. It finds in `dist` what they import from the sources of the server or the SDK.
  */
 export function resolve(
   specifier: string,
@@ -20,6 +21,8 @@ export function resolve(
   const at = specifier.indexOf(sources);
   const parent = context.parentURL ?? '';
   const tests = parent.lastIndexOf('/test/dist/');
+  if (tests >= 0 && specifier.includes(clientSources))
+    return next(`${parent.slice(0, tests)}/libs/client/dist/${specifier.split(clientSources)[1]}`, context);
   if (at < 0 || tests < 0) return next(specifier, context);
   const file = specifier.slice(at + sources.length);
   const built = mutant === undefined ? `${parent.slice(0, tests)}/apps/server/dist` : `file://${mutant}`;

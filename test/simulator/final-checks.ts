@@ -5,6 +5,7 @@ import { type Auditor } from './clients/auditor.js';
 import { type Connection } from './clients/connection.js';
 import { rangeRequest } from './clients/requests.js';
 import { type WatchClient } from './clients/watch-client.js';
+import { type HoldFleet } from './holds/hold-fleet.js';
 import { type JobFleet } from './jobs/job-fleet.js';
 import { electionMs } from './world/engine-settings.js';
 import { type Member } from './world/member.js';
@@ -22,6 +23,7 @@ export interface FinalParts {
   readonly auditor: Auditor;
   readonly workforce: Workforce | undefined;
   readonly jobs: JobFleet | undefined;
+  readonly holds: HoldFleet | undefined;
   /** The longest TTL of a lease. */
   readonly ttlMs: number;
   /** The longest flush of a store. A snapshot for a member has to wait for one. */
@@ -41,10 +43,12 @@ export class FinalChecks {
   constructor(private readonly parts: FinalParts) {}
 
   async run(): Promise<void> {
-    const { log, watchClients, ttlMs, flushMs } = this.parts;
+    const { log, watchClients, ttlMs, flushMs, holds } = this.parts;
     await this.serving();
     await this.formerMembersLeft();
     if (this.parts.workforce !== undefined) await this.turnsOf(this.parts.workforce);
+    if (holds !== undefined)
+      await this.within('M5', 'every caller has had its turn', 60_000, () => holds.areOver);
     await this.within('R11', 'no client waits for an answer', 12_000, () => !this.parts.isWaiting());
     const isRoomy = (): boolean => !log.model.isOutOfSpace;
     await this.within('R11', 'the alarm is disarmed', 20_000, isRoomy);

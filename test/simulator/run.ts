@@ -1,5 +1,6 @@
 import { type FaultCounts } from './world/storage-faults.js';
 import { type JobCounts } from './checks/job-check.js';
+import { type HoldCounts } from './holds/hold-fleet.js';
 import { type PlantedBug } from './planted/planted-bug.js';
 import { type NetworkCounts } from './network/network-counts.js';
 import { type Profile } from './world/profile.js';
@@ -41,6 +42,7 @@ export interface RunResult {
   readonly network: NetworkCounts;
   readonly workers: WorkerCounts;
   readonly jobs: JobCounts;
+  readonly holds: HoldCounts;
   readonly virtualMs: number;
   /** The number of calls that the linearizability checker judged. It knows nothing but these calls. */
   readonly witnessed: number;
@@ -78,6 +80,7 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<R
     network: networkCounts,
     workers: world.workforce?.count() ?? world.workerCounts,
     jobs: world.jobs?.count() ?? {},
+    holds: world.holds?.count() ?? {},
     virtualMs: schedule.now,
     witnessed: world.history.length,
     isUndecided: world.isUndecided,

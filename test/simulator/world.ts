@@ -15,6 +15,8 @@ import { WitnessClient } from './clients/witness-client.js';
 import { BehaviorSubject } from 'rxjs';
 import { judgeStore, type StoreCall } from '../linearizability/store-checker.js';
 import { FinalChecks } from './final-checks.js';
+import { HoldFleet } from './holds/hold-fleet.js';
+import { drawHolds } from './holds/hold-profile.js';
 import { JobFleet } from './jobs/job-fleet.js';
 import { drawJobs } from './jobs/job-profile.js';
 import { DamagedMember } from './liveness/damaged-member.js';
@@ -55,6 +57,7 @@ export class World {
   readonly watchClients: WatchClient[];
   readonly workforce: Workforce | undefined;
   readonly jobs: JobFleet | undefined;
+  readonly holds: HoldFleet | undefined;
   /** What has happened to workers, with or without jobs. */
   readonly workerCounts = noWork();
   /** The calls of the witnesses. */
@@ -128,7 +131,9 @@ export class World {
     this.administrators = this.makeAdministrators(parts);
     const workerParts = this.workerParts(parts);
     this.workforce = profile.workers.workers > 0 ? new Workforce(workerParts) : undefined;
-    const jobs = profile.hasJobs === true ? drawJobs(fate) : undefined;
+    const holds = profile.hasHolds === true ? drawHolds(fate) : undefined;
+    this.holds = holds && new HoldFleet(workerParts, holds, options.planted);
+    const jobs = profile.hasJobs === true ? drawJobs(fate) : holds?.jobs;
     this.jobs = jobs && new JobFleet({ ...workerParts, profile: jobs.instances }, jobs);
     this.sickMember =
       profile.hasSickMember === true ? this.network && new SickMember(workerParts, this.network) : undefined;
@@ -146,6 +151,7 @@ export class World {
     for (const client of this.clients) client.start();
     this.workforce?.start();
     this.jobs?.start();
+    this.holds?.start();
     this.damage?.watchForFalseAlarms();
     const machines = new MachineTrouble({ ...this, fate: this.fate, profile, operator: this.operator });
     // These faults are scheduled in advance, and could strike a second member while one is sick.
@@ -169,6 +175,7 @@ export class World {
     for (const client of [...this.leaseClients, ...this.watchClients]) client.stop();
     this.workforce?.finish();
     this.jobs?.finish();
+    this.holds?.finish();
     const ttlMs = profile.leaseTtlSecondsMax * 1000;
     const isWaiting = (): boolean =>
       [
@@ -178,6 +185,7 @@ export class World {
     const { flushMs } = profile.faults;
     const checks = new FinalChecks({ ...this, operator: this.operator, ttlMs, flushMs, isWaiting });
     await checks.run();
+    this.holds?.check.end();
     this.hearWitnesses();
     this.log.historyCheck?.finish();
     if (this.damage === undefined) return;
@@ -346,6 +354,7 @@ export class World {
     this.operator.broken(member);
     this.workforce?.broken(member);
     this.jobs?.broken(member);
+    this.holds?.broken(member);
     this.leaseCheck.disturbed();
   }
 

@@ -4,6 +4,7 @@ import { type Schedule } from '../world/schedule.js';
 import { Violation } from '../world/violation.js';
 import { type CommittedLog } from './committed-log.js';
 import { JobHistory, type Statement } from './job-history.js';
+import { wasDeleted } from './leased-keys.js';
 
 /** Keeps the rows of jobs out of the ranges of other clients. */
 export const jobKeyPrefix = '/jobs/';
@@ -21,6 +22,8 @@ export interface Run {
   /** The store's revision when it began. */
   readonly revision: number;
   state: 'running' | 'succeeded' | 'failed';
+  /** For a run beyond `maxHold`: the store's revision when its function or its grace period ended. */
+  limitedAt?: number;
 }
 
 /** Compares the calls of one job's function with its schedule and with all versions of its record. */
@@ -46,7 +49,18 @@ export class JobCheck {
     return run;
   }
 
-  /** Checks J2 to J5 in a healed cluster, at the true date `now`. */
+  /** A run beyond `maxHold` has returned, or its grace period ends. From now on, it may be recorded as failed. */
+  exceededLimit(time: number): void {
+    const run = this.runs.get(time)!;
+    run.state = 'failed';
+    run.limitedAt = this.log.model.revision;
+  }
+
+  failLimit(time: number, problem: string): void {
+    this.schedule.fail(this.violation('J6', time, problem));
+  }
+
+  /** Checks J2 to J6 in a healed cluster, at the true date `now`. */
   end(now: number): void {
     const until = now - inProgressMs;
     this.counts = {};
@@ -70,12 +84,31 @@ export class JobCheck {
     for (const time of timesBetween(plan.schedule, until - periodMaxMs, until))
       if ((newest.get(time)?.entry.state ?? 'missed') === 'missed')
         throw this.violation('J5', time, 'was missed, although all faults had ended');
+    if (plan.maxHoldMs !== undefined) this.checkLimits(newest, until);
+  }
+
+  /** A run beyond `maxHold` keeps its claim, and blocks no later run. */
+  private checkLimits(newest: ReadonlyMap<number, Statement>, until: number): void {
+    const { plan, log } = this;
+    const limited = [...this.runs].filter(([, run]) => run.limitedAt !== undefined);
+    this.counts.limits = limited.length;
+    for (const [time, run] of limited) {
+      const key = `${jobKeyPrefix}schedules/${plan.name}/${new Date(time).toISOString()}`;
+      const claim = log.model.history.at(key, run.revision);
+      if (claim !== undefined && wasDeleted(log, claim))
+        throw this.violation('J6', time, 'had its claim deleted');
+    }
+    for (const time of timesBetween(plan.schedule, until - periodMaxMs, until))
+      if (newest.get(time)?.entry.state === 'skipped')
+        throw this.violation('J6', time, 'was skipped, although all hung runs had exceeded their limit');
   }
 
   /** No version may contradict what had happened when it was written. */
   private checkTruth({ time, entry: { state, instance }, revision }: Statement): void {
     const run = this.runs.get(time);
     const hadRun = run !== undefined && run.revision < revision;
+    if (state === 'failed' && revision <= (run?.limitedAt ?? 0))
+      throw this.violation('J6', time, `is failed at revision ${revision}, while it ran in its grace period`);
     const isTrue = {
       succeeded: hadRun && run.state === state && run.instance === instance,
       failed: hadRun && run.state === state && run.instance === instance,

@@ -2,9 +2,11 @@ import { isConclaveError, type JobRun } from '@conclave/client';
 import { jobRows } from '@conclave/config-model';
 import { jobKeyPrefix, type JobCheck } from '../checks/job-check.js';
 import { WorkerProcess, type WorkerMachine, type WorkerParts } from '../workers/worker-process.js';
+import { Violation } from '../world/violation.js';
 import { CachedParser } from './cached-parser.js';
 import { expressionOf } from './calendar.js';
 import { namedAs } from './job-transports.js';
+import { exceedLimit } from './overdue-run.js';
 
 /** An application that has all jobs of its world, with the production SDK. */
 export class JobInstance {
@@ -41,6 +43,7 @@ export class JobInstance {
         ttl: plan.ttlMs,
         waitForCompletion: plan.waitsForCompletion,
         ...(plan.catchesUp && { catchUp: '6h' }),
+        ...(plan.maxHoldMs !== undefined && { maxHold: plan.maxHoldMs }),
       });
     }
   }
@@ -48,7 +51,9 @@ export class JobInstance {
   kill(): void {
     this.parts.schedule.note(`${this.name} dies`);
     for (const check of this.checks) check.dead.add(this.name);
-    this.process?.kill();
+    // For a job, an exit must not differ from a kill.
+    if ((this.process?.exit() ?? []).length > 0)
+      throw new Violation('M8', `the exit of ${this.name} sends requests, although it has only jobs`);
     this.process = undefined;
   }
 
@@ -60,12 +65,15 @@ export class JobInstance {
     });
   }
 
-  private async work(process: WorkerProcess, check: JobCheck, { dueAt }: JobRun): Promise<void> {
+  private async work(process: WorkerProcess, check: JobCheck, jobRun: JobRun): Promise<void> {
+    const { dueAt } = jobRun;
     const { fate, schedule } = this.parts;
-    const { name, slowMs, failureShare } = check.plan;
+    const { name, slowMs, failureShare, maxHoldMs } = check.plan;
     const draw = fate.draw('run of a job', this.machine.number, ++this.runs);
     schedule.note(`${this.name} runs ${name} for ${dueAt.toISOString()}`);
     const run = check.began(dueAt.getTime(), this.name);
+    if (maxHoldMs !== undefined && !this.isQuick && draw.chance(0.7))
+      return exceedLimit(process, check, jobRun, draw);
     await process.pause(draw.below(!this.isQuick && draw.chance(0.15) ? slowMs : 50));
     run.state = draw.chance(failureShare) ? 'failed' : 'succeeded';
     if (run.state === 'failed') throw new RangeError('the run fails');

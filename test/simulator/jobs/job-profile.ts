@@ -13,6 +13,8 @@ export interface JobPlan {
   /** The longest duration of a slow run. */
   readonly slowMs: number;
   readonly failureShare: number;
+  /** With a limit, some runs exceed it. */
+  readonly maxHoldMs?: number;
 }
 
 /** The jobs of a world, their instances, and what goes wrong for these. */

@@ -1,9 +1,10 @@
-import { type Clock as ClientClock, type TransportFactory } from '@conclave/client';
+import { type Clock as ClientClock, type Held, type TransportFactory } from '@conclave/client';
 import { type AppliedMark } from '../../../apps/server/src/engine/backend/backend.js';
 import { type MemoryBackend } from '../../../apps/server/src/engine/backend/memory-backend.js';
 import { type Clock } from '../../../apps/server/src/engine/platform/clock.js';
 import { type Disk } from '../../../apps/server/src/engine/platform/disk.js';
 import { type DiskModel } from '../../../apps/server/src/engine/platform/simulated-disk-model.js';
+import { type WorkerProcess } from '../workers/worker-process.js';
 import { type Profile } from '../world/profile.js';
 
 /**
@@ -33,6 +34,10 @@ export interface PlantedBug {
   resumeRevision?(next: number, headerRevision: number): number;
   /** Changes the network that the production client sees. */
   transports?(transports: TransportFactory, clock: ClientClock): TransportFactory;
+  /** Called when a hold with `maxHold` begins. */
+  limitedHold?(process: WorkerProcess, held: Held, maxHoldMs: number): void;
+  /** Changes an encoded transaction of an exit. */
+  exitRequest?(request: Uint8Array): Uint8Array;
 }
 
 /** Makes the store of the next process. */

@@ -16,6 +16,7 @@ import {
   outagesProfile,
   slowWays,
 } from '../workers/worker-profile.js';
+import { holdBugs } from './hold-bugs.js';
 import { jobBugs } from './job-bugs.js';
 import { type PlantedBug } from './planted-bug.js';
 import { compactionForgotten, markAhead, markBehind, revisionOfSurvivors } from './store-restarts.js';
@@ -137,4 +138,5 @@ export const plantedBugs: readonly PlantedBug[] = [
     transports: (transports, clock) => revokeWithoutWaiting(transports, clock),
   },
   ...jobBugs,
+  ...holdBugs,
 ];

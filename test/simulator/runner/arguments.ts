@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
+import { holdsProfile } from '../holds/hold-profile.js';
 import { jobsProfile } from '../jobs/job-profile.js';
 import { type PlantedBug } from '../planted/planted-bug.js';
 import { plantedBugs } from '../planted/planted-bugs.js';
@@ -24,6 +25,7 @@ export const usage = `Runs the member of a seed through simulated faults and che
   npm run sim -- --seeds=1..100 --members=3 --profile=locks   simultaneous claims and draining members
   npm run sim -- --seeds=1..100 --members=3 --profile=hand-offs  one mutex that changes hands quickly
   npm run sim -- --seeds=1..100 --members=3 --profile=outages outages that outlast the TTL of locks
+  npm run sim -- --seeds=1..100 --members=3 --profile=holds   holders that exceed maxHold, and processes that exit
   npm run sim -- --seed=42 --members=3 --shrink   the smallest world in which the same fails, as a scenario
   npm run sim -- --scenario=<file>     runs a scenario; --seeds=1..50 beside it runs its world with other seeds
   npm run sim -- --seeds=1..150 --mutant=all   looks for each of them, and prints a table
@@ -66,6 +68,7 @@ const profiles = new Map([
   ['locks', locksProfile],
   ['hand-offs', handOffProfile],
   ['outages', outagesProfile],
+  ['holds', holdsProfile],
 ]);
 
 const options = {
@@ -97,7 +100,7 @@ export function readArguments(args: readonly string[]): Arguments | undefined {
   if (values.help) return undefined;
   if (values.profile !== undefined && !profiles.has(values.profile))
     throw new Error(
-      `there is no profile "${values.profile}"; there are small, jobs, locks, hand-offs and outages`,
+      `there is no profile "${values.profile}"; there are small, jobs, locks, hand-offs, outages and holds`,
     );
   const scenario =
     values.scenario === undefined ? undefined : parseScenario(readFileSync(values.scenario, 'utf8'));

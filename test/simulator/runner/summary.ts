@@ -29,6 +29,7 @@ export class Summary {
     this.count('cluster', result.network);
     this.count('workers', result.workers);
     this.count('jobs', result.jobs);
+    this.count('holds', result.holds);
   }
 
   get failures(): number {

@@ -47,7 +47,7 @@ export class MemberTransport implements Transport, Guest {
   constructor(
     private readonly parts: ProcessParts,
     readonly member: Member | undefined,
-    private readonly options: TransportOptions,
+    private readonly options: Pick<TransportOptions, 'onLost' | 'onAskedToMove'>,
   ) {
     this.generation =
       member === undefined || member.closedPortOf === member.generation ? 0 : member.generation;

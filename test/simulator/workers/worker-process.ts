@@ -1,5 +1,6 @@
 import { createClient, type Clock, type ConclaveClient, type TransportFactory } from '@conclave/client';
 import { type Observable } from 'rxjs';
+import { stepsOf } from '../../../libs/client/src/base/application-phase.js';
 import { type ClientParts } from '../clients/connection.js';
 import { Gate } from '../world/gate.js';
 import { numberOfClientUrl } from '../world/identity.js';
@@ -48,6 +49,7 @@ export class WorkerProcess {
   readonly clock: Clock;
   readonly client: ConclaveClient;
   readonly transports = new Set<MemberTransport>();
+  isDead = false;
 
   constructor(parts: WorkerParts, machine: WorkerMachine, life: number) {
     const { schedule, fate, members, endpoints } = parts;
@@ -59,6 +61,8 @@ export class WorkerProcess {
     const connect: TransportFactory = (endpoint, options) => {
       const transport = new MemberTransport(given, members[numberOfClientUrl(endpoint) - 1], options);
       transports.add(transport);
+      // Promises still settle after an exit, but no request may leave.
+      if (this.isDead) transport.abandon();
       return transport;
     };
     const draw = fate.draw('production client', number, life);
@@ -83,14 +87,21 @@ export class WorkerProcess {
     for (const transport of [...this.transports]) if (transport.member === member) transport.lost();
   }
 
+  /** Exits the process. Returns the encoded transactions that the SDK's exit thread would send. */
+  exit(): readonly Uint8Array[] {
+    this.kill();
+    return stepsOf(this.client)!.exit();
+  }
+
   /** Kills the process. Members see its connections end. */
   kill(): void {
+    this.isDead = true;
     for (const transport of this.transports) transport.abandon();
     this.gate.halt();
   }
 }
 
-function clockOf({ schedule }: WorkerParts, machine: WorkerMachine, gate: Gate): Clock {
+export function clockOf({ schedule }: WorkerParts, machine: WorkerMachine, gate: Gate): Clock {
   const wallOffset = (): number => machine.wallOffsetMs;
   const clock = new SimulatedClock(schedule, gate, machine.clock, wallOffset, () => 0);
   return {

@@ -49,6 +49,8 @@ export interface Profile {
   readonly workers: WorkerProfile;
   /** True when further workers run scheduled jobs. No drawn world has them. */
   readonly hasJobs?: boolean;
+  /** True when further workers exceed `maxHold` and exit. No drawn world has them. */
+  readonly hasHolds?: boolean;
   /** True when one member stays sick after all other faults have ended. No drawn world has one. */
   readonly hasSickMember?: boolean;
   /** True when members scan their data, and bits flip after the final checks. No drawn world has that. */
