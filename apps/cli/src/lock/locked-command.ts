@@ -17,7 +17,6 @@ const lossCauses: Readonly<Record<LossReason, string>> = {
   'key-deleted': 'its key was deleted, for example by a force release',
   'store-replaced': 'the store was replaced',
   'clock-jump': 'the system clock jumped, or the machine was suspended',
-  'hold-limit': 'it was held for too long',
   closed: 'the connection was closed',
 };
 

@@ -36,7 +36,6 @@ export type LossReason =
   | 'key-deleted'
   | 'store-replaced'
   | 'clock-jump'
-  | 'hold-limit'
   | 'closed';
 
 /**

@@ -217,7 +217,8 @@ class Acquisition {
       if (place === undefined) return null;
       return await this.contend(place, (claim) => claim.enqueueIfFree(this.stop));
     } catch (error) {
-      if (isUnanswered(error) && isHeldLocally(this.context, this.target)) return null;
+      const isOutage = isUnanswered(error) || this.canBeginAgain(error);
+      if (isOutage && isHeldLocally(this.context, this.target)) return null;
       throw error;
     } finally {
       this.stop.leave();

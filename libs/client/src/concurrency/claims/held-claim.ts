@@ -312,7 +312,7 @@ export abstract class HeldClaim implements Held {
     }
   }
 
-  private lossError(reason: LossReason): ConclaveError {
+  protected lossError(reason: LossReason): ConclaveError {
     return this.kind.lost(`${this.kind.what} is lost: ${reason}`, reason);
   }
 

@@ -28,17 +28,10 @@ export async function runGuarded<T>(
   work.catch(() => undefined);
   const loss = await endOrLoss(clock, held, work, graceMs);
   // The function's own error is mostly a result of the abort.
-  if (loss === 'hold-limit')
-    throw new HoldLimitError(
-      what,
-      running,
-      running
-        ? {}
-        : await work.then(
-            () => ({}),
-            (cause: unknown) => ({ cause }),
-          ),
-    );
+  if (loss !== undefined && held.signal.reason instanceof HoldLimitError) {
+    const cause = running ? undefined : await errorOf(work);
+    throw new HoldLimitError(what, running, { cause });
+  }
   if (running) {
     const reason = loss ?? 'lease-expired-local';
     throw new LockLostError(`${what} is lost (${reason}) and its function still runs`, reason, true);
@@ -47,6 +40,13 @@ export async function runGuarded<T>(
   // A blocked event loop may have delayed every timer, so the clock is checked once more.
   held.assertHeld();
   return result;
+}
+
+function errorOf(work: Promise<unknown>): Promise<unknown> {
+  return work.then(
+    () => undefined,
+    (error: unknown) => error,
+  );
 }
 
 /** Uses `validity$`, so that the handle makes its signal only if the function reads it. */

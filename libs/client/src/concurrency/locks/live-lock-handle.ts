@@ -1,5 +1,10 @@
 import { settledWithin } from '../../base/cancellation.js';
-import { type ConclaveError, HoldLimitError, LockLostError, type LossReason } from '../../base/errors.js';
+import {
+  type ConclaveError,
+  type HoldLimitError,
+  LockLostError,
+  type LossReason,
+} from '../../base/errors.js';
 import { watchOwnKeyAfterMs } from '../claims/claim.js';
 import { type ConcurrencyContext } from '../claims/context.js';
 import { isInChain } from '../claims/held-chain.js';
@@ -14,12 +19,14 @@ export class LockKind implements HeldKind {
     readonly name: string,
     readonly what: string,
   ) {}
-  lost(message: string, reason: LossReason): ConclaveError {
-    return reason === 'hold-limit' ? new HoldLimitError(this.what) : new LockLostError(message, reason);
+  lost(message: string, reason: LossReason): LockLostError {
+    return new LockLostError(message, reason);
   }
 }
 
 export class LiveLockHandle extends HeldClaim implements LockHandle {
+  private limitError: HoldLimitError | undefined;
+
   get names(): readonly string[] {
     return this.claim.names;
   }
@@ -37,8 +44,18 @@ export class LiveLockHandle extends HeldClaim implements LockHandle {
     return this.functionsEnded() === undefined ? super.close() : this.endAfterFunctions('closed', workMs);
   }
 
+  /** Ends a hold at its `maxHold`. Its loss reason is an existing one, because applications list all of them. */
+  endAtLimit(error: HoldLimitError, graceMs: number): Promise<void> {
+    this.limitError = error;
+    return this.endAfterFunctions('revoked', graceMs);
+  }
+
+  protected override lossError(reason: LossReason): ConclaveError {
+    return this.limitError ?? super.lossError(reason);
+  }
+
   /** Aborts the signal at once, but keeps the key for at most `graceMs`, so that the next holder does not overlap. */
-  endAfterFunctions(reason: LossReason, graceMs: number): Promise<void> {
+  private endAfterFunctions(reason: LossReason, graceMs: number): Promise<void> {
     const { clock, open } = this.context;
     const withdrawn = settledWithin(clock, graceMs, this.functions.idle()).then(async () => {
       await this.claim.withdraw();

@@ -1,4 +1,5 @@
 import { Observable } from 'rxjs';
+import { HoldLimitError } from '../../base/errors.js';
 import { type Duration, durationMs } from '../../base/duration.js';
 import { type Value } from '../../base/key-range.js';
 import { heldWhileSubscribed } from '../../base/process-hold.js';
@@ -168,7 +169,7 @@ export class DistributedMutex {
     const release = this.context.host.hold?.();
     let passedOn: Promise<void> | undefined;
     const onLimit = (): void => {
-      if (handle.isHeld()) passedOn = handle.endAfterFunctions('hold-limit', graceMs);
+      if (handle.isHeld()) passedOn = handle.endAtLimit(new HoldLimitError(this.kind.what), graceMs);
     };
     const limit = limitMs === undefined ? undefined : this.context.clock.setTimer(limitMs, onLimit);
     const work = () => runGuarded(this.context.clock, handle, this.kind.what, () => fn(handle), graceMs);
