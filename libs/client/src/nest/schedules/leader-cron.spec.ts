@@ -96,7 +96,7 @@ describe('@LeaderCron', () => {
     const a = await start();
     const jobs = a.get(Jobs);
     const job = a.get(SchedulerRegistry, { strict: false }).getCronJob('nightly');
-    applicationOf(a.get(Connections)).stopScheduling();
+    await applicationOf(a.get(Connections)).stopScheduling();
     expect(applicationOf(a.get(Connections)).roles.all()[0]?.leadership).toBeDefined();
     await job.fireOnTick();
     expect(jobs.runs).toBe(0);
