@@ -198,7 +198,7 @@ describe('the HTTP API', () => {
       spied.incidents,
     ]
       .flatMap((client) => Object.getOwnPropertyNames(Object.getPrototypeOf(client)))
-      .filter((method) => !['constructor', 'get', 'send'].includes(method));
+      .filter((method) => !['constructor', 'toJSON', 'get', 'send'].includes(method));
     expect(asked.size).toBe(methods.length);
     const { secrets } = spied;
     await Promise.all([
