@@ -56,7 +56,7 @@ export class Tokens {
   private refusal: Refusal | undefined;
   private lastRefusedToken: string | undefined;
   private hasWarned = false;
-  #lastLogin: Uint8Array | undefined;
+  private loginRequest: Uint8Array | undefined;
 
   constructor(private readonly options: TokensOptions) {
     if (options.credentials === undefined) this.current = { token: '', metadata: options.metadata };
@@ -74,7 +74,7 @@ export class Tokens {
 
   /** The request of the last successful login, for an exit that cannot await the password. */
   get lastLogin(): Uint8Array | undefined {
-    return this.#lastLogin;
+    return this.loginRequest;
   }
 
   /** The authorization in force, if there is one. Without credentials there always is. */
@@ -202,7 +202,7 @@ export class Tokens {
     const { metadata, timeoutMs } = this.options;
     try {
       const bytes = await link.unary(authenticatePath, request, { metadata, timeoutMs }, true);
-      this.#lastLogin = request;
+      this.loginRequest = request;
       return pb.AuthenticateResponse.decode(bytes).token;
     } catch (error) {
       if (!(error instanceof TransportError)) throw error;
