@@ -144,7 +144,9 @@ export class ConclaveModule {
         provide: getElectionToken(election, name),
         ...fromClient(name, (client, connections) => {
           connections.addFeature({ kind: 'election', feature: election, name });
-          return client.elections.election(election, declareName(connections, name, 'elections', election));
+          const { releaseOnExit } = connections.options(name).elections ?? {};
+          const scoping = declareName(connections, name, 'elections', election);
+          return client.elections.election(election, { ...scoping, ...defined({ releaseOnExit }) });
         }),
       })),
       ...configProviders(configClasses, name),
