@@ -121,6 +121,6 @@ describe.runIf(hasProgram('redis-server'))('the RxJS guide (install redis-server
 
 describe('the samples of all pages', () => {
   it('type-check in a project as `nest new` of Nest 12 makes it', () => {
-    expect(sampleErrors(packed.project, 12)).toBe('');
+    expect(sampleErrors(packed.project, 12, undefined, ['docs/guides/rxjs.md'])).toBe('');
   });
 });

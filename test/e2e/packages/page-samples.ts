@@ -20,7 +20,6 @@ const modulePages = [
   'docs/guides/sdk.md',
   'docs/reference/sdk-behavior.md',
   'docs/guides/locks.md',
-  'docs/guides/rxjs.md',
   'docs/reference/locks.md',
 ];
 
@@ -74,11 +73,20 @@ function writeSamples(folder: string, page: string): void {
   }
 }
 
-/** Type-checks the samples that users copy into a Nest application. The project has all packages that they import. */
-export function sampleErrors(project: string, nest: NestVersion, compiler?: readonly string[]): string {
+/**
+ * Type-checks the samples that users copy into a Nest application. The project has all packages that they import.
+ *
+ * @param morePages pages that need further packages.
+ */
+export function sampleErrors(
+  project: string,
+  nest: NestVersion,
+  compiler?: readonly string[],
+  morePages: readonly string[] = [],
+): string {
   const { type, compilerOptions } = generated[nest];
   const folder = join(project, 'samples');
-  for (const page of type === 'module' ? [...nestPages, ...modulePages] : nestPages)
+  for (const page of type === 'module' ? [...nestPages, ...modulePages, ...morePages] : nestPages)
     writeSamples(folder, page);
   writeFileSync(join(folder, 'package.json'), JSON.stringify({ type }));
   return compile(folder, { compilerOptions: { ...always, ...compilerOptions } }, compiler);
