@@ -13,6 +13,8 @@ interface CallContext {
   readonly stopping: AbortSignal;
   readonly clock: Clock;
   readonly keep: KeepHold;
+  /** Called when the work has succeeded, before the release. */
+  readonly onResult: () => void;
 }
 
 /** How long the store may take to answer the check whether it can be reached, in milliseconds. */
@@ -37,11 +39,18 @@ export class LockedCall {
     const options = { ...this.plan.run, ...(signal === undefined ? {} : { signal }) };
     const locked = async (held: LockHandle): Promise<unknown> => {
       forget();
-      const { clock, keep } = this.context;
+      const { clock, keep, onResult } = this.context;
       const abort = (reason: Error): void => {
         if (held instanceof LiveLockHandle) held.abort(reason);
       };
-      return keep(await this.proceed(held), { held, clock, abort, graceMs: options.abortGrace });
+      const result = await keep(await this.proceed(held), {
+        held,
+        clock,
+        abort,
+        graceMs: options.abortGrace,
+      });
+      onResult();
+      return result;
     };
     try {
       return await this.mutex.run(locked, options);

@@ -164,12 +164,16 @@ export function WithLock(
       const mutex = lockOf(connections, checkedNames(names, plan), plan);
       const { work } = applicationOf(connections);
       const clock = clockOf(connections.options(plan.connection));
-      return withHeldResult(site, (keep) =>
-        work.trackLocked(
-          new LockedCall(mutex, plan, call, { stopping: work.stopping, clock, keep }).run(),
-          site.title,
-        ),
-      );
+      return withHeldResult(site, (keep) => {
+        const onResult = (): void => work.noteReleasing(running);
+        const running = new LockedCall(mutex, plan, call, {
+          stopping: work.stopping,
+          clock,
+          keep,
+          onResult,
+        }).run();
+        return work.trackLocked(running, site.title);
+      });
     });
     const method = wrapMethod('@WithLock', target as object, key, descriptor, locked);
     for (const name of fixedNames) declareAtStartup(method, plan.connection, 'locks', name, plan.lock);

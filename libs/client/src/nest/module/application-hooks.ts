@@ -89,10 +89,13 @@ export class ApplicationHooks implements NestSteps, OnModuleDestroy, BeforeAppli
 
   async callShutdownHook(proceed: Proceed, { args: [signal] }: NestCall): Promise<void> {
     await this.keepingProcess(this.application.drainLateCalls());
-    await this.afterHooks(proceed, () => {
+    await this.afterHooks(proceed, async () => {
       // After a signal, this is the moment at which Nest would end the process.
-      if (signal !== undefined) this.messageConnections.close();
-      return this.application.end();
+      if (signal !== undefined && this.messageConnections.areOpen) {
+        await this.application.flushResponses();
+        this.messageConnections.close();
+      }
+      await this.application.end();
     });
   }
 

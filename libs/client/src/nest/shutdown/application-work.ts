@@ -10,6 +10,7 @@ export class ApplicationWork {
   private readonly running = new Map<Promise<unknown>, string | undefined>();
   /** The locked calls that began during the drain. */
   private readonly late = new WeakSet<Promise<unknown>>();
+  private readonly releasing = new WeakSet<Promise<unknown>>();
   private isTaking = true;
 
   /** Aborts when the work should finish, while its locks and leaderships are still held. */
@@ -37,6 +38,15 @@ export class ApplicationWork {
   trackLocked<T>(work: Promise<T>, name: string): Promise<T> {
     if (this.stopping.aborted) this.late.add(work);
     return this.track(work, name);
+  }
+
+  /** Records that a tracked call has its result, and waits only for the release of its lock. */
+  noteReleasing(work: Promise<unknown>): void {
+    this.releasing.add(work);
+  }
+
+  releasesSettled(): Promise<unknown> {
+    return Promise.allSettled([...this.running.keys()].filter((work) => this.releasing.has(work)));
   }
 
   takeNoMoreRuns(): void {

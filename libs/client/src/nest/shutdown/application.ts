@@ -1,7 +1,7 @@
 import { stepsOf } from '../../base/application-phase.js';
 import { settledWithin } from '../../base/cancellation.js';
 import { ClosedError } from '../../base/errors.js';
-import { type Clock, nodeRuntime, type Timer } from '../../base/runtime.js';
+import { type Clock, nextTurn, nodeRuntime, type Timer } from '../../base/runtime.js';
 import { LeaderRoles } from '../leadership/leader-roles.js';
 import { type Connections } from '../module/connections.js';
 import { clockOf } from '../module/started-client.js';
@@ -63,6 +63,12 @@ export class Application {
   /** Waits for the calls that have begun during the drain, because the last hooks may close their database. */
   async drainLateCalls(): Promise<void> {
     if (this.work.unfinished.length > 0) await this.withinDrain(this.work.currentSettled());
+  }
+
+  /** Waits until Nest has responded to the calls whose work is done, because a sender would otherwise repeat them. */
+  async flushResponses(): Promise<void> {
+    await this.withinDrain(this.work.releasesSettled());
+    await nextTurn();
   }
 
   /** Last step: leaders resign, and the clients release what is left. */

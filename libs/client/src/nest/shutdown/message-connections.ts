@@ -16,6 +16,10 @@ export class MessageConnections {
   private readonly servers = new WeakSet<Server>();
   private readonly sockets = new Set<Socket>();
 
+  get areOpen(): boolean {
+    return this.sockets.size > 0;
+  }
+
   /** Call it before the microservices listen. */
   observe(application: Transports): void {
     for (const each of application.microservices ?? [application]) {
