@@ -19,13 +19,21 @@ export function withoutContext<T>(work: () => T): T {
 /** Binds a function to the caller's context. */
 export function inThisContext<A extends unknown[], T>(fn: (...args: A) => T): (...args: A) => T {
   const context = new AsyncResource(resourceType);
-  const storage = heldChainStorage();
+  const storage = heldChainStorage<Link>();
   const chain = storage.getStore();
   return (...args) => {
     // A holder does not await a later callback, so a request for its lock from there is no deadlock.
-    const keepsChain = chain === undefined || chain === storage.getStore();
+    const keepsChain = chain === undefined || isWithin(storage.getStore(), chain);
     return context.runInAsyncScope(() => (keepsChain ? fn(...args) : storage.run(undefined, fn, ...args)));
   };
+}
+
+interface Link {
+  readonly outer: Link | undefined;
+}
+
+function isWithin(link: Link | undefined, chain: Link): boolean {
+  return link !== undefined && (link === chain || isWithin(link.outer, chain));
 }
 
 /** Notifies each subscriber in the context of its subscription, also if the source is shared. */

@@ -59,6 +59,8 @@ export class StandBack extends Error {}
  */
 export class Claim {
   readonly key: string;
+  /** Set when the holder's work has ended, shortly before it calls {@link withdraw}. It settles after that. */
+  expectedWithdrawal: Promise<unknown> | undefined;
   private created = 0n;
   private confirmed = 0n;
   private cluster = 0n;
@@ -120,12 +122,12 @@ export class Claim {
   }
 
   get isOwner(): boolean {
-    return this.confirmed > 0n && this.withdrawing === undefined && this.session.isAlive();
+    return this.confirmed > 0n && this.withdrawal === undefined && this.session.isAlive();
   }
 
-  /** Undefined until {@link withdraw} is called. */
-  get withdrawal(): Promise<void> | undefined {
-    return this.withdrawing;
+  /** Undefined until {@link withdraw} is called or expected. */
+  get withdrawal(): Promise<unknown> | undefined {
+    return this.withdrawing ?? this.expectedWithdrawal;
   }
 
   /** True when a request has created the keys, or still may. */

@@ -6,7 +6,7 @@ import { type AbortListener, type Stop } from '../../base/stop.js';
 /** A place in a local queue. `leave` is idempotent. */
 export interface QueueTicket {
   /** The caller's claim in the store, once it has one. */
-  claim?: { readonly isOwner: boolean; readonly withdrawal: Promise<void> | undefined };
+  claim?: { readonly isOwner: boolean; readonly withdrawal: Promise<unknown> | undefined };
   /** A read that shows whether the store responds. All attempts that find this place taken share it. */
   probe?: Promise<unknown> | undefined;
   leave(): void;

@@ -67,6 +67,11 @@ export class LiveLockHandle extends HeldClaim implements LockHandle {
     return withdrawn;
   }
 
+  /** Makes this client's attempts without a wait await the release, instead of finding the lock busy. */
+  expectRelease(released: Promise<unknown>): void {
+    this.claim.expectedWithdrawal = released;
+  }
+
   /** Aborts the signal, but keeps the lock. */
   abort(reason: Error): void {
     this.loss.abort(reason);

@@ -62,7 +62,9 @@ class HandledError extends Error {
 export class ConclaveExceptionFilter implements ExceptionFilter {
   catch(error: Error, host: ArgumentsHost): unknown {
     const body = bodyOf(error) ?? unavailable;
-    if (body === unavailable) logger.warn(`a request has failed: ${error.message}`);
+    // An event has no caller that would see the error.
+    if (body === unavailable || host.getType() === 'rpc')
+      logger.warn(`a request has failed: ${error.message}`);
     const event = { status: 'error', ...body };
     switch (host.getType<string>()) {
       case 'http':

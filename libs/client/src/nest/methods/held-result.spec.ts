@@ -36,6 +36,11 @@ class Handlers {
     return Promise.resolve(source$);
   }
 
+  @WithLock('stock', { onBusy: 'throw' })
+  atOnce(source$: Source): Promise<Source> {
+    return Promise.resolve(source$);
+  }
+
   @Sse()
   @WithLock('cart')
   events(source$: Source): Promise<Source> {
@@ -102,6 +107,7 @@ describe.each([
     await world.clock.advance(1_000);
     await expect(lastValueFrom(result$)).rejects.toMatchObject({ code: 'not-held' });
     expect([isLocked(), work.mock.calls]).toEqual([false, []]);
+    expect(world.logs.has(`Handlers.${method} had no subscriber`)).toBe(true);
   });
 });
 
@@ -144,6 +150,24 @@ describe('the lock of an Observable', () => {
       await handlers.locked(defer(() => of([handlers.listener()]))),
     )) as unknown[];
     expect(await listened).toBe('done');
+  });
+
+  it("is not busy for the subscriber's next call, after a first value or an error", async () => {
+    await firstValueFrom(await handlers.atOnce(defer(() => Promise.resolve(1))));
+    try {
+      await lastValueFrom(await handlers.atOnce(defer(() => Promise.reject(new Error('declined')))));
+    } catch (error) {
+      expect(error).toMatchObject({ message: 'declined' });
+    }
+    expect(await lastValueFrom(await handlers.atOnce(of(3)))).toBe(3);
+  });
+
+  it("leaves its subscriber's own lock current", async () => {
+    const outer = async () => {
+      const inner$ = await handlers.atOnce(defer(() => Promise.resolve(1)));
+      return lastValueFrom(inner$.pipe(concatMap(() => of(currentLock()?.names))));
+    };
+    expect(await lastValueFrom(await handlers.locked(defer(outer)))).toEqual(['cart']);
   });
 
   it('ends at maxHold', async () => {

@@ -3,9 +3,12 @@ import { inSubscriberContext } from '../../base/async-context.js';
 import { CancelledError, NotHeldError } from '../../base/errors.js';
 import { type Clock, inMicrotask, type Timer } from '../../base/runtime.js';
 import { type Held } from '../../concurrency/claims/held.js';
+import { LiveLockHandle } from '../../concurrency/locks/live-lock-handle.js';
+import { logger } from '../module/logger.js';
 import { type MethodSite } from './wrapped-method.js';
 
 const subscribeWithinMs = 1_000;
+const warned = new WeakSet<MethodSite>();
 
 export interface Hold {
   readonly held: Held;
@@ -33,7 +36,7 @@ export function withHeldResult(
     const released: Promise<unknown> = run((result, hold) => {
       if (!isObservable(result) || isSubject(result) || site.isEventStream()) return result;
       hold.held.assertHeld();
-      const source = new HeldSource(result, hold, site.title, released);
+      const source = new HeldSource(result, hold, site, released);
       resolve(inSubscriberContext(new Observable((subscriber) => source.subscribe(subscriber))));
       return source.ended;
     });
@@ -60,10 +63,10 @@ class HeldSource {
   constructor(
     private readonly source$: Observable<unknown>,
     private readonly hold: Hold,
-    private readonly title: string,
+    private readonly site: MethodSite,
     private readonly released: Promise<unknown>,
   ) {
-    this.timer = hold.clock.setTimer(subscribeWithinMs, () => this.end());
+    this.timer = hold.clock.setTimer(subscribeWithinMs, () => this.endUnused());
     const { signal } = hold.held;
     const onLoss = (): void => this.lose(signal.reason as Error);
     // The signal has its reason only after `validity$` has emitted.
@@ -95,11 +98,11 @@ class HeldSource {
   /** The error comes before the release, so that `retry()` subscribes under the same hold. */
   private fail(subscriber: Subscriber<unknown>, error: unknown): void {
     const { held } = this.hold;
-    subscriber.error(held.isHeld() ? error : (held.signal.reason ?? error));
     this.running.delete(subscriber);
     inMicrotask(() => {
       if (this.running.size === 0) this.end();
     });
+    subscriber.error(held.isHeld() ? error : (held.signal.reason ?? error));
   }
 
   /** The last subscriber completes after the release, as a promise does. */
@@ -118,7 +121,7 @@ class HeldSource {
     const isAbandoned = this.running.size > 0 && [...this.running].every(({ closed }) => closed);
     if (this.rejection !== undefined || !isAbandoned) return;
     this.endAfterGrace(this.notHeld());
-    this.hold.abort(new CancelledError(`the subscriber of ${this.title} has unsubscribed`));
+    this.hold.abort(new CancelledError(`the subscriber of ${this.site.title} has unsubscribed`));
   }
 
   /** No further step of the source may begin, but one may still be running. */
@@ -135,7 +138,18 @@ class HeldSource {
     this.timer = this.hold.clock.setTimer(this.hold.graceMs, () => this.end());
   }
 
+  private endUnused(): void {
+    this.end();
+    if (warned.has(this.site)) return;
+    warned.add(this.site);
+    logger.warn(
+      `the Observable of ${this.site.title} had no subscriber within 1 s, so its hold has ended; subscribe to it, or await the work in the method`,
+    );
+  }
+
   private end(): void {
+    // The subscriber may call the method again before the release has begun.
+    if (this.hold.held instanceof LiveLockHandle) this.hold.held.expectRelease(this.released);
     this.rejection ??= this.notHeld();
     this.timer.cancel();
     this.resolveEnded();
@@ -144,7 +158,7 @@ class HeldSource {
 
   private notHeld(): NotHeldError {
     return new NotHeldError(
-      `the Observable of ${this.title} no longer has its lock or leadership: subscribe within 1 s, and call the method again for each later subscription`,
+      `the Observable of ${this.site.title} no longer has its lock or leadership: subscribe within 1 s, and call the method again for each later subscription`,
     );
   }
 }
