@@ -172,6 +172,8 @@ function dispatchingServer(
   const plain = plainServer(handler);
   const queue = new HandshakeQueue({ after: nodeRuntime.after, defer: inPollPhase }, throttlesHandshakes);
   return net.createServer({ noDelay: true, allowHalfOpen: true }, (socket) => {
+    // A socket that was read before its handshake delivers smaller batches for its whole life, which costs throughput.
+    if (!alsoPlain && queue.isIdle) return void secure.emit('connection', socket);
     const arrival = handler.arrived(remoteOf(socket), () => socket.destroy());
     const passTo = (server: net.Server): void => {
       // The next server reports the arrival again.

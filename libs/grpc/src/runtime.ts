@@ -83,7 +83,7 @@ export interface ListenTarget {
   readonly alpn?: readonly string[];
   /** A TLS handshake that takes longer is aborted, and so is a connection whose first byte is late. */
   readonly handshakeTimeoutMs: number;
-  /** If set, TLS handshakes wait in a queue, which is throttled while this returns true. */
+  /** While this returns true, TLS handshakes wait in a throttled queue. Later ones wait until that is empty. */
   readonly throttlesHandshakes?: (() => boolean) | undefined;
   /** The most open connections. Further ones are closed as they arrive. */
   readonly connectionsMax: number;

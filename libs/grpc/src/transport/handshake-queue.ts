@@ -21,6 +21,11 @@ export class HandshakeQueue {
     private readonly isThrottled: () => boolean,
   ) {}
 
+  /** True when a new handshake need not wait. */
+  get isIdle(): boolean {
+    return this.waiting.size === 0 && !this.isThrottled();
+  }
+
   /**
    * Queues a socket whose first bytes have arrived. Calls back once: with true when its handshake may start, or with
    * false if it has closed.

@@ -38,7 +38,7 @@ export interface PortOptions {
   readonly pendingPerAddressMax?: number;
   /** The time limit for the TLS handshake, and again for the first bytes. Default 10,000. */
   readonly handshakeTimeoutMs?: number;
-  /** If set, TLS handshakes wait in a queue, which is throttled while this returns true. */
+  /** While this returns true, TLS handshakes wait in a throttled queue. Later ones wait until that is empty. */
   readonly throttlesHandshakes?: (() => boolean) | undefined;
 }
 
