@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { connect as connectTls, type ConnectionOptions, type TLSSocket } from 'node:tls';
 import { Worker } from 'node:worker_threads';
 import { Client, credentials } from '@grpc/grpc-js';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { type ClientTlsOptions, GrpcChannel, GrpcStatus, type TlsPeer } from '@conclave/grpc';
 import { type KeyPair, TestAuthority } from './certificates.js';
 import { isInstalled, run, temporaryFolder } from './command.js';
@@ -166,10 +166,25 @@ describe.skipIf(!isInstalled('openssl'))('TLS', () => {
     const throttled = await startServer({}, { tls: serverPair, throttlesHandshakes: () => ++turns > 0 });
     const crowd = Array.from({ length: 6 }, () => channel(throttled, { ca: authority.certificate }));
     await Promise.all(crowd.map((client) => client.unary('/interop.T/Echo', Buffer.alloc(100_000))));
-    expect(turns).toBeGreaterThanOrEqual(3);
+    expect(turns).toBeGreaterThan(3);
     expect(throttled.port.stats).toMatchObject({ accepted: 6, pending: 0 });
     await throttled.close();
   });
+
+  it('queues no client of a port that is not throttled', async () => {
+    const isThrottled = vi.fn(() => false);
+    const idle = await startServer({}, { tls: serverPair, throttlesHandshakes: isThrottled });
+    const silent = connectTcp(idle.port.local.port, '127.0.0.1');
+    // The port decides when it accepts, before it has read anything.
+    await expect.poll(() => isThrottled.mock.calls.length).toBe(1);
+    silent.destroy();
+    await channel(idle, { ca: authority.certificate }).unary('/interop.T/Echo', Buffer.alloc(0));
+    expect(isThrottled).toHaveBeenCalledTimes(2);
+    await idle.close();
+  });
+
+  /** Queues the first connection, and calls `onTurn` just before its handshake starts. */
+  const queuedOnce = (onTurn: () => boolean) => vi.fn(onTurn).mockReturnValueOnce(true);
 
   it('sends the alert for a missing certificate, even if the client replies within one turn', async () => {
     const replied = new Int32Array(new SharedArrayBuffer(4));
@@ -179,7 +194,7 @@ describe.skipIf(!isInstalled('openssl'))('TLS', () => {
       return false;
     };
     const tls = { ...serverPair, ca: authority.certificate, requireClientCertificate: true };
-    const queued = await startServer({}, { tls, throttlesHandshakes: blockAfterStart });
+    const queued = await startServer({}, { tls, throttlesHandshakes: queuedOnce(blockAfterStart) });
     const client = `
       const { parentPort, workerData: { replied, ...target } } = require('node:worker_threads');
       const socket = require('node:tls').connect(target, () => setImmediate(() => {
@@ -199,7 +214,11 @@ describe.skipIf(!isInstalled('openssl'))('TLS', () => {
       void client.close();
       return false;
     };
-    const options = { tls: serverPair, handshakeTimeoutMs: 3_600_000, throttlesHandshakes: abandon };
+    const options = {
+      tls: serverPair,
+      handshakeTimeoutMs: 3_600_000,
+      throttlesHandshakes: queuedOnce(abandon),
+    };
     const patient = await startServer({}, options);
     const client = channel(patient, { ca: authority.certificate });
     await expect(client.connect()).rejects.toMatchObject({ code: GrpcStatus.Canceled });
