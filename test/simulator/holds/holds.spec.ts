@@ -25,6 +25,10 @@ describe('hold limits and exits of the production client in the simulator', () =
     }
   });
 
+  it('let a lease expire whose renewal arrives after its instance has ended', async () => {
+    expect((await runSeed(7_710_121, { members: 1, profile })).violation).toBeUndefined();
+  });
+
   it.each([
     'limitsWithHungHolder',
     'limitsEndedInGrace',

@@ -62,7 +62,10 @@ export class JobFleet {
     do await pause(checkEveryMs);
     while (!this.hasRecovered(deadline));
     for (const { process } of this.instances) process?.kill();
-    await pause(runLeaseMs);
+    // A delayed renewal can arrive after its instance has ended, and the lease's TTL counts from then.
+    const { now } = this.parts.schedule;
+    const inFlightMs = Math.max(now, ...this.instances.map(({ machine }) => machine.path.emptyAt)) - now;
+    await pause(inFlightMs + runLeaseMs);
   }
 
   count(): JobCounts {

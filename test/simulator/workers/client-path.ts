@@ -13,6 +13,8 @@ export interface PathCounts {
 export class ClientPath {
   /** When true, the path only delays messages. */
   isCalm = false;
+  /** The true time by which every message so far has arrived. */
+  emptyAt = 0;
   private passed = 0;
   private clearAt = 0;
 
@@ -40,6 +42,7 @@ export class ClientPath {
   /** Calls back at a true time. */
   at(time: number, label: string, run: () => void, gate?: Gate): void {
     const { schedule } = this.parts;
+    this.emptyAt = Math.max(this.emptyAt, time);
     schedule.after(time - schedule.now, label, () => (gate === undefined ? run() : gate.pass(run)));
   }
 }
