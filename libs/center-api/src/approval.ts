@@ -59,7 +59,7 @@ export interface ApprovalRequest {
   readonly allowMissingKeys?: string;
   /** The requester's reason for bypassing the environment's automatic rollback. */
   readonly skipRollback?: string;
-  /** The requester's reason why a rollout may fail requests. */
+  /** The requester's reason why the change may fail work. */
   readonly expectErrors?: string;
   /** The release policy, unless the approved change is applied with another one. The approval does not cover it. */
   readonly policy?: ReleasePolicy;

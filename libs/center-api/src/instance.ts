@@ -201,6 +201,8 @@ export interface Progress {
   readonly rejected: number;
   /** The rejected instances whose handler, resource, job, restart or health checks have failed. Each of these fields is absent for 0. */
   readonly failed?: number;
+  /** The processes that have died while they started with the release. Absent once a start with it has succeeded. */
+  readonly failedStarts?: number;
   /** The pending instances that are starting or restarting their application. */
   readonly restarting?: number;
   /** The applied instances on which nothing has tested the release, and the causes of {@link InstanceOutcome}. */

@@ -45,6 +45,8 @@ export interface CreateRelease {
   readonly policy?: ReleasePolicy;
   /** The reason for bypassing the environment's automatic rollback. It is audited. */
   readonly skipRollback?: string;
+  /** The reason why the release may fail work, which then only causes warnings. It is audited, and an approval covers it. */
+  readonly expectErrors?: string;
 }
 
 /** The outcome of a release for one namespace. */

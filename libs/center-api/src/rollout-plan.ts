@@ -109,6 +109,7 @@ const reasons: Readonly<Record<RolloutReasonCode, (who: string) => string>> = {
   'too-large': () => 'the cohort no longer fits into one transaction',
   'promotion-failed': () => 'the automatic promotion was rejected; promote it yourself to see why',
   'server-errors': (who) => `${who} has more server errors with the change`,
+  'lost-traffic': (who) => `${who} has lost its traffic with the change`,
   'client-errors': (who) => `${who} rejects more requests with the change`,
   unavailable: (who) => `${who} is unavailable for more requests with the change`,
   overdue: (who) => `${who} leaves more requests without a response with the change`,

@@ -1,8 +1,18 @@
+import { type PassedChecks, type WorkKind, workKindOf } from '@conclave/config-model';
+
 /**
- * How a canary's requests can be worse than others. `server-errors` (5xx except 503, and connections that the server
- * destroys) abort a rollout. The other signals can be intended, so they pause it or only warn.
+ * How an instance's work can be worse with a change. `server-errors` (5xx except 503, connections that the server
+ * destroys, failed work and failed probes) abort a rollout and fail a release. The other signals can be intended, so they
+ * pause a rollout or only warn. Later versions may add signals.
  */
-export const requestSignals = ['server-errors', 'client-errors', 'unavailable', 'overdue', 'slow'] as const;
+export const requestSignals = [
+  'server-errors',
+  'client-errors',
+  'unavailable',
+  'overdue',
+  'slow',
+  'lost-traffic',
+] as const;
 
 export type RequestSignal = (typeof requestSignals)[number];
 
@@ -14,13 +24,20 @@ export interface RequestRatio {
 
 export interface RequestComparison {
   readonly app: string;
+  /** Empty when the sampled instances of a build were compared together. */
   readonly instance: string;
-  /** A method and a route template, such as `POST /orders/:id`. Absent for all routes together. */
+  /**
+   * A method and a route template, such as `POST /orders/:id`, or a kind of work and its name, such as `job mail`. It is
+   * the kind alone for all of that work together, and absent for all routes together.
+   */
   readonly route?: string | undefined;
   /** For `slow`: the affected requests took longer than this. */
   readonly slowerThanMs?: number | undefined;
   /** For `client-errors`: 404 responses do not count as affected. */
   readonly ignoresNotFound?: true | undefined;
+  /** For queries: the number of failures by error code. */
+  readonly errorCodes?: Readonly<Record<string, number>> | undefined;
+  /** The instance with the change. For `lost-traffic`, `total` is what its past predicts, and `affected` is what is missing. */
   readonly canary: RequestRatio;
   /** Other instances of the same app and build, in the same period. */
   readonly others?: RequestRatio | undefined;
@@ -66,6 +83,27 @@ export interface AppRequests {
   readonly others: RequestSummary;
   /** At most 40, oldest first. */
   readonly points: readonly RequestPoint[];
+  /** The same instances in up to 5 minutes before the change. */
+  readonly before?: RequestSummary | undefined;
+  /** The counts of each kind of work. The summaries add all kinds except probes and queries. */
+  readonly work?: readonly WorkCount[] | undefined;
+  /** Up to five routes, queues or handlers with failures, the worst first. */
+  readonly worst?: readonly NamedWorkCount[] | undefined;
+  /** What has succeeded on a canary. A verdict has this in its evidence. */
+  readonly checks?: PassedChecks | undefined;
+}
+
+/** Work of the sampled instances that have the change. `affected` counts server errors and failures. */
+export interface WorkCount {
+  readonly kind: WorkKind;
+  readonly now: RequestRatio;
+  /** Absent without a past. */
+  readonly before?: RequestRatio | undefined;
+}
+
+export interface NamedWorkCount extends WorkCount {
+  /** As in {@link RequestComparison.route}. */
+  readonly name: string;
 }
 
 export interface RolloutRequests {
@@ -85,13 +123,44 @@ const outcomes: Readonly<Record<RequestSignal, string>> = {
   unavailable: 'got a 503 response',
   overdue: 'were overdue',
   slow: 'were slow',
+  'lost-traffic': 'expected did not arrive',
 };
 
-/** Describes a comparison in English, such as `POST /pay: 41 of 42 failed on the canary, 0 of 85 elsewhere`. */
-export function requestComparisonText(signal: RequestSignal, comparison: RequestComparison): string {
-  const { route = 'all routes', slowerThanMs, ignoresNotFound, canary, others, past } = comparison;
+const allOfKind: Readonly<Record<WorkKind, string>> = {
+  request: 'all routes',
+  job: 'all jobs',
+  message: 'all messages',
+  graphql: 'all GraphQL operations',
+  query: 'all queries',
+  custom: 'all recorded work',
+  probe: 'health probes',
+};
+
+/**
+ * Describes a comparison in English, such as `POST /pay: 41 of 42 failed on the canary, 0 of 85 elsewhere`.
+ *
+ * @param place where the change runs.
+ */
+export function requestComparisonText(
+  signal: RequestSignal,
+  comparison: RequestComparison,
+  place = 'on the canary',
+): string {
+  const {
+    route = 'request',
+    slowerThanMs,
+    ignoresNotFound,
+    errorCodes = {},
+    canary,
+    others,
+    past,
+  } = comparison;
+  const kind = workKindOf(route);
   const text = ({ affected, total }: RequestRatio): string => `${affected} of ${total}`;
   const outcome = slowerThanMs === undefined ? outcomes[signal] : `took over ${slowerThanMs} ms`;
   const baseline = others ? `, ${text(others)} elsewhere` : past ? `, ${text(past)} before the change` : '';
-  return `${route}: ${text(canary)} ${outcome}${ignoresNotFound ? ' other than 404' : ''} on the canary${baseline}`;
+  const codes = Object.entries(errorCodes)
+    .map(([code, count]) => `${code}: ${count}`)
+    .join(', ');
+  return `${route === kind ? allOfKind[kind] : route}: ${text(canary)} ${outcome}${ignoresNotFound ? ' other than 404' : ''} ${place}${baseline}${codes && ` (${codes})`}`;
 }

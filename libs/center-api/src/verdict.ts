@@ -1,7 +1,8 @@
-import { type NamespaceRef } from '@conclave/config-model';
+import { type NamespaceRef, type PassedChecks } from '@conclave/config-model';
 import { type NumberedRelease } from './instance.js';
 import { type JudgementCause } from './judgement.js';
 import { type Int64 } from './namespace.js';
+import { type AppRequests, type RequestFinding } from './rollout-requests.js';
 
 /**
  * Makes the config center reach a verdict on whether a release has worked. The policy is committed with the release.
@@ -10,20 +11,22 @@ export interface ReleasePolicy {
   /** The percentage of instances that must apply the release. Default 100. */
   readonly percentage?: number | undefined;
   /**
-   * The time limit for the verdict. It runs only while a center observes the instances. Default: 60 s, restarted while
-   * instances are starting.
+   * The time limit for applying the release. It runs only while a center observes the instances. Default: 60 s, restarted
+   * while instances are starting. An explicit limit also ends the bake, with the evidence so far.
    */
   readonly timeoutMs?: number | undefined;
+  /** How long instances must run the release before it passes. Default: 60 s if it can be rolled back, and otherwise 3 s. */
+  readonly bakeMs?: number | undefined;
   /**
-   * Rolls the release back if it fails or times out. Default: the environment's setting. It does not apply to rollbacks
-   * and restores.
+   * Rolls the release back if instances fail with it, and did not before. Default: the environment's setting. It does not
+   * apply to rollbacks and restores.
    */
   readonly rollBack?: boolean | undefined;
 }
 
 /** A release's policy, completed with the environment's default. */
 export interface EffectivePolicy extends Omit<ReleasePolicy, 'rollBack'> {
-  /** `default` never rolls back a release for failures that are older than it, or in another app. */
+  /** `default` never rolls back a release for failures in another app, or to a release that has failed. */
   readonly rollBack: 'requested' | 'default' | 'never';
 }
 
@@ -38,17 +41,18 @@ export interface EnvPolicy {
 }
 
 export const defaultVerdictTimeoutMs = 60_000;
+export const defaultVerdictBakeMs = 60_000;
 
 /**
- * `working`: enough instances have applied it, and one that is up has worked with it. `untested`: nothing has failed,
- * and nothing has exercised it. `superseded`: another release, or a restore of the store, came first.
+ * `working`: enough instances have applied it, and one that is up has worked with it. `untested`: nothing has exercised
+ * it, or its work has warnings. `superseded`: another release, or a restore of the store, came first.
  */
 export type VerdictState = 'pending' | 'working' | 'untested' | 'failed' | 'timed-out' | 'superseded';
 
 /**
  * `crashed`: it exited with the release, without a clean shutdown. `missing`: it did so before it reported the release.
- * `replacement`: it has stopped, and another may follow. `gone`: all instances of its app have stopped. `gray`: it runs
- * a trial or rollout.
+ * In the state `untested`, that was a single death which other instances have survived. `gray`: it runs a trial or
+ * rollout. Only verdicts of 0.4.0 have `replacement` and `gone`, for instances that had stopped.
  */
 export type EvidenceCause = JudgementCause | 'crashed' | 'missing' | 'replacement' | 'gone' | 'gray';
 
@@ -65,6 +69,8 @@ export interface Evidence {
   readonly reason?: string | undefined;
   /** For crashed and missing instances: the time since the last of their reports disappeared. */
   readonly ageMs?: number | undefined;
+  /** For `working`: what has succeeded, on the instance with the most of each kind. */
+  readonly checks?: PassedChecks | undefined;
 }
 
 export interface VerdictDocument extends NumberedRelease {
@@ -73,10 +79,10 @@ export interface VerdictDocument extends NumberedRelease {
 }
 
 /**
- * `previous-failed`, `previous-unproven` and `not-caused` apply only to the environment's default: the previous release
- * has failed too, no instance was running it without a problem, or only other apps and already troubled instances
- * have failed. `history-lost`: the store was restored, or compacted while no center ran. `rejected`: a check has
- * rejected the rollback.
+ * `previous-failed`: the previous release has failed too. `previous-unproven`: no instance was running it without a
+ * problem. `not-caused`: no instance that was sound has failed, or under the environment's default, only those of other
+ * apps have. `history-lost`: the store was restored, or compacted while no center ran. `rejected`: a check has rejected
+ * the rollback.
  */
 export type NoRollbackReason =
   | 'superseded'
@@ -98,7 +104,32 @@ export interface AutomaticRollback {
   readonly isUnproven?: true | undefined;
 }
 
-/** Whether a release has worked. Once it is no longer pending, it never changes. */
+/** Work that was clearly worse with a release than before it, or that failed without a past to compare with. */
+export interface WorkFinding extends Omit<RequestFinding, 'effect'> {
+  /**
+   * `fails`: it fails the release. The others keep it from being `working`. `warns`: the signal can be intended.
+   * `expected`: the release expects errors. `no-past`: there is nothing to compare with. `already-failing`: the instances
+   * were failing before the release.
+   */
+  readonly effect: 'fails' | 'warns' | 'expected' | 'no-past' | 'already-failing';
+}
+
+export interface VerdictWork {
+  /** The apps that you can view. `canaries` are the sampled instances, and `others` is empty. */
+  readonly apps: readonly AppRequests[];
+  readonly findings: readonly WorkFinding[];
+}
+
+/** Harm in the first minute of a release whose verdict came earlier. It rolls nothing back. */
+export interface LaterFailure {
+  /** Milliseconds since the Unix epoch. */
+  readonly at: number;
+  /** The instances that have died. */
+  readonly evidence: readonly Evidence[];
+  readonly findings: readonly WorkFinding[];
+}
+
+/** Whether a release has worked. Once it is no longer pending, only `recovery` and `laterFailure` can change. */
 export interface Verdict {
   readonly env: string;
   readonly state: VerdictState;
@@ -112,6 +143,18 @@ export interface Verdict {
   readonly rollback?: AutomaticRollback | undefined;
   /** Why the policy's rollback did not happen. */
   readonly notRolledBack?: NoRollbackReason | undefined;
+  /** Present once enough instances have applied the release. */
+  readonly bake?: { readonly ms: number; readonly bakedMs: number } | undefined;
+  /** Why failed work does not fail this release. */
+  readonly expectErrors?: string | undefined;
+  /** Absent when no instance has sent counts. */
+  readonly work?: VerdictWork | undefined;
+  /**
+   * After a rollback for failed work: whether the failures have ended. If they continue, the release was probably not their
+   * cause. It is `pending` for up to 30 s, and `unknown` without enough work in that time.
+   */
+  readonly recovery?: 'pending' | 'ended' | 'continues' | 'unknown' | undefined;
+  readonly laterFailure?: LaterFailure | undefined;
 }
 
 export interface VerdictResponse {

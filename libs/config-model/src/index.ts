@@ -238,6 +238,11 @@ export {
   type RequestSample,
   requestsCapability,
   type RouteCounts,
+  latestWorkMs,
+  type RebuiltPool,
+  type WorkKind,
+  workKindOf,
+  workKinds,
 } from './rows/request-counts.js';
 export { rowVersion } from './rows/row-reader.js';
 export { decodeTrial, encodeTrial, type TrialRow } from './rows/trial-row.js';
@@ -264,7 +269,13 @@ export {
   rotationsCapability,
   type SecretCopy,
 } from './rows/rotated-path.js';
-export { type InstanceOutcome, outcomeReasonMax, outcomesCapability } from './rows/instance-outcome.js';
+export {
+  checkKinds,
+  type InstanceOutcome,
+  outcomeReasonMax,
+  outcomesCapability,
+  type PassedChecks,
+} from './rows/instance-outcome.js';
 export {
   type AppId,
   decodeKeysRow,

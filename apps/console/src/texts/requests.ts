@@ -5,6 +5,7 @@ export const requestsEn = {
   requestsAllRoutes: 'All routes',
   requestsRatio: '{{affected}} of {{total}}',
   'requestsFinding_server-errors': '{{route}}: {{canary}} failed on the canary',
+  'requestsFinding_lost-traffic': '{{route}}: {{canary}} expected did not reach the canary',
   'requestsFinding_client-errors': '{{route}}: {{canary}} got a 4xx response on the canary',
   requestsFinding_rejected: '{{route}}: {{canary}} got a 4xx response other than 404 on the canary',
   requestsFinding_unavailable: '{{route}}: {{canary}} got a 503 response on the canary',
@@ -39,6 +40,7 @@ export const requestsEn = {
   policyPauseNote:
     'Waits for a decision when a canary has more 4xx or 503 responses, overdue requests or much higher latency. Server errors abort it without this setting too.',
   'rolloutReason_server-errors': '{{who}} has more server errors with the change',
+  'rolloutReason_lost-traffic': '{{who}} has lost its traffic with the change',
   'rolloutReason_client-errors': '{{who}} rejects more requests with the change',
   rolloutReason_unavailable: '{{who}} is unavailable for more requests with the change',
   rolloutReason_overdue: '{{who}} leaves more requests without a response with the change',
@@ -59,6 +61,7 @@ export const requestsZh: Readonly<Record<keyof typeof requestsEn, string>> = {
   requestsAllRoutes: '全部路由',
   requestsRatio: '{{affected}} / {{total}}',
   'requestsFinding_server-errors': '{{route}}：金丝雀实例上 {{canary}} 个请求失败',
+  'requestsFinding_lost-traffic': '{{route}}：预期流量中有 {{canary}} 未到达金丝雀实例',
   'requestsFinding_client-errors': '{{route}}：金丝雀实例上 {{canary}} 个请求返回 4xx',
   requestsFinding_rejected: '{{route}}：金丝雀实例上 {{canary}} 个请求返回 404 以外的 4xx',
   requestsFinding_unavailable: '{{route}}：金丝雀实例上 {{canary}} 个请求返回 503',
@@ -90,6 +93,7 @@ export const requestsZh: Readonly<Record<keyof typeof requestsEn, string>> = {
   policyPauseNote:
     '金丝雀实例的 4xx、503 或超时请求增多，或延迟明显升高时，等待人工决定。即使关闭此项，服务端错误也会中止发布。',
   'rolloutReason_server-errors': '{{who}} 在变更后服务端错误增多',
+  'rolloutReason_lost-traffic': '{{who}} 在变更后失去了流量',
   'rolloutReason_client-errors': '{{who}} 在变更后拒绝了更多请求',
   rolloutReason_unavailable: '{{who}} 在变更后对更多请求不可用',
   rolloutReason_overdue: '{{who}} 在变更后有更多请求未响应',

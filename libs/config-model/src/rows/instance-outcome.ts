@@ -21,6 +21,12 @@ const causes = [
 
 export const outcomeReasonMax = 200;
 
+/** What can succeed with the values of a release. */
+export const checkKinds = ['handler', 'resource', 'job', 'health-check', 'start'] as const;
+
+/** The number of handlers, resources and so on that have succeeded. A kind without any is absent. */
+export type PassedChecks = Readonly<Partial<Record<(typeof checkKinds)[number], number>>>;
+
 /** Whether the application on one instance works with one release. */
 export interface InstanceOutcome {
   /**
@@ -39,6 +45,10 @@ export interface InstanceOutcome {
   readonly cause?: (typeof causes)[number];
   /** Why it failed. It never contains an error message. */
   readonly reason?: string;
+  /** For `working`. SDKs up to 0.4.0 do not report it. */
+  readonly checks?: PassedChecks;
+  /** For `restart-needed`: the newest release has also changed values that the application uses at once. */
+  readonly hasLiveChanges?: true;
 }
 
 /** A state from a later version reads as no outcome, and so as unconfirmed. */

@@ -134,6 +134,8 @@ export interface InstanceRow {
   readonly starting?: true | undefined;
   /** Distinguishes a clean shutdown from a crash. Without {@link stopCapability}, it is set only during a rollout. */
   readonly stopping?: true | undefined;
+  /** Set with `stopping` when no signal has asked the process to stop, as for a task that has done its work. */
+  readonly finished?: true | undefined;
   /** Set just before a client that has failed deletes its row. Other unannounced rows end up to a TTL after their process. */
   readonly crashed?: true | undefined;
   /** Scope, lock leases and declared names. Absent for older SDKs, and for instances that use none. */
@@ -177,6 +179,7 @@ export function encodeInstance(row: InstanceRow): string {
     jobs: row.jobs,
     starting: row.starting,
     stopping: row.stopping,
+    finished: row.finished,
     crashed: row.crashed,
     sharedId,
     capabilities: row.capabilities,
@@ -226,6 +229,7 @@ export function decodeInstance(text: string): InstanceRow {
     ...(restart === 'in-progress' || restart === 'failed' ? { restart } : {}),
     ...(row.raw('starting') === true ? { starting: true } : {}),
     ...(row.raw('stopping') === true ? { stopping: true } : {}),
+    ...(row.raw('finished') === true ? { finished: true } : {}),
     ...(row.raw('crashed') === true ? { crashed: true } : {}),
     ...(row.has('sharedId') ? sharedIdOf(row.object('sharedId')) : {}),
     ...(coordination === undefined ? {} : { coordination }),

@@ -3,6 +3,19 @@ import { type ConfigValue, isTree } from '../value.js';
 /** The capability of an instance that responds to a check with the counts of its HTTP requests. */
 export const requestsCapability = 'requests';
 
+/**
+ * What an instance counts. Except for a request, a name is the kind, a space and what the application has declared, such
+ * as `job mail` or `probe /health`. The kind alone has the work without a name. `custom` is recorded by the application.
+ */
+export const workKinds = ['request', 'job', 'message', 'graphql', 'query', 'custom', 'probe'] as const;
+
+export type WorkKind = (typeof workKinds)[number];
+
+export function workKindOf(name: string): WorkKind {
+  const [first] = name.split(' ', 1);
+  return workKinds.find((kind) => kind === first) ?? 'request';
+}
+
 /** How a request has ended, as its position in {@link RequestCounts}. The first five have a response. */
 export const requestOutcomes = {
   ok: 0,
@@ -31,10 +44,7 @@ export type RequestCounts = readonly number[];
 /** A method and a template, such as `GET /orders/:id`. The empty name has the requests without a known route. */
 export type RouteCounts = readonly [route: string, counts: RequestCounts];
 
-/**
- * `totals` never decrease, so a lost response loses no count. `recent` covers up to 5 minutes with the current values,
- * after a warm-up.
- */
+/** `totals` never decrease, so a lost response loses no count. `recent` covers up to 5 minutes. */
 export const requestPeriods = ['totals', 'recent'] as const;
 
 export type RequestPeriod = (typeof requestPeriods)[number];
@@ -44,6 +54,27 @@ export interface RequestSample {
   /** Differs between processes, because their totals begin at zero. */
   readonly counter: string;
   readonly routes: readonly RouteCounts[];
+  /** All other kinds, as `ok` or `serverError`. Centers of 0.4.0 would count them as requests if they were in `routes`. */
+  readonly work?: readonly RouteCounts[] | undefined;
+  /** For `recent`: the time that the counts cover. */
+  readonly ms?: number | undefined;
+  /** For `recent`: the routes and other work of the last {@link latestWorkMs}. */
+  readonly latest?: readonly RouteCounts[] | undefined;
+  /** For `totals`: the pools that a change of values has rebuilt. */
+  readonly rebuilt?: readonly RebuiltPool[] | undefined;
+}
+
+/** An instance whose work was failing in this time before a release was not sound. */
+export const latestWorkMs = 15_000;
+
+/** A pool's queries test only a release that has rebuilt it. */
+export interface RebuiltPool {
+  /** The name of its work, such as `query orders`. */
+  readonly name: string;
+  /** The time since the last rebuild. */
+  readonly ageMs: number;
+  /** The number of failed queries since then, by error code. */
+  readonly errorCodes: Readonly<Record<string, number>>;
 }
 
 /** Instances are not trusted: it drops what is malformed, and bounds the rest. */

@@ -5,6 +5,8 @@ import { Type } from 'class-transformer';
 import { IsBoolean, IsInt, IsNumber, IsObject, Max, Min, ValidateNested } from 'class-validator';
 import { IsAbsentOr } from '../../pipeline/preflight/preflight.dto.js';
 
+const bakeMaxMs = 24 * 60 * 60_000;
+
 export class ReleasePolicyDto implements ReleasePolicy {
   @ApiPropertyOptional({
     description: 'The percentage of instances that must apply the release. Default 100.',
@@ -24,7 +26,17 @@ export class ReleasePolicyDto implements ReleasePolicy {
   readonly timeoutMs?: number;
 
   @ApiPropertyOptional({
-    description: "Roll back if the release fails or times out. Default: the environment's setting.",
+    description:
+      'How long instances must run the release. Default: 60 s if it can be rolled back, otherwise 3 s.',
+  })
+  @IsAbsentOr()
+  @IsInt()
+  @Min(0)
+  @Max(bakeMaxMs)
+  readonly bakeMs?: number;
+
+  @ApiPropertyOptional({
+    description: "Roll back if instances fail with the release. Default: the environment's setting.",
   })
   @IsAbsentOr()
   @IsBoolean()

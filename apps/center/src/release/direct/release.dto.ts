@@ -120,6 +120,15 @@ export class CreateReleaseDto extends ProposalDto implements CreateRelease {
   @Matches(/\S/, { message: 'skipRollback needs a reason' })
   @MaxLength(commentMax)
   readonly skipRollback?: string;
+
+  @ApiPropertyOptional({
+    description: 'The reason why the release may fail work, which then only causes warnings.',
+  })
+  @IsAbsentOr()
+  @IsString()
+  @Matches(/\S/, { message: 'expectErrors needs a reason' })
+  @MaxLength(commentMax)
+  readonly expectErrors?: string;
 }
 
 export class CreateRollbackDto implements CreateRollback {

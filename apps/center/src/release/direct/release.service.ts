@@ -51,7 +51,7 @@ export class ReleaseService {
   }
 
   private async attempt(caller: Principal, create: CreateRelease): Promise<ReleaseOutcome> {
-    const { env, comment = '', allowMissingKeys, policy, skipRollback } = create;
+    const { env, comment = '', allowMissingKeys, policy, skipRollback, expectErrors } = create;
     const { changed, leftOut } = await this.plan(caller, create);
     // Before the commit, so that a failure to read them cannot make a successful release look failed.
     const [{ documents: shown, instances, effective }, ...warnings] = await Promise.all([
@@ -60,7 +60,7 @@ export class ReleaseService {
     ]);
     const documents = changed.map(({ document }) => document);
     const { request: preflight, response: checked } = requestPreflight(create);
-    const terms = { preflight, allowMissingKeys, policy, skipRollback };
+    const terms = { preflight, allowMissingKeys, policy, skipRollback, expectErrors };
     const proposal = { kind: 'release', caller, env, documents, ...terms } as const;
     const { also, response } = await this.policies.plan(proposal, changed);
     if (create.dryRun === true || documents.length === 0) {
