@@ -196,6 +196,6 @@ describe.runIf(hasServers && hasMariaDb)(
 );
 
 async function pm2Settings() {
-  const lines = (await sample('reference/processes.md', 'node_args')).split('\n');
+  const lines = (await sample('reference/preload.md', 'node_args')).split('\n');
   return lines.filter((line) => /^ +(node_args|env):/.test(line)).join('\n');
 }
