@@ -3,6 +3,7 @@ import { isBuiltin } from 'node:module';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { rolldown } from 'rolldown';
+import { packageFoldersOf } from './pack-sbom.mjs';
 
 /** `@nestjs/common` of `@nestjs/common/enums`. */
 export const packageOf = (specifier) =>
@@ -24,7 +25,7 @@ export const packageOf = (specifier) =>
  * @param options.keepsRequire `require` stays as it is written, for bundlers of applications to follow. Not where packages of CommonJS are
  *   inside, which need one in ES modules.
  * @param options.layout output options of rolldown that replace the usual ones
- * @returns the packages that are still imported, loaded late ones included, and those whose code is inside
+ * @returns the packages that are still imported, loaded late ones included, and the folders of those whose code is inside
  */
 export async function bundle({
   input,
@@ -76,10 +77,7 @@ export async function bundle({
   const imports = chunks.flatMap((file) => [...file.imports, ...file.dynamicImports]);
   const packages = imports.filter((name) => !files.has(name) && !isBuiltin(name)).map(packageOf);
   const modules = chunks.flatMap((file) => Object.keys(file.modules));
-  const inside = modules
-    .flatMap((path) => /.*\/node_modules\/(.+)/.exec(path)?.slice(1) ?? [])
-    .map(packageOf);
-  return { imported: [...new Set(packages)].sort(), inside: [...new Set(inside)].sort() };
+  return { imported: [...new Set(packages)].sort(), inside: packageFoldersOf(modules) };
 }
 
 /** Sources of other packages are most of a map, and are found where those packages are published. */

@@ -1,10 +1,10 @@
 // Stages @conclave/client for publication: one source as ES modules and as CommonJS, with declarations for both, and the
 // libraries of this repository inside, which are not published.
-import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, posix, resolve } from 'node:path';
 import { bundle, packageOf } from './pack-bundle.mjs';
 import { packDeclarations } from './pack-declarations.mjs';
-import { thirdPartyNotices } from './pack-notices.mjs';
+import { writeMetadata } from './pack-metadata.mjs';
 
 const source = 'libs/client';
 /**
@@ -22,7 +22,7 @@ const requiredPreload =
   "throw new Error('@conclave/client/register must wait for the store, which require cannot do; use node --import, also for CommonJS');\n";
 
 /** Stages the package in the folder. */
-export async function stageClient(folder) {
+export async function stageClient(folder, repository) {
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(folder, { recursive: true });
   const manifest = JSON.parse(readFileSync(join(source, 'package.json'), 'utf8'));
@@ -52,10 +52,7 @@ export async function stageClient(folder) {
   );
   if (undeclared.length > 0)
     throw new Error(`the declarations import ${undeclared.join(', ')}, which nothing declares`);
-  writeFileSync(join(folder, 'package.json'), `${JSON.stringify(published, null, 2)}\n`);
-  cpSync('LICENSE', join(folder, 'LICENSE'));
-  writeFileSync(join(folder, 'README.md'), publishedReadme());
-  writeFileSync(join(folder, 'THIRD-PARTY-NOTICES.md'), thirdPartyNotices(inside));
+  writeMetadata(folder, { source, manifest: published, inside, repository });
 }
 
 /** Each entry point: its name (`index` for `.`) and its module below `src`, without its ending. */
@@ -97,14 +94,8 @@ function publishedManifest(manifest, entries) {
       '*': Object.fromEntries(others.map((entry) => [entry.name, [types(entry.path, 'cts')]])),
     },
     exports: { ...Object.fromEntries(targets), './package.json': './package.json' },
-    files: ['dist', 'LICENSE', 'README.md', 'THIRD-PARTY-NOTICES.md'],
+    files: ['dist', 'LICENSE', 'README.md', 'THIRD-PARTY-NOTICES.md', 'sbom.cdx.json'],
     peerDependencies,
     peerDependenciesMeta,
   };
-}
-
-/** The package does not contain the docs, so links to them become repository paths. */
-function publishedReadme() {
-  const readme = readFileSync(join(source, 'README.md'), 'utf8');
-  return readme.replaceAll(/\[([^\]]+)\]\(\.\.\/\.\.\/([^)]+)\)/g, '$1 (`$2` in the repository)');
 }

@@ -2,38 +2,45 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** Parts of it are Google's, whose licence stands in these files only. */
+/**
+ * Parts of it are Google's, whose license is only in these files.
+ *
+ * @type {Record<string, string[]>}
+ */
 const licencesInCode = {
   '@bufbuild/protobuf': ['dist/esm/wire/binary-encoding.js', 'dist/esm/wire/varint.js'],
 };
 
-/** The text for the file of notices, given the names of the packages whose code is inside. */
+/** @param {readonly import('./pack-sbom.mjs').BundledPackage[]} packages */
 export function thirdPartyNotices(packages) {
   return [
     '# Third-party notices',
     '',
     'The code in `dist` contains parts of these packages.',
-    ...[...new Set(packages)].sort().flatMap(noticeOf),
+    ...packages.flatMap(noticeOf),
     '',
     'The Apache License, Version 2.0 is in the file LICENSE.',
     '',
   ].join('\n');
 }
 
-function noticeOf(name) {
-  const folder = join('node_modules', name);
-  const { version, license, author } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
+/** @param {import('./pack-sbom.mjs').BundledPackage} bundled */
+function noticeOf({ name, version, license, author, folder }) {
   const file = readdirSync(folder).find((each) => /^licen[cs]e/i.test(each));
   const texts = [
     ...(file === undefined ? [] : [readFileSync(join(folder, file), 'utf8').trim()]),
     ...(licencesInCode[name] ?? []).map((path) => headerOf(join(folder, path))),
   ];
   // Some packages name their licence and their author and carry no text.
-  if (texts.length === 0) texts.push(`${license}, ${author?.name ?? author}`);
+  if (texts.length === 0) texts.push(`${license}, ${typeof author === 'object' ? author.name : author}`);
   return ['', `## ${name} ${version} (${license})`, ...texts.flatMap((text) => ['', '```', text, '```'])];
 }
 
-/** The comment in which a file begins. */
+/**
+ * Returns the comment at the beginning of a file.
+ *
+ * @param {string} file
+ */
 function headerOf(file) {
   const lines = readFileSync(file, 'utf8').split('\n');
   const end = lines.findIndex((line) => !line.startsWith('//'));

@@ -9,12 +9,14 @@ import { latePackages, placedAt, writeMember } from './member-layout.mjs';
 import { bundle } from './pack-bundle.mjs';
 import { packDeclarations } from './pack-declarations.mjs';
 import { bundleLauncher } from './pack-launcher.mjs';
-import { thirdPartyNotices } from './pack-notices.mjs';
+import { writeMetadata } from './pack-metadata.mjs';
+import { packageFoldersOf } from './pack-sbom.mjs';
 import { processModules, threadModules } from './started-modules.mjs';
 
 const source = 'apps/server';
 const cliSources = 'apps/cli/src';
 const executable = 'bin/conclave';
+const swaggerUi = 'node_modules/swagger-ui-dist';
 const embedded = `${source}/src/embed.ts`;
 /** They keep their paths, so that `conclave init` and the documented commands work as in a checkout. */
 const deploymentFiles = [
@@ -29,7 +31,7 @@ const builtModule = /"(?:\.\.\/)+apps\/(server|center|cli)\/dist\/([\w./-]+)\.js
 const importedPackage = /import\("([a-z][\w-]*)"\)/g;
 
 /** Stages the package in the folder. */
-export async function stageServer(folder) {
+export async function stageServer(folder, repository) {
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(join(folder, 'bin'), { recursive: true });
   const program = await bundleLauncher(executable);
@@ -49,7 +51,6 @@ export async function stageServer(folder) {
   writeFileSync(join(dir, 'lmdb/package.json'), '{ "name": "lmdb" }\n');
   const manifest = JSON.parse(readFileSync(join(source, 'package.json'), 'utf8'));
   copyConsole(join(dir, 'console'), join(folder, '..', `conclave-client-${manifest.version}.tgz`));
-  writeFileSync(join(folder, 'package.json'), `${JSON.stringify(publishedManifest(manifest), null, 2)}\n`);
   const moved = program
     .replace(builtModule, (_, app, path) => `'../dist/${commandEntry(app, path)}.js'`)
     .replace(importedPackage, (_, name) => `import('../dist/${name}.js')`);
@@ -57,10 +58,9 @@ export async function stageServer(folder) {
   if (unpacked !== undefined) throw new Error(`${executable} loads ${unpacked}, which cannot be packed`);
   writeFileSync(join(folder, executable), moved, { mode: 0o755 });
   for (const path of deploymentFiles) cpSync(path, join(folder, path), { recursive: true });
-  cpSync('LICENSE', join(folder, 'LICENSE'));
-  cpSync(join(source, 'README.md'), join(folder, 'README.md'));
-  const inside = bundles.flatMap((each) => each.inside);
-  writeFileSync(join(folder, 'THIRD-PARTY-NOTICES.md'), thirdPartyNotices(inside));
+  const consoleModules = JSON.parse(readFileSync('apps/console/dist/modules.json', 'utf8'));
+  const inside = [...bundles.flatMap((each) => each.inside), ...packageFoldersOf(consoleModules), swaggerUi];
+  writeMetadata(folder, { source, manifest: publishedManifest(manifest), inside, repository });
 }
 
 /** Bundles the embedded member, all commands but `server`, and the packages that a member loads late. */
@@ -198,12 +198,11 @@ const swaggerPages = {
 };
 
 function copySwaggerPages(folder) {
-  const pages = 'node_modules/swagger-ui-dist';
   mkdirSync(folder);
   const served =
     /^(?:swagger-ui(?:-bundle|-standalone-preset)?\.(?:js|css)(?:\.LICENSE\.txt)?|favicon-.*|LICENSE|NOTICE)$/;
-  for (const file of readdirSync(pages).filter((name) => served.test(name) && name !== 'swagger-ui.js')) {
-    cpSync(join(pages, file), join(folder, file));
+  for (const file of readdirSync(swaggerUi).filter((name) => served.test(name) && name !== 'swagger-ui.js')) {
+    cpSync(join(swaggerUi, file), join(folder, file));
   }
 }
 
@@ -233,7 +232,7 @@ function publishedManifest({ name, version, description, license, keywords, engi
       './package.json': './package.json',
     },
     typesVersions: { '*': { embed: ['./dist/types/embed.d.cts'] } },
-    files: ['bin', 'dist', 'docker', 'LICENSE', 'README.md', 'THIRD-PARTY-NOTICES.md'],
+    files: ['bin', 'dist', 'docker', 'LICENSE', 'README.md', 'THIRD-PARTY-NOTICES.md', 'sbom.cdx.json'],
     optionalDependencies,
   };
 }

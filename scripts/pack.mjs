@@ -1,15 +1,19 @@
 // Makes the tarballs that are published: node scripts/pack.mjs [--out=<folder>] [client] [server]; default dist/packages.
+// For the npm registry, add --repository=<web URL>, to which the manifests and READMEs then link.
 import { execFileSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { parseArgs } from 'node:util';
 import { stageClient } from './pack-client.mjs';
 import { stageServer } from './pack-server.mjs';
 
 process.chdir(dirname(dirname(fileURLToPath(import.meta.url))));
-const out = resolve(
-  process.argv.find((argument) => argument.startsWith('--out='))?.slice('--out='.length) ?? 'dist/packages',
-);
+const { values, positionals: named } = parseArgs({
+  options: { out: { type: 'string', default: 'dist/packages' }, repository: { type: 'string' } },
+  allowPositionals: true,
+});
+const out = resolve(values.out);
 
 function pack(folder) {
   // As part of `prepare`, this inherits the options of the npm command that runs it.
@@ -27,7 +31,6 @@ function pack(folder) {
 }
 
 const stages = { client: stageClient, server: stageServer };
-const named = process.argv.slice(2).filter((argument) => !argument.startsWith('--out='));
 const unknown = named.find((name) => !Object.hasOwn(stages, name));
 if (unknown !== undefined) {
   console.error(`Unknown package "${unknown}". Choose from: ${Object.keys(stages).join(', ')}.`);
@@ -37,6 +40,6 @@ mkdirSync(out, { recursive: true });
 for (const [name, stage] of Object.entries(stages)) {
   if (named.length > 0 && !named.includes(name)) continue;
   const folder = join(out, name);
-  await stage(folder);
+  await stage(folder, values.repository);
   pack(folder);
 }

@@ -10,7 +10,7 @@ on:
       seed:
         description: Run the long suites at full size, starting at this seed
         type: string
-        required: true
+        required: false
 
 permissions:
   contents: read

@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { defineConfig, type Plugin } from 'vite';
 
@@ -14,11 +14,23 @@ const compressedCopies: Plugin = {
   },
 };
 
+/** Lists the bundled files, so that the server package's SBOM and notices cover the console. */
+const moduleList: Plugin = {
+  name: 'module-list',
+  writeBundle({ dir = '' }, bundle) {
+    const files = Object.values(bundle)
+      .flatMap((output) => (output.type === 'chunk' ? output.moduleIds : []))
+      .filter((id) => !id.startsWith('\0'))
+      .map((file) => relative(join(import.meta.dirname, '../..'), file));
+    writeFileSync(join(dir, '../modules.json'), JSON.stringify(files));
+  },
+};
+
 // Members serve the result at /console/, and a proxy may add a prefix. So all URLs are relative.
 export default defineConfig({
   root: import.meta.dirname,
   base: './',
-  plugins: [compressedCopies],
+  plugins: [compressedCopies, moduleList],
   resolve: { conditions: ['conclave-source', 'module', 'browser', 'production', 'import', 'default'] },
   build: {
     outDir: 'dist/site',

@@ -100,7 +100,8 @@ function bundledRelease(commit: string): string {
     export function packDeclarations({ out }) { mkdirSync(out); return []; }`;
   writeFileSync(join(cwd, 'scripts/pack-declarations.mjs'), noDeclarations);
   writeFileSync(join(cwd, 'scripts/get-bundle.mjs'), 'export const writeGetBundle = () => {};');
-  for (const folder of [out, join(cwd, 'apps/console/dist/site')]) mkdirSync(folder, { recursive: true });
+  mkdirSync(out, { recursive: true });
+  writeEmptyConsole(cwd);
   const { version } = JSON.parse(readFileSync(join(cwd, 'package.json'), 'utf8')) as { version: string };
   writeFileSync(join(out, `conclave-client-${version}.tgz`), '');
   const script = `
@@ -109,6 +110,12 @@ function bundledRelease(commit: string): string {
   execFileSync(process.execPath, ['--input-type=module', '--eval', script, out], { cwd });
   mkdirSync(marker);
   return out;
+}
+
+/** Packing reads the console's build, which these tests do not need. */
+function writeEmptyConsole(checkout: string): void {
+  mkdirSync(join(checkout, 'apps/console/dist/site'), { recursive: true });
+  writeFileSync(join(checkout, 'apps/console/dist/modules.json'), '[]');
 }
 
 /** Builds a release from its own sources and lock file, and caches it in `dist/released`. */
@@ -135,7 +142,7 @@ export function packedRelease(commit: string): string {
   const out = join(cwd, 'dist', 'packages');
   const marker = join(out, 'packed');
   if (existsSync(marker)) return join(out, 'server');
-  mkdirSync(join(cwd, 'apps/console/dist/site'), { recursive: true });
+  writeEmptyConsole(cwd);
   execFileSync(process.execPath, ['scripts/pack.mjs', `--out=${out}`], { cwd });
   // A package without exports hides the repository's, as on a server that has only Conclave.
   for (const name of bundledPackages) {

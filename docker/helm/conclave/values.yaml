@@ -1,5 +1,5 @@
 image:
-  # Build docker/Dockerfile and push it to your own registry.
+  # If this is empty, build docker/Dockerfile and push it to your own registry.
   repository: ''
   # The default is the chart's appVersion. Quote a tag such as '1.0' or '007', which YAML would change.
   tag: ''

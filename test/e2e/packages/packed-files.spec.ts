@@ -97,6 +97,24 @@ describe.each(packageNames)('@conclave/%s', (name) => {
     }
   });
 
+  it('lists every bundled version of a package in its SBOM and notices', () => {
+    const inMaps = [...files]
+      .filter(([path]) => path.endsWith('.map'))
+      .flatMap(([, text]) => (JSON.parse(text) as { sources: string[] }).sources)
+      .flatMap((source) => /(?:node_modules\/(?:@[^/]+\/)?[^/]+\/)+/.exec(source) ?? []);
+    expect(inMaps).toContain('node_modules/yaml/');
+    // The browser's code has no source maps.
+    const inBrowser = name === 'server' ? ['node_modules/react-dom', 'node_modules/swagger-ui-dist'] : [];
+    const { components } = JSON.parse(files.get('sbom.cdx.json')!) as { components: { purl: string }[] };
+    const listed = components.map(({ purl }) => decodeURIComponent(purl));
+    for (const folder of new Set([...inMaps, ...inBrowser])) {
+      const bundled = JSON.parse(readFileSync(join(repositoryRoot, folder, 'package.json'), 'utf8'));
+      expect(listed).toContain(`pkg:npm/${bundled.name}@${bundled.version}`);
+      expect(files.get('THIRD-PARTY-NOTICES.md')).toContain(`## ${bundled.name} ${bundled.version} `);
+    }
+    expect(listed).toEqual([...new Set(listed)]);
+  });
+
   it('carries its licence, its notices and a description', () => {
     expect(files.get('LICENSE')).toContain('Apache License');
     expect(files.get('THIRD-PARTY-NOTICES.md')).toContain('Google Inc.');
