@@ -1,4 +1,5 @@
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
+import { type MemberProcess } from '../members/member-process.js';
 
 /** CPU time in microseconds. */
 export interface CpuTime {
@@ -27,4 +28,15 @@ export function coreTicks(): { idleTicks: number; allTicks: number } {
   // user, nice, system, idle, iowait, irq, softirq and steal
   const ticks = readFileSync('/proc/stat', 'utf8').split(/\s+/).slice(1, 9).map(Number);
   return { idleTicks: ticks[3] + ticks[4], allTicks: ticks.reduce((sum, each) => sum + each) };
+}
+
+export function centerPid({ pid }: MemberProcess): number {
+  return Number(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').trim());
+}
+
+/** Of all threads, so garbage collection and compilation count. */
+export function cpuMs(pid: number): number {
+  const threadNs = (thread: string): number =>
+    parseInt(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8'), 10);
+  return readdirSync(`/proc/${pid}/task`).reduce((sum, thread) => sum + threadNs(thread), 0) / 1e6;
 }

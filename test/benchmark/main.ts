@@ -10,19 +10,10 @@ import { measureSoak } from './capacity/soak.js';
 import { measureSustained } from './capacity/sustained.js';
 import { measureTokenRestart } from './capacity/token-restart.js';
 import { ceilingTable } from './ceiling/ceiling.js';
-import { measureCenter } from './center/center.js';
-import { measureIncidentCosts } from './center/incident-costs.js';
-import { measurePageCosts } from './center/page-costs.js';
-import { measurePolls } from './center/poll-times.js';
-import { measurePreflight } from './center/preflight-times.js';
-import { measureRollback } from './center/rollback-times.js';
 import { type ClusterEffort, type ClusterFigures, measureCluster } from './cluster/cluster.js';
-import { measureLocks } from './center/locks.js';
 import { printCosts } from './costs/costs.js';
 import { etcdVersion } from './etcd-version.js';
 import { latencyShapes, measureLatency } from './latency/latency.js';
-import { measureImport } from './import/import-times.js';
-import { measureJobCosts } from './jobs/job-costs.js';
 import { measureMillionKeys } from './million-keys.js';
 import { compareMix, headlineRows, mixSettings } from './mix/mix.js';
 import { compareBuilds } from './other-build.js';
@@ -42,8 +33,6 @@ import {
 import { compareRequests } from './requests.js';
 import { type Comparison } from './rounds.js';
 import { measureCrowd, measureSdk, type SdkFigures } from './sdk/sdk.js';
-import { sizeTable } from './sizes/size-table.js';
-import { measureSizes } from './sizes/sizes.js';
 import { measureRestore } from './restore.js';
 import { measureStart } from './start.js';
 import { measureTakeover } from './takeover/takeover.js';
@@ -54,19 +43,14 @@ import { compareWatch } from './watch.js';
 
 const usage = `npm run bench -- [options]
   --only=requests,mix,watch,keys,cluster,sdk,takeover,costs,profile   parts to run, default all; of the cluster part alone
-                               cluster-requests, failover, freeze, transfer, catch-up; not by default: center, the config
-                               center, and crowd, many watches and leases of one client behind nginx;
-                               preflight, the time of a check with 1,000 instances;
-                               polls, from a release to the last of 1,000 long polls;
-                               rollout, from a failure report to the rollback of 1,000 instances;
+                               cluster-requests, failover, freeze, transfer, catch-up; not by default:
+                               crowd, many watches and leases of one client behind nginx;
                                users, requests of a user with 20 permissions; engine, the CPU time of the mix
                                in the engine alone, and where it goes; start, the time until a member answers;
-                               sizes, jobs at their usual size and at ten times that; ceiling, what this
-                               machine allows a server without a store; import, import time and the cost of
-                               rejecting oversized input; backup, put latency during a scheduled backup;
-                               restore, the time from a snapshot to the first read; locks, lock throughput
-                               against release 6c23ad2, and the list of 10,000 held locks; pages, the CPU time of
-                               each console page with 1,000 apps; preload, its CPU time against an import of the SDK
+                               ceiling, what this machine allows a server without a store;
+                               backup, put latency during a scheduled backup;
+                               restore, the time from a snapshot to the first read;
+                               preload, its CPU time against an import of the SDK
   --only=costs                 lock hand-offs over the latest release, and costs that must not grow with the fleet;
                                --shape takes hand-off, center, clients or processes
   --only=takeover              the time until a successor leads after a crash, next to a PostgreSQL advisory lock
@@ -76,9 +60,6 @@ const usage = `npm run bench -- [options]
   --only=sustained             100 callers cycle locks with one app token until they have written twice the quota
   --only=token-restart         the locks that 1,000 clients with their own app tokens lose in a cluster restart
   --only=fleet                 the idle CPU time of 2,000 instances, and the bytes that a rollout sends to each
-  --only=jobs                  the writes, live size and history of 1,000 jobs that run every minute
-  --only=incident              the CPU time of the app home and explain with 1,000 apps that share a base, and the
-                               writes and timeline rows that flapping health causes
   --only=latency               locks, puts and releases on three members; --shape takes a list of
                                ${latencyShapes.join(', ')}; not by default: failover
   --only=headline              six rows of the mix, on one member and on three
@@ -90,16 +71,15 @@ const usage = `npm run bench -- [options]
   --members=3                  three members get the mix, by default one
   --all-settings               the mix on one member, as a user, over TLS, on three members and with all three
   --tls                        mix, latency, failover, freeze, fleet, lock-names and token-restart go over TLS
-  --user                       those, and profile, start and sizes run as a user with 20 permissions
+  --user                       those, and profile and start run as a user with 20 permissions
   --rounds=N                   alternating rounds per figure, default 5; for latency, freeze, takeover and fleet 7; for costs 15;
-                               for token-restart 1; for jobs, the minutes to measure
+                               for token-restart 1
   --seconds=N                  length of a round, default 5; for latency, costs and --against 1, for headline 0.5
   --keys=N                     keys of the parts keys and start, default 1000000
   --kills=N                    kills of a leader, default 50
   --tokens=N                   lock holders of token-restart, default 1000
   --busy-loops=N               processes that compete for the CPU during token-restart, default 0
   --build=FOLDER               the built checkout that token-restart measures, default this one
-  --jobs=N                     jobs of the part jobs, default 1000
   --quota-mib=N                quota of sustained, default 2048; 80% of it must hold two minutes of the load
   --quick                      one short round of everything, to see that it works`;
 
@@ -120,7 +100,6 @@ const { values } = parseArgs({
     tokens: { type: 'string', default: '1000' },
     'busy-loops': { type: 'string', default: '0' },
     build: { type: 'string', default: repositoryRoot },
-    jobs: { type: 'string', default: '1000' },
     'quota-mib': { type: 'string' },
     kills: { type: 'string', default: '50' },
     quick: { type: 'boolean', default: false },
@@ -220,30 +199,6 @@ async function engineFigures(): Promise<void> {
   process.stdout.write(`${engineCostTable(await measureEngineCost(values.shape))}\n\n`);
 }
 
-async function preflightFigures(): Promise<void> {
-  process.stdout.write(`${limitTable([await measurePreflight(values.quick ? 20 : 1_000)], 'preflight')}\n\n`);
-}
-
-async function pollFigures(effort: ClusterEffort): Promise<void> {
-  const limits = await measurePolls(values.quick ? 20 : 1_000, effort.rounds);
-  process.stdout.write(`${limitTable(limits, 'long polls with authentication')}\n\n`);
-}
-
-async function incidentFigures(): Promise<void> {
-  const limits = await measureIncidentCosts(values.quick);
-  process.stdout.write(`${limitTable(limits, 'apps that share a base')}\n\n`);
-}
-
-async function centerFigures(effort: ClusterEffort): Promise<void> {
-  const limits = await withTargets((targets) => measureCenter(targets.conclave, effort, values.quick));
-  process.stdout.write(`${limitTable(limits, 'the config center')}\n\n`);
-}
-
-async function rolloutFigures(): Promise<void> {
-  const limit = await (values.quick ? measureRollback(20, 1) : measureRollback(1_000, 5));
-  process.stdout.write(`${limitTable([limit], 'rollouts')}\n\n`);
-}
-
 async function capacityFigures(parts: readonly string[]): Promise<void> {
   if (parts.includes('lock-names')) {
     const limits = await measureLockNames(values.quick ? 5_000 : 165_000, setting);
@@ -252,10 +207,6 @@ async function capacityFigures(parts: readonly string[]): Promise<void> {
   if (parts.includes('fleet')) {
     const { rounds } = effortOf({ rounds: 7, seconds: 0 });
     process.stdout.write(`${await measureLargeFleet(values.quick ? 50 : 2_000, rounds, setting)}\n\n`);
-  }
-  if (parts.includes('jobs')) {
-    const limits = await measureJobCosts(values.quick ? 60 : Number(values.jobs), effortOf().rounds);
-    process.stdout.write(`${limitTable(limits, 'jobs on three instances')}\n\n`);
   }
   if (parts.includes('sustained')) {
     const quotaBytes = values['quota-mib'] === undefined ? undefined : Number(values['quota-mib']) * 2 ** 20;
@@ -274,10 +225,6 @@ async function capacityFigures(parts: readonly string[]): Promise<void> {
     const limits = await measureTokenRestart({ ...values, tokens, rounds, busyLoops });
     process.stdout.write(`${limitTable(limits)}\n\n`);
   }
-}
-
-async function importFigures(): Promise<void> {
-  process.stdout.write(`${limitTable(await measureImport(values.quick), 'imports and input limits')}\n\n`);
 }
 
 async function ceilingFigures(effort: ClusterEffort): Promise<void> {
@@ -313,18 +260,7 @@ async function main(): Promise<void> {
   if (parts.includes('costs'))
     await printCosts(effortOf({ rounds: 15, seconds: 1 }), values.quick, values.shape);
   if (parts.includes('crowd')) await crowdFigures();
-  if (parts.includes('center')) await centerFigures(effort);
-  if (parts.includes('pages'))
-    process.stdout.write(
-      `${limitTable(await measurePageCosts(values.quick), 'a center with 1,000 apps')}\n\n`,
-    );
-  if (parts.includes('incident')) await incidentFigures();
-  if (parts.includes('locks')) process.stdout.write(`${await measureLocks(effort, values.quick)}\n\n`);
-  if (parts.includes('preflight')) await preflightFigures();
-  if (parts.includes('polls')) await pollFigures(effort);
-  if (parts.includes('rollout')) await rolloutFigures();
   await capacityFigures(parts);
-  if (parts.includes('import')) await importFigures();
   if (parts.includes('users')) await userFigures(effort);
   if (parts.includes('ceiling')) await ceilingFigures(effort);
   if (parts.includes('engine')) await engineFigures();
@@ -333,7 +269,6 @@ async function main(): Promise<void> {
     process.stdout.write(`${await measureBackup(keys, values.quick, values['backup-volume'])}\n\n`);
   if (parts.includes('restore')) process.stdout.write(`${await measureRestore(keys, effort.rounds)}\n\n`);
   if (parts.includes('preload')) process.stdout.write(`${await measurePreload(effort.rounds)}\n\n`);
-  if (parts.includes('sizes')) process.stdout.write(`${sizeTable(await measureSizes(values))}\n\n`);
   const profiles = parts.includes('profile') ? await profileMix(setting, effort, values.shape) : [];
   for (const profile of profiles) process.stdout.write(`${profileTable(profile)}\n\n`);
   const folder = join(repositoryRoot, 'test/benchmark/results');

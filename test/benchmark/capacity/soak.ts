@@ -1,7 +1,7 @@
 import { CenterClient } from '@conclave/center-api';
 import { type ClientOptions, type ConclaveClient, createClient } from '@conclave/client';
 import { MemberProcess } from '../../members/member-process.js';
-import { centerPid } from '../center/page-costs.js';
+import { centerPid } from '../cpu-time.js';
 import { type Limit } from '../cluster/limit.js';
 import { MemberChannel } from '../cluster/member-channel.js';
 import { credentialsOf } from '../latency/release-delays.js';

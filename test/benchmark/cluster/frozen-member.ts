@@ -1,7 +1,7 @@
 import { CenterClient } from '@conclave/center-api';
 import { type ConclaveClient } from '@conclave/client';
-import { fleetNamespace } from '../center/fleet.js';
-import { prepareReleases } from '../center/release-times.js';
+import { fleetNamespace } from '../latency/fleet.js';
+import { prepareReleases } from '../latency/release-times.js';
 import { credentialsOf, trustingFetch } from '../latency/release-delays.js';
 import { median } from '../rounds.js';
 import { password } from '../secured-user.js';

@@ -6,7 +6,7 @@ import { currentKey, decodeCurrent, encodeInstance, instanceKey } from '@conclav
 import { type Browser } from 'playwright-core';
 import { openBrowser, openPage } from '../../e2e/center/browser.js';
 import { MemberProcess } from '../../members/member-process.js';
-import { centerPid, cpuMs } from '../center/page-costs.js';
+import { centerPid, cpuMs } from '../cpu-time.js';
 import { type Limit } from '../cluster/limit.js';
 import { thousands } from '../report.js';
 import { alternate, median } from '../rounds.js';

@@ -2,7 +2,6 @@ import { type ClientWarning, type ConclaveClient, createClient } from '@conclave
 import { CronTime } from 'cron';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type Limit } from '../cluster/limit.js';
-import { metricOf } from '../jobs/job-costs.js';
 import { Target } from '../target.js';
 
 /** Claims expire after this time, so the entries per run are steady only from then on. */
@@ -144,4 +143,10 @@ async function settledEvents(target: Target, forMs: number): Promise<number> {
     if (events === last) return events;
     last = events;
   }
+}
+
+async function metricOf(target: Target, name: string): Promise<number> {
+  const value = await target.metric(name);
+  if (value === undefined) throw new Error(`the member has no metric ${name}`);
+  return value;
 }

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { followReleases } from '../center/fleet.js';
+import { followReleases } from '../latency/fleet.js';
 import { crowd } from './crowd.js';
 import { type LibraryName, openLibrary } from './kv-library.js';
 import { lockLoad, requestLoad } from './loads.js';

@@ -1,4 +1,4 @@
-import { type FleetTask } from '../center/fleet.js';
+import { type FleetTask } from '../latency/fleet.js';
 
 export interface Load {
   readonly inFlight: number;

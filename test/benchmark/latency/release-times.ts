@@ -1,7 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { CenterClient } from '@conclave/center-api';
-import { type MemberCluster } from '../../members/member-cluster.js';
-import { type Limit } from '../cluster/limit.js';
+import { type CenterClient } from '@conclave/center-api';
 import { inClientProcess } from '../sdk/client-process.js';
 import { type Figures } from '../sdk/task.js';
 import { type FleetTask, fleetNamespace } from './fleet.js';
@@ -13,7 +11,6 @@ const { env, ...document } = fleetNamespace;
 const processes = 2;
 /** The first releases are slower, until the code is compiled. */
 export const warmUps = 5;
-const releases = 25;
 /**
  * The pause between releases, in which the instances report. People do not release faster than that. A large fleet
  * waits a second before it reports, and its reports then occupy both cores for more than another second.
@@ -21,26 +18,6 @@ const releases = 25;
 const settledMs = 3_000;
 const startLimitMs = 180_000;
 const endLimitMs = 30_000;
-
-/** Measures the time from saving and releasing a value to the callback in each of many instances. */
-export async function measureRelease(cluster: MemberCluster, instances: number): Promise<Limit> {
-  const [url = ''] = cluster.urls;
-  const center = new CenterClient({ url, author: { kind: 'person', name: 'Ann' } });
-  const release = await prepareReleases(center);
-  const fleet = await startFleet(
-    { center, release, addresses: cluster.addresses, instances },
-    { warmUps, releases },
-  );
-  for (let round = 0; round < releases; round++) await release();
-  const worst = await fleet.figures();
-  return {
-    name: `value saved and released, to callback in ${instances.toLocaleString('en-US')} instances, p99`,
-    unit: 'ms',
-    value: worst['p99Ms'],
-    atMost: 250,
-    note: `median ${worst['medianMs'].toFixed(0)} ms; three members`,
-  };
-}
 
 /** Creates and releases the namespace. Returns a function that releases a new value, and reports how long that took. */
 export async function prepareReleases(center: CenterClient): Promise<() => Promise<number>> {

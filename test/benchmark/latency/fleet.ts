@@ -18,8 +18,6 @@ export interface FleetTask {
   readonly warmUps: number;
   /** The number of releases after which the fleet ends. */
   readonly releases: number;
-  /** For preflight: the instances are spread over this many builds, and each has a validator. */
-  readonly builds?: number;
   /** The URL of another build of the SDK. */
   readonly sdk?: string;
   readonly connection?: Pick<currentSdk.ClientOptions, 'auth' | 'tls'>;
@@ -79,7 +77,7 @@ function startInstance(
   endpoints: readonly string[],
   number: number,
   arrived: (sentAt: unknown) => void,
-  { builds, connection }: FleetTask,
+  { connection }: FleetTask,
 ): currentSdk.ConclaveClient {
   const at = number % endpoints.length;
   const { app, env, namespace } = fleetNamespace;
@@ -90,16 +88,11 @@ function startInstance(
       app,
       env,
       instanceId: `pod-${number}`,
-      build: `v${number % (builds ?? 1)}`,
+      build: 'v0',
       cache: false,
       environment: {},
     },
   });
-  if (builds !== undefined) {
-    client.config.addValidator((documents) =>
-      typeof documents.get(namespace)?.tree['sentAt'] === 'number' ? [] : ['sentAt: must be a number'],
-    );
-  }
   let isFirst = true;
   client.config.document$(namespace).subscribe(({ tree }) => {
     if (!isFirst) arrived(tree['sentAt']);
