@@ -16,5 +16,6 @@ export { thisProcess } from './process/this-process.js';
 export { fromUrl } from './remote/remote-network.js';
 export { storeTimeOf } from './base/store-time.js';
 export { decodeMessage, floorOf, topicKeys } from './services/message.js';
+export { requestSourceOf } from './requests/counter-source.js';
 export { RequestCounter } from './requests/request-counter.js';
 export { extraMetadata, type InternalCallOptions } from './base/kv-store.js';

@@ -1,4 +1,9 @@
-import { internal, type InternalConfigOptions, RequestCounter } from '@conclave/client/internal';
+import {
+  internal,
+  type InternalConfigOptions,
+  RequestCounter,
+  requestSourceOf,
+} from '@conclave/client/internal';
 
 /**
  * The options of an instance that has served more requests whenever the center asks. Instances in the test's
@@ -9,14 +14,14 @@ export function servingRequests(
   perSample = 40,
 ): Pick<InternalConfigOptions, typeof internal> {
   const counter = new RequestCounter();
-  const requests: NonNullable<InternalConfigOptions[typeof internal]>['requests'] = {
+  const source = requestSourceOf(counter, { monotonic: () => 0 }, 'test');
+  const requests: typeof source = {
+    ...source,
     sample: (period) => {
       for (let count = 0; count < perSample; count++)
         counter.responded({ method: 'POST', template: '/pay' }, status(), 0, 0);
-      return { counter: 'test', routes: counter.read(period, 0) };
+      return source.sample(period);
     },
-    restartPast: () => counter.restartPast(),
-    close: () => undefined,
   };
   return { [internal]: { requests } };
 }

@@ -3,7 +3,9 @@ import { type RequestPeriod, type RequestSample } from '@conclave/config-model';
 import { setImmediate } from 'node:timers/promises';
 import { processOf } from '../release/rollout/cohort.js';
 import { type Reader } from '../release/rollout/readers.js';
-import { effectOf, storedPast } from '../release/rollout/requests/evidence.js';
+import { effectOf } from '../release/rollout/requests/evidence.js';
+import { storedPast } from '../release/rollout/requests/past.js';
+import { changeOfRollout, type Counted } from '../release/rollout/requests/sampling.js';
 import { type Samples } from '../release/rollout/requests/request-probes.js';
 import { RequestWatch } from '../release/rollout/requests/request-watch.js';
 import { type RolloutProgress, type RolloutRow } from '../release/rollout/rollout-row.js';
@@ -59,22 +61,26 @@ export async function stopOf(fleet: Fleet, bakeMs: number, hasPast = true): Prom
   let now = 0;
   const readers = fleet.map((_, at) => {
     const content = at === 0 ? 'applied' : 'pending';
-    return { app: 'shop', instance: String(at), startedAt: 1, countsRequests: true, content } as Reader;
+    return { app: 'shop', instance: String(at), startedAt: -pastMs, countsRequests: true, content } as Reader;
   });
-  const sampleOf = ({ instance }: Reader, period: RequestPeriod): readonly RequestSample[] => {
+  const sampleOf = ({ instance }: Counted, period: RequestPeriod): readonly RequestSample[] => {
     const traffic = fleet[Number(instance)]!;
     traffic.serveUntil(now);
-    return [{ counter: instance, routes: traffic.counter.read(period, now) }];
+    return [{ counter: instance, ...traffic.counter.sample(period, now) }];
   };
-  const totals = (_: string, ...groups: (readonly Reader[])[]): Promise<Samples> =>
+  const totals = (_: string, ...groups: (readonly Counted[])[]): Promise<Samples> =>
     Promise.resolve(new Map(groups.flat().map((reader) => [processOf(reader), sampleOf(reader, 'totals')])));
   const watch = new RequestWatch({ totals }, { wall: () => now } as never);
   const past = hasPast ? storedPast(readers[0]!, sampleOf(readers[0]!, 'recent')) : undefined;
   let progress = { cohort: [readers[0]], requests: { pasts: past && [past] } } as unknown as RolloutProgress;
   const row = { env: 'prod', startedAt: 0, pausesOnRequests: true, progress } as RolloutRow;
-  for (; !progress.isConfirming || watch.outstanding(progress, readers) !== undefined; now += 1_000) {
+  for (
+    ;
+    !progress.isConfirming || watch.outstanding(changeOfRollout(row, progress, readers)) !== undefined;
+    now += 1_000
+  ) {
     progress = { ...progress, isConfirming: now >= bakeMs || undefined };
-    watch.follow(row, progress, readers);
+    watch.follow(changeOfRollout(row, progress, readers));
     await setImmediate();
     progress = { ...progress, requests: watch.evidence(progress.requests) };
     const finding = progress.requests?.findings?.find((each) => effectOf(row, each) === 'stops');

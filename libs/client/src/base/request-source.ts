@@ -1,9 +1,20 @@
-import { type RequestPeriod, type RequestSample } from '@conclave/config-model';
+import { type RequestPeriod, type RequestSample, type WorkKind } from '@conclave/config-model';
 
-/** The counts of the HTTP requests that the application serves. */
-export interface RequestSource {
+/** Work that the HTTP servers of a process do not reveal. */
+export type RecordedKind = Exclude<WorkKind, 'request' | 'probe'>;
+
+/** Counts finished work. A name is what the application has declared, such as a queue, without its kind. */
+export interface WorkRecorder {
+  /** @param errorCode for a failed query. */
+  readonly record: (kind: RecordedKind, name: string, hasFailed: boolean, errorCode?: string) => void;
+  /** Call it when a pool that was built with changed values begins to serve queries. */
+  readonly noteRebuild: (pool: string) => void;
+}
+
+/** The counts of the requests, health probes and other work of the application. */
+export interface RequestSource extends WorkRecorder {
   readonly sample: (period: RequestPeriod) => RequestSample;
-  /** Call it when the configuration has changed. */
-  readonly restartPast: () => void;
+  /** A stopping application fails its probes on purpose. They are not counted until the result is called. */
+  readonly pauseProbes: () => () => void;
   readonly close: () => void;
 }

@@ -92,7 +92,7 @@ export class ClientConfigs implements Configs {
     this.outcomes = new Outcomes({
       clock: context.clock,
       phase: context.phase,
-      hasChecks: () => this.reporter.healthChecks.hasChecks,
+      healthChecks: () => this.reporter.healthChecks.count,
       effective: (name, view) => this.startup.effective(name, view),
       useOf: (name, view) => this.useOf(name, view),
       onValues: (change) => rotations.record(change),
@@ -111,15 +111,16 @@ export class ClientConfigs implements Configs {
       },
     }));
     const rotations = new Rotations(resources, new SecretCopies(() => this.readValues()));
-    attachInternals(this, {
-      ...{ startup, outcomes, resources, rotations, handlers: this.handlers, clock: context.clock },
-      cacheCandidate: () => this.reading?.reader.cacheCandidate(),
-      peek: (name) => this.peek(name),
-    });
     this.reporter = new InstanceReporter(context, {
       ...{ ...parts, resources, rotations },
       classes: () => this.classes,
       delivery: () => this.delivery,
+    });
+    attachInternals(this, {
+      ...{ startup, outcomes, resources, rotations, handlers: this.handlers, clock: context.clock },
+      work: this.reporter.work,
+      cacheCandidate: () => this.reading?.reader.cacheCandidate(),
+      peek: (name) => this.peek(name),
     });
     this.classes = new ClassRefs({
       ...context,

@@ -1,3 +1,4 @@
+import { type WorkRecorder } from '../base/request-source.js';
 import { type Clock } from '../base/runtime.js';
 import { type DocumentView } from './model/document-view.js';
 import { type Resources } from './resources/resources.js';
@@ -14,6 +15,7 @@ export interface ConfigInternals {
   readonly handlers: ChangeHandlers;
   readonly resources: Resources;
   readonly rotations: Rotations;
+  readonly work: WorkRecorder;
   /** Caches the releases that a validator is still applying, until it has decided. */
   readonly cacheCandidate: () => void;
   /** Like `current`, but it does not declare that the application may read every key. */

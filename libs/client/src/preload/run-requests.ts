@@ -8,11 +8,8 @@ export function countForRun(): void {
   const { counterSocket } = sharedInstanceIn(process.env) ?? {};
   if (counterSocket === undefined || process.env['CONCLAVE_COUNT_REQUESTS'] === 'off') return;
   const source = processRequests(nodeRuntime.clock);
-  joinAsCounter(counterSocket, {
-    respond: (check) => {
-      const { hash, requests: period = 'totals' } = decodeCheck(check);
-      return encodeVerdict({ hash, validators: 0, violations: [], requests: [source.sample(period)] });
-    },
-    valuesChanged: source.restartPast,
+  joinAsCounter(counterSocket, (check) => {
+    const { hash, requests: period = 'totals' } = decodeCheck(check);
+    return encodeVerdict({ hash, validators: 0, violations: [], requests: [source.sample(period)] });
   });
 }

@@ -251,13 +251,7 @@ export async function joinInstance(
 }
 
 /** The side of a preload in the command. Without a connection, its requests are not counted. */
-export function joinAsCounter(
-  path: string,
-  {
-    respond,
-    valuesChanged,
-  }: { readonly respond: (check: string) => string; readonly valuesChanged: () => void },
-): void {
+export function joinAsCounter(path: string, respond: (check: string) => string): void {
   const socket = connect(path);
   const onConnection = (): void => {
     // Node 20 skips the next subscriber of a channel if one leaves during a message.
@@ -265,11 +259,8 @@ export function joinAsCounter(
     send(socket, { isServing: true });
   };
   subscribe('net.server.socket', onConnection);
-  let current: string | undefined;
-  onMessages(socket, ({ id, value = '', decisions }) => {
-    if (id !== undefined) return send(socket, { id, verdict: respond(value) });
-    if (decisions?.current?.join() !== current) valuesChanged();
-    current = decisions?.current?.join();
+  onMessages(socket, ({ id, value = '' }) => {
+    if (id !== undefined) send(socket, { id, verdict: respond(value) });
   });
 }
 

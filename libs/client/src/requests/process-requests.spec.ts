@@ -1,4 +1,3 @@
-import { requestLimits } from '@conclave/config-model';
 import Fastify from 'fastify';
 import { once } from 'node:events';
 import { Agent, createServer, get } from 'node:http';
@@ -8,7 +7,6 @@ import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vit
 import { type RequestSource } from '../base/request-source.js';
 import { redactRoute } from '../config/model/redaction.js';
 import { observeRequests, processRequests } from './process-requests.js';
-import { RequestCounter } from './request-counter.js';
 
 const names = 'ok 404 4xx 503 5xx reset overdue >30 >60 >100 >200 >300 >600 >1000 >2000 >3000'.split(' ');
 let now: number;
@@ -233,31 +231,6 @@ it('shares one counter between the clients of a process, until the last has clos
   first.close();
   await send(port, '/');
   await expect.poll(() => counted(second)['']?.['ok']).toBe(before + 2);
-});
-
-describe('a request counter', () => {
-  const pay = { method: 'POST', template: '/pay' };
-
-  it('has a bounded number of routes, and loses no request beyond it', () => {
-    const counter = new RequestCounter();
-    for (let at = 0; at < 500; at++) counter.responded({ method: 'GET', template: `/${at}` }, 200, 0, 0);
-    const routes = counter.read('totals', 0);
-    expect(routes).toHaveLength(requestLimits.routes + 1);
-    expect(routes[0]).toEqual(['', [500 - requestLimits.routes, ...names.slice(1).map(() => 0)]]);
-  });
-
-  it('keeps up to 5 minutes as its past, after the warm-up that follows a change', () => {
-    const counter = new RequestCounter();
-    const past = (at: number) => counter.read('recent', at).map(([, counts]) => named(counts));
-    for (let at = 0; at < 600_000; at += 1_000) counter.responded(pay, at < 300_000 ? 500 : 200, at, at);
-    expect(past(600_000)).toEqual([{ ok: 285 }]);
-    expect(past(900_000)).toEqual([]);
-    counter.restartPast();
-    expect(past(600_000)).toEqual([]);
-    for (const at of [600_000, 614_000]) counter.responded(pay, 500, at, at);
-    counter.responded(pay, 404, 615_000, 615_000);
-    expect(past(615_001)).toEqual([{ 404: 1 }]);
-  });
 });
 
 it('removes secrets from a route, and keeps words that a connection string shares with it', () => {

@@ -2,14 +2,20 @@ import { randomUUID } from 'node:crypto';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { type RequestSource } from '../base/request-source.js';
 import { type Clock } from '../base/runtime.js';
+import { requestSourceOf } from './counter-source.js';
 import { Http1Requests } from './http1-requests.js';
 import { Http2Requests } from './http2-requests.js';
 import { RequestCounter } from './request-counter.js';
 import { noteFastifyRoute } from './request-facts.js';
 
+/** What the SDK of 0.4.0 provides and expects. It calls `restartPast` at each change of values. */
+interface EarlierSource extends Pick<RequestSource, 'sample' | 'close'> {
+  readonly restartPast: () => void;
+}
+
 /** Copies of the SDK share it, so later versions may only add members. */
 interface Shared {
-  readonly source: RequestSource;
+  source: EarlierSource | (EarlierSource & RequestSource);
   users: number;
 }
 
@@ -18,11 +24,14 @@ const holder = globalThis as { [slot]?: Shared | undefined };
 
 /** Counts this process's requests until all results are closed. So the preload's counts outlive its client. */
 export function processRequests(clock: Pick<Clock, 'monotonic'>): RequestSource {
-  const shared = (holder[slot] ??= { source: observeRequests(clock), users: 0 });
+  const found = holder[slot]?.source;
+  const source = found !== undefined && 'record' in found ? found : sharedSource(clock, found);
+  const shared = (holder[slot] ??= { source, users: 0 });
+  shared.source = source;
   shared.users += 1;
   let isClosed = false;
   return {
-    ...shared.source,
+    ...source,
     close: () => {
       if (isClosed) return;
       isClosed = true;
@@ -33,9 +42,28 @@ export function processRequests(clock: Pick<Clock, 'monotonic'>): RequestSource 
   };
 }
 
-export function observeRequests(clock: Pick<Clock, 'monotonic'>): RequestSource {
-  const id = randomUUID().slice(0, 8);
+/** It takes the ID of an earlier SDK's counter, so that a combined report has each request once. */
+function sharedSource(
+  clock: Pick<Clock, 'monotonic'>,
+  earlier: EarlierSource | undefined,
+): EarlierSource & RequestSource {
+  const source = observeRequests(clock, earlier?.sample('totals').counter);
+  return {
+    ...source,
+    restartPast: () => undefined,
+    close: () => {
+      earlier?.close();
+      source.close();
+    },
+  };
+}
+
+export function observeRequests(
+  clock: Pick<Clock, 'monotonic'>,
+  id = randomUUID().slice(0, 8),
+): RequestSource {
   const counter = new RequestCounter();
+  const source = requestSourceOf(counter, clock, id);
   const [http1, http2] = [new Http1Requests(counter, clock), new Http2Requests(counter, clock)];
   const listeners = Object.entries({
     'http.server.request.start': http1.onStart,
@@ -45,12 +73,12 @@ export function observeRequests(clock: Pick<Clock, 'monotonic'>): RequestSource 
   });
   for (const [name, listener] of listeners) subscribe(name, listener);
   return {
+    ...source,
     sample: (period) => {
       http1.countOverdue();
       http2.countOverdue();
-      return { counter: id, routes: counter.read(period, clock.monotonic()) };
+      return source.sample(period);
     },
-    restartPast: () => counter.restartPast(),
     close: () => {
       for (const [name, listener] of listeners) unsubscribe(name, listener);
       http2.stop();

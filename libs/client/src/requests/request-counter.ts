@@ -6,13 +6,13 @@ import {
   type RequestOutcome,
   requestOutcomes,
   type RequestPeriod,
+  type RequestSample,
   type RouteCounts,
+  type WorkKind,
+  workKindOf,
 } from '@conclave/config-model';
-
-const snapshotEveryMs = 60_000;
-const pastMs = 5 * 60_000;
-/** The first requests with new values meet cold code and caches. As a baseline, they would hide a slow canary. */
-const warmUpMs = 15_000;
+import { type RecordedKind } from '../base/request-source.js';
+import { CountHistory, type Totals } from './count-history.js';
 
 export interface Route {
   readonly method: string;
@@ -23,20 +23,17 @@ interface CountedRoute extends Route {
   readonly counts: number[];
 }
 
-interface Snapshot {
-  readonly at: number;
-  /** In the order of the routes, which only grow. */
-  readonly counts: readonly (readonly number[])[];
-}
-
-/** Counts requests by route. Times are on one monotonic clock, in milliseconds. */
+/** Counts requests by route, and other work by name. Times are on one monotonic clock, in milliseconds. */
 export class RequestCounter {
-  private readonly unrouted = newRoute('', '');
-  private readonly routes = [this.unrouted];
+  private readonly rows: RouteCounts[] = [];
+  private readonly history = new CountHistory(() => this.rows.map(([, counts]) => [...counts]));
+  private readonly unrouted = this.addRow('');
+  private readonly routes: CountedRoute[] = [];
   private readonly byTemplate = new Map<string, CountedRoute[]>();
-  private snapshots: readonly Snapshot[] = [];
-  /** When the next snapshot is due. Undefined until a request begins the warm-up. */
-  private snapshotAt: number | undefined;
+  /** Each kind has its own limit of names. */
+  private readonly work = new Map<WorkKind, Map<string, number[]>>();
+  private readonly passedProbes = new Set<string>();
+  private readonly probePauses = new Set<symbol>();
 
   /** Counts a request that has begun at `startedAt`, and has a final response. */
   responded(route: Route | undefined, status: number, startedAt: number, now: number): void {
@@ -63,39 +60,80 @@ export class RequestCounter {
       .sort((a, b) => parametersOf(a) - parametersOf(b))[0];
   }
 
-  /** Requests that were served with other values are no baseline for the next change. */
-  restartPast(): void {
-    this.snapshots = [];
-    this.snapshotAt = undefined;
+  finished(kind: RecordedKind, name: string, hasFailed: boolean, now: number): void {
+    this.countWork(kind, name, hasFailed, now);
   }
 
-  read(period: RequestPeriod, now: number): readonly RouteCounts[] {
-    const before = period === 'totals' ? [] : this.snapshots.find(({ at }) => now - at <= pastMs)?.counts;
+  /** A starting application fails its probes on purpose, so each one counts from its first pass. */
+  probed(name: string, hasFailed: boolean, now: number): void {
+    if (this.probePauses.size > 0) return;
+    if (!hasFailed) this.passedProbes.add(name);
+    if (this.passedProbes.has(name)) this.countWork('probe', name, hasFailed, now);
+  }
+
+  /** After the result is called, each probe counts from its next pass. */
+  pauseProbes(): () => void {
+    const pause = Symbol('pause');
+    this.probePauses.add(pause);
+    this.passedProbes.clear();
+    return () => this.probePauses.delete(pause);
+  }
+
+  sample(period: RequestPeriod, now: number): Omit<RequestSample, 'counter'> {
+    if (period === 'totals') return byKind(this.countsSince([]));
+    const { totals, ms = 0 } = this.history.beforePast(now) ?? {};
+    return {
+      ...byKind(this.countsSince(totals)),
+      ms,
+      latest: this.countsSince(this.history.beforeLatest(now)),
+    };
+  }
+
+  private countsSince(before: Totals | undefined): readonly RouteCounts[] {
     if (before === undefined) return [];
-    return this.routes.flatMap(({ method, template, counts: totals }, index): RouteCounts[] => {
+    return this.rows.flatMap(([name, totals], index): RouteCounts[] => {
       const counts = totals.map((total, at) => total - (before[index]?.[at] ?? 0));
-      const name = template === '' ? '' : `${method} ${template}`;
       return counts.some((count) => count > 0) ? [[name, counts]] : [];
     });
   }
 
   private countsOf(route: Route | undefined, now: number): number[] {
-    if (now >= (this.snapshotAt ??= now + warmUpMs)) this.takeSnapshot(now);
-    if (route === undefined) return this.unrouted.counts;
+    this.history.advance(now);
+    if (route === undefined) return this.unrouted;
     const { method, template } = route;
     const known = this.byTemplate.get(template) ?? [];
     for (const each of known) if (each.method === method) return each.counts;
-    if (this.routes.length > requestLimits.routes || template === '') return this.unrouted.counts;
-    const added = newRoute(method, template);
+    if (this.routes.length >= requestLimits.routes || template === '') return this.unrouted;
+    // An HTTP/2 client can send any method, including the name of another kind of work.
+    if (workKindOf(method) !== 'request') return this.unrouted;
+    const added = { method, template, counts: this.addRow(`${method} ${template}`) };
     this.routes.push(added);
     this.byTemplate.set(template, [...known, added]);
     return added.counts;
   }
 
-  private takeSnapshot(now: number): void {
-    const snapshot = { at: now, counts: this.routes.map(({ counts }) => [...counts]) };
-    this.snapshots = [...this.snapshots.filter(({ at }) => now - at <= pastMs), snapshot];
-    this.snapshotAt = now + snapshotEveryMs;
+  private countWork(kind: WorkKind, name: string, hasFailed: boolean, now: number): void {
+    this.history.advance(now);
+    const counts = this.work.get(kind)?.get(name) ?? this.addWork(kind, name);
+    counts[hasFailed ? requestOutcomes.serverError : requestOutcomes.ok]!++;
+  }
+
+  /** A long name is dropped, because redaction would not find a truncated secret. */
+  private addWork(kind: WorkKind, name: string): number[] {
+    const names = this.work.get(kind) ?? new Map([['', this.addRow(kind)]]);
+    this.work.set(kind, names);
+    const fullName = `${kind} ${name}`;
+    const fits = names.size <= requestLimits.namesPerKind && fullName.length <= requestLimits.routeLength;
+    if (name === '' || !fits) return names.get('')!;
+    const counts = this.addRow(fullName);
+    names.set(name, counts);
+    return counts;
+  }
+
+  private addRow(name: string): number[] {
+    const counts = Array.from({ length: requestCountsLength }, () => 0);
+    this.rows.push([name, counts]);
+    return counts;
   }
 }
 
@@ -105,8 +143,11 @@ export function outcomeOf(status: number): RequestOutcome {
   return status === 503 ? requestOutcomes.unavailable : requestOutcomes.serverError;
 }
 
-function newRoute(method: string, template: string): CountedRoute {
-  return { method, template, counts: Array.from({ length: requestCountsLength }, () => 0) };
+function byKind(rows: readonly RouteCounts[]): Pick<RequestSample, 'routes' | 'work'> {
+  return {
+    routes: rows.filter(([name]) => workKindOf(name) === 'request'),
+    work: rows.filter(([name]) => workKindOf(name) !== 'request'),
+  };
 }
 
 function matches(template: readonly string[], segments: readonly string[]): boolean {

@@ -1,4 +1,4 @@
-import { type ConfigValue, isTree } from '../value.js';
+import { type ConfigTree, type ConfigValue, isTree } from '../value.js';
 
 /** The capability of an SDK that reports outcomes, and declares every way in which its application reads keys. */
 export const outcomesCapability = 'outcomes';
@@ -57,12 +57,24 @@ export function outcomeOf(value: ConfigValue | undefined): { readonly outcome?: 
   const state = states.find((known) => known === fields['state']);
   if (state === undefined) return {};
   const cause = causes.find((known) => known === fields['cause']);
-  const { reason } = fields;
+  const { reason, checks, hasLiveChanges } = fields;
   return {
     outcome: {
       state,
       ...(cause && { cause }),
       ...(typeof reason === 'string' && { reason: reason.slice(0, outcomeReasonMax) }),
+      ...(checks !== undefined && isTree(checks) && { checks: checksOf(checks) }),
+      ...(hasLiveChanges === true && { hasLiveChanges }),
     },
   };
+}
+
+function checksOf(counts: ConfigTree): PassedChecks {
+  const known = checkKinds.flatMap((kind) => {
+    const count = counts[kind];
+    return typeof count === 'number' && Number.isSafeInteger(count) && count > 0
+      ? [[kind, count] as const]
+      : [];
+  });
+  return Object.fromEntries(known);
 }

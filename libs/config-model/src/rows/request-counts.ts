@@ -36,7 +36,17 @@ export const firstLatencyBucket = 7;
 export const requestCountsLength = firstLatencyBucket + latencyBoundsMs.length;
 /** A request without a response is overdue after this time. */
 export const overdueMs = 10_000;
-export const requestLimits = { routes: 100, routeLength: 120, samples: 64 } as const;
+export const requestLimits = {
+  routes: 100,
+  routeLength: 120,
+  samples: 64,
+  namesPerKind: 30,
+  errorCodes: 5,
+  errorCodeLength: 48,
+} as const;
+/** Each kind also has a row without a name. */
+const routeRowsMax = requestLimits.routes + 1;
+const workRowsMax = (workKinds.length - 1) * (requestLimits.namesPerKind + 1);
 
 /** The number of requests with each outcome, and then in each latency bucket. */
 export type RequestCounts = readonly number[];
@@ -79,13 +89,37 @@ export interface RebuiltPool {
 
 /** Instances are not trusted: it drops what is malformed, and bounds the rest. */
 export function requestSamplesOf(list: ConfigValue | undefined): readonly RequestSample[] | undefined {
-  if (!Array.isArray(list)) return undefined;
-  const samples = (list as readonly ConfigValue[]).slice(0, requestLimits.samples).filter(isTree);
-  return samples.flatMap(({ counter, routes }) => {
-    if (typeof counter !== 'string' || !Array.isArray(routes)) return [];
-    const rows = (routes as readonly ConfigValue[]).slice(0, requestLimits.routes + 1);
-    return { counter: counter.slice(0, 64), routes: rows.flatMap(routeCountsOf) };
+  if (!isList(list)) return undefined;
+  const samples = list.slice(0, requestLimits.samples).filter(isTree);
+  return samples.flatMap(({ counter, routes, work, ms, latest, rebuilt }) => {
+    if (typeof counter !== 'string' || !isList(routes)) return [];
+    return {
+      counter: counter.slice(0, 64),
+      routes: routes.slice(0, routeRowsMax).flatMap(routeCountsOf),
+      ...(isList(work) && { work: work.slice(0, workRowsMax).flatMap(routeCountsOf).filter(isKnownWork) }),
+      ...(isCount(ms) && { ms }),
+      ...(isList(latest) && { latest: latest.slice(0, routeRowsMax + workRowsMax).flatMap(routeCountsOf) }),
+      ...(isList(rebuilt) && {
+        rebuilt: rebuilt.slice(0, requestLimits.namesPerKind).flatMap(rebuiltPoolOf),
+      }),
+    };
   });
+}
+
+/** A kind from a later version must not count as a request. */
+function isKnownWork([name]: RouteCounts): boolean {
+  return workKindOf(name) !== 'request';
+}
+
+function rebuiltPoolOf(pool: ConfigValue): readonly RebuiltPool[] {
+  const { name, ageMs, errorCodes = {} } = isTree(pool) ? pool : {};
+  if (typeof name !== 'string' || !isCount(ageMs) || !isTree(errorCodes)) return [];
+  const codes = Object.entries(errorCodes)
+    .slice(0, requestLimits.errorCodes)
+    .flatMap(([code, count]) =>
+      isCount(count) ? [[printable(code, requestLimits.errorCodeLength), count] as const] : [],
+    );
+  return [{ name: printable(name, requestLimits.routeLength), ageMs, errorCodes: Object.fromEntries(codes) }];
 }
 
 function routeCountsOf(row: ConfigValue): readonly RouteCounts[] {
@@ -94,8 +128,16 @@ function routeCountsOf(row: ConfigValue): readonly RouteCounts[] {
   // Later versions may append counts.
   const counts = (given as readonly unknown[]).slice(0, requestCountsLength);
   if (counts.length < requestCountsLength || !counts.every(isCount)) return [];
-  // Route names reach terminals.
-  return [[route.slice(0, requestLimits.routeLength).replace(/[\p{Cc}\p{Cf}]/gu, '\uFFFD'), counts]];
+  return [[printable(route, requestLimits.routeLength), counts]];
+}
+
+/** Names reach terminals. */
+function printable(name: string, length: number): string {
+  return name.slice(0, length).replace(/[\p{Cc}\p{Cf}]/gu, '\uFFFD');
+}
+
+function isList(value: ConfigValue | undefined): value is readonly ConfigValue[] {
+  return Array.isArray(value);
 }
 
 function isCount(value: unknown): value is number {

@@ -4,7 +4,6 @@ import {
   decodeVerdict,
   type ExtendedRelease,
   type InstanceHealth,
-  type InstanceOutcome,
   type InstanceRow,
   preflightCapability,
   requestsCapability,
@@ -13,21 +12,11 @@ import {
 } from '@conclave/config-model';
 import { type ReportLink, type ReportMember } from '../../base/shared-report.js';
 import { type Verdict } from '../admitting/candidate-check.js';
+import { combinedOutcome } from './combined-outcome.js';
 import { withRotations } from './combined-rotations.js';
 import { type Placement } from './row-placement.js';
 
 const healthOrder: readonly InstanceHealth['state'][] = ['unhealthy', 'failing', 'unknown', 'healthy'];
-const outcomeOrder: readonly (InstanceOutcome['state'] | InstanceOutcome['cause'])[] = [
-  'failed',
-  'in-progress',
-  'restart-needed',
-  'unhealthy',
-  'start',
-  'working',
-  'unchecked',
-  'unused',
-  'not-exercised',
-];
 
 /**
  * The row of an instance that consists of several clients. It is never better than the row of any of them, and it is
@@ -124,9 +113,10 @@ function merged(verdicts: readonly Verdict[]): Verdict {
   const restartKeys = distinct(verdicts.flatMap((verdict) => verdict.restartKeys ?? []));
   const startupKeys = distinct(verdicts.flatMap((verdict) => verdict.startupKeys ?? []));
   const resources = verdicts.flatMap((verdict) => verdict.resources ?? []);
-  // The clients of one process share a counter.
+  // The clients of one process share a counter. A sample of 0.4.0 lacks other work, so a later one takes precedence.
+  const samples = verdicts.flatMap((verdict) => verdict.requests ?? []);
   const requests = new Map(
-    verdicts.flatMap((verdict) => verdict.requests ?? []).map((one) => [one.counter, one]),
+    [...samples, ...samples.filter(({ work }) => work !== undefined)].map((one) => [one.counter, one]),
   );
   const [first = [], ...others] = verdicts.map((verdict) => verdict.uncheckedKeys ?? []);
   const uncheckedKeys = first.filter(({ namespace, path }) =>
@@ -231,12 +221,9 @@ function worse(known: AppliedRelease | undefined, member: AppliedRelease): Appli
   return { ...withWorseOutcome(member, known), ...(member.extends && { extends: new Map(extended) }) };
 }
 
-/** A client that has not tested a release does not lower another's success, unless it awaits a restart. */
 function withWorseOutcome<T extends ExtendedRelease>(own: T, other: ExtendedRelease | undefined): T {
-  const rank = ({ state, cause }: InstanceOutcome): number =>
-    outcomeOrder.findIndex((each) => each === state || each === cause);
   const { outcome } = other?.release === own.release ? other : {};
-  return outcome && own.outcome && rank(outcome) < rank(own.outcome) ? { ...own, outcome } : own;
+  return outcome && own.outcome ? { ...own, outcome: combinedOutcome(own.outcome, outcome) } : own;
 }
 
 function distinct<T>(items: readonly T[]): T[] {

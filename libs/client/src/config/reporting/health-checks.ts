@@ -73,8 +73,8 @@ export class HealthChecks {
 
   constructor(private readonly context: HealthDependencies) {}
 
-  get hasChecks(): boolean {
-    return this.checks.size > 0;
+  get count(): number {
+    return this.checks.size;
   }
 
   /** Undefined without a check. */
@@ -151,7 +151,7 @@ export class HealthChecks {
   private async round(): Promise<void> {
     const { isActive, received } = (this.seen = this.context.rollouts());
     const covered = this.waiting.length;
-    const record = this.hasChecks ? this.context.outcomes.beginRound() : undefined;
+    const record = this.count > 0 ? this.context.outcomes.beginRound() : undefined;
     this.isRunning = true;
     this.isIncomplete = false;
     this.hasNewValues = false;

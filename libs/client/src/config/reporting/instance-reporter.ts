@@ -2,7 +2,7 @@ import { type Coordination, type InstanceHealth, plainPath } from '@conclave/con
 import { filter, Subscription, take } from 'rxjs';
 import { type OnConfigWarning } from '../../base/config-warning.js';
 import { type Host } from '../../base/host.js';
-import { type RequestSource } from '../../base/request-source.js';
+import { type RequestSource, type WorkRecorder } from '../../base/request-source.js';
 import { redactRoute } from '../model/redaction.js';
 import { type Holder } from '../../base/process-hold.js';
 import { type ClientLeases } from '../../lease/client-leases.js';
@@ -65,6 +65,11 @@ export interface ReportedParts {
 export class InstanceReporter {
   readonly running: RunningReleases;
   readonly healthChecks: HealthChecks;
+  /** Does nothing while this client reports no counts. */
+  readonly work: WorkRecorder = {
+    record: (kind, name, hasFailed, errorCode) => this.requests?.record(kind, name, hasFailed, errorCode),
+    noteRebuild: (pool) => this.requests?.noteRebuild(pool),
+  };
   private reader: ConfigReader | undefined;
   private report: InstanceReport | undefined;
   private responder: PreflightResponder | undefined;
@@ -139,7 +144,7 @@ export class InstanceReporter {
     if (requests === undefined) return;
     this.requests = requests;
     this.subscriptions.add(requests.close);
-    this.subscriptions.add(this.parts.delivery().changes$.subscribe(() => requests.restartPast()));
+    this.context.phase.on('stopping', () => this.subscriptions.add(requests.pauseProbes()));
   }
 
   private onOutcome(reader: ConfigReader): void {

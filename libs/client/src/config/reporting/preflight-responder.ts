@@ -32,6 +32,7 @@ import {
 import { type ConfigReader } from '../admitting/config-reader.js';
 import { type CheckEnding, CheckNotes } from './check-notes.js';
 import { combinedVerdict, isReady } from './combined-report.js';
+import { redactedSample } from './redacted-sample.js';
 import { type InstanceReport } from './instance-report.js';
 import { textOf } from '../receiving/release-choice.js';
 import { type PlacementDependencies } from './row-placement.js';
@@ -187,10 +188,7 @@ export class PreflightResponder {
 
   /** It includes the routes of other processes, because a preload under `conclave run` knows no secrets. */
   private redacted(verdict: Verdict): Verdict {
-    const requests = verdict.requests?.map(({ counter, routes }): RequestSample => ({
-      counter,
-      routes: routes.map(([route, counts]) => [this.context.redactRoute(route), counts]),
-    }));
+    const requests = verdict.requests?.map((sample) => redactedSample(sample, this.context.redactRoute));
     return { ...verdict, ...(requests && { requests }) };
   }
 

@@ -98,7 +98,7 @@ export function detachedHandlers(clock: Clock): ChangeHandlers {
   const outcomes = new Outcomes({
     clock,
     phase: { current: 'up' },
-    hasChecks: () => false,
+    healthChecks: () => 0,
     effective: (_, view) => view,
     useOf: () => () => false,
   });

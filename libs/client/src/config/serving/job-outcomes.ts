@@ -65,7 +65,10 @@ export class JobOutcomes {
       const current = tested.filter(({ evidence, change }) => evidence.health === change);
       this.keepResult(job, run);
       if (run.state === 'succeeded') {
-        for (const { evidence } of current) evidence.isExercised = true;
+        // A run counts only as the first success, so that later runs cause no reports.
+        for (const { evidence } of current)
+          if (evidence.successes.isEmpty && evidence.health.state !== 'passed')
+            evidence.successes.add('job', run);
         this.acquit(job);
       } else if (run.state === 'failed') {
         const { documents, failures } = verdictOn(run, recent);

@@ -1,6 +1,7 @@
 import { type InstanceOutcome } from '@conclave/config-model';
 import { type DocumentView } from '../model/document-view.js';
 import { HealthVerdict } from './health-verdict.js';
+import { Successes } from './successes.js';
 import { changedDocuments } from './view-changes.js';
 import { type ApplicationPhase } from '../../base/application-phase.js';
 
@@ -12,12 +13,13 @@ export interface Evidence {
   readonly pending: Set<Ticket>;
   /** The jobs that worked before, and have failed with the values. One that has failed repeatedly has a reason. */
   readonly failedJobs: Map<string, string | undefined>;
-  /** True when a handler, a resource, a job or a start has succeeded with the values. */
-  isExercised: boolean;
+  successes: Successes;
   /** True while the values are those of the start. */
   isInitial: boolean;
   /** True when the newest release has changed no key that the application reads. */
   isUnused: boolean;
+  /** True when the newest release has changed a value that the application may read without a restart. */
+  hasLiveChanges: boolean;
   /** The phase of the application when the newest release arrived. Absent for its first one. */
   arrivedWhile?: ApplicationPhase['current'];
 }
@@ -64,7 +66,7 @@ export class NamespaceOutcomes {
         pending: new Set<Ticket>(),
         failedJobs: new Map<string, string | undefined>(),
       },
-      ...{ isExercised: false, isInitial: true, isUnused: false },
+      ...{ successes: new Successes(), isInitial: true, isUnused: false, hasLiveChanges: false },
     };
     this.evidence.set(document, evidence);
     return evidence;
@@ -101,7 +103,8 @@ export class NamespaceOutcomes {
       for (const [document, change] of ticket.changes) {
         const evidence = this.of(document);
         evidence.pending.delete(ticket);
-        if (result === 'succeeded' && evidence.health === change) evidence.isExercised = true;
+        if (result === 'succeeded' && evidence.health === change)
+          evidence.successes.add(handler.cause, handler);
       }
     }
     if (result === 'succeeded') this.failures.delete(handler);
@@ -116,10 +119,10 @@ export class NamespaceOutcomes {
   }
 
   /** The outcome for the values that are in use. */
-  outcomeOf(document: string, hasChecks: boolean): InstanceOutcome {
-    const { pending, health, isExercised, failedJobs } = this.of(document);
+  outcomeOf(document: string, healthChecks: number): InstanceOutcome {
+    const { pending, health, successes, failedJobs } = this.of(document);
     const failure = [...this.failures.values()].find(({ documents }) => documents.has(document));
-    const checked = hasChecks ? health.state : undefined;
+    const checked = healthChecks > 0 ? health.state : undefined;
     const [awaited] = pending;
     if (awaited !== undefined) return { state: 'in-progress', cause: awaited.cause };
     if (failure !== undefined) return { state: 'failed', cause: failure.cause, reason: failure.reason };
@@ -130,8 +133,10 @@ export class NamespaceOutcomes {
     if (checked === 'inconclusive' || this.failures.size > 0)
       return { state: 'not-exercised', cause: 'unhealthy' };
     if (failedJobs.size > 0) return { state: 'not-exercised', cause: 'job' };
-    return isExercised || checked === 'passed'
-      ? { state: 'working' }
-      : { state: 'not-exercised', cause: 'unchecked' };
+    if (checked === 'passed')
+      return { state: 'working', checks: { ...successes.counts, 'health-check': healthChecks } };
+    return successes.isEmpty
+      ? { state: 'not-exercised', cause: 'unchecked' }
+      : { state: 'working', checks: successes.counts };
   }
 }

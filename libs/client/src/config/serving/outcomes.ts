@@ -6,6 +6,7 @@ import { documentsOf, inputsOf } from '../receiving/effective-document.js';
 import { HealthVerdict } from './health-verdict.js';
 import { type Evidence, jobFailureOf, NamespaceOutcomes } from './namespace-outcomes.js';
 import { type WithheldPath } from './startup-values.js';
+import { Successes } from './successes.js';
 import { changedPaths } from './view-changes.js';
 import { reorderedPaths } from '../values/reordered-paths.js';
 import { type ApplicationPhase } from '../../base/application-phase.js';
@@ -13,7 +14,7 @@ import { type ApplicationPhase } from '../../base/application-phase.js';
 export interface OutcomeDependencies {
   readonly clock: Clock;
   readonly phase: Pick<ApplicationPhase, 'current'> & { readonly isUninitialized?: boolean };
-  readonly hasChecks: () => boolean;
+  readonly healthChecks: () => number;
   /** The view with the startup values of restart-only paths. */
   readonly effective: (name: string, view: DocumentView) => DocumentView;
   /** Returns a test of whether the application reads a path, and no local value replaces it. */
@@ -74,9 +75,9 @@ export class Outcomes {
   /** True when the application has succeeded with all values that it has now. */
   get isWorking(): boolean {
     if (this.context.phase.current !== 'up') return false;
-    const hasChecks = this.context.hasChecks();
+    const healthChecks = this.context.healthChecks();
     const states = [...this.namespaces.values()].flatMap((each) =>
-      [...each.evidence.keys()].map((document) => each.outcomeOf(document, hasChecks).state),
+      [...each.evidence.keys()].map((document) => each.outcomeOf(document, healthChecks).state),
     );
     return states.length > 0 && states.every((state) => state === 'working');
   }
@@ -141,7 +142,10 @@ export class Outcomes {
     const isUnused =
       (was === before && is === view) ||
       ![...changedPaths(before, view), ...reorderedPaths(before.tree, view.tree)].some(isUsed);
-    for (const document of documents) outcomes.of(document).isUnused = isUnused;
+    for (const document of documents) {
+      outcomes.of(document).isUnused = isUnused;
+      outcomes.of(document).hasLiveChanges = false;
+    }
   }
 
   /** Records that the application has started with the values that it received first. */
@@ -169,13 +173,15 @@ export class Outcomes {
   outcomeOf(name: string, document: string, withheld: readonly WithheldPath[]): InstanceOutcome {
     const outcomes = this.of(name);
     const outcome = this.inPhase(
-      outcomes.outcomeOf(document, this.context.hasChecks()),
+      outcomes.outcomeOf(document, this.context.healthChecks()),
       outcomes.of(document),
     );
     if (outcome.state === 'in-progress' || outcome.state === 'failed') return outcome;
-    if (outcomes.of(document).isUnused) return { state: 'not-exercised', cause: 'unused' };
+    const { isUnused, hasLiveChanges } = outcomes.of(document);
+    if (isUnused) return { state: 'not-exercised', cause: 'unused' };
     const awaitsRestart = withheld.some(({ origin }) => document === name || origin === document);
-    return awaitsRestart ? { state: 'not-exercised', cause: 'restart-needed' } : outcome;
+    if (!awaitsRestart) return outcome;
+    return { state: 'not-exercised', cause: 'restart-needed', ...(hasLiveChanges && { hasLiveChanges }) };
   }
 
   /**
@@ -198,11 +204,13 @@ export class Outcomes {
   private retest(evidence: Evidence): void {
     evidence.health = new HealthVerdict(this.isHealthy || evidence.health.isFailing);
     evidence.failedJobs.clear();
-    evidence.isExercised = evidence.isInitial = evidence.isUnused = false;
+    evidence.successes = new Successes();
+    evidence.hasLiveChanges = true;
+    evidence.isInitial = evidence.isUnused = false;
   }
 
   private exercise(all: readonly Evidence[]): void {
-    for (const evidence of all) evidence.isExercised = true;
+    for (const evidence of all) evidence.successes.add('start', this);
     this.changed();
   }
 

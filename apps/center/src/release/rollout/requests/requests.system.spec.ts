@@ -1,5 +1,5 @@
 import { type CenterError, type CreateRollout, type RolloutPlan } from '@conclave/center-api';
-import { internal, RequestCounter } from '@conclave/client/internal';
+import { internal, RequestCounter, requestSourceOf } from '@conclave/client/internal';
 import { requestOutcomes, type RequestPeriod } from '@conclave/config-model';
 import { afterEach, describe, expect, it } from 'vitest';
 import { Principal } from '../../../platform/access/principal.js';
@@ -46,9 +46,9 @@ async function start(name: string, options: object = {}, perTick = 4) {
   restarts.set(name, () => void ([counter, id] = [new RequestCounter(), id + 1]));
   const sample = (period: RequestPeriod) => {
     if (silent === name) throw new Error('no counts');
-    return { counter: String(id), routes: counter.read(period, clock.monotonic()) };
+    return { counter: String(id), ...counter.sample(period, clock.monotonic()) };
   };
-  const requests = { sample, restartPast: () => counter.restartPast(), close: () => undefined };
+  const requests = { ...requestSourceOf(counter, clock, ''), sample };
   await world.startInstance(name, { ...options, [internal]: { requests } } as never);
   const instance = world.instances.get(name)!;
   const serve = () => {
