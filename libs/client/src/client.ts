@@ -44,6 +44,7 @@ import { type Kv } from './kv/kv.js';
 import { type Leases } from './lease/leases.js';
 import { clientNames, closeNames, readyNames } from './option-names.js';
 import { printAs } from './printing.js';
+import { ClientEnd } from './process/client-end.js';
 import { type ClientNetwork } from './remote/client-network.js';
 import { type ClusterApi, heldCluster, noCluster } from './remote/cluster/cluster.js';
 import { type NetworkOptions, positive, remoteNetwork } from './remote/remote-network.js';
@@ -312,6 +313,7 @@ export class StoreClient implements ConclaveClient {
     attachStoreTime(this, this.context.time);
     this.locks = new Locks(this.context);
     this.elections = new Elections({ ...this.context, acquiring: this.campaigning });
+    const end = new ClientEnd(network.exitRoute);
     attachSteps(this, {
       phase: this.phase,
       stopCampaigning: () => this.campaigning.close(stoppedError()),
@@ -319,8 +321,10 @@ export class StoreClient implements ConclaveClient {
       lockedFunctionsEnded: () => lockedFunctionsEnded(this.context),
       detachWaits: () => this.acquiring.detach(),
       exit: () => this.context.exitClaims.exit(),
+      signal: () => end.signal(),
+      reportExit: (code) => end.callsAtExit(code),
     });
-    this.configs = new ClientConfigs(this.configContext(store), config);
+    this.configs = new ClientConfigs(this.configContext(store, end), config);
     this.config = this.configs;
     this.services = new Services(this.context);
     this.topics = new Topics(this.context);
@@ -369,7 +373,7 @@ export class StoreClient implements ConclaveClient {
     };
   }
 
-  private configContext(store: KvStore): ConfigContext {
+  private configContext(store: KvStore, end: ClientEnd): ConfigContext {
     const { absolute, watches: prefixedWatches, leases } = this.background;
     const { clock, random } = this.runtime;
     const { newBackoff, log } = this.context;
@@ -387,6 +391,7 @@ export class StoreClient implements ConclaveClient {
       telemetry,
       holder,
       phase: this.phase,
+      end,
       onIdle: holder.hold === undefined ? undefined : holder.onIdle,
       countRequests: holder.countRequests,
       coordination: () => log.current(),

@@ -14,6 +14,8 @@ export { InstanceChannel, instanceVariable, type SharedInstance } from './proces
 export { planOf as processPlanOf, type ProcessPlan, variablesToSet } from './process/process-plan.js';
 export { thisProcess } from './process/this-process.js';
 export { fromUrl } from './remote/remote-network.js';
+export { stepsOf } from './base/application-phase.js';
+export { type Ending, endingOf } from './base/exit/last-report.js';
 export { storeTimeOf } from './base/store-time.js';
 export { decodeMessage, floorOf, topicKeys } from './services/message.js';
 export { requestSourceOf } from './requests/counter-source.js';

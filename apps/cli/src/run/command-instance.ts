@@ -4,6 +4,7 @@ import {
   identityOf,
   type InstanceChannel,
   internalsOf,
+  stepsOf,
   isReady,
   noResult,
 } from '@conclave/client/internal';
@@ -79,6 +80,7 @@ export class CommandInstance {
     void this.confirmFirstStart();
     installation.stopping.addEventListener('abort', () => {
       config.announceStop();
+      stepsOf(this.client)?.signal();
       follower.reconcileSoon();
     });
     config.addValidator(

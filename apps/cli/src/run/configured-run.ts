@@ -1,10 +1,13 @@
 import { type ClientOptions, type ClientWarning, type ConclaveClient } from '@conclave/client';
 import {
+  type Ending,
+  endingOf,
   InstanceChannel,
   instanceVariable,
   internal,
   type InternalConfigOptions,
   type SharedInstance,
+  stepsOf,
   thisProcess,
 } from '@conclave/client/internal';
 import { appKeyFor, type ConnectionUrl, type VariableOptions } from '@conclave/config-model';
@@ -18,7 +21,6 @@ import { type Launch } from '../supervision/messages.js';
 import { adoptExitStatus, forwardedSignals, onSignals } from '../supervision/signals.js';
 import { type Terminal } from '../terminal.js';
 import { Checks } from './checks.js';
-import { hasSucceeded } from './child.js';
 import { CommandInstance } from './command-instance.js';
 import { ConfigFiles } from './config-files.js';
 import { Diagnostics } from './diagnostics.js';
@@ -41,7 +43,7 @@ export class ConfiguredRun {
   private readonly checks: Checks;
   private readonly diagnostics: Diagnostics;
   private readonly log = (message: string): void => this.diagnostics.log(message);
-  private hasCrashed = false;
+  private ending: Ending | undefined;
   /** Receives the reports of SDKs in the command. */
   private channel: InstanceChannel | undefined;
   private instance: CommandInstance | undefined;
@@ -176,17 +178,19 @@ export class ConfiguredRun {
       channel?.close();
       stopForwarding();
       allowSuspending();
-      await client.close({ drain: closeMs, crashed: this.hasCrashed });
+      if (this.ending === 'stopping') stepsOf(client)?.signal();
+      await client.close({ drain: closeMs, crashed: this.ending === 'crashed' });
     }
   }
 
-  private async conclude({ child, stopping, failure }: Installation): Promise<number> {
+  private async conclude({ child, stopping }: Installation): Promise<number> {
     const outcome = await child?.outcome;
     if (outcome?.kind === 'not-executed')
       return reportNotExecuted(this.terminal, this.plan.command, outcome.code);
     if (outcome?.kind === 'exited') {
-      this.hasCrashed = !stopping.aborted && !hasSucceeded(outcome) && (await failure) === undefined;
-      return adoptExitStatus(outcome.status);
+      const code = adoptExitStatus(outcome.status);
+      this.ending = endingOf(code, stopping.aborted);
+      return code;
     }
     if (stopping.aborted) return adoptExitStatus({ signal: stopping.reason as NodeJS.Signals });
     this.log(

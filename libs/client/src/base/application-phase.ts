@@ -1,4 +1,5 @@
 import { Subject } from 'rxjs';
+import { type ExitCall } from './exit/exit-thread.js';
 
 type Listener = () => void;
 
@@ -82,6 +83,10 @@ export interface ClientSteps {
   lockedFunctionsEnded(): Promise<unknown>;
   /** Simulates the exit of the process: marks handles as lost, and returns the encoded transactions that delete their keys. */
   exit(): readonly Uint8Array[];
+  /** Records that a signal has asked the application to stop, so that no exit is a death. */
+  signal(): void;
+  /** Simulates the exit of the process, also after `close()`: returns the calls that report it, in order. */
+  reportExit(code: number): readonly ExitCall[];
 }
 
 const steps = new WeakMap<object, ClientSteps>();

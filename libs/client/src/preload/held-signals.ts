@@ -1,5 +1,5 @@
 import { nodeRuntime } from '../base/runtime.js';
-import { isHandled, stopSignals } from '../process/stop-signals.js';
+import { hasHiddenListener, isHandled, stopSignals } from '../process/stop-signals.js';
 
 type Emit = (event: NodeJS.Signals, ...values: unknown[]) => boolean;
 
@@ -30,9 +30,4 @@ export function holdStopSignals(prepare: () => Promise<void>): void {
     for (const listener of earlier) process.off(signal, listener);
     for (const listener of earlier) process.on(signal, listener);
   }
-}
-
-/** The `tsx` command hides its listener, and kills the process unless that listener responds within milliseconds. */
-function hasHiddenListener(signal: NodeJS.Signals): boolean {
-  return process.rawListeners(signal).length > process.listeners(signal).length;
 }

@@ -2,13 +2,7 @@ import { type VariableOptions } from '@conclave/config-model';
 import { createHash } from 'node:crypto';
 import { shownName } from '../config/model/config-options.js';
 import { type DocumentView } from '../config/model/document-view.js';
-import {
-  type Loading,
-  type OwnRow,
-  type Predecessor,
-  type Preloaded,
-  type Reporter,
-} from '../config/model/preloaded.js';
+import { type Loading, type Predecessor, type Preloaded, type Reporter } from '../config/model/preloaded.js';
 import { type Rejections } from './rejections.js';
 import { type Documents, type Variables } from './variables.js';
 
@@ -130,10 +124,5 @@ export class PreloadedInstance implements Preloaded {
   /** The cache states that record a successful exit. They come from the client that has the newest values. */
   finish(): ReturnType<NonNullable<Reporter['finish']>> {
     return this.newest?.finish?.() ?? [];
-  }
-
-  /** The reports that would look like a crash if the process exited now. */
-  openRows(): readonly OwnRow[] {
-    return [this.own, ...this.clients].flatMap((reporter) => reporter?.openRow?.() ?? []);
   }
 }

@@ -115,7 +115,7 @@ async function load(variables: Variables, { role, isInline }: PreloadedProcess):
   printWarnings();
   if (role === 'instance') {
     const signalled = confirmOnSuccess(cache, instance);
-    isExiting = closeAtExit({ close, signalled, openRows: () => instance.openRows() });
+    isExiting = closeAtExit({ close, signalled });
     return;
   }
   // A client in a known tool, such as a migration's, reports the locks that it holds.

@@ -1,13 +1,5 @@
 import { Worker } from 'node:worker_threads';
-import { type OwnRow } from '../config/model/preloaded.js';
 import { type Environment } from '../process/marks.js';
-
-export interface ExitTask {
-  readonly kind: 'exit';
-  readonly rows: readonly OwnRow[];
-  /** The thread sets it to 1 when it has finished. */
-  readonly done: Int32Array;
-}
 
 /** The thread receives leases, and renews them while the main thread is blocked. */
 export interface StandbyTask {
@@ -39,7 +31,7 @@ export interface SchemaResult {
 }
 
 export interface ThreadData {
-  readonly conclaveTask: ExitTask | SchemaTask | StandbyTask;
+  readonly conclaveTask: SchemaTask | StandbyTask;
 }
 
 /** Runs a task of `thread-tasks.ts` with its own copy of the variables. Its output is discarded, as it can quote secrets. */

@@ -1,6 +1,7 @@
 import { type ClusterTime } from '@conclave/protocol';
 import { type Observable } from 'rxjs';
 import { type ConnectionState } from '../base/connection-state.js';
+import { type ExitRoute } from '../base/exit/exit-thread.js';
 import { type OnExit } from '../base/host.js';
 import { type ClusterApi } from './cluster/cluster.js';
 
@@ -15,6 +16,8 @@ export interface ClientNetwork {
   readonly time?: (() => Promise<ClusterTime>) | undefined;
   /** Absent when the store cannot be reached from another thread. */
   readonly onExit?: OnExit | undefined;
+  /** How that thread reaches the store. */
+  readonly exitRoute?: (() => ExitRoute) | undefined;
   ready(signal: AbortSignal | undefined): Promise<void>;
   close(): void;
 }

@@ -4,6 +4,7 @@ import { abortable } from '../base/cancellation.js';
 import { type Duration, durationMs } from '../base/duration.js';
 import { classify } from '../base/error-mapping.js';
 import { InvalidArgumentError } from '../base/errors.js';
+import { type ExitRoute, txnPath } from '../base/exit/exit-thread.js';
 import { sendAtExit } from '../base/exit/process-exit.js';
 import { type Host, type OnExit } from '../base/host.js';
 import { type Runtime } from '../base/runtime.js';
@@ -141,15 +142,16 @@ export function remoteNetwork(
   });
   const cluster = new RemoteCluster(connection, caller, requestTimeoutMs);
   const discovery = discoveryOf(options, runtime, connection, cluster);
+  const route = (): ExitRoute => exitRoute(connection, tokens, tls);
   const onExit: OnExit = (abandon) =>
-    sendAtExit(() => ({ ...exitRoute(connection, tokens, tls), transactions: abandon() }));
+    sendAtExit(() => ({ ...route(), sequences: abandon().map((message) => [{ path: txnPath, message }]) }));
   const network: ClientNetwork = {
     connection$: connection.state$,
     cluster,
     // Only a client with the system clock has holds. A simulated clock differs from the members' on purpose.
     time: background ? () => requestClusterTime(caller) : undefined,
     username: credentials !== undefined && 'username' in credentials ? credentials.username : undefined,
-    onExit: background && given === grpcTransport ? onExit : undefined,
+    ...(background && given === grpcTransport && { onExit, exitRoute: route }),
     ready: async (signal) => {
       await abortable(connection.acquire(), signal);
     },

@@ -4,6 +4,7 @@ import {
   type InstanceHealth,
   matches,
   loadingCapability,
+  type PassedChecks,
   probeCapability,
   requestsCapability,
   restartCapability,
@@ -49,6 +50,8 @@ export interface Reader {
   /** True when it leads an election. */
   readonly isLeader?: boolean;
   readonly jobs?: readonly CanaryJob[] | undefined;
+  /** What has succeeded with the content. */
+  readonly checks?: PassedChecks | undefined;
   /** What has failed with the content. */
   readonly failure?: (typeof failuresOfContent)[number] | undefined;
   /** The number of the rollout's namespaces that it reads. */
@@ -129,6 +132,8 @@ export class Readers {
       failure: failuresOfContent.find((cause) =>
         uses.some(({ judged }) => judged.state === 'failed' && judged.cause === cause),
       ),
+      checks: uses.find((use) => use.content === 'applied' && use.running.outcome?.checks)?.running.outcome
+        ?.checks,
       isLeader: row.coordination?.isLeader === true,
       jobs: content === 'applied' ? row.jobs : undefined,
       isNewSdk: row.capabilities?.includes('rollouts') === true,

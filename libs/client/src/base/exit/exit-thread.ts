@@ -2,6 +2,7 @@ import { Worker } from 'node:worker_threads';
 import { type Metadata, type TlsOptions } from '../transport.js';
 
 export const exitThreadName = 'conclave-exit';
+export const txnPath = '/etcdserverpb.KV/Txn';
 /** Includes the start of the thread and a login on a busy machine. */
 const waitMaxMs = 2_000;
 /** A silent member delays the attempt at the next one by this time. */
@@ -23,9 +24,19 @@ export interface ExitRoute {
   readonly login: Uint8Array | undefined;
 }
 
+/** An encoded unary call that is safe to repeat. */
+export interface ExitCall {
+  readonly path: string;
+  readonly message: Uint8Array;
+  /** True when its sequence continues after an error. */
+  readonly mayFail?: boolean;
+}
+
 export interface ExitBatch extends ExitRoute {
-  /** Encoded transactions that are safe to repeat. */
-  readonly transactions: readonly Uint8Array[];
+  /** The sequences run concurrently, and the calls of each in order. */
+  readonly sequences: readonly (readonly ExitCall[])[];
+  /** A shorter time limit, which begins when the thread runs. */
+  readonly limitMs?: number;
 }
 
 /** A string, because a bundler would omit a separate file, and can add calls of its own functions to a function's source. */
@@ -48,9 +59,9 @@ function connect({ host, port, tls }) {
   });
 }
 
-function call(session, method, metadata, message) {
+function call(session, path, metadata, message) {
   return new Promise((resolve, reject) => {
-    const headers = { ':method': 'POST', ':path': '/etcdserverpb.' + method, 'content-type': 'application/grpc' };
+    const headers = { ':method': 'POST', ':path': path, 'content-type': 'application/grpc' };
     const stream = session.request({ ...headers, te: 'trailers', ...metadata });
     const chunks = [];
     let status;
@@ -79,16 +90,22 @@ function tokenOf(response) {
   }
 }
 
-async function sendTo(member, { transactions, metadata, login }) {
+async function callInOrder(session, headers, calls) {
+  for (const { path, message, mayFail } of calls)
+    await call(session, path, headers, message).catch((error) => mayFail || Promise.reject(error));
+}
+
+async function sendTo(member, { sequences, metadata, login }) {
   const session = connect(member).on('error', () => undefined);
   const commitAll = async (headers) => {
-    const results = await Promise.allSettled(transactions.map((txn) => call(session, 'KV/Txn', headers, txn)));
+    const results = await Promise.allSettled(sequences.map((calls) => callInOrder(session, headers, calls)));
     return results.every(({ status }) => status === 'fulfilled');
   };
   if (await commitAll(metadata)) return true;
   if (login === undefined) return false;
   const { token: _rejected, ...anonymous } = metadata;
-  return commitAll({ ...anonymous, token: tokenOf(await call(session, 'Auth/Authenticate', anonymous, login)) });
+  const token = tokenOf(await call(session, '/etcdserverpb.Auth/Authenticate', anonymous, login));
+  return commitAll({ ...anonymous, token });
 }
 
 async function send(batch) {
@@ -103,17 +120,23 @@ async function send(batch) {
   await Promise.race([success, Promise.all(attempts)]);
 }
 
-Promise.allSettled(batches.map(send)).then(() => {
+const sendInTime = (batch) => Promise.race([send(batch), delay(batch.limitMs ?? ${waitMaxMs})]);
+
+Promise.allSettled(batches.map(sendInTime)).then(() => {
   Atomics.store(done, 0, 1);
   Atomics.notify(done, 0);
+  // Ends only this thread and its connections. After a signal, the process can continue.
+  process.exit();
 });
 `;
 
-/** Blocks while another thread sends the transactions, because the event loop of an exiting process no longer runs. */
+/** Blocks while another thread sends the calls, because the event loop of an exiting process no longer runs. */
 export function sendFromThread(batches: readonly ExitBatch[]): void {
+  if (batches.length === 0) return;
   const done = new Int32Array(new SharedArrayBuffer(4));
   const workerData = { batches, done };
   // Without flags and variables, the application's preloads do not run again.
-  new Worker(source, { eval: true, name: exitThreadName, workerData, execArgv: [], env: {} }).unref();
+  const thread = new Worker(source, { eval: true, name: exitThreadName, workerData, execArgv: [], env: {} });
+  thread.on('error', () => undefined).unref();
   Atomics.wait(done, 0, 0, waitMaxMs);
 }

@@ -7,8 +7,11 @@ import { type ExitBatch, sendFromThread } from './exit-thread.js';
 /** Marks a client's handles as lost, and returns the deletions of their keys. */
 type Abandon = () => ExitBatch;
 
-/** Invariant: the process has this module's listeners exactly while this is not empty. */
+type Report = (code: number) => readonly ExitBatch[];
+
+/** Invariant: the process has this module's listeners exactly while one of these two is not empty. */
 const clients = new Set<Abandon>();
+const reports = new Set<Report>();
 /** The listeners that this one has moved behind. It does so only once for each, or two copies of the SDK would never stop. */
 const passed = new WeakSet<object>();
 let stopListening: (() => void) | undefined;
@@ -18,12 +21,24 @@ let stopListening: (() => void) | undefined;
  * Returns a function that cancels this.
  */
 export function sendAtExit(abandon: Abandon): () => void {
+  return register(clients, abandon);
+}
+
+/** Like {@link sendAtExit}, but also with child processes and threads, because a report protects no work. */
+export function reportAtExit(report: Report): () => void {
+  return register(reports, report);
+}
+
+function register<T>(set: Set<T>, item: T): () => void {
   // The rest of the process outlives a worker thread.
   if (!isMainThread) return () => undefined;
-  if (clients.size === 0) stopListening = listen();
-  clients.add(abandon);
+  stopListening ??= listen();
+  set.add(item);
   return () => {
-    if (clients.delete(abandon) && clients.size === 0) stopListening?.();
+    set.delete(item);
+    if (clients.size + reports.size > 0) return;
+    stopListening?.();
+    stopListening = undefined;
   };
 }
 
@@ -41,18 +56,29 @@ function stayLast(event: string | symbol, listener: object): void {
   if (event !== 'exit' || listener === onExit || passed.has(listener)) return;
   passed.add(listener);
   inMicrotask(() => {
-    if (clients.size > 0) process.off('exit', onExit).on('exit', onExit);
+    if (stopListening !== undefined) process.off('exit', onExit).on('exit', onExit);
   });
 }
 
-function onExit(): void {
+function onExit(code: number): void {
   // Libraries and tests also emit this event in a process that continues.
   if (Reflect.get(process, '_exiting') !== true) return;
   try {
-    if (mayHaveThreads() || mayHaveChildProcesses()) return;
-    sendFromThread(keepingExitCode(() => [...clients].map((abandon) => abandon())));
+    // An earlier listener can have changed the code.
+    const reported = [...reports].flatMap((report) => report(Number(process.exitCode ?? code)));
+    sendFromThread([...releases(), ...reported]);
   } catch {
     // The keys expire with their leases. An error here would change the exit code.
+  }
+}
+
+function releases(): readonly ExitBatch[] {
+  try {
+    if (clients.size === 0 || mayHaveThreads() || mayHaveChildProcesses()) return [];
+    return keepingExitCode(() => [...clients].map((abandon) => abandon()));
+  } catch {
+    // Work may continue, so the keys expire with their leases.
+    return [];
   }
 }
 

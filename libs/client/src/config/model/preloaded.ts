@@ -5,12 +5,6 @@ import { type Standby } from '../../lease/live-lease.js';
 import { type DocumentView } from './document-view.js';
 import { type ConfigValidator } from './config-validator.js';
 
-/** A report in the store. */
-export interface OwnRow {
-  readonly key: string;
-  readonly lease: bigint;
-}
-
 /** The client that reports the process as an instance. */
 export interface Reporter {
   readonly startedAt: number;
@@ -18,8 +12,6 @@ export interface Reporter {
   pause(): void;
   /** Resolves when the accepted configuration is in the cache. */
   saveCache(): Promise<void>;
-  /** Its report, unless that has announced a stop. Absent in earlier versions. */
-  openRow?(): OwnRow | undefined;
   /** The cache states that record a successful exit. Absent in earlier versions. */
   finish?(): readonly (readonly [id: readonly string[], state: CachedState])[];
 }

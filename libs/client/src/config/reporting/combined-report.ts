@@ -64,6 +64,7 @@ export function sharedRow(own: InstanceRow, others: readonly InstanceRow[]): Ins
     keyIds: keyIds?.filter((id) => readers.every((row) => row.keyIds?.includes(id))),
     capabilities: distinct(rows.flatMap(({ capabilities = [] }) => capabilities)),
     starting: rows.some(({ starting }) => starting) || undefined,
+    finished: rows.every(({ finished }) => finished) || undefined,
     stopping: rows.every(({ stopping }) => stopping) || undefined,
   };
 }

@@ -13,10 +13,12 @@ import {
   requestsCapability,
   shardsCapability,
   restartCapability,
+  rolloutRulePrefix,
 } from '@conclave/config-model';
 import { type Backoff } from '../../base/backoff.js';
 import { pause, settledWithin } from '../../base/cancellation.js';
 import { asConclaveError } from '../../base/error-mapping.js';
+import { type LastReport, type ProcessEnd } from '../../base/exit/last-report.js';
 import { type Host } from '../../base/host.js';
 import { heldUntil, type Holder } from '../../base/process-hold.js';
 import { type Clock, type Timer } from '../../base/runtime.js';
@@ -26,7 +28,7 @@ import { capabilities } from './capabilities.js';
 import { combinedRow, linkedPlacement, sharedRow } from './combined-report.js';
 import { DeclarationReport } from './declaration-report.js';
 import { type Declarations } from '../serving/declarations.js';
-import { type OwnRow, type Predecessor } from '../model/preloaded.js';
+import { type Predecessor } from '../model/preloaded.js';
 import { type Placement, type PlacementDependencies, RowPlacement } from './row-placement.js';
 import { sdkVersion } from '../../base/sdk-version.js';
 import { Stop } from '../../base/stop.js';
@@ -35,6 +37,8 @@ import { ReportGroup, type ReportPeer } from './report-group.js';
 
 export interface ReportDependencies extends PlacementDependencies {
   readonly phase: ApplicationPhase;
+  readonly end: ProcessEnd;
+  readonly random: () => number;
   readonly leases: ClientLeases;
   readonly clock: Clock;
   readonly newBackoff: () => Backoff;
@@ -56,6 +60,11 @@ export interface ReportDependencies extends PlacementDependencies {
   readonly onIdle?: Host['onIdle'];
 }
 
+type ReportedState = Pick<
+  InstanceRow,
+  'namespaces' | 'health' | 'coordination' | 'capabilities' | 'startedAt'
+>;
+
 /** Changes within this time are reported in one write. */
 const gatherMs = 50;
 /** A rollout's driver notices an outage of this length, and then excuses a stop that was not reported. */
@@ -64,6 +73,8 @@ const lastReportMs = 3_000;
 const idleReportMs = 1_000;
 /** A process that still runs this long after it was idle has found new work. */
 const resumedMs = 5_000;
+/** A process that still runs this long after a stop signal has ignored it. */
+const ignoredSignalMs = 120_000;
 
 /**
  * Reports to the store which releases this instance runs, in a key that is bound to a lease. Reading
@@ -83,13 +94,18 @@ export class InstanceReport implements ReportPeer {
   private told: string | undefined;
   /** The last row sent under `lease`. A pause can abort its write after the store has applied it. */
   private sent: string | undefined;
+  private sentAt: number | undefined;
+  /** The last row before a stop, whose outcomes show what the process was doing. */
+  private activeRow: string | undefined;
+  private hasSentRelease = false;
+  private hasReportedCrash = false;
   private isDue = false;
   private isRunning = false;
   private hasWarned = false;
   private isStopAnnounced = false;
   /** True after an attempt to write the stop, so that an unreachable store delays an exit only once. */
   private hasReportedStop = false;
-  /** Set while the process is expected to exit for lack of work. */
+  /** Set while the process is expected to exit, for lack of work or after a signal. */
   private idle: Timer | undefined;
   private readonly removeIdleListener: (() => void) | undefined;
   private writing: Promise<void> = Promise.resolve();
@@ -111,6 +127,14 @@ export class InstanceReport implements ReportPeer {
     this.quietUntil = context.clock.monotonic() + (wiring.quietMs ?? 0);
     wiring.members?.onChange(() => this.due());
     this.removeIdleListener = context.onIdle?.(() => this.onIdle());
+    // `conclave run` reports the end of its command.
+    if (wiring.link !== undefined) return;
+    context.end.open({
+      app: JSON.stringify([wiring.connection, context.settings.env, context.settings.app]),
+      isCanary: () => this.isCanary,
+      lastReport: () => this.lastReport(),
+      onSignal: () => this.onSignal(),
+    });
   }
 
   /** The name in the key of the report. */
@@ -130,14 +154,6 @@ export class InstanceReport implements ReportPeer {
     this.context.phase.stop();
   }
 
-  /** The row, unless it has announced a stop. */
-  openRow(): OwnRow | undefined {
-    const { lease, instance } = this;
-    if (lease?.isAlive() !== true || this.hasReportedStop) return undefined;
-    const { env, app } = this.context.settings;
-    return { key: instanceKey({ env, app, instance }), lease: lease.id };
-  }
-
   /** Continues the report of another client of this process. Its row stays until this one has replaced it. */
   succeed(predecessor: Predecessor): void {
     this.predecessor = predecessor;
@@ -146,6 +162,7 @@ export class InstanceReport implements ReportPeer {
 
   /** Ends the reports, but keeps the row. */
   pause(): void {
+    this.noteStart();
     this.group.leave()?.due();
     this.stopping.abort();
     this.placement.close();
@@ -177,12 +194,51 @@ export class InstanceReport implements ReportPeer {
   /** Deletes the key. Never rejects. */
   async close(isClean: boolean): Promise<void> {
     this.isStopAnnounced ||= isClean;
-    if (this.group.hasOtherRows) await settledWithin(this.context.clock, lastReportMs, this.handOver());
+    const { hasOtherRows } = this.group;
+    this.noteStart();
+    if (hasOtherRows) await settledWithin(this.context.clock, lastReportMs, this.handOver());
     if (isClean) await this.reportStop(lastReportMs);
     else await settledWithin(this.context.clock, lastReportMs, this.reportCrash());
     this.pause();
     this.closePredecessor();
+    // A client that closes normally before its first report, as in a command-line tool, was never an instance.
+    const wasInstance = this.sentAt !== undefined || !isClean;
+    const last = wasInstance && !hasOtherRows ? this.lastReport() : undefined;
+    this.context.end.close(last && { ...last, openRow: undefined });
     await this.lease?.revoke();
+  }
+
+  private get isCanary(): boolean {
+    return [...(this.row?.namespaces.values() ?? [])]
+      .flatMap((applied) => [applied, ...(applied.extends?.values() ?? [])])
+      .some(({ gray }) => gray?.startsWith(rolloutRulePrefix));
+  }
+
+  private get isStopping(): boolean {
+    return this.isStopAnnounced || this.idle !== undefined || this.context.phase.current === 'stopping';
+  }
+
+  private lastReport(): LastReport | undefined {
+    this.noteStart();
+    const row = this.activeRow ?? this.sent;
+    if (row === undefined || this.group.otherWriter !== undefined) return undefined;
+    const { settings, random } = this.context;
+    return {
+      key: instanceKey({ env: settings.env, app: settings.app, instance: this.instance }),
+      lease: this.lease?.id ?? BigInt(Math.floor(random() * Number.MAX_SAFE_INTEGER)) + 1n,
+      openRow: this.hasReportedStop ? undefined : this.sent,
+      activeRow: this.hasReportedCrash ? undefined : row,
+      sentAt: this.sentAt,
+    };
+  }
+
+  /** A start can fail before any row has named its releases, and the report of that death needs them. */
+  private noteStart(): void {
+    const { clock, phase } = this.context;
+    if (this.stopping.aborted || this.isStopping || clock.monotonic() < this.quietUntil) return;
+    if (this.hasSentRelease && phase.current !== 'starting') return;
+    const row = this.ownRow(this.state(), this.context.build());
+    if (hasRelease(row)) this.activeRow = this.encoded(row);
   }
 
   /** The remaining clients replace the row before its lease ends, so the center sees no stop. */
@@ -197,13 +253,24 @@ export class InstanceReport implements ReportPeer {
   /** The client stays open, because another `beforeExit` listener may still use it. The row expires with its lease. */
   private onIdle(): void {
     if (this.idle !== undefined) return;
-    this.idle = this.context.clock.setTimer(resumedMs, () => {
+    this.expectExit(resumedMs);
+    this.closePredecessor();
+    void heldUntil(this.context.holder, () => this.reportStop(idleReportMs));
+  }
+
+  /** The phase stays, because the application decides what the signal means. */
+  private onSignal(): void {
+    if (this.isStopping || this.stopping.aborted) return;
+    this.expectExit(ignoredSignalMs);
+    void this.reportStop(lastReportMs);
+  }
+
+  private expectExit(withinMs: number): void {
+    this.idle = this.context.clock.setTimer(withinMs, () => {
       this.idle = undefined;
       this.hasReportedStop = false;
       this.due();
     });
-    this.closePredecessor();
-    void heldUntil(this.context.holder, () => this.reportStop(idleReportMs));
   }
 
   /** Never rejects. A paused report is marked even without a live lease, which a blocked start may have lost only here. */
@@ -224,8 +291,9 @@ export class InstanceReport implements ReportPeer {
     await this.writing;
     this.pause();
     const { lease, told } = this;
-    if (lease?.isAlive() === true && told !== undefined)
-      await this.placement.markIfOwn(told, lease.id, 'crashed');
+    if (lease?.isAlive() !== true || told === undefined) return;
+    await this.placement.markIfOwn(this.activeRow ?? told, lease.id, 'crashed');
+    this.hasReportedCrash = true;
   }
 
   private closePredecessor(): void {
@@ -264,48 +332,57 @@ export class InstanceReport implements ReportPeer {
   }
 
   private async tell(): Promise<void> {
-    const { settings, collect } = this.context;
-    const { labels, address } = settings.traits;
-    const namespaces = collect();
-    const health = this.context.health();
-    const coordination = this.context.coordination();
-    const supported = this.capabilities();
+    const { settings } = this.context;
+    const state = this.state();
+    const { namespaces, coordination } = state;
     const isEmpty = namespaces.size === 0 && coordination === undefined && this.row === undefined;
     // The instance is pending until each member has sent a row.
     if (isEmpty && settings.wiring.link === undefined) return;
-    const { startedAt } = this;
     const lease = await this.leaseToUse();
     const build = this.context.build();
     // First, so that the center finds the keys of every build that it sees running.
     await this.declared.write(build, lease.id, this.stopping.signal);
-    const { instanceId, alias } = settings.traits;
+    this.row = this.ownRow(state, build);
+    if (this.isCanary) this.context.end.watchSignals();
+    await (this.group.otherWriter?.write() ?? this.store(this.row, lease));
+    this.closePredecessor();
+  }
+
+  private state(): ReportedState {
+    return {
+      namespaces: this.context.collect(),
+      health: this.context.health(),
+      coordination: this.context.coordination(),
+      capabilities: this.capabilities(),
+      startedAt: this.startedAt,
+    };
+  }
+
+  private ownRow(state: ReportedState, build: string): InstanceRow {
+    const { settings, end } = this.context;
+    const { instanceId, alias, labels, address } = settings.traits;
     const shared = alias === undefined ? {} : { sharedId: { instanceId, alias } };
-    const stopping =
-      this.isStopAnnounced || this.idle !== undefined || this.context.phase.current === 'stopping';
-    this.row = {
+    const stopping = this.isStopping;
+    return {
+      ...state,
       sdk: sdkVersion,
       labels,
       address,
-      namespaces,
-      startedAt,
-      health,
       restart: this.context.restart(),
       jobs: this.context.jobs(),
       starting:
         (!stopping && this.context.phase.current === 'starting' && !this.context.phase.isUninitialized) ||
         undefined,
       stopping: stopping || undefined,
-      coordination,
-      capabilities: supported,
+      finished: (stopping && !end.isSignalled) || undefined,
       keyIds: settings.secretKeys.ids,
       build,
       ...shared,
     };
-    await (this.group.otherWriter?.write() ?? this.store(this.row, lease));
-    this.closePredecessor();
   }
 
-  private async store(own: InstanceRow, lease: Lease): Promise<void> {
+  /** The row of the whole instance. */
+  private encoded(own: InstanceRow): string {
     const others = this.group.all.filter((peer) => peer !== this);
     // A gray rule for the alias must select all clients of the instance.
     for (const { traits } of others) traits.alias ??= this.traits.alias;
@@ -313,10 +390,17 @@ export class InstanceReport implements ReportPeer {
       own,
       others.flatMap((peer) => peer.row ?? []),
     );
-    const row = encodeInstance(combinedRow(shared, this.context.settings.wiring.members?.all ?? []));
+    return encodeInstance(combinedRow(shared, this.context.settings.wiring.members?.all ?? []));
+  }
+
+  private async store(own: InstanceRow, lease: Lease): Promise<void> {
+    const row = this.encoded(own);
     if (row === this.told && this.placement.isSettled) return;
     const { signal } = this.stopping;
     this.sent = row;
+    this.sentAt = this.context.clock.monotonic();
+    this.hasSentRelease = hasRelease(own);
+    if (own.stopping !== true) this.activeRow = row;
     await this.placement.write(row, lease.id, signal);
     this.told = row;
   }
@@ -354,4 +438,8 @@ export class InstanceReport implements ReportPeer {
       message: `this instance cannot report its releases to the store (${this.placement.key}): ${message}; check its credentials and permissions, or set config.report to false`,
     });
   }
+}
+
+function hasRelease({ namespaces }: InstanceRow): boolean {
+  return [...namespaces.values()].some(({ release }) => release > 0n);
 }

@@ -1,6 +1,7 @@
 import { type Coordination, type InstanceHealth, plainPath } from '@conclave/config-model';
 import { filter, Subscription, take } from 'rxjs';
 import { type OnConfigWarning } from '../../base/config-warning.js';
+import { type ProcessEnd } from '../../base/exit/last-report.js';
 import { type Host } from '../../base/host.js';
 import { type RequestSource, type WorkRecorder } from '../../base/request-source.js';
 import { redactRoute } from '../model/redaction.js';
@@ -35,6 +36,7 @@ import { type ApplicationPhase } from '../../base/application-phase.js';
 
 export interface ReportingContext extends ReaderDependencies {
   readonly phase: ApplicationPhase;
+  readonly end: ProcessEnd;
   readonly leases: ClientLeases;
   readonly random: () => number;
   readonly warn: OnConfigWarning;
@@ -199,7 +201,6 @@ export class InstanceReporter {
     const reporter: Reporter = {
       startedAt: report.startedAt,
       saveCache: () => reader.saveCache(),
-      openRow: () => report.openRow(),
       finish: () => reader.lastRun?.finish() ?? [],
       pause: () => {
         presumedStart.cancel();
@@ -258,6 +259,7 @@ export class InstanceReporter {
       restart: () => outcomes.restart,
     });
     this.report = report;
+    this.subscriptions.add(reader.releaseChanges$.subscribe(() => context.end.watchSignals()));
     this.subscriptions.add(reader.news$.subscribe(() => this.healthChecks.refresh()));
     this.subscriptions.add(reader.news$.subscribe(() => report.due()));
     void link?.started.then(() => {

@@ -1,6 +1,7 @@
 import { byteLength, instanceKey } from '@conclave/config-model';
 import { type Subscription } from 'rxjs';
 import { type LeaseId, type Revision } from '../../base/entry.js';
+import { type Ending, marked } from '../../base/exit/last-report.js';
 import { type Kv } from '../../kv/kv.js';
 import { compare, op } from '../../kv/operations.js';
 import { type RevisionBatch } from '../../watch/revision-batch.js';
@@ -14,8 +15,6 @@ export interface PlacementDependencies {
 }
 
 /** Where the rows of a report go. */
-type Ending = 'stopping' | 'crashed';
-
 export type Placement = Pick<RowPlacement, 'key' | 'name' | 'isSettled' | 'write' | 'markIfOwn' | 'close'>;
 
 /** A name has at most 255 bytes, and the suffix of an alias up to 17. */
@@ -93,8 +92,13 @@ export class RowPlacement {
   }
 
   /** Records how the row ends, unless a successor has replaced it. */
-  markIfOwn(row: string, lease: LeaseId, ending: Ending): Promise<void> {
-    return markEnding(this.context.kv, { key: this.keyOf(this.name), lease }, row, ending);
+  async markIfOwn(row: string, lease: LeaseId, ending: Ending): Promise<void> {
+    const key = this.keyOf(this.name);
+    await this.context.kv
+      .txn()
+      .if(compare.lease(key).equals(lease))
+      .do(op.put(key, marked(row, ending), { lease }))
+      .commit();
   }
 
   close(): void {
@@ -142,24 +146,6 @@ export class RowPlacement {
     const { env, app } = this.context.settings;
     return instanceKey({ env, app, instance });
   }
-}
-
-/** Does nothing unless the key is attached to the lease. */
-export async function markEnding(
-  kv: Kv,
-  { key, lease }: { readonly key: string; readonly lease: LeaseId },
-  row: string,
-  ending: Ending,
-): Promise<void> {
-  await kv
-    .txn()
-    .if(compare.lease(key).equals(lease))
-    .do(op.put(key, marked(row, ending), { lease }))
-    .commit();
-}
-
-function marked(row: string, ending: Ending): string {
-  return JSON.stringify({ ...(JSON.parse(row) as object), [ending]: true });
 }
 
 /** Lease ids are unique in a cluster, so no other client has this name. */
