@@ -1,8 +1,9 @@
 import { type Coordination, type InstanceHealth, plainPath } from '@conclave/config-model';
 import { filter, Subscription, take } from 'rxjs';
 import { type OnConfigWarning } from '../../base/config-warning.js';
+import { type ProcessEnd } from '../../base/exit/last-report.js';
 import { type Host } from '../../base/host.js';
-import { type RequestSource } from '../../base/request-source.js';
+import { type RequestSource, type WorkRecorder } from '../../base/request-source.js';
 import { redactRoute } from '../model/redaction.js';
 import { type Holder } from '../../base/process-hold.js';
 import { type ClientLeases } from '../../lease/client-leases.js';
@@ -35,6 +36,7 @@ import { type ApplicationPhase } from '../../base/application-phase.js';
 
 export interface ReportingContext extends ReaderDependencies {
   readonly phase: ApplicationPhase;
+  readonly end: ProcessEnd;
   readonly leases: ClientLeases;
   readonly random: () => number;
   readonly warn: OnConfigWarning;
@@ -65,6 +67,11 @@ export interface ReportedParts {
 export class InstanceReporter {
   readonly running: RunningReleases;
   readonly healthChecks: HealthChecks;
+  /** Does nothing while this client reports no counts. */
+  readonly work: WorkRecorder = {
+    record: (kind, name, hasFailed, errorCode) => this.requests?.record(kind, name, hasFailed, errorCode),
+    noteRebuild: (pool) => this.requests?.noteRebuild(pool),
+  };
   private reader: ConfigReader | undefined;
   private report: InstanceReport | undefined;
   private responder: PreflightResponder | undefined;
@@ -139,7 +146,7 @@ export class InstanceReporter {
     if (requests === undefined) return;
     this.requests = requests;
     this.subscriptions.add(requests.close);
-    this.subscriptions.add(this.parts.delivery().changes$.subscribe(() => requests.restartPast()));
+    this.context.phase.on('stopping', () => this.subscriptions.add(requests.pauseProbes()));
   }
 
   private onOutcome(reader: ConfigReader): void {
@@ -194,7 +201,6 @@ export class InstanceReporter {
     const reporter: Reporter = {
       startedAt: report.startedAt,
       saveCache: () => reader.saveCache(),
-      openRow: () => report.openRow(),
       finish: () => reader.lastRun?.finish() ?? [],
       pause: () => {
         presumedStart.cancel();
@@ -253,6 +259,7 @@ export class InstanceReporter {
       restart: () => outcomes.restart,
     });
     this.report = report;
+    this.subscriptions.add(reader.releaseChanges$.subscribe(() => context.end.watchSignals()));
     this.subscriptions.add(reader.news$.subscribe(() => this.healthChecks.refresh()));
     this.subscriptions.add(reader.news$.subscribe(() => report.due()));
     void link?.started.then(() => {
