@@ -65,7 +65,6 @@ describe('the guide', () => {
       'Locks',
       'Elections',
       'Services and topics',
-      'Config classes',
       'Watches',
       'Schedule claims',
       'Guarded writes without SQL',
