@@ -63,7 +63,7 @@ const sdkDirections: readonly Direction[] = [
     packages: [protocol, grpc, 'rxjs', 'node:fs/promises', 'node:tls', 'node:util', buffer],
   },
   { folder: `${sdk}/process`, mayImport: sdkFolders('base'), packages: [model, 'node:'] },
-  { folder: `${sdk}/requests`, mayImport: sdkFolders('base'), packages: [model, 'node:'] },
+  { folder: `${sdk}/requests`, mayImport: sdkFolders('base', 'process'), packages: [model, 'node:'] },
   { folder: `${sdk}/memory`, mayImport: sdkFolders('base'), packages: [protocol, 'rxjs', buffer] },
   {
     folder: `${sdk}/cache`,

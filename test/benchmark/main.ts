@@ -70,7 +70,7 @@ const usage = `npm run bench -- [options]
   --only=costs                 lock hand-offs over the latest release, and costs that must not grow with the fleet;
                                --shape takes hand-off, center, clients or processes
   --only=takeover              the time until a successor leads after a crash, next to a PostgreSQL advisory lock
-  --only=counting              the throughput of a bare Fastify server whose requests the SDK counts
+  --only=counting              CPU time per request of a Nest application, with and without Conclave
   --only=lock-names            a member's heap after 165,000 lock names
   --only=soak                  the memory that a member, its center and the SDK keep after 20,000 closed clients
   --only=sustained             100 callers cycle locks with one app token until they have written twice the quota
@@ -264,7 +264,7 @@ async function capacityFigures(parts: readonly string[]): Promise<void> {
     );
   }
   if (parts.includes('counting'))
-    process.stdout.write(`${await measureCounting(effortOf({ rounds: 15, seconds: 2 }))}\n\n`);
+    process.stdout.write(`${await measureCounting(effortOf({ rounds: 9, seconds: 3 }))}\n\n`);
   if (parts.includes('soak'))
     process.stdout.write(`${limitTable(await measureSoak(values.quick ? 100 : 5_000), 'with churn')}\n\n`);
   if (parts.includes('token-restart')) {

@@ -46,6 +46,13 @@ export class GuestFixture extends StoreFixture {
     });
   }
 
+  /** Runs the application in `counted/`, without Conclave and with it. */
+  runCountedWork(shape: Shape, server: string): Promise<[Run, Run]> {
+    const run = (...flags: string[]): Promise<Run> =>
+      this.run(shape, flags, { MODE: releasedMode, SERVER: server }, 'application/counted/main.js');
+    return Promise.all([run('--conditions=without-conclave'), run()]);
+  }
+
   protected async remove(): Promise<void> {
     await Promise.all([this.member.remove(), this.redis.remove()]);
     this.packed.remove();
@@ -72,13 +79,18 @@ export class GuestFixture extends StoreFixture {
     await center.release({ env: 'dev', documents });
   }
 
-  private async run(shape: Shape, flags: readonly string[], variables: NodeJS.ProcessEnv): Promise<Run> {
+  private async run(
+    shape: Shape,
+    flags: readonly string[],
+    variables: NodeJS.ProcessEnv,
+    main = 'application/main.js',
+  ): Promise<Run> {
     const id = `run-${(this.runs += 1)}`;
     const [httpPort, messagePort] = await freePorts(2);
     const redisPort = Number(this.redis.firstAddress.split(':')[1]);
     const setup: Setup = { shape, id, endpoint: this.member.address, redisPort, httpPort, messagePort };
     const folder = folderOf(this.packed, shape);
-    const words = [process.execPath, ...flags, 'application/main.js', JSON.stringify(setup)];
+    const words = [process.execPath, ...flags, main, JSON.stringify(setup)];
     const home = this.packed.emptyFolder(id);
     const command = new Command(words, folder, { HOME: home, TMPDIR: home, NO_COLOR: '1', ...variables });
     const exit = await vi

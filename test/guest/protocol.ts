@@ -17,7 +17,7 @@ export interface JournalEntry {
    * A `step` is a hook or a step of main.ts. `drained` is work that the application does not await, so that it may be
    * cut off without Conclave.
    */
-  readonly type: 'step' | 'finished' | 'drained' | 'failed' | 'disposed';
+  readonly type: 'step' | 'finished' | 'drained' | 'failed' | 'disposed' | 'counted';
   readonly text: string;
 }
 

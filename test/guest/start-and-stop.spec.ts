@@ -55,4 +55,32 @@ describe.skipIf(!hasProgram('redis-server'))('an application behaves as without 
       expect.soft(warnings.join('\n'), 'warns of a lazy handler').toContain('ReportsService');
     }
   });
+
+  it.for([
+    [10, 'Apollo'],
+    [11, 'Apollo'],
+    [11, 'microservice'],
+    [12, 'Apollo'],
+    [12, 'Mercurius'],
+  ] as const)('while its work is counted: Nest %i, %s', async ([nest, server]) => {
+    const shape = sampleShapes.find((each) => each.nest === nest)!;
+    const [baseline, run] = await fixture.runCountedWork(
+      { ...shape, preload: false, factoryCalls: false },
+      server,
+    );
+    expect(baseline.exit, baseline.output).toBe(0);
+    expect(behaviorOf(run), run.output).toEqual(behaviorOf(baseline));
+    const resolvers = [
+      'graphql Order.price: 1 ok, 3 failed',
+      'graphql Query.order: 6 ok, 0 failed',
+      'graphql Query.stock: 1 ok, 3 failed',
+    ];
+    expect(entries(run, 'counted').sort()).toEqual([
+      ...(server === 'microservice' ? [] : resolvers),
+      'job mail: 3 ok, 2 failed',
+      'message Carts.find: 1 ok, 3 failed',
+      'message Orders.list: 1 ok, 3 failed',
+      'message Orders.placed: 1 ok, 3 failed',
+    ]);
+  });
 });

@@ -1,14 +1,44 @@
-// A Fastify server with one route. With an endpoint as its argument, it also reads its configuration from there.
-import Fastify from 'fastify';
+// A Nest application with Fastify and one route. With an endpoint as its argument, it also reads configuration there.
+import 'reflect-metadata';
+import type { ConclaveClient } from '@conclave/client';
+import { Controller, Get, Module } from '@nestjs/common';
+import { NestFactory } from '@nestjs/core';
+import { FastifyAdapter } from '@nestjs/platform-fastify';
+import assert from 'node:assert/strict';
+import { hasSubscribers } from 'node:diagnostics_channel';
 
-const endpoint = process.argv.at(2);
-if (endpoint !== undefined) {
-  const { createClient } = await import('@conclave/client');
-  const client = createClient({ endpoints: [endpoint], config: { app: 'shop', cache: false } });
-  await client.ready();
-  client.config.document$('main').subscribe();
+export interface Usage {
+  readonly requests: number;
+  readonly cpuMicros: number;
 }
-const app = Fastify();
-app.get('/orders/:id', (_, reply) => void reply.send({ hello: 'world' }));
+
+let requests = 0;
+
+@Controller('orders')
+class Orders {
+  @Get(':id')
+  find(): object {
+    requests += 1;
+    return { hello: 'world' };
+  }
+}
+
+const endpoints = process.argv.slice(2);
+const sdk = endpoints.length === 0 ? undefined : await import('@conclave/client/nest');
+
+@Module({
+  imports: sdk ? [sdk.ConclaveModule.forRoot({ endpoints, app: 'shop', env: 'dev', cache: false })] : [],
+  controllers: [Orders],
+})
+class AppModule {}
+
+const app = await NestFactory.create(AppModule, new FastifyAdapter(), { logger: ['error'] });
+if (sdk) app.get<ConclaveClient>(sdk.getConclaveToken()).config.document$('main').subscribe();
+await app.listen(0, '127.0.0.1');
+assert.equal(hasSubscribers('http.server.request.start'), sdk !== undefined, 'only the SDK must count');
 process.on('disconnect', () => process.exit());
-process.send?.(await app.listen({ host: '127.0.0.1', port: 0 }));
+process.on('message', () => {
+  const { user, system } = process.cpuUsage();
+  process.send?.({ requests, cpuMicros: user + system } satisfies Usage);
+});
+process.send?.(await app.getUrl());

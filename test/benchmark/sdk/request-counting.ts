@@ -4,12 +4,12 @@ import { join } from 'node:path';
 import { MemberProcess } from '../../members/member-process.js';
 import { h1load } from '../h2load.js';
 import { ratioRowTable } from '../ratio-row.js';
-import { alternate } from '../rounds.js';
+import type { Usage } from './counted-server.js';
 
 const connections = 32;
-const warmUpSeconds = 1.5;
+const warmUpSeconds = 3.5;
 
-/** Compares a Fastify server whose requests the SDK counts with the same server without the SDK. */
+/** Compares the CPU time per request of a Nest application with and without Conclave. */
 export async function measureCounting(effort: {
   readonly rounds: number;
   readonly seconds: number;
@@ -17,27 +17,53 @@ export async function measureCounting(effort: {
   const member = await MemberProcess.create('conclave');
   try {
     await member.start();
-    const { counted, bare } = await alternate('requests/s', ['counted', 'bare'], effort.rounds, (side) =>
-      throughputOf(side === 'counted' ? [member.url] : [], effort.seconds),
-    );
-    const dividend = { name: 'with the SDK', figures: counted };
-    const divisor = { name: 'without', figures: bare };
-    return ratioRowTable([{ name: 'Fastify requests', unit: '/s', dividend, divisor, atLeast: 0.95 }]);
+    const dividend = { name: 'with Conclave', figures: [] as number[] };
+    const divisor = { name: 'without', figures: [] as number[] };
+    const sides = [dividend, divisor];
+    for (let round = 0; round < effort.rounds; round++) {
+      const costs = await costsOf(
+        sides.map((side) => (side === dividend ? [member.url] : [])),
+        effort.seconds,
+      );
+      for (const [at, side] of sides.entries()) side.figures.push(costs[at]);
+      sides.reverse();
+    }
+    return ratioRowTable([
+      { name: 'CPU time per Nest request', unit: ' µs', dividend, divisor, atMost: 1.05 },
+    ]);
   } finally {
     await member.remove();
   }
 }
 
-/** Each round has a new process, because two processes of the same program can differ by several percent. */
-async function throughputOf(args: readonly string[], seconds: number): Promise<number> {
-  const server: ChildProcess = fork(join(import.meta.dirname, 'counted-server.js'), args);
+/**
+ * Each round has new processes, because two of the same program can differ by several percent. They run at the same
+ * time, so that a drift of the machine affects both.
+ */
+async function costsOf(sides: readonly (readonly string[])[], seconds: number): Promise<readonly number[]> {
+  const servers = sides.map((args) => fork(join(import.meta.dirname, 'counted-server.js'), args));
   try {
-    const [address] = (await once(server, 'message', { signal: AbortSignal.timeout(30_000) })) as [string];
-    await h1load(`${address}/orders/1`, connections, warmUpSeconds);
-    const { requestsPerSecond, failed } = await h1load(`${address}/orders/1`, connections, seconds);
-    if (failed > 0) throw new Error(`${failed} requests failed`);
-    return requestsPerSecond;
+    const urls = await Promise.all(servers.map(nextMessage<string>));
+    const load = (duration: number): Promise<Usage[]> =>
+      Promise.all(servers.map((server, at) => usageAfterLoad(server, urls[at], duration)));
+    const before = await load(warmUpSeconds);
+    const after = await load(seconds);
+    return after.map(
+      ({ cpuMicros, requests }, at) => (cpuMicros - before[at].cpuMicros) / (requests - before[at].requests),
+    );
   } finally {
-    server.kill();
+    for (const server of servers) server.kill();
   }
+}
+
+async function usageAfterLoad(server: ChildProcess, url: string, seconds: number): Promise<Usage> {
+  const { failed } = await h1load(`${url}/orders/1`, connections, seconds);
+  if (failed > 0) throw new Error(`${failed} requests failed`);
+  server.send('usage');
+  return nextMessage<Usage>(server);
+}
+
+async function nextMessage<T>(server: ChildProcess): Promise<T> {
+  const [message] = await once(server, 'message', { signal: AbortSignal.timeout(30_000) });
+  return message as T;
 }

@@ -119,6 +119,8 @@ export class ClientConfigs implements Configs {
     attachInternals(this, {
       ...{ startup, outcomes, resources, rotations, handlers: this.handlers, clock: context.clock },
       work: this.reporter.work,
+      mayCount: settings?.report === true && settings.countRequests,
+      isCounting: () => this.reporter.isCounting,
       cacheCandidate: () => this.reading?.reader.cacheCandidate(),
       peek: (name) => this.peek(name),
     });
@@ -235,6 +237,12 @@ export class ClientConfigs implements Configs {
 
   addHealthCheck(check: HealthCheck): () => void {
     return this.reporter.healthChecks.add(check);
+  }
+
+  recordWork(name: string, result: 'succeeded' | 'failed'): void {
+    if (typeof name !== 'string' || !['succeeded', 'failed'].includes(result))
+      throw new InvalidArgumentError("recordWork: pass a name, and either 'succeeded' or 'failed'");
+    this.reporter.work.record('custom', name, result === 'failed');
   }
 
   addValidator(validator: ConfigValidator, options: ValidatorOptions = {}): () => void {

@@ -16,6 +16,10 @@ export interface ConfigInternals {
   readonly resources: Resources;
   readonly rotations: Rotations;
   readonly work: WorkRecorder;
+  /** False if the options turn counting off. */
+  readonly mayCount: boolean;
+  /** Counting begins with the client's first report. */
+  readonly isCounting: () => boolean;
   /** Caches the releases that a validator is still applying, until it has decided. */
   readonly cacheCandidate: () => void;
   /** Like `current`, but it does not declare that the application may read every key. */

@@ -165,6 +165,25 @@ export interface Configs {
    */
   addHealthCheck(check: HealthCheck): () => void;
   /**
+   * Counts one finished unit of work, such as a queue job. A release with which clearly more work fails is treated like
+   * one that causes server errors. It sends nothing by itself, and does nothing once the client has begun to stop.
+   *
+   * @param name a fixed name, such as that of the queue. Viewers of the app see it, so include no user data.
+   * @throws InvalidArgumentError.
+   *
+   * @example
+   * ```ts
+   * import { type ConclaveClient } from '@conclave/client';
+   * import { type Worker } from 'bullmq';
+   *
+   * export function countJobs(client: ConclaveClient, worker: Worker): void {
+   *   worker.on('completed', () => client.config.recordWork(worker.name, 'succeeded'));
+   *   worker.on('failed', () => client.config.recordWork(worker.name, 'failed'));
+   * }
+   * ```
+   */
+  recordWork(name: string, result: 'succeeded' | 'failed'): void;
+  /**
    * Adds a validator, which may be asynchronous. Later changes are applied only after it has accepted them. A
    * rejection keeps the last good documents and is reported to the center. The validator also runs for preflight
    * checks. Add it before you request namespaces, so that it validates the first documents too.

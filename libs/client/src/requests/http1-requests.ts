@@ -3,15 +3,9 @@ import { type IncomingMessage, type ServerResponse } from 'node:http';
 import { type Socket } from 'node:net';
 import { ChurnMap } from '../base/churn-map.js';
 import { type Clock } from '../base/runtime.js';
+import { type HealthProbes, isScrape, type Probe, probeOf } from './health-probes.js';
 import { outcomeOf, type RequestCounter, type Route } from './request-counter.js';
-import {
-  isClientFault,
-  isEventStream,
-  isLongLived,
-  isProbe,
-  type RouteHolder,
-  routeOf,
-} from './request-facts.js';
+import { isClientFault, isEventStream, isLongLived, type RouteHolder, routeOf } from './request-facts.js';
 
 /** What Node publishes when a request starts and when its response has finished. */
 interface Exchange {
@@ -22,6 +16,7 @@ interface Exchange {
 
 interface OpenRequest extends Omit<Exchange, 'socket'> {
   readonly startedAt: number;
+  readonly probe: Probe | undefined;
 }
 
 /** Follows HTTP/1 requests. Invariant: a request is counted when it leaves `connections`, so at most once. */
@@ -30,15 +25,18 @@ export class Http1Requests {
 
   constructor(
     private readonly counter: RequestCounter,
+    private readonly probes: HealthProbes,
     private readonly clock: Pick<Clock, 'monotonic'>,
   ) {}
 
   /** Subscribes to `http.server.request.start`. */
   readonly onStart = (message: unknown): void => {
     const { request, response, socket } = message as Exchange;
-    if (isProbe(request.headers, request.url)) return;
+    const { headers, url = '' } = request;
+    if (isScrape(headers, url)) return;
     const open = this.connections.get(socket) ?? this.follow(socket);
-    open?.push({ request, response, startedAt: this.clock.monotonic() });
+    const startedAt = this.clock.monotonic();
+    open?.push({ request, response, startedAt, probe: probeOf(headers, url, startedAt) });
   };
 
   /** Subscribes to `http.server.response.finish`. Responses finish in the order of their requests. */
@@ -46,10 +44,11 @@ export class Http1Requests {
     const { response, socket } = message as Exchange;
     const open = this.connections.get(socket);
     if (open?.[0]?.response !== response) return;
-    const { request, startedAt } = open.shift()!;
+    const { request, startedAt, probe } = open.shift()!;
     const { statusCode } = response;
     const now = this.clock.monotonic();
     const route = this.routeOf(request, statusCode >= 400);
+    if (probe !== undefined) return this.probes.count(probe, route, outcomeOf(statusCode), now);
     // The duration of a stream is not a latency.
     if (
       now - startedAt > streamFromMs &&
@@ -82,23 +81,27 @@ export class Http1Requests {
   private onClose(socket: Socket, open: OpenRequest[]): void {
     this.connections.delete(socket);
     const now = this.clock.monotonic();
-    for (const each of open.splice(0)) {
+    for (const [position, each] of open.splice(0).entries()) {
       const { request, response } = each;
+      const wasQueued = position > 0 && response.writableEnded;
       // A server ends an event stream in any way that it likes.
-      if (response.writableEnded || isLongLived(request.headers) || wasAbandoned(socket, response))
+      if (wasQueued || isLongLived(request.headers) || wasAbandoned(socket, response))
         this.countUnfinished(each, now);
-      else this.count(request, requestOutcomes.reset, now);
+      else this.count(each, requestOutcomes.reset, now);
     }
   }
 
   /** A response that has begun counts by its status, because its end depends on the client. */
-  private countUnfinished({ request, response }: OpenRequest, now: number): void {
-    if (response.headersSent) this.count(request, outcomeOf(response.statusCode), now);
-    else if (!isLongLived(request.headers)) this.count(request, requestOutcomes.overdue, now);
+  private countUnfinished(open: OpenRequest, now: number): void {
+    const { request, response } = open;
+    if (response.headersSent) this.count(open, outcomeOf(response.statusCode), now);
+    else if (!isLongLived(request.headers)) this.count(open, requestOutcomes.overdue, now);
   }
 
-  private count(request: Exchange['request'], outcome: RequestOutcome, now: number): void {
-    this.counter.count(this.routeOf(request, outcome !== requestOutcomes.ok), outcome, now);
+  private count({ request, probe }: OpenRequest, outcome: RequestOutcome, now: number): void {
+    const route = this.routeOf(request, outcome !== requestOutcomes.ok);
+    if (probe === undefined) this.counter.count(route, outcome, now);
+    else this.probes.count(probe, route, outcome, now);
   }
 
   private routeOf(request: Exchange['request'], hasFailed: boolean): Route | undefined {

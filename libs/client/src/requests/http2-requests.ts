@@ -2,15 +2,9 @@ import { overdueMs, type RequestOutcome, requestOutcomes } from '@conclave/confi
 import { type Http2Server, type IncomingHttpHeaders, type ServerHttp2Stream } from 'node:http2';
 import { ChurnMap } from '../base/churn-map.js';
 import { type Clock } from '../base/runtime.js';
+import { type HealthProbes, isScrape, type Probe, probeOf } from './health-probes.js';
 import { outcomeOf, type RequestCounter, type Route } from './request-counter.js';
-import {
-  isClientFault,
-  isEventStream,
-  isLongLived,
-  isProbe,
-  type RouteHolder,
-  routeOf,
-} from './request-facts.js';
+import { isClientFault, isEventStream, isLongLived, type RouteHolder, routeOf } from './request-facts.js';
 
 type Stream = ServerHttp2Stream & RouteHolder;
 
@@ -19,6 +13,8 @@ interface OpenStream {
   /** A closed stream no longer has it. */
   readonly session: Stream['session'];
   readonly startedAt: number;
+  readonly probe: Probe | undefined;
+  isDestroyedByServer?: boolean;
 }
 
 /** The codes of RST_STREAM with which a client ends a request that it no longer needs. */
@@ -32,6 +28,7 @@ export class Http2Requests {
 
   constructor(
     private readonly counter: RequestCounter,
+    private readonly probes: HealthProbes,
     private readonly clock: Pick<Clock, 'monotonic'>,
   ) {}
 
@@ -51,10 +48,10 @@ export class Http2Requests {
   countOverdue(): void {
     const now = this.clock.monotonic();
     for (const stream of this.streams.keys()) {
-      const { headers, startedAt } = this.streams.get(stream)!;
-      if (now - startedAt < overdueMs) return;
+      const open = this.streams.get(stream)!;
+      if (now - open.startedAt < overdueMs) return;
       this.streams.delete(stream);
-      this.countUnfinished(stream, headers, now);
+      this.countUnfinished(stream, open, now);
     }
   }
 
@@ -65,8 +62,21 @@ export class Http2Requests {
   private follow(stream: Stream, headers: IncomingHttpHeaders): void {
     // gRPC responds with 200 whatever happens, so its calls would all look successful.
     const isRpc = headers['content-type']?.startsWith('application/grpc') === true;
-    if (isRpc || headers[':method'] === 'CONNECT' || isProbe(headers, headers[':path'])) return;
-    this.streams.set(stream, { headers, session: stream.session, startedAt: this.clock.monotonic() });
+    if (isRpc || headers[':method'] === 'CONNECT' || isScrape(headers, headers[':path'])) return;
+    const { session } = stream;
+    const startedAt = this.clock.monotonic();
+    const open: OpenStream = {
+      headers,
+      session,
+      startedAt,
+      probe: probeOf(headers, headers[':path'] ?? '', startedAt),
+    };
+    this.streams.set(stream, open);
+    // A stream that its client ends is aborted before it is destroyed, or after its session has closed.
+    stream.prependListener(
+      'aborted',
+      () => (open.isDestroyedByServer = stream.destroyed && session?.closed === false),
+    );
     stream.on('close', () => this.onClose(stream));
   }
 
@@ -74,27 +84,30 @@ export class Http2Requests {
     const open = this.streams.get(stream);
     if (open === undefined) return;
     this.streams.delete(stream);
-    const { headers, session, startedAt } = open;
+    const { headers, session, startedAt, probe, isDestroyedByServer = false } = open;
     const now = this.clock.monotonic();
     const status = statusOf(stream);
     const isStream =
       isLongLived(headers) || (status !== undefined && isEventStream(stream.sentHeaders['content-type']));
     const isLost = session?.destroyed === true && isClientFault(stream.errored);
-    if (stream.rstCode !== noError && stream.rstCode !== cancel && !isStream && !isLost)
-      this.count(stream, headers, requestOutcomes.reset, now);
-    else if (status === undefined || stream.aborted || isStream) this.countUnfinished(stream, headers, now);
+    const isReset = isDestroyedByServer || (stream.rstCode !== noError && stream.rstCode !== cancel);
+    if (isReset && !isStream && !isLost) this.count(stream, open, requestOutcomes.reset, now);
+    else if (status === undefined || stream.aborted || isStream || probe !== undefined)
+      this.countUnfinished(stream, open, now);
     else this.counter.responded(this.routeOf(stream, headers, status >= 400), status, startedAt, now);
   }
 
   /** A response that has begun counts by its status, because its end depends on the client. */
-  private countUnfinished(stream: Stream, headers: IncomingHttpHeaders, now: number): void {
+  private countUnfinished(stream: Stream, open: OpenStream, now: number): void {
     const status = statusOf(stream);
-    if (status !== undefined) this.count(stream, headers, outcomeOf(status), now);
-    else if (!isLongLived(headers)) this.count(stream, headers, requestOutcomes.overdue, now);
+    if (status !== undefined) this.count(stream, open, outcomeOf(status), now);
+    else if (!isLongLived(open.headers)) this.count(stream, open, requestOutcomes.overdue, now);
   }
 
-  private count(stream: Stream, headers: IncomingHttpHeaders, outcome: RequestOutcome, now: number): void {
-    this.counter.count(this.routeOf(stream, headers, outcome !== requestOutcomes.ok), outcome, now);
+  private count(stream: Stream, { headers, probe }: OpenStream, outcome: RequestOutcome, now: number): void {
+    const route = this.routeOf(stream, headers, outcome !== requestOutcomes.ok);
+    if (probe === undefined) this.counter.count(route, outcome, now);
+    else this.probes.count(probe, route, outcome, now);
   }
 
   private routeOf(stream: Stream, headers: IncomingHttpHeaders, hasFailed: boolean): Route | undefined {

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { Agent, createServer, get } from 'node:http';
 import { connect as connectHttp2, constants, createServer as createHttp2Server } from 'node:http2';
 import { type AddressInfo, connect } from 'node:net';
-import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type RequestSource } from '../base/request-source.js';
 import { redactRoute } from '../config/model/redaction.js';
 import { observeRequests, processRequests } from './process-requests.js';
@@ -22,6 +22,8 @@ const named = (counts: readonly number[]) =>
   Object.fromEntries(names.flatMap((name, at) => (counts[at] === 0 ? [] : [[name, counts[at]]])));
 const counted = (from = source) =>
   Object.fromEntries(from.sample('totals').routes.map(([route, counts]) => [route, named(counts)]));
+const probed = () =>
+  Object.fromEntries(source.sample('totals').work!.map(([name, counts]) => [name, named(counts)]));
 
 async function listen(server: ReturnType<typeof createServer | typeof createHttp2Server>) {
   const sockets = new Set<{ destroy(): void }>();
@@ -91,6 +93,18 @@ describe('HTTP/1 requests', () => {
     expect(counted()).toEqual({ '': { reset: 2, overdue: 2, ok: 1 } });
   });
 
+  it('are resets if their response ends after the server has destroyed the connection, and not before', async () => {
+    const port = await listen(
+      createServer(({ url, socket }, response) => {
+        if (url === '/sent') response.end('a');
+        socket.destroy();
+        response.end();
+      }),
+    );
+    for (const path of ['/sent', '/lost', '/lost']) await send(port, path);
+    await expect.poll(counted).toEqual({ '': { ok: 1, reset: 2 } });
+  });
+
   it('are overdue once after 10 s, unless they are event streams or upgrades', async () => {
     const responses: { end(): void }[] = [];
     const server = createServer((request, response) => {
@@ -153,6 +167,79 @@ describe('HTTP/1 requests', () => {
     socket.destroy();
     await expect.poll(counted).toEqual({ '': { ok: 3, overdue: 1 } });
   });
+});
+
+describe('health probes', () => {
+  const kubelet = { headers: { 'user-agent': 'kube-probe/1.33' } };
+  const probedServer = () =>
+    createServer(({ url, socket }, response) => {
+      const [, result = '200'] = url!.split('?');
+      if (result === 'reset') socket.destroy();
+      else if (result !== 'hang') response.writeHead(Number(result)).end();
+    });
+
+  it('fail by their status, a reset or a timeout, after their first pass', async () => {
+    const server = probedServer();
+    const port = await listen(server);
+    for (const result of [503, 200, 503, 401, 'reset']) await send(port, `/ready?${result}`, kubelet);
+    const { socket, closed } = await open(server, port, '/ready?hang', 'User-Agent: kube-probe/1.33\r\n');
+    socket.destroy();
+    await closed;
+    expect([probed(), counted()]).toEqual([{ 'probe /ready': { ok: 1, '5xx': 4 } }, {}]);
+  });
+
+  it('end at a stop signal', async () => {
+    vi.stubGlobal(Symbol.for('@conclave/client/requests'), undefined);
+    source.close();
+    const port = await listen(probedServer());
+    const drain = () => undefined;
+    process.on('SIGTERM', drain);
+    onTestFinished(() => void process.off('SIGTERM', drain));
+    source = processRequests(clock);
+    onTestFinished(() => void vi.unstubAllGlobals());
+    await send(port, '/health');
+    process.listeners('SIGTERM')[0]!('SIGTERM');
+    await send(port, '/health?503');
+    expect(probed()).toEqual({ 'probe /health': { ok: 1 } });
+  });
+
+  it("include no scrape, no user's URL and no failure that a user has caused", async () => {
+    const server = probedServer();
+    const port = await listen(server);
+    for (const path of ['/metrics', '/health', '/health?429', '/health?503']) await send(port, path);
+    await send(port, '/health', { headers: { 'user-agent': 'Prometheus/3.0' } });
+    await send(port, '/users/ann', kubelet);
+    await send(port, '/users/ann?401', { headers: { ...kubelet.headers, 'x-forwarded-for': '127.0.0.1' } });
+    const { socket, closed } = await open(server, port, '/health?hang');
+    socket.destroy();
+    await closed;
+    expect([probed(), counted()]).toEqual([
+      { 'probe /health': { ok: 1, '5xx': 1 }, 'probe #2': { ok: 1 } },
+      {},
+    ]);
+  });
+});
+
+it('counts probes over HTTP/2, and a reset only if the server has destroyed the stream', async () => {
+  const server = createHttp2Server(({ url, socket }, response) => {
+    if (url.endsWith('reset')) socket.destroy();
+    if (url !== '/hang') response.end();
+  });
+  const session = connectHttp2(`http://127.0.0.1:${await listen(server)}`);
+  const request = (path: string) =>
+    session
+      .request({ ':path': path })
+      .on('error', () => undefined)
+      .resume();
+  for (const path of ['/health', '/health?reset', '/reset']) await once(request(path), 'close');
+  const left = request('/hang');
+  await once(server, 'request');
+  left.close();
+  request('/hang');
+  await once(server, 'request');
+  session.destroy();
+  await expect.poll(counted).toEqual({ '': { reset: 1, overdue: 2 } });
+  expect(probed()).toEqual({ 'probe /health': { ok: 1, '5xx': 1 } });
 });
 
 describe.each([false, true])('Fastify with http2: %s', (http2) => {
@@ -231,6 +318,31 @@ it('shares one counter between the clients of a process, until the last has clos
   first.close();
   await send(port, '/');
   await expect.poll(() => counted(second)['']?.['ok']).toBe(before + 2);
+});
+
+it.each([true, false])('shares the process with an SDK of 0.4.0 (which came first: %s)', (isFirst) => {
+  const slot = Symbol.for('@conclave/client/requests');
+  const earlier = {
+    sample: () => ({ counter: 'earlier', routes: [] }),
+    restartPast: vi.fn(),
+    close: vi.fn(),
+  };
+  vi.stubGlobal(slot, isFirst ? { source: earlier, users: 1 } : undefined);
+  onTestFinished(() => void vi.unstubAllGlobals());
+  const own = processRequests(clock);
+  const shared = Reflect.get(globalThis, slot) as { source: typeof earlier; users: number };
+  const theirs = isFirst ? earlier : { ...shared.source };
+  if (!isFirst) shared.users += 1;
+  own.record('job', 'mail', false);
+  theirs.restartPast();
+  expect(own.sample('recent')).toMatchObject({
+    counter: theirs.sample().counter,
+    work: [['job mail', expect.anything()]],
+  });
+  shared.users -= 1;
+  own.close();
+  expect(earlier.close).toHaveBeenCalledTimes(Number(isFirst));
+  expect(Reflect.get(globalThis, slot)).toBeUndefined();
 });
 
 it('removes secrets from a route, and keeps words that a connection string shares with it', () => {

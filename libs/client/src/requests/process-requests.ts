@@ -2,7 +2,9 @@ import { randomUUID } from 'node:crypto';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { type RequestSource } from '../base/request-source.js';
 import { type Clock } from '../base/runtime.js';
+import { observeStopSignals } from '../process/stop-signals.js';
 import { requestSourceOf } from './counter-source.js';
+import { HealthProbes } from './health-probes.js';
 import { Http1Requests } from './http1-requests.js';
 import { Http2Requests } from './http2-requests.js';
 import { RequestCounter } from './request-counter.js';
@@ -48,10 +50,13 @@ function sharedSource(
   earlier: EarlierSource | undefined,
 ): EarlierSource & RequestSource {
   const source = observeRequests(clock, earlier?.sample('totals').counter);
+  // An application can fail its probes to drain its traffic, long before it closes its client.
+  const stopObserving = observeStopSignals(() => void source.pauseProbes());
   return {
     ...source,
     restartPast: () => undefined,
     close: () => {
+      stopObserving();
       earlier?.close();
       source.close();
     },
@@ -64,7 +69,11 @@ export function observeRequests(
 ): RequestSource {
   const counter = new RequestCounter();
   const source = requestSourceOf(counter, clock, id);
-  const [http1, http2] = [new Http1Requests(counter, clock), new Http2Requests(counter, clock)];
+  const probes = new HealthProbes(counter);
+  const [http1, http2] = [
+    new Http1Requests(counter, probes, clock),
+    new Http2Requests(counter, probes, clock),
+  ];
   const listeners = Object.entries({
     'http.server.request.start': http1.onStart,
     'http.server.response.finish': http1.onFinish,

@@ -2,9 +2,6 @@ import { type IncomingHttpHeaders } from 'node:http';
 import { type RequestCounter, type Route } from './request-counter.js';
 
 const fastifyTemplate = Symbol('route template');
-/** Probes succeed whatever the application does with its users' requests, so they must not look like a test. */
-const probeAgent = /^(?:kube-probe|Prometheus|ELB-HealthChecker|GoogleHC|Envoy\/HC|Consul Health)/;
-const probePath = /^\/(?:health(?:z|check|\/live|\/ready)?|livez|readyz|metrics)(?:\?|$)/;
 
 /** A request of HTTP/1, or a stream of HTTP/2. */
 export interface RouteHolder {
@@ -52,11 +49,6 @@ function withMountPath(template: string, url: string): string {
 
 function segmentsIn(path: string): number {
   return path.split('/').filter(Boolean).length;
-}
-
-export function isProbe(headers: IncomingHttpHeaders, url = ''): boolean {
-  const agent = headers['user-agent'];
-  return (agent !== undefined && probeAgent.test(agent)) || probePath.test(url);
 }
 
 /** True for a request that is meant to stay open, even before its response begins. */

@@ -40,7 +40,7 @@ export const requestLimits = {
   routes: 100,
   routeLength: 120,
   samples: 64,
-  namesPerKind: 30,
+  namesPerKind: 50,
   errorCodes: 5,
   errorCodeLength: 48,
 } as const;

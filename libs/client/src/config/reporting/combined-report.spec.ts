@@ -51,6 +51,14 @@ it('keeps the paths that any client of a process may have outdated, in either or
     expect(namespaces.get('shop/env')).toEqual(applied);
 });
 
+it('prefers the complete sample of a counter to that of an earlier SDK in the same process', () => {
+  const passed = { validators: 0, violations: [] };
+  const requests = [{ counter: 'a', routes: [], work: [], ms: 5, latest: [] }];
+  const earlier = encodeVerdict({ hash: '', ...passed, requests: [{ counter: 'a', routes: [] }] });
+  const complete = encodeVerdict({ hash: '', ...passed, requests });
+  expect(combinedVerdict(passed, [earlier, complete, earlier])?.requests).toEqual(requests);
+});
+
 it("has the request counts of each of the wrapper's processes once", () => {
   const own = rowWith({ release: 1n });
   const row = encodeInstance({ ...own, capabilities: [preflightCapability, requestsCapability] });

@@ -67,9 +67,11 @@ export interface ReportedParts {
 export class InstanceReporter {
   readonly running: RunningReleases;
   readonly healthChecks: HealthChecks;
-  /** Does nothing while this client reports no counts. */
+  /** Does nothing while this client reports no counts. A shutdown can fail work whatever the values are. */
   readonly work: WorkRecorder = {
-    record: (kind, name, hasFailed, errorCode) => this.requests?.record(kind, name, hasFailed, errorCode),
+    record: (kind, name, hasFailed, errorCode) => {
+      if (this.context.phase.current !== 'stopping') this.requests?.record(kind, name, hasFailed, errorCode);
+    },
     noteRebuild: (pool) => this.requests?.noteRebuild(pool),
   };
   private reader: ConfigReader | undefined;
@@ -119,6 +121,10 @@ export class InstanceReporter {
     const report = this.startReporting(reader, settings);
     if (settings.preloaded) this.followPreload(reader, freezes, report, settings.preloaded);
     if (settings.preloaded?.loading) this.followLoading(reader, settings.preloaded.loading);
+  }
+
+  get isCounting(): boolean {
+    return this.requests !== undefined;
   }
 
   rollouts(): RolloutPresence {

@@ -1,15 +1,20 @@
 import {
   candidatesPrefix,
   checkKey,
+  decodeInstance,
   decodeVerdict,
   encodeCandidate,
   encodeCheck,
+  instanceKey,
   verdictKey,
   type VerdictRow,
 } from '@conclave/config-model';
 import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
+import { requestSourceOf } from '../../requests/counter-source.js';
+import { RequestCounter } from '../../requests/request-counter.js';
 import { configClass } from '../model/config-class.js';
+import { internal } from '../model/config-options.js';
 import { sealSecret } from '../model/secret-keys.js';
 import { FakeCenter } from '../testing/fake-center.js';
 
@@ -52,6 +57,61 @@ async function verdictOn(center: FakeCenter, content: string, row = {}): Promise
   const entry = await kv.get(verdictKey(id, 'pod-1'));
   return entry === null ? undefined : decodeVerdict(entry.text);
 }
+
+describe('recorded work', () => {
+  async function counting() {
+    const counter = new RequestCounter();
+    const requests = requestSourceOf(counter, { monotonic: () => 0 }, 'a');
+    return { counter, requests, ...(await started({ [internal]: { requests } } as object)) };
+  }
+
+  it.each(['recent', 'totals'])('outlasts a release, and has no secret in its %s', async (period) => {
+    const { center, client, requests } = await counting();
+    client.config.recordWork('mail hunter2-and-more', 'failed');
+    requests.noteRebuild('hunter2-and-more');
+    requests.record('query', 'hunter2-and-more', true, 'hunter2-and-more');
+    client.config.document$('mail').subscribe();
+    const secret = sealSecret(
+      'k1',
+      key,
+      { id: { ...billing, namespace: 'mail' }, path: 'key' },
+      'hunter2-and-more',
+    );
+    center.publish({ mail: { content: `key: "${secret}"` } });
+    await center.clock.advance(2_000);
+    const [sample] = (await verdictOn(center, '', { candidates: 0, requests: period }))!.requests!;
+    expect(sample!.work?.map(([name]) => name)).toEqual(['custom mail [secret]', 'query [secret]']);
+    const rebuilt = [{ name: 'query [secret]', errorCodes: { '[secret]': 1 } }];
+    expect(sample).toMatchObject(period === 'recent' ? { latest: sample!.work } : { rebuilt });
+  });
+
+  it('causes no report, and neither do further health checks', async () => {
+    const { center, client } = await counting();
+    const { kv } = center.world.client();
+    const report = () => kv.get(instanceKey({ ...id, instance: 'pod-1' }));
+    client.config.addHealthCheck(() => true);
+    client.config.addHealthCheck(() => true);
+    await center.clock.advance(10_000);
+    const before = (await report())!;
+    expect(decodeInstance(before.text).namespaces.get('shop/billing')?.outcome?.checks).toEqual({
+      'health-check': 2,
+    });
+    client.config.recordWork('mail', 'succeeded');
+    await center.clock.advance(120_000);
+    expect((await report())?.modRevision).toBe(before.modRevision);
+  });
+
+  it('ends, like probes, when the application begins to stop', async () => {
+    const { client, counter, requests } = await counting();
+    counter.probed('/ready', false, 0);
+    const before = requests.sample('totals');
+    client.stopAcquiring();
+    counter.probed('/ready', true, 0);
+    client.config.recordWork('mail', 'failed');
+    expect(requests.sample('totals')).toEqual(before);
+    expect(() => client.config.recordWork('mail', false as never)).toThrow("either 'succeeded' or 'failed'");
+  });
+});
 
 describe('the response to a check', () => {
   it('contains no secret, and the candidate is neither emitted, cached nor warned about', async () => {

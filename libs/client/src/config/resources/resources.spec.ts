@@ -88,7 +88,7 @@ describe('a resource', () => {
     expect(log.filter((line) => line === 'create two').length).toSatisfy((count) => count > 9 && count < 60);
     isDown = false;
     await center.clock.advance(60_000);
-    expect([resource.current, outcome()]).toEqual(['two', { state: 'working' }]);
+    expect([resource.current, outcome()]).toEqual(['two', { state: 'working', checks: { resource: 1 } }]);
   });
 
   it('works again at once after a rollback, even while a build hangs', async () => {

@@ -55,6 +55,30 @@ describe('a restart-only key', () => {
     ]);
   });
 
+  it('reports whether the newest release has also changed a value that is in use', async () => {
+    await center.client({ report: true }).config.ref(jwtClass());
+    const awaitsRestart = { state: 'not-exercised', cause: 'restart-needed' };
+    for (const [content, hasLiveChanges] of [
+      ['jwt: { secret: two, ttl: 2 }', true],
+      ['jwt: { secret: three, ttl: 2 }', undefined],
+      ['jwt: { secret: three, ttl: 3 }', true],
+      ['jwt: { secret: four, ttl: 3, unread: 1 }', undefined],
+    ] as const) {
+      await publish(content);
+      expect((await reported()).outcome, content).toEqual({ ...awaitsRestart, hasLiveChanges });
+    }
+  });
+
+  it('assumes that a reader of the whole document uses every other key', async () => {
+    center
+      .client({ report: true, restartOnly: ['jwt'] })
+      .config.document$('main')
+      .subscribe();
+    await center.clock.advance(100);
+    await publish('jwt: { secret: two }\nother: 1');
+    expect((await reported()).outcome).toMatchObject({ cause: 'restart-needed', hasLiveChanges: true });
+  });
+
   it('needs no restart once the startup value is released again', async () => {
     await center.client({ report: true }).config.ref(jwtClass());
     await publish('jwt: { secret: two }');

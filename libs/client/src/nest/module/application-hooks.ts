@@ -7,6 +7,7 @@ import { type ConclaveMetrics } from '../metrics/conclave-metrics.js';
 import { type Application, applicationOf } from '../shutdown/application.js';
 import { MessageConnections } from '../shutdown/message-connections.js';
 import { closeMs, resignMs } from '../shutdown/shutdown-times.js';
+import { WorkCounting } from '../work/work-counting.js';
 import { addApplication, setRunning } from './application-registry.js';
 import { type Connections } from './connections.js';
 import { ConclaveExplorer } from './explorer.js';
@@ -22,6 +23,7 @@ import { watchForMissingInit } from './slow-start.js';
 export class ApplicationHooks implements NestSteps, OnModuleDestroy, BeforeApplicationShutdown {
   private readonly application: Application;
   private readonly explorer: ConclaveExplorer;
+  private readonly workCounting: WorkCounting;
   private readonly messageConnections = new MessageConnections();
   private isActive = false;
   private isExplored = false;
@@ -37,6 +39,7 @@ export class ApplicationHooks implements NestSteps, OnModuleDestroy, BeforeAppli
     this.application = applicationOf(connections);
     this.application.jobs.useModules(moduleRef, modules);
     this.explorer = new ConclaveExplorer(modules, connections);
+    this.workCounting = new WorkCounting(modules, connections);
     addApplication(connections, modules);
     wrapNestSteps(modules, this);
   }
@@ -54,6 +57,7 @@ export class ApplicationHooks implements NestSteps, OnModuleDestroy, BeforeAppli
       this.missingInit?.cancel();
       if (!this.isExplored) this.explorer.bindAll();
       this.isExplored = true;
+      this.workCounting.beforeInit();
       await proceed();
     });
   }

@@ -117,7 +117,10 @@ describe('an application that is starting', () => {
     await pass(8);
     expect([...app.get(Work).calls].sort()).toEqual(['check', 'handler', 'job', 'leader job']);
     const { starting, outcome } = await report();
-    expect([starting, outcome]).toEqual([undefined, { state: 'working' }]);
+    expect([starting, outcome]).toEqual([
+      undefined,
+      { state: 'working', checks: { handler: 1, 'health-check': 1 } },
+    ]);
   });
 
   it('is up although a module that was loaded lazily gets no bootstrap hook', async () => {
