@@ -35,7 +35,7 @@ export interface RequestComparison {
   readonly slowerThanMs?: number | undefined;
   /** For `client-errors`: 404 responses do not count as affected. */
   readonly ignoresNotFound?: true | undefined;
-  /** For queries: the number of failures by error code. */
+  /** The failed queries of the pools that the change has rebuilt, by error code. */
   readonly errorCodes?: Readonly<Record<string, number>> | undefined;
   /** The instance with the change. For `lost-traffic`, `total` is what its past predicts, and `affected` is what is missing. */
   readonly canary: RequestRatio;
@@ -81,7 +81,7 @@ export interface AppRequests {
   readonly isExercised: boolean;
   readonly canaries: RequestSummary;
   readonly others: RequestSummary;
-  /** At most 40, oldest first. */
+  /** At most 40, oldest first. A verdict with a `recovery` also has those after its rollback. */
   readonly points: readonly RequestPoint[];
   /** The same instances in up to 5 minutes before the change. */
   readonly before?: RequestSummary | undefined;
@@ -162,5 +162,5 @@ export function requestComparisonText(
   const codes = Object.entries(errorCodes)
     .map(([code, count]) => `${code}: ${count}`)
     .join(', ');
-  return `${route === kind ? allOfKind[kind] : route}: ${text(canary)} ${outcome}${ignoresNotFound ? ' other than 404' : ''} ${place}${baseline}${codes && ` (${codes})`}`;
+  return `${route === kind ? allOfKind[kind] : route}: ${text(canary)} ${outcome}${ignoresNotFound ? ' other than 404' : ''} ${place}${baseline}${codes && ` (database errors ${codes})`}`;
 }

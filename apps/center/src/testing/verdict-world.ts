@@ -1,6 +1,6 @@
 import { type CreateRelease, type Verdict } from '@conclave/center-api';
 import { type ConclaveClient, configClass } from '@conclave/client';
-import { internal } from '@conclave/client/internal';
+import { internal, RequestCounter, requestSourceOf, stepsOf } from '@conclave/client/internal';
 import { EnvPolicyService } from '../release/verdict/env-policy.service.js';
 import { VerdictService } from '../release/verdict/verdict.service.js';
 import { ann, billing, ProcessClock, RolloutWorld } from './rollout-world.js';
@@ -20,7 +20,10 @@ export interface Pod {
 
 export interface PodOptions {
   readonly app?: string;
+  readonly build?: string;
   readonly isStarting?: boolean;
+  /** Counts the work of one second. */
+  readonly work?: (mode: string, counter: RequestCounter, now: number) => void;
   /** It reports as the preload does before the application has loaded. */
   readonly isPreload?: true;
   /** Default: it throws for a mode that begins with `bad`, and takes 5 s for `slow`. */
@@ -37,18 +40,23 @@ export class VerdictWorld {
 
   async start(
     instanceId: string,
-    { app = 'shop', isStarting = false, isPreload, handle = handleMode }: PodOptions = {},
+    { app = 'shop', isStarting = false, isPreload, build, work, handle = handleMode }: PodOptions = {},
   ): Promise<Pod> {
     const { conclave } = this.base;
     const clock = new ProcessClock(conclave.clock);
+    const counter = new RequestCounter();
     const config = {
+      ...(build !== undefined && { build }),
       app,
       env: 'prod',
       instanceId,
       report: true,
       environment: {},
       start: isStarting ? ({ up: 'manual' } as const) : {},
-      [internal]: isPreload ? { isPreload } : {},
+      [internal]: {
+        ...(isPreload && { isPreload }),
+        ...(work && { requests: requestSourceOf(counter, clock, instanceId) }),
+      },
     };
     const pod = {
       clock,
@@ -59,6 +67,11 @@ export class VerdictWorld {
     };
     const ref = await pod.client.config.ref(Settings);
     pod.client.config.onChange(ref, async ({ current }) => void (await handle(String(current.mode), pod)));
+    const serve = (): void => {
+      work?.(String(ref.value.mode), counter, clock.monotonic());
+      clock.setTimer(1_000, serve);
+    };
+    if (work !== undefined) serve();
     await conclave.advance('500ms');
     return pod;
   }
@@ -97,6 +110,16 @@ export class VerdictWorld {
       [release, restores && `restores ${restores}`, verdict].filter(Boolean).join(' '),
     );
   }
+}
+
+/** Stops it as a deployment does. */
+export async function terminate({ client }: Pod): Promise<void> {
+  stepsOf(client)!.signal();
+  await client.close();
+}
+
+export function crash({ client }: Pod): Promise<void> {
+  return client.config.close({ crashed: true });
 }
 
 async function handleMode(mode: string, { clock }: Pod): Promise<void> {

@@ -1,4 +1,4 @@
-import { compare, op, type StateView } from '@conclave/client';
+import { compare, type Comparison, op, type StateView } from '@conclave/client';
 import { currentKey, encodeSegment, type NamespaceId, parseRef } from '@conclave/config-model';
 import { Injectable, type OnModuleInit } from '@nestjs/common';
 import { map } from 'rxjs';
@@ -7,10 +7,11 @@ import { Jobs } from '../../platform/jobs/jobs.js';
 import { notDeleted } from '../../platform/namespace/deleted.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { type LiveRow, LiveRows, ofKind } from '../../platform/store/live-rows.js';
-import { StoreWriter } from '../../platform/store/store-writer.js';
-import { appPath, fleetRoot } from '../instance/fleet-rows.js';
+import { StoreWriter, type Write } from '../../platform/store/store-writer.js';
+import { appPath, fleetRoot, laterFailureKey } from '../instance/fleet-rows.js';
 import { Instances } from '../instance/instances.js';
 import { failedNames } from '../instance/troubles.js';
+import { RecentDeaths } from '../verdict/recent-deaths.js';
 
 /**
  * Audits the first failure of each current release, which also sends it to webhooks. The entry names no instance,
@@ -25,13 +26,20 @@ export class ReleaseFailures implements OnModuleInit {
     private readonly writer: StoreWriter,
     private readonly rows: LiveRows,
     private readonly instances: Instances,
+    private readonly deaths: RecentDeaths,
     private readonly jobs: Jobs,
   ) {}
 
   onModuleInit(): void {
     this.jobs.add<NamespaceId>({
       name: 'release-failures',
-      trigger: () => this.rows.views$('instances').pipe(map((view, at) => suspects(view, at === 0))),
+      trigger: () =>
+        this.rows.views$('instances').pipe(
+          map((view, at) => {
+            this.deaths.take(view, at === 0);
+            return suspects(view, at === 0);
+          }),
+        ),
       keyOf: markKey,
       run: (id) => this.check(id),
     });
@@ -44,16 +52,42 @@ export class ReleaseFailures implements OnModuleInit {
     const scope = { isNamed: () => false, canView: () => false };
     const { failed = 0, release } = await this.instances.progress(id, scope, reports);
     if (current === undefined || failed === 0) return;
-    const mark = await this.client.kv.get(markKey(id));
-    if (mark?.text === release) return;
-    const conditions = [
-      compare.modRevision(markKey(id)).equals(mark?.modRevision ?? 0n),
-      compare.modRevision(currentKey(id)).equals(current.modRevision),
-      ...notDeleted(id),
-    ];
-    const entry = audited(centerActor, { action: 'release-failed', ...id, detail: release });
-    await this.writer.commit(conditions, [op.put(markKey(id), release), entry]);
+    const { conditions, operations } = await auditOnce(this.client, id, release);
+    if (operations.length === 0) return;
+    const isCurrent = compare.modRevision(currentKey(id)).equals(current.modRevision);
+    await this.writer.commit([...conditions, isCurrent, ...notDeleted(id)], operations);
   }
+}
+
+interface Writes {
+  readonly conditions: readonly Comparison[];
+  readonly operations: readonly Write[];
+}
+
+/** Records harm after a release's verdict. No report shows it, so the progress needs a row. */
+export async function laterFailureWrites(
+  client: StoreClient,
+  id: NamespaceId,
+  release: string,
+  at: number,
+): Promise<Writes> {
+  const { conditions, operations } = await auditOnce(client, id, release);
+  return {
+    conditions,
+    operations: [...operations, op.put(laterFailureKey(id), JSON.stringify({ release, at }))],
+  };
+}
+
+async function auditOnce({ kv }: StoreClient, id: NamespaceId, release: string): Promise<Writes> {
+  const mark = await kv.get(markKey(id));
+  if (mark?.text === release) return { conditions: [], operations: [] };
+  return {
+    conditions: [compare.modRevision(markKey(id)).equals(mark?.modRevision ?? 0n)],
+    operations: [
+      op.put(markKey(id), release),
+      audited(centerActor, { action: 'release-failed', ...id, detail: release }),
+    ],
+  };
 }
 
 /** It is purged with its namespace. */

@@ -7,8 +7,12 @@ import {
 } from '@conclave/center-api';
 import { type Revision } from '@conclave/client';
 import { type Actor, encodeSegment, formatRef, parseRef } from '@conclave/config-model';
+import { type StoredFinding, type StoredRequests } from './stored-requests.js';
 
-/** A row moves from the first root to the second when it is concluded. Centers watch only the first. */
+/**
+ * A row moves from the first root to the second when it is concluded. Centers watch only the first, where a copy stays
+ * during a follow-up.
+ */
 export const openVerdictRoot = '/conclave/open-verdicts/';
 export const verdictRoot = '/conclave/verdicts/';
 
@@ -21,6 +25,7 @@ export interface StoredDocument extends VerdictDocument {
   readonly evidence: readonly StoredEvidence[];
   /** The release that it has replaced; "0" for none. */
   readonly previous: Int64;
+  /** Only centers of 0.4.0 read it. */
   readonly hadInstances: boolean;
 }
 
@@ -32,8 +37,32 @@ export interface Deadline {
   readonly advancedAtMs: number;
 }
 
+/** In observed time. */
+export interface StoredBake {
+  readonly ms: number;
+  readonly beganAtMs: number;
+  readonly isRestarted?: true;
+}
+
+/** A process that has died with the previous release. */
+export interface EarlierDeath {
+  readonly app: string;
+  readonly instance: string;
+  /** The time until the release. */
+  readonly ageMs: number;
+  readonly wasUp: boolean;
+}
+
+export interface StoredLaterFailure {
+  readonly at: number;
+  readonly evidence: readonly StoredEvidence[];
+  readonly findings: readonly StoredFinding[];
+  /** Those that the harmed apps read, as `app/namespace`. */
+  readonly namespaces: readonly string[];
+}
+
 /** One row for all namespaces of a release. An open row's create revision is that of the release. */
-export interface VerdictRow extends Omit<Verdict, 'rollback'> {
+export interface VerdictRow extends Omit<Verdict, 'rollback' | 'bake' | 'work' | 'laterFailure'> {
   readonly documents: readonly StoredDocument[];
   readonly by: Actor;
   readonly releasedAt: number;
@@ -46,6 +75,12 @@ export interface VerdictRow extends Omit<Verdict, 'rollback'> {
   /** Set once the store may have been restored since the release. */
   readonly isHistoryLost?: true | undefined;
   readonly deadline: Deadline;
+  readonly bake?: StoredBake | undefined;
+  readonly requests?: StoredRequests | undefined;
+  readonly earlierDeaths?: readonly EarlierDeath[] | undefined;
+  /** The sampled instances that did not respond just before the release. */
+  readonly silent?: readonly string[] | undefined;
+  readonly laterFailure?: StoredLaterFailure | undefined;
   /** The instances of the release's own apps that had failed with the previous release. */
   readonly failedBefore?: number | undefined;
   /** Those, and the ones that were failing for another reason. */
@@ -73,12 +108,17 @@ export function encodeVerdictRow(row: VerdictRow): string {
   return JSON.stringify({ version: 1, verdict: row });
 }
 
+/** Centers of 0.4.0 skip this version. They would conclude any open row again, and could roll it back twice. */
+export function encodeFollowUp(row: VerdictRow): string {
+  return JSON.stringify({ version: 2, verdict: row });
+}
+
 /** Undefined for a row that this version cannot read. */
 export function decodeVerdictRow(text: string): VerdictRow | undefined {
   try {
     const { version, verdict } = JSON.parse(text) as { version: unknown; verdict: VerdictRow };
     const names = [...numbersOf(verdict).keys()].map(parseRef);
-    return version === 1 && names.length > 0 ? verdict : undefined;
+    return (version === 1 || version === 2) && names.length > 0 ? verdict : undefined;
   } catch {
     return undefined;
   }

@@ -116,7 +116,7 @@ interface AuditFields extends LifecycleFields {
 
   // Rollouts
   readonly 'rollout-started': Rollout;
-  readonly 'errors-expected': Rollout & { readonly comment: string };
+  readonly 'errors-expected': (Rollout | Pick<Trial, 'env' | 'drafts'>) & { readonly comment: string };
   readonly 'rollout-paused': Rollout & { readonly reason: string };
   readonly 'rollout-resumed': Rollout;
   readonly 'rollout-promoted': Rollout;

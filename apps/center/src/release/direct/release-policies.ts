@@ -22,6 +22,7 @@ import { audited } from '../../platform/audit-log/audit-entry.js';
 import { type StoredNamespace } from '../../platform/namespace/stored-namespace.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { type Write } from '../../platform/store/store-writer.js';
+import { Baselines } from '../verdict/baselines.js';
 
 export interface PlannedPolicy {
   /** The policy's part of the release's transaction. */
@@ -41,12 +42,13 @@ export class ReleasePolicies {
   constructor(
     private readonly client: StoreClient,
     private readonly instances: Instances,
+    private readonly baselines: Baselines,
     private readonly clock: CenterClock,
   ) {}
 
   /** @throws CenterError `invalid` (rejects) for a policy that the proposal cannot have. */
   async plan(proposal: Proposal, replaced: Replaced): Promise<PlannedPolicy> {
-    const { kind, env, caller, documents, skipRollback: comment } = proposal;
+    const { kind, env, caller, documents, skipRollback: comment, expectErrors } = proposal;
     const hasDefault =
       kind === 'release' &&
       decodeEnvPolicy((await this.client.kv.get(policyKey(env)))?.text).rollbackOnFailure;
@@ -61,6 +63,10 @@ export class ReleasePolicies {
       const drafts = documents.map(({ id }) => formatRef(id));
       if (hasDefault && comment !== undefined)
         operations.push(audited(caller.actor, { action: 'rollback-skipped', env, drafts, comment }));
+      if (expectErrors !== undefined)
+        operations.push(
+          audited(caller.actor, { action: 'errors-expected', env, drafts, comment: expectErrors }),
+        );
       return { conditions: [], operations };
     };
     return { also, response: () => (policy === undefined || documents.length === 0 ? {} : { policy }) };
@@ -83,7 +89,12 @@ export class ReleasePolicies {
       evidence: [],
     }));
     const apps = new Set([...documents, ...readers.flat().map(({ id }) => id)].map(({ app }) => app));
+    // A silent instance delays the baseline, and an undo must not wait.
+    const baseline =
+      proposal.kind === 'release' ? await this.baselines.take(env, documents, readers.flat()) : {};
     return {
+      ...baseline,
+      expectErrors: proposal.expectErrors,
       env,
       state: 'pending',
       policy,
@@ -107,9 +118,10 @@ function completed(
   const {
     percentage = requested.percentage,
     timeoutMs = requested.timeoutMs,
+    bakeMs = requested.bakeMs,
     rollBack = requested.rollBack,
   } = own;
-  return { percentage, timeoutMs, rollBack };
+  return { percentage, timeoutMs, bakeMs, rollBack };
 }
 
 function effectivePolicy(
@@ -118,7 +130,7 @@ function effectivePolicy(
   hasDefault: boolean,
 ): EffectivePolicy | undefined {
   if (requested === undefined && !hasDefault) return undefined;
-  const { percentage, timeoutMs, rollBack } = requested ?? {};
+  const { percentage, timeoutMs, bakeMs, rollBack } = requested ?? {};
   if (rollBack === true && kind !== 'release')
     throw invalid(
       'policy.rollBack',
@@ -141,6 +153,7 @@ function effectivePolicy(
   return {
     percentage,
     timeoutMs,
+    bakeMs,
     rollBack: rollBack === true ? 'requested' : usesDefault ? 'default' : 'never',
   };
 }

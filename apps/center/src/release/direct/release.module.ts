@@ -7,6 +7,8 @@ import { KeysModule } from '../../pipeline/keys/keys.module.js';
 import { StoreModule } from '../../platform/store/store.module.js';
 import { PipelineModule } from './pipeline.module.js';
 import { ReleasePolicies } from './release-policies.js';
+import { RolloutModule } from '../rollout/rollout.module.js';
+import { Baselines } from '../verdict/baselines.js';
 import { ReleaseController } from './release.controller.js';
 import { ReleaseService } from './release.service.js';
 import { ReleasedDocuments } from './released-documents.js';
@@ -21,9 +23,10 @@ import { RollbackService } from './rollback.service.js';
     InstanceModule,
     KeysModule,
     PipelineModule,
+    RolloutModule,
   ],
   controllers: [ReleaseController],
-  providers: [ReleasedDocuments, ReleasePolicies, ReleaseService, RollbackService],
+  providers: [Baselines, ReleasedDocuments, ReleasePolicies, ReleaseService, RollbackService],
   exports: [ReleasedDocuments, ReleasePolicies, RollbackService],
 })
 export class ReleaseModule {}

@@ -45,6 +45,6 @@ import { SignsOfLife } from './signs-of-life.js';
     RolloutViews,
     SignsOfLife,
   ],
-  exports: [RolloutRows, RolloutService, RolloutViews, SignsOfLife],
+  exports: [RequestProbes, RolloutRows, RolloutService, RolloutViews, SignsOfLife],
 })
 export class RolloutModule {}

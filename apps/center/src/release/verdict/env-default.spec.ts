@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { ann, billing } from '../../testing/rollout-world.js';
-import { type Pod, VerdictWorld } from '../../testing/verdict-world.js';
+import { crash, type Pod, VerdictWorld } from '../../testing/verdict-world.js';
 import { EnvPolicyService } from './env-policy.service.js';
 
 let world: VerdictWorld;
@@ -61,12 +61,12 @@ describe("an environment's default", () => {
     sick.client.config.addHealthCheck(() => false);
     await stateAfter(20);
     await world.release('good', {});
-    expect(await world.verdictAfter(7)).toMatchObject({
+    expect(await world.verdictAfter(63)).toMatchObject({
       state: 'working',
       documents: [{ evidence: [{ state: 'ignored', instances: ['b'] }, { count: 1 }] }],
     });
     await world.release('better', { policy: { percentage: 100 } });
-    expect(await world.verdictAfter(5)).toMatchObject({ state: 'failed', notRolledBack: 'not-caused' });
+    expect(await world.verdictAfter(63)).toMatchObject({ state: 'failed', notRolledBack: 'not-caused' });
     await world.release('bad', {});
     expect((await world.verdictAfter(5))?.rollback).toBeDefined();
   });
@@ -93,7 +93,7 @@ describe("an environment's default", () => {
   it('never returns to a release that an instance has failed with after its verdict', async () => {
     await world.start('a');
     await world.start('b', { handle: (mode, pod) => mode === 'good' && failLater(pod) });
-    await world.release('good', { policy: { percentage: 50 } });
+    await world.release('good', { policy: { percentage: 50, bakeMs: 3_000 } });
     expect(await stateAfter(10)).toBe('working');
     await world.release('bad hotfix', {});
     expect(await world.verdictAfter(5)).toMatchObject({ state: 'failed', notRolledBack: 'previous-failed' });
@@ -101,9 +101,11 @@ describe("an environment's default", () => {
 
   it('does not act on a crash loop under new names, while the sound instances run', async () => {
     await world.start('a');
-    await world.release('slow', {});
-    await (await world.start('b-4711', { isStarting: true })).client.config.close({ crashed: true });
-    expect(await world.verdictAfter(9)).toMatchObject({ state: 'failed', notRolledBack: 'not-caused' });
+    await stateAfter(60);
+    await crash(await world.start('b-4710', { isStarting: true }));
+    await world.release('good', {});
+    for (const name of ['b-4711', 'b-4712']) await crash(await world.start(name, { isStarting: true }));
+    expect(await world.verdictAfter(63)).toMatchObject({ state: 'failed', notRolledBack: 'not-caused' });
   });
 
   it('never returns to a release that has failed', async () => {
@@ -129,7 +131,7 @@ describe("an environment's default", () => {
     await world.start('a');
     await world.start('b', { app: 'blog', handle: () => Promise.reject(new Error('unusable')) });
     await world.release('slow', {});
-    expect(await stateAfter(4)).toBe('pending');
+    expect(await stateAfter(62)).toBe('pending');
     expect(await world.verdictAfter(6)).toMatchObject({ state: 'failed', notRolledBack: 'not-caused' });
     await world.release('bad slow', {});
     expect((await world.verdictAfter(10))?.rollback).toBeDefined();

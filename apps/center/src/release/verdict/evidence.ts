@@ -1,14 +1,32 @@
 import { type Evidence } from '@conclave/center-api';
+import { checkKinds, type PassedChecks } from '@conclave/config-model';
 import { shownMessage } from '../../fleet/instance/report-messages.js';
 import { type InstanceScope } from '../../fleet/instance/progress.js';
 import { type StoredEvidence } from '../../fleet/verdict/verdict-row.js';
 import { append } from '../../platform/namespace/link-graph.js';
+import { hasDied } from './findings.js';
+import { type Finding } from './process-result.js';
 
 /** For all namespaces of a release together. Further groups keep only their state, cause and count. */
 const groupsMax = 50;
 const namesMax = 100;
 const reasonMax = 2_000;
 const mostUrgentFirst: readonly Evidence['state'][] = ['failed', 'pending', 'ignored', 'working', 'untested'];
+
+export function evidenceOf(finding: Finding): StoredEvidence {
+  const { app, instance, state, cause, reason, sources, ageMs, checks } = finding;
+  return {
+    app,
+    count: 1,
+    instances: instance === '' ? [] : [instance],
+    state,
+    cause,
+    reason,
+    sources,
+    ageMs: hasDied(finding) ? ageMs : undefined,
+    checks: state === 'working' ? checks : undefined,
+  };
+}
 
 /** Groups equal instances. The size of the result does not depend on the fleet. */
 export function boundedEvidence(
@@ -59,5 +77,15 @@ function merged(all: readonly StoredEvidence[]): StoredEvidence[] {
     ...parts.reduce((newest, each) => ((each.ageMs ?? 0) < (newest.ageMs ?? 0) ? each : newest)),
     count: parts.reduce((sum, { count }) => sum + count, 0),
     instances: parts.flatMap(({ instances }) => instances).sort(),
+    checks: mostChecks(parts),
   }));
+}
+
+function mostChecks(parts: readonly StoredEvidence[]): PassedChecks | undefined {
+  const counts = checkKinds
+    .map(
+      (kind) => [kind, parts.reduce((most, { checks }) => Math.max(most, checks?.[kind] ?? 0), 0)] as const,
+    )
+    .filter(([, count]) => count > 0);
+  return counts.length === 0 ? undefined : Object.fromEntries(counts);
 }

@@ -1,5 +1,7 @@
-import { stopCapability } from '@conclave/config-model';
+import { loadingCapability, probeCapability, stopCapability } from '@conclave/config-model';
 import { type Report } from '../../fleet/instance/taken-releases.js';
+import { identityOf } from '../../fleet/verdict/recent-deaths.js';
+import { type Counted } from '../rollout/requests/sampling.js';
 
 export interface ProcessEnd {
   /** `crashed` was reported. `expired` and `replaced` were unannounced, and the process may still return. */
@@ -95,13 +97,20 @@ export class ProcessLog {
     const { sharedId, capabilities = [], crashed } = process.last.row;
     // A client that shares its ID moves between two keys.
     if (sharedId !== undefined && [...this.byKey.values()].includes(process)) return;
-    // The wait for a replacement begins again when a stopping process has gone.
-    if (process.end !== undefined) process.end = { ...process.end, atMs: end.atMs };
-    else if (crashed === true) process.end = { ...end, isEarlier: true };
+    if (process.end !== undefined) return;
+    if (crashed === true) process.end = { ...end, isEarlier: true };
     else process.end = capabilities.includes(stopCapability) ? end : { ...end, kind: 'stopped' };
   }
 }
 
-function identityOf({ id, row }: Report): string {
-  return JSON.stringify([id.app, row.sharedId?.instanceId ?? id.instance, row.startedAt]);
+export function countedOf({ id: { app, instance }, row }: Report): Counted {
+  return {
+    app,
+    instance,
+    build: row.build,
+    sharedId: row.sharedId?.instanceId,
+    startedAt: row.startedAt,
+    takesProbes: row.capabilities?.includes(probeCapability) === true,
+    isLoading: row.capabilities?.includes(loadingCapability) === true,
+  };
 }

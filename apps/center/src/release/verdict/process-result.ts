@@ -1,10 +1,11 @@
 import { type EvidenceCause, hasFailedInUse, hasPassed, judgeInstance } from '@conclave/center-api';
-import { formatRef, type InstanceRow, isFailing, preloadCapability } from '@conclave/config-model';
+import { type InstanceRow, type PassedChecks, preloadCapability } from '@conclave/config-model';
 import { messageSources } from '../../fleet/instance/report-messages.js';
 import { stateOfReport } from '../../fleet/instance/report-states.js';
-import { judgeAsReported, reportedDocuments } from '../../fleet/instance/reported-releases.js';
+import { reportedDocuments } from '../../fleet/instance/reported-releases.js';
 import { type InForceByName, type Report } from '../../fleet/instance/taken-releases.js';
-import { type StoredDocument } from '../../fleet/verdict/verdict-row.js';
+import { type VerdictRow } from '../../fleet/verdict/verdict-row.js';
+import { nameOf } from '../rollout/cohort.js';
 import { type LoggedProcess, type ProcessEnd } from './process-log.js';
 
 /**
@@ -13,7 +14,7 @@ import { type LoggedProcess, type ProcessEnd } from './process-log.js';
  */
 export type EarlierState = 'sound' | 'failed' | 'failing' | 'unproven';
 
-/** What one process, or the place that it has left, contributes to a verdict. */
+/** What one process contributes to a verdict. */
 export interface Finding {
   readonly app: string;
   readonly instance: string;
@@ -21,7 +22,13 @@ export interface Finding {
   readonly cause?: EvidenceCause | undefined;
   readonly reason?: string | undefined;
   readonly sources?: readonly string[] | undefined;
-  /** Absent for a process that has started since. */
+  readonly checks?: PassedChecks | undefined;
+  /** True when it has started since the release. */
+  readonly isNew?: boolean;
+  /** True when it uses none of the changed values before a restart. */
+  readonly isUnused?: boolean;
+  /** Set when its work has failed. It then stands for the instances that were not sampled too. */
+  readonly isWork?: true;
   readonly before?: EarlierState | undefined;
   /** The time since it has ended; absent while it runs. */
   readonly ageMs?: number | undefined;
@@ -29,13 +36,24 @@ export interface Finding {
 
 export interface ProcessResult extends Finding {
   /**
-   * `left`: its end says nothing against the release. `leaving` and `dead`: it was stopping, or had ended, before.
-   * `lost`: it may have crashed with the release.
+   * `finished` and `left`: its end says nothing against the release. `dead`: it had ended before. `lost`: it may have
+   * crashed with the release.
    */
-  readonly presence: 'running' | 'left' | 'leaving' | 'dead' | 'lost';
+  readonly presence: 'running' | 'finished' | 'left' | 'dead' | 'lost';
+  readonly process: LoggedProcess;
+  readonly build: string | undefined;
+  readonly isStarting: boolean;
+  /** True when it runs a trial or a rollout, of any namespace. What happens to it then belongs to that. */
+  readonly isCanary: boolean;
 }
 
-type Judged = Pick<Finding, 'state' | 'cause' | 'reason' | 'sources'>;
+interface Circumstances extends Pick<VerdictRow, 'observedMs' | 'silent'> {
+  readonly inForce: InForceByName;
+  /** True when there is no time left for a report to return. */
+  readonly isOverdue: boolean;
+}
+
+type Judged = Pick<Finding, 'state' | 'cause' | 'reason' | 'sources' | 'checks' | 'isUnused'>;
 
 /** A report returns after an outage, and under an alias when another process has overwritten it. */
 const returnMs: Readonly<Record<ProcessEnd['kind'], number>> = {
@@ -47,38 +65,38 @@ const returnMs: Readonly<Record<ProcessEnd['kind'], number>> = {
 
 /** Undefined for an SDK that does not report the namespace. */
 export function processResult(
-  { first, isOlder, active, last, end }: LoggedProcess,
-  document: StoredDocument,
-  inForce: InForceByName,
-  observedMs: number,
+  process: LoggedProcess,
+  name: string,
+  { inForce, observedMs, silent, isOverdue }: Circumstances,
 ): ProcessResult | undefined {
-  const name = formatRef(document);
+  const { first, isOlder, active, last, end } = process;
   const judged = judgedOf(active, name, inForce);
   if (judged === undefined) return undefined;
   const known = {
     app: active.id.app,
     instance: active.id.instance,
-    before: first && earlierState(first.row, document),
+    process,
+    build: active.row.build,
+    isNew: first === undefined,
+    isStarting: hasStartupValues(active.row),
+    isCanary: reportedDocuments(active.row).some(({ running }) => running.gray !== undefined),
     ...judged,
   };
   if (end === undefined) return { ...known, presence: 'running' };
   const ended = { ...known, ageMs: observedMs - end.atMs };
-  if (active.row.stopping === true) return { ...ended, before: 'unproven', presence: 'leaving' };
+  if (first?.row.stopping === true) return { ...ended, state: 'untested', cause: 'stop', presence: 'left' };
   // The last report can be the first one with a failure that began before the stop.
   const final = stateOfReport(last, inForce).taken.get(name);
   if (final !== undefined && hasFailedInUse(judgeInstance(final)))
     return { ...ended, ...judgedOf(last, name, inForce), presence: 'left' };
   const hasReceived = judged.cause !== 'not-received';
-  if (end.isEarlier && !hasReceived) return { ...ended, presence: 'dead' };
-  const startedEarlier = isOlder && hasStartupValues((first ?? active).row) && hasStartupValues(active.row);
-  if (
-    end.kind === 'stopped' ||
-    judged.state === 'failed' ||
-    startedEarlier ||
-    wasTestingOther(active.row, judged)
-  )
+  if (end.kind === 'stopped') return { ...ended, presence: last.row.finished === true ? 'finished' : 'left' };
+  const wasSilent = first !== undefined && silent?.includes(nameOf(first.id)) === true;
+  if ((end.isEarlier || wasSilent) && !hasReceived) return { ...ended, presence: 'dead' };
+  const startedEarlier = isOlder && hasStartupValues((first ?? active).row) && known.isStarting;
+  if (judged.state === 'failed' || startedEarlier || known.isCanary || wasTestingOther(active.row, judged))
     return { ...ended, presence: 'left' };
-  const state = ended.ageMs < returnMs[end.kind] ? 'pending' : 'failed';
+  const state = ended.ageMs < returnMs[end.kind] && !isOverdue ? 'pending' : 'failed';
   return {
     ...ended,
     state,
@@ -98,8 +116,10 @@ function judgedOf(report: Report, name: string, inForce: InForceByName): Judged 
   const { state, cause } = judgeInstance(taken);
   if (state === 'unknown') return undefined;
   if (taken.trial !== undefined) return { state: 'untested', cause: 'gray' };
-  if (state !== 'failed') return { state: cause === 'start' ? 'pending' : state, cause };
   const { error, errorOf = name, outcome } = taken;
+  const isUnused = cause === 'unused' || (cause === 'restart-needed' && outcome?.hasLiveChanges !== true);
+  if (state !== 'failed')
+    return { state: cause === 'start' ? 'pending' : state, cause, checks: outcome?.checks, isUnused };
   return {
     state,
     cause,
@@ -108,27 +128,10 @@ function judgedOf(report: Report, name: string, inForce: InForceByName): Judged 
   };
 }
 
-/** Its crash then belongs to a rollout, or to the release that it had not finished with. */
+/** Its crash then belongs to the release that it had not finished with. */
 function wasTestingOther(row: InstanceRow, judged: Judged): boolean {
-  return reportedDocuments(row).some(
-    (each) =>
-      each.running.gray !== undefined || (hasPassed(judged) && each.running.outcome?.state === 'in-progress'),
+  return (
+    hasPassed(judged) &&
+    reportedDocuments(row).some(({ running }) => running.outcome?.state === 'in-progress')
   );
-}
-
-function earlierState(row: InstanceRow, document: StoredDocument): EarlierState {
-  const name = formatRef(document);
-  const all = reportedDocuments(row).map((each) => ({ ...each, judged: judgeAsReported(row, each) }));
-  const own = all.filter((each) => each.name === name);
-  const previous = own.filter(
-    ({ running }) => String(running.release) === document.previous && running.gray === undefined,
-  );
-  if (previous.some(({ judged }) => judged.state === 'failed')) return 'failed';
-  if (isFailing(row.health) || all.some(({ judged }) => judged.state === 'failed')) return 'failing';
-  // A handler or resource that is busy with another release holds this one up.
-  if (all.some(({ judged }) => judged.cause === 'handler' || judged.cause === 'resource')) return 'unproven';
-  const settled = previous.filter(({ judged, applied }) => hasPassed(judged) && applied.source !== 'pinned');
-  return row.starting !== true && (document.previous === '0' || settled.length === own.length)
-    ? 'sound'
-    : 'unproven';
 }

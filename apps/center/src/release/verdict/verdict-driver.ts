@@ -8,7 +8,9 @@ import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { after } from '../../platform/runtime/timing.js';
 import { LiveRows } from '../../platform/store/live-rows.js';
 import { FleetWatch } from '../rollout/fleet-watch.js';
+import { RequestProbes } from '../rollout/requests/request-probes.js';
 import { SignsOfLife } from '../rollout/signs-of-life.js';
+import { FollowUp } from './follow-up.js';
 import { ObservedRelease } from './observed-release.js';
 import { VerdictWrites } from './verdict-writes.js';
 
@@ -31,6 +33,7 @@ export class VerdictDriver implements OnModuleInit {
     private readonly instances: Instances,
     private readonly writes: VerdictWrites,
     private readonly signs: SignsOfLife,
+    private readonly probes: RequestProbes,
     private readonly clock: CenterClock,
   ) {}
 
@@ -47,17 +50,24 @@ export class VerdictDriver implements OnModuleInit {
   }
 
   private decisions$(term: Term): Observable<readonly Task[]> {
-    const { client, rows, instances, writes, signs, clock } = this;
+    const { client, rows, instances, writes, signs, probes, clock } = this;
     const fleet = new FleetWatch(client, clock);
-    const context = { client, fleet, rows, instances, writes, signs, clock, term };
-    const observed = new Map<string, ObservedRelease>();
+    const context = { client, fleet, rows, instances, writes, signs, probes, clock, term };
+    const observed = new Map<string, ObservedRelease | FollowUp>();
     return combineLatest([this.verdicts.open$, rows.views$('config'), fleet.follow$(rows, term.signal)]).pipe(
       audit(() => after(clock, gatherMs)),
       map(([{ entries }]) => {
-        for (const [key, release] of observed) if (!entries.has(key) && observed.delete(key)) release.close();
+        for (const [key, release] of observed) {
+          const state = entries.get(key)?.value?.state;
+          if (state !== undefined && release.isPending === (state === 'pending')) continue;
+          observed.delete(key);
+          release.close();
+        }
         return [...entries.values()].flatMap(({ key, value: row, modRevision }) => {
           if (row === undefined) return [];
-          const release = observed.get(key) ?? new ObservedRelease(context, row);
+          const release =
+            observed.get(key) ??
+            (row.state === 'pending' ? new ObservedRelease(context, row) : new FollowUp(context, row));
           observed.set(key, release);
           const createRevision = BigInt(row.revision ?? modRevision);
           return { key, run: () => release.advance({ row, createRevision, modRevision }) };

@@ -1,9 +1,18 @@
 import { CenterError, isFailedVerdict, type NoRollbackReason } from '@conclave/center-api';
 import { compare, type Comparison, op } from '@conclave/client';
-import { ConfigModelError, type NamespaceId, parseRef, type ReleaseRow } from '@conclave/config-model';
+import {
+  ConfigModelError,
+  formatRef,
+  type NamespaceId,
+  parseRef,
+  type ReleaseRow,
+} from '@conclave/config-model';
 import { Inject, Injectable } from '@nestjs/common';
 import { readRestores } from '../../activity/history/restores.js';
+import { laterFailureWrites } from '../../fleet/journal/release-failures.js';
 import {
+  decodeVerdictRow,
+  encodeFollowUp,
   encodeVerdictRow,
   numbersOf,
   openVerdictRoot,
@@ -29,6 +38,8 @@ import { ContentionError, isStoreError } from '../../platform/store/store-errors
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { RollbackService } from '../direct/rollback.service.js';
 import { type Decision } from './decision.js';
+import { type Addition } from './follow-up.js';
+import { failedWork } from './release-work.js';
 
 type Fence = readonly Comparison[];
 
@@ -40,8 +51,8 @@ interface EarlierVerdicts {
 /**
  * Writes verdicts.
  *
- * Invariant: a verdict, its audit entry and its rollback are one transaction, which deletes the open row. So each
- * happens once.
+ * Invariant: a verdict, its audit entry and its rollback are one transaction, which deletes the open row or turns it
+ * into a follow-up. So each happens once.
  */
 @Injectable()
 export class VerdictWrites {
@@ -68,8 +79,12 @@ export class VerdictWrites {
   }
 
   /** @returns false (resolves) when another write came first. */
-  async conclude(stored: StoredVerdict, { row, toRollBack }: Decision, fence: Fence): Promise<boolean> {
-    if (toRollBack.length === 0) return this.end(stored, row, fence);
+  async conclude(
+    stored: StoredVerdict,
+    { row, toRollBack, needsFollowUp }: Decision,
+    fence: Fence,
+  ): Promise<boolean> {
+    if (toRollBack.length === 0) return this.end(stored, row, fence, needsFollowUp);
     if (await this.endIfRestored(stored, fence)) return false;
     const { previous, undone } = await this.earlierVerdicts(row);
     const hasFailed = hasPreviousFailed(row, { previous, undone });
@@ -84,6 +99,36 @@ export class VerdictWrites {
       if (result !== 'superseded') return this.end(stored, { ...row, notRolledBack: result }, fence);
     }
     return this.end(stored, { ...row, notRolledBack: 'superseded' }, fence);
+  }
+
+  /** Adds to a concluded verdict what has been seen since. @returns false (resolves) when another write came first. */
+  async endFollowUp(stored: StoredVerdict, addition: Addition, fence: Fence): Promise<boolean> {
+    const { env, documents } = stored.row;
+    const { laterFailure, recovery } = addition;
+    const key = verdictRoot + verdictPath(env, numbersOf(stored.row));
+    const parts: CommitPart[] = [
+      { conditions: [...fence, isUnchanged(stored)], operations: [op.delete(openKey(stored.row))] },
+    ];
+    const entry = (laterFailure ?? recovery) && (await this.client.kv.get(key));
+    const concluded = entry && decodeVerdictRow(entry.text);
+    if (entry && concluded) {
+      parts.push({
+        conditions: [compare.modRevision(key).equals(entry.modRevision)],
+        operations: [op.put(key, encodeVerdictRow({ ...concluded, ...addition }))],
+      });
+      for (const { app, namespace, release } of documents)
+        if (laterFailure?.namespaces.includes(formatRef({ app, namespace })) === true)
+          parts.push(
+            await laterFailureWrites(this.client, { env, app, namespace }, release, laterFailure.at),
+          );
+    }
+    const conditions = parts.flatMap((part) => part.conditions);
+    return (
+      (await this.writer.commit(
+        conditions,
+        parts.flatMap((part) => part.operations),
+      )) !== undefined
+    );
   }
 
   private async rollBack(
@@ -104,7 +149,9 @@ export class VerdictWrites {
         ...parseRef(name),
         release: String(number),
       }));
-      return this.closing(stored, { ...row, rollback: { documents, ...left, isUnproven } }, fence);
+      const recovery = failedWork(row).length > 0 ? 'pending' : undefined;
+      const rollback = { documents, ...left, isUnproven };
+      return this.closing(stored, { ...row, rollback, recovery }, fence, recovery !== undefined);
     });
     return revision === undefined ? 'first-release' : true;
   }
@@ -135,12 +182,18 @@ export class VerdictWrites {
     return (await Promise.all(releases)).flat();
   }
 
-  private async end(stored: StoredVerdict, row: VerdictRow, fence: Fence): Promise<boolean> {
-    const { conditions, operations } = this.closing(stored, row, fence);
+  private async end(
+    stored: StoredVerdict,
+    row: VerdictRow,
+    fence: Fence,
+    isFollowed = false,
+  ): Promise<boolean> {
+    const { conditions, operations } = this.closing(stored, row, fence, isFollowed);
     return (await this.writer.commit(conditions, operations)) !== undefined;
   }
 
-  private closing(stored: StoredVerdict, row: VerdictRow, fence: Fence): CommitPart {
+  private closing(stored: StoredVerdict, row: VerdictRow, fence: Fence, isFollowed: boolean): CommitPart {
+    const concluded = { ...row, concludedAt: Math.floor(this.clock.wall()) };
     const { env, state: detail, notRolledBack: reason } = row;
     const releases = numbersOf(row);
     const keyAt = (change: (number: bigint) => bigint): string =>
@@ -148,7 +201,9 @@ export class VerdictWrites {
     return {
       conditions: [...fence, isUnchanged(stored)],
       operations: [
-        op.delete(openKey(row)),
+        isFollowed
+          ? op.put(openKey(row), encodeFollowUp({ ...concluded, revision: String(stored.createRevision) }))
+          : op.delete(openKey(row)),
         op.delete(
           keyAt(() => 0n),
           {
@@ -157,10 +212,7 @@ export class VerdictWrites {
             ),
           },
         ),
-        op.put(
-          verdictRoot + verdictPath(env, releases),
-          encodeVerdictRow({ ...row, concludedAt: Math.floor(this.clock.wall()) }),
-        ),
+        op.put(verdictRoot + verdictPath(env, releases), encodeVerdictRow(withoutBaseline(concluded))),
         audited(centerActor, {
           action: 'release-concluded',
           env,
@@ -171,6 +223,10 @@ export class VerdictWrites {
       ],
     };
   }
+}
+
+function withoutBaseline({ requests, earlierDeaths: _, silent: __, ...row }: VerdictRow): VerdictRow {
+  return { ...row, requests: requests?.apps && { ...requests, pasts: undefined } };
 }
 
 /**
@@ -201,10 +257,7 @@ function obstacleOf(error: unknown): false | NoRollbackReason {
 function causeOf({ evidence }: StoredDocument): string {
   const failed = evidence.filter(({ state, cause }) => state === 'failed' && cause !== 'rejected');
   const count = failed.reduce((sum, each) => sum + each.count, 0);
-  if (count === 0)
-    return evidence.some(({ cause }) => cause === 'gone')
-      ? 'all instances stopped after'
-      : 'too few instances applied';
+  if (count === 0) return 'too few instances applied';
   const verb = failed.every(({ ageMs }) => ageMs !== undefined) ? 'went missing after' : 'failed with';
   return `${count} ${count === 1 ? 'instance' : 'instances'} ${verb}`;
 }

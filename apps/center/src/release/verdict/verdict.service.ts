@@ -1,14 +1,18 @@
-import { CenterError, type Verdict, type VerdictResponse } from '@conclave/center-api';
+import { CenterError, type Verdict, type VerdictResponse, type WorkFinding } from '@conclave/center-api';
 import { formatRef, type NamespaceId, type NamespaceRef, refText } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { viewFilter } from '../../fleet/instance/report-messages.js';
+import { type StoredFinding } from '../../fleet/verdict/stored-requests.js';
 import { type StoredVerdict } from '../../fleet/verdict/verdict-row.js';
 import { VerdictRows } from '../../fleet/verdict/verdict-rows.js';
 import { type Principal } from '../../platform/access/principal.js';
 import { readNamespace, readRelease } from '../../platform/namespace/stored-namespace.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { PublicNamespaces } from '../../platform/store/public-namespaces.js';
+import { appView, findingView } from '../rollout/requests/requests-view.js';
+import { bakedMs } from './bake.js';
 import { shownEvidence } from './evidence.js';
+import { workEffect } from './release-work.js';
 
 /** The verdicts that a caller can view. */
 @Injectable()
@@ -47,7 +51,7 @@ export class VerdictService {
   }
 
   private async shown(principal: Principal, { row, createRevision }: StoredVerdict): Promise<Verdict> {
-    const { env, state, policy, observedMs, concludedAt, notRolledBack } = row;
+    const { env, state, policy, observedMs, concludedAt, notRolledBack, bake, requests, laterFailure } = row;
     const isViewed = ({ app, namespace }: NamespaceRef): boolean =>
       principal.may('viewer', { env, app, namespace });
     const scope = {
@@ -67,6 +71,29 @@ export class VerdictService {
       movedOn: row.rollback.movedOn.filter(isViewed),
       skipped: row.rollback.skipped.filter(isViewed),
     };
-    return { env, state, policy, documents, observedMs, concludedAt, rollback, notRolledBack };
+    const shownFindings = (findings: readonly StoredFinding[] = []): readonly WorkFinding[] =>
+      findings.map((each) => ({ ...findingView(each, scope.isNamed), effect: workEffect(row, each) }));
+    return {
+      env,
+      state,
+      policy,
+      documents,
+      observedMs,
+      concludedAt,
+      rollback,
+      notRolledBack,
+      bake: bake && { ms: bake.ms, bakedMs: Math.min(bake.ms, bakedMs(row)) },
+      expectErrors: row.expectErrors,
+      work: requests?.apps && {
+        apps: requests.apps.filter(({ app }) => scope.isNamed(app)).map(appView),
+        findings: shownFindings(requests.findings),
+      },
+      recovery: row.recovery,
+      laterFailure: laterFailure && {
+        at: laterFailure.at,
+        evidence: shownEvidence(laterFailure.evidence, scope),
+        findings: shownFindings(laterFailure.findings),
+      },
+    };
   }
 }

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { Instances } from '../../fleet/instance/instances.js';
 import { ann, billing, limits } from '../../testing/rollout-world.js';
 import { userWith } from '../../testing/test-center.js';
-import { VerdictWorld } from '../../testing/verdict-world.js';
+import { crash, type Pod, terminate, VerdictWorld } from '../../testing/verdict-world.js';
 
 let world: VerdictWorld;
 beforeEach(async () => {
@@ -22,9 +22,11 @@ describe('a verdict', () => {
   it('is working once every handler has succeeded, and groups equal instances', async () => {
     for (const name of ['a', 'b']) await world.start(name);
     await world.release('slow', { policy: {} });
-    expect(await stateAfter(4)).toBe('pending');
-    expect(await stateAfter(2)).toBe('working');
-    expect(await evidence()).toEqual([{ state: 'working', app: 'shop', count: 2, instances: ['a', 'b'] }]);
+    expect(await stateAfter(7)).toBe('pending');
+    expect(await stateAfter(3)).toBe('working');
+    expect(await evidence()).toEqual([
+      { state: 'working', app: 'shop', count: 2, instances: ['a', 'b'], checks: { handler: 1 } },
+    ]);
     expect(await world.history()).toEqual(['2 working', '1']);
   });
 
@@ -57,7 +59,7 @@ describe('a verdict', () => {
     await world.release('bad', { policy: {} });
     expect(await stateAfter(1)).toBe('failed');
     await world.release('bad too', { policy: { percentage: 50, rollBack: true } });
-    await stateAfter(6);
+    await stateAfter(63);
     expect(await world.history()).toEqual(['3 working', '2 failed', '1']);
   });
 
@@ -71,7 +73,8 @@ describe('a verdict', () => {
 
   it('says when its rollback restores a release without a result', async () => {
     await world.start('a');
-    await world.release('bad slow');
+    await world.release('good');
+    await stateAfter(1);
     await world.release('bad');
     expect((await world.verdictAfter(7))?.rollback?.isUnproven).toBe(true);
   });
@@ -126,24 +129,60 @@ describe('a changing fleet', () => {
     return pods;
   }
 
-  it('fails the release when an instance crashes with it, although its successor starts', async () => {
+  it('keeps the release after one death that others survive, and bakes it again', async () => {
+    const [a] = await releaseToTwo();
+    await stateAfter(30);
+    await crash(a);
+    expect(await stateAfter(55)).toBe('pending');
+    expect(await stateAfter(8)).toBe('working');
+    expect((await evidence())?.[1]).toMatchObject({ state: 'untested', cause: 'crashed', instances: ['a'] });
+  });
+
+  it('rolls the release back at the second death, also of the same instance', async () => {
     const [a] = await releaseToTwo();
     a.clock.suspend();
-    await world.start('a');
-    expect(await stateAfter(5)).toBe('failed');
+    const successor = await world.start('a');
+    expect(await stateAfter(40)).toBe('pending');
+    await crash(successor);
+    expect((await world.verdictAfter(1))?.rollback).toBeDefined();
     expect((await evidence())?.[0]).toMatchObject({ cause: 'crashed', instances: ['a'] });
   });
 
-  it.each([
-    ['failed', {}],
-    ['timed-out', { timeoutMs: 2_500 }],
-  ])('is %s when its instances die just after their handlers, with the policy %o', async (state, policy) => {
-    const { clock } = await world.startMortal('a');
-    await world.release('good', { policy: { rollBack: true, ...policy } });
-    await stateAfter(2);
-    clock.suspend();
-    expect(await stateAfter(40)).toBe(state);
+  it('rolls it back at the first death if only another build survives', async () => {
+    await world.start('web', { build: 'web' });
+    const worker = await world.start('worker', { build: 'worker' });
+    await world.release('good');
+    await stateAfter(40);
+    await crash(worker);
+    expect((await world.verdictAfter(1))?.rollback).toBeDefined();
   });
+
+  it('keeps it when only a new build dies', async () => {
+    await releaseToTwo();
+    await crash(await world.start('c', { build: 'next' }));
+    expect(await world.verdictAfter(70)).toMatchObject({ state: 'failed', notRolledBack: 'not-caused' });
+  });
+
+  it('keeps a hotfix for a crash loop whose process was up at the release', async () => {
+    await crash(await world.start('a'));
+    const doomed = await world.start('a');
+    await world.release('hotfix');
+    await stateAfter(5);
+    await crash(doomed);
+    expect(await world.verdictAfter(1)).toMatchObject({ notRolledBack: 'previous-unproven' });
+  });
+
+  it.each([{}, { timeoutMs: 2_500 }])(
+    'fails when its instances die just after their handlers, with the policy %o',
+    async (policy) => {
+      const { clock } = await world.startMortal('a');
+      await world.release('good', { policy: { rollBack: true, ...policy } });
+      await stateAfter(2);
+      clock.suspend();
+      await stateAfter(40);
+      expect(await world.history()).toEqual(['3 restores 1', '2 failed', '1']);
+    },
+  );
 
   it.each(['shop', 'warehouse'])('finds such a crash in %s, although another app survives', async (app) => {
     for (const name of ['a', 'b', 'c']) await world.startMortal(name, { app: 'blog' });
@@ -154,7 +193,7 @@ describe('a changing fleet', () => {
     expect(await stateAfter(40)).toBe('failed');
   });
 
-  it('awaits the successor of an only instance that was stopping', async () => {
+  it('observes the successor of an only instance that was stopping', async () => {
     (await world.start('a')).client.config.announceStop();
     await stateAfter(1);
     await world.release('good');
@@ -168,7 +207,7 @@ describe('a changing fleet', () => {
     a.clock.suspend();
     expect(await stateAfter(25)).toBe('pending');
     a.clock.resume();
-    expect(await stateAfter(14)).toBe('working');
+    expect(await stateAfter(70)).toBe('working');
   });
 
   it('does not blame the release for an instance that had died before', async () => {
@@ -176,7 +215,7 @@ describe('a changing fleet', () => {
     (await world.start('a')).clock.suspend();
     await stateAfter(8);
     await world.release('good');
-    expect(await stateAfter(14)).toBe('working');
+    expect(await stateAfter(72)).toBe('working');
   });
 
   it.each([{ isStarting: true }, { isPreload: true }] as const)(
@@ -185,54 +224,64 @@ describe('a changing fleet', () => {
       (await world.start('a', options)).clock.suspend();
       await world.release('hotfix');
       await world.start('b');
-      expect(await stateAfter(45)).toBe('untested');
+      expect(await stateAfter(80)).toBe('untested');
     },
   );
 
   it.each([
-    ['working', 'before', 0],
-    ['failed', 'after', 60_000],
-  ])('is %s if a preloaded process that began %s it reports late and crashes', async (state, _, laterMs) => {
-    await world.start('b');
-    const { kv } = world.base.store;
-    const report = JSON.parse((await kv.get(instanceKey({ ...billing, instance: 'b' })))!.text);
-    await world.release('slow');
-    const key = instanceKey({ ...billing, instance: 'a' });
-    const late = { ...report, startedAt: report.startedAt + laterMs, capabilities: ['preload'] };
-    await kv.put(key, JSON.stringify({ ...late, crashed: true }));
-    await kv.delete(key);
-    expect(await stateAfter(45)).toBe(state);
+    [0, 'before', 0],
+    [1, 'after', 60_000],
+  ])(
+    'counts %i deaths if a preloaded process that began %s it reports late and crashes',
+    async (deaths, _, laterMs) => {
+      await world.start('b');
+      const { kv } = world.base.store;
+      const report = JSON.parse((await kv.get(instanceKey({ ...billing, instance: 'b' })))!.text);
+      await world.release('slow');
+      const key = instanceKey({ ...billing, instance: 'a' });
+      const late = { ...report, startedAt: report.startedAt + laterMs, capabilities: ['preload'] };
+      await kv.put(key, JSON.stringify({ ...late, crashed: true }));
+      await kv.delete(key);
+      await stateAfter(10);
+      expect((await evidence())?.filter(({ cause }) => cause === 'crashed')).toHaveLength(deaths);
+    },
+  );
+
+  it.each([
+    ['untested', 'been stopped', terminate],
+    ['working', 'finished', ({ client }: Pod) => client.close()],
+  ])('is %s when all instances have %s after their handlers', async (state, _, end) => {
+    const pods = await releaseToTwo();
+    await stateAfter(10);
+    for (const pod of pods) await end(pod);
+    await stateAfter(60);
+    expect(await world.history()).toEqual([`2 ${state}`, '1']);
   });
 
-  it('times out when all instances have stopped', async () => {
-    for (const { client } of await releaseToTwo()) await client.close();
-    expect(await stateAfter(55)).toBe('pending');
+  it('awaits no replacement while another instance runs the release', async () => {
+    await terminate((await releaseToTwo())[0]);
+    await world.start('c', { isStarting: true });
+    expect(await stateAfter(67)).toBe('working');
+  });
+
+  it('never times out in a bake, although the only replacement does not come up', async () => {
+    const pods = await releaseToTwo();
+    await stateAfter(10);
+    for (const pod of pods) await terminate(pod);
+    await world.start('c', { isStarting: true });
+    expect(await stateAfter(100)).toBe('pending');
+    expect(await stateAfter(20)).toBe('untested');
+  });
+
+  it('rolls back at the deadline for a stuck handler, but not for an instance that is starting', async () => {
+    const policy = { rollBack: true, timeoutMs: 4_000 };
+    await world.start('a');
+    await world.start('b', { isStarting: true });
+    await world.release('good', { policy });
+    expect(await world.verdictAfter(6)).toMatchObject({ state: 'timed-out', notRolledBack: 'not-caused' });
+    await world.release('slow', { policy: { ...policy, timeoutMs: 3_000 } });
     await stateAfter(6);
-    expect(await world.history()).toEqual(['3 restores 1', '2 timed-out', '1']);
-    expect(await evidence()).toMatchObject([{ cause: 'gone', count: 2 }]);
-  });
-
-  it.each([{}, { timeoutMs: 8_000 }])('survives a scale-down with the policy %o', async (policy) => {
-    await (await releaseToTwo(policy))[0].client.close();
-    expect(await stateAfter(23)).toBe('working');
-  });
-
-  it('awaits a replacement beyond the default deadline, but not an additional instance', async () => {
-    await (await releaseToTwo())[0].client.close();
-    const replacement = await world.start('c', { isStarting: true });
-    await world.start('d', { isStarting: true });
-    expect(await stateAfter(90)).toBe('pending');
-    replacement.client.markUp();
-    expect(await stateAfter(6)).toBe('working');
-  });
-
-  it('awaits the successor of a replacement that was stopped before it came up', async () => {
-    await (await releaseToTwo())[0].client.close();
-    const replacement = await world.start('c', { isStarting: true });
-    await stateAfter(30);
-    await replacement.client.close();
-    expect(await stateAfter(10)).toBe('pending');
-    expect(await stateAfter(10)).toBe('working');
+    expect(await world.history()).toEqual(['4 restores 2', '3 timed-out', '2 timed-out', '1']);
   });
 
   it('ends the wait for an instance that never comes up', async () => {
@@ -261,7 +310,7 @@ describe('a center that takes over', () => {
 
   it('does not take a report that has expired meanwhile for a scale-down', async () => {
     await world.start('b');
-    await world.start('a', { handle: (_, { clock }) => clock.suspend() });
+    for (const name of ['a', 'c']) await world.start(name, { handle: (_, { clock }) => clock.suspend() });
     await world.release('good');
     await killCenterAfter(1);
     await world.base.conclave.advance('20s');
@@ -274,7 +323,7 @@ describe('a center that takes over', () => {
     await world.release('slow');
     await killCenterAfter(1);
     a.clock.suspend();
-    await world.start('a');
+    await crash(await world.start('a'));
     await world.base.startCenter();
     await stateAfter(20);
     expect(await world.history()).toEqual(['3 restores 1', '2 failed', '1']);

@@ -1,26 +1,18 @@
-import { type RequestComparison, type RequestRatio, type RequestSignal } from '@conclave/center-api';
-import { type RequestCounts } from '@conclave/config-model';
-import { type Measure, measures } from './signals.js';
-import { allRoutes, noCounts, type Tally, totalOf } from './tally.js';
+import { type RequestRatio, type RequestSignal } from '@conclave/center-api';
+import { type RequestCounts, requestOutcomes, workKindOf } from '@conclave/config-model';
+import { balancerMatches } from './balancer-signals.js';
+import { strengthOf } from './evidence.js';
+import { type Past, pastMin } from './past.js';
+import { type Difference, durationOf, failuresOf, type Match, newest, type Period } from './periods.js';
+import { bound, rateOf, worseFrom } from './rates.js';
+import { type Measure, measures, serverErrors } from './signals.js';
+import { allRoutes, isSum, noCounts, sumNameOf, totalOf } from './tally.js';
 
-/** The requests between two responses of a canary. */
-export interface Period {
-  readonly ms: number;
-  readonly canary: Tally;
-  /** Undefined when no other instance of its app and build has responded. */
-  readonly others: Tally | undefined;
-}
-
-/** It has `others` only if they have served enough of these requests. */
-export interface Difference extends Omit<RequestComparison, 'app' | 'instance'> {
-  readonly signal: RequestSignal;
-}
-
-export interface Verdict {
+export interface Comparison {
   /** At most one for each signal. */
   readonly differences: readonly Difference[];
-  /** The signals that look worse, but not yet clearly or for long enough. More time decides them. */
-  readonly suspected: readonly RequestSignal[];
+  /** What looks worse, but not yet clearly or for long enough. More time decides it. */
+  readonly suspected: readonly Difference[];
 }
 
 /**
@@ -30,7 +22,7 @@ export interface Verdict {
 const confidence = { canary: 3, others: 2, past: 1.5 };
 /** A suspicion only extends the bake, and a slow canary finishes too few requests for more certainty. */
 const suspicion = 1.5;
-const requestsMin = { affected: 3, others: 5, past: 10, pastOfRoute: 20 };
+const requestsMin = { affected: 3, others: 5, pastOfRoute: 20 };
 const recent = { ms: 30_000, periods: 6 };
 /** Of a long window, this fraction is ignored too, because it can have several bursts. */
 const ignoredFraction = 0.1;
@@ -46,41 +38,51 @@ interface Cell {
   readonly others: RequestCounts;
 }
 
-interface Match {
-  readonly difference: Difference;
-  readonly isLasting: boolean;
-}
-
 /**
- * Finds the signals in which a canary is clearly worse than both the other instances and its own past, and stays so.
+ * Finds the signals in which an instance with a change is clearly worse than its own past, and than any instances without
+ * the change, and stays so.
  *
  * @param periods oldest first.
  */
-export function compareRequests(periods: readonly Period[], past: Tally | undefined): Verdict {
+export function compareRequests(periods: readonly Period[], past: Past | undefined): Comparison {
   // A shared outage must not be compared with the others' earlier, healthy time.
   const hasOthers = periods.at(-1)?.others !== undefined;
   const comparable = periods.filter(({ others }) => (others !== undefined) === hasOthers);
-  const routes = new Set(newest(comparable, activeMs, 1).flatMap(({ canary }) => [...canary.keys()]));
-  const matches = [...routes].flatMap((route) => matchesOn(route, comparable, past));
+  const withOthers = newest(
+    periods.filter(({ others }) => others !== undefined),
+    activeMs,
+    1,
+  );
+  const names = new Set(newest(comparable, activeMs, 1).flatMap(({ canary }) => [...canary.keys()]));
+  const matches = [...names]
+    .filter((name) => workKindOf(name) !== 'probe')
+    .flatMap((name) => matchesOn(name, comparable, past, withOthers))
+    .concat(balancerMatches(periods, past));
   const best = new Map<RequestSignal, Difference>();
   for (const { difference, isLasting } of matches) {
     const known = best.get(difference.signal);
     if (isLasting && (known === undefined || weightOf(difference) > weightOf(known)))
       best.set(difference.signal, difference);
   }
-  const open = matches.filter(({ difference, isLasting }) => !isLasting && difference.others !== undefined);
   return {
     differences: [...best.values()],
-    suspected: [...new Set(open.map(({ difference }) => difference.signal))],
+    suspected: matches.flatMap(({ difference, isLasting }) => (isLasting ? [] : difference)),
   };
 }
 
-/** A comparison with others takes precedence, and a route that has most of the affected requests is named. */
-function weightOf({ route, canary, others }: Difference): number {
-  return (others === undefined ? 0 : 2 ** 40) + canary.affected * (route === undefined ? 1 : 2);
+/** The stronger evidence takes precedence, and a name that has most of the affected work is shown. */
+function weightOf(difference: Difference): number {
+  const { route = allRoutes, canary } = difference;
+  return strengthOf(difference) * 2 ** 40 + canary.affected * (isSum(route) ? 1 : 2);
 }
 
-function matchesOn(route: string, periods: readonly Period[], past: Tally | undefined): readonly Match[] {
+/** @param withOthers the last periods that have other instances, even if all of them have the change by now. */
+function matchesOn(
+  route: string,
+  periods: readonly Period[],
+  past: Past | undefined,
+  withOthers: readonly Period[],
+): readonly Match[] {
   const cellOf = ({ ms, canary, others }: Period): Cell => ({
     ms,
     canary: canary.get(route) ?? noCounts,
@@ -97,8 +99,28 @@ function matchesOn(route: string, periods: readonly Period[], past: Tally | unde
     if (now.affected <= measure.minEffect * now.total) return [];
     windows ??= windowsOf(periods.map(cellOf));
     const before = pastOf(past, route, measure);
-    return windows.flatMap((window) => matchIn(window, route, measure, before, now) ?? []);
+    const sharedRates = [withOthers, withOthers.slice(-1)].flatMap((some) =>
+      [route, sumNameOf(route)].map((name) => rateOf(failuresOf(some, 'others', name))),
+    );
+    const sharedRate = measure === serverErrors ? Math.max(...sharedRates) : 0;
+    const countsNotFound = measure.signal === 'client-errors' && measure.ignoresNotFound !== true;
+    return windows
+      .filter((window) => !countsNotFound || !hasOnlyAddedNotFound(window, route, past))
+      .flatMap((window) => matchIn(window, { route, measure, past: before, latest: now, sharedRate }) ?? []);
   });
+}
+
+/** True when the 404s have come in addition to the usual successes, as those of a scanner do. */
+function hasOnlyAddedNotFound(cells: readonly Cell[], route: string, past: Past | undefined): boolean {
+  const sumOf = (outcome: number): number => ratioOf(cells, 'canary', (counts) => counts[outcome]!).affected;
+  const [successes, notFound] = [sumOf(requestOutcomes.ok), sumOf(requestOutcomes.notFound)];
+  if (past?.ms === undefined || notFound === 0) return false;
+  const earlier = past.tally.get(route)?.[requestOutcomes.ok] ?? 0;
+  const elsewhere = ratioOf(cells, 'others', (counts) => counts[requestOutcomes.ok]!).affected;
+  if (successes === 0 && earlier + elsewhere > 0) return false;
+  const scale = durationOf(cells) / past.ms;
+  const noise = confidence.canary * Math.sqrt(earlier * scale * (1 + scale));
+  return earlier * scale - successes <= Math.max(notFound / 2, noise);
 }
 
 /** The whole time tests a rare route, and the last 30 s a late failure. The last period can only raise a suspicion. */
@@ -106,22 +128,31 @@ function windowsOf(cells: readonly Cell[]): readonly (readonly Cell[])[] {
   return [...new Set([newest(cells, recent.ms, recent.periods), cells, newest(cells, latestMs, 1)])];
 }
 
+/** One signal on one route, with what all of its windows have in common. */
+interface Question {
+  readonly route: string;
+  readonly measure: Measure;
+  readonly past: Baseline | undefined;
+  readonly latest: RequestRatio;
+  /** The others' last known rate. It shows a shared outage when they have too little of this work to compare. */
+  readonly sharedRate: number;
+}
+
 function matchIn(
   cells: readonly Cell[],
-  route: string,
-  measure: Measure,
-  past: Baseline | undefined,
-  latest: RequestRatio,
+  { route, measure, past, latest, sharedRate }: Question,
 ): Match | undefined {
   const canary = ratioOf(cells, 'canary', measure.onCanary);
-  const lowest = canary.affected < requestsMin.affected ? 0 : bound(canary, -suspicion);
-  if (lowest < measure.minEffect) return undefined;
   const elsewhere = ratioOf(cells, 'others', measure.onBaseline);
   const hasOthers = elsewhere.total >= requestsMin.others;
-  if (!hasOthers && past === undefined) return undefined;
-  const baseline = Math.max(hasOthers ? bound(elsewhere, confidence.others) : 0, past?.rate ?? 0);
-  // Half as much again as the baseline, or halfway from a high one to all requests.
-  const limit = baseline + Math.max(measure.minEffect, Math.min(baseline, 1 - baseline) / 2);
+  const doubt = hasOthers ? undefined : doubtOf(past);
+  // Without a past, no further work could decide it, so a few failures are reported at once.
+  const isMostlyFailing = doubt === 'no-past' && isSum(route) && rateOf(canary) >= 0.25;
+  const lowest = canary.affected < requestsMin.affected && !isMostlyFailing ? 0 : bound(canary, -suspicion);
+  if (lowest < measure.minEffect || (doubt !== undefined && measure !== serverErrors)) return undefined;
+  const ownRate = doubt === undefined ? (past?.rate ?? 0) : 0;
+  const baseline = Math.max(hasOthers ? bound(elsewhere, confidence.others) : sharedRate, ownRate);
+  const limit = worseFrom(baseline, measure.minEffect);
   if (latest.affected < limit * latest.total || lowest < limit) return undefined;
   const kept = ratioOf(withoutWorst(cells, measure, limit), 'canary', measure.onCanary);
   const difference = {
@@ -132,19 +163,27 @@ function matchIn(
     canary,
     others: hasOthers ? ratioOf(cells, 'others', measure.onCanary) : undefined,
     past: past?.shown,
+    doubt,
   };
-  return { difference, isLasting: kept.total > 0 && bound(kept, -confidence.canary) >= limit };
+  const isLasting = doubt === 'no-past' || (kept.total > 0 && bound(kept, -confidence.canary) >= limit);
+  return { difference, isLasting };
+}
+
+function doubtOf(past: Baseline | undefined): Difference['doubt'] {
+  if (past === undefined) return 'no-past';
+  return past.isFailing ? 'already-failing' : undefined;
 }
 
 interface Baseline {
   readonly rate: number;
   readonly shown: RequestRatio | undefined;
+  readonly isFailing: boolean;
 }
 
-/** A route with a short past takes that of all routes, so an instance that was failing everywhere is recognized. */
-function pastOf(past: Tally | undefined, route: string, measure: Measure): Baseline | undefined {
-  const [all, own] = [past?.get(allRoutes) ?? noCounts, past?.get(route) ?? noCounts];
-  if (totalOf(all) < requestsMin.past) return undefined;
+/** A name with a short past takes that of its whole kind, so an instance that was failing everywhere is recognized. */
+function pastOf(past: Past | undefined, route: string, measure: Measure): Baseline | undefined {
+  const [all, own] = [past?.tally.get(sumNameOf(route)) ?? noCounts, past?.tally.get(route) ?? noCounts];
+  if (past === undefined || totalOf(all) < pastMin) return undefined;
   const ratio = (counts: RequestCounts): RequestRatio => ({
     affected: measure.onBaseline(counts),
     total: totalOf(counts),
@@ -154,7 +193,11 @@ function pastOf(past: Tally | undefined, route: string, measure: Measure): Basel
     total >= requestsMin.pastOfRoute
       ? bound(ratio(own), confidence.past)
       : Math.max(affected / Math.max(1, total), bound(ratio(all), confidence.past));
-  return { rate, shown: total === 0 ? undefined : { affected: measure.onCanary(own), total } };
+  return {
+    rate: Math.max(rate, measure === serverErrors ? rateOf(past.latest.get(route)) : 0),
+    shown: total === 0 ? undefined : { affected: measure.onCanary(own), total },
+    isFailing: past.isFailing,
+  };
 }
 
 function withoutWorst(cells: readonly Cell[], measure: Measure, limit: number): readonly Cell[] {
@@ -171,17 +214,6 @@ function withoutWorst(cells: readonly Cell[], measure: Measure, limit: number): 
   return bestFirst;
 }
 
-function newest<T extends { readonly ms: number }>(
-  items: readonly T[],
-  ms: number,
-  count: number,
-): readonly T[] {
-  let from = items.length;
-  for (let covered = 0; from > 0 && (covered < ms || items.length - from < count);)
-    covered += items[--from]!.ms;
-  return from === 0 ? items : items.slice(from);
-}
-
 function ratioOf(
   cells: readonly Cell[],
   side: 'canary' | 'others',
@@ -193,11 +225,4 @@ function ratioOf(
     total += totalOf(cell[side]);
   }
   return { affected, total };
-}
-
-/** Wilson's confidence bound of a rate: the upper one for a positive `z`, and the lower one for a negative. */
-function bound({ affected, total }: RequestRatio, z: number): number {
-  const hits = Math.min(affected, total);
-  const spread = Math.sqrt((hits * (total - hits)) / total + (z * z) / 4);
-  return (hits + (z * z) / 2 + z * spread) / (total + z * z);
 }

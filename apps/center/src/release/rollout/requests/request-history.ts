@@ -1,11 +1,10 @@
-import { type RequestSample } from '@conclave/config-model';
-import { processOf } from '../cohort.js';
-import { type Reader } from '../readers.js';
-import { type Period } from './comparison.js';
-import { type StoredPoint } from './evidence.js';
+import { type RebuiltPool, type RequestSample, workKindOf } from '@conclave/config-model';
+import { buildOf, processOf } from '../cohort.js';
+import { durationOf, type Period } from './periods.js';
 import { type Samples } from './request-probes.js';
-import { type Sampled } from './sampling.js';
-import { allRoutes, growthOf, noCounts, plus, sumOf, type Tally, tallyOf } from './tally.js';
+import { type Counted, type Sampled } from './sampling.js';
+import { burstMs } from './signals.js';
+import { entriesOf, growthOf, sumOf, type Tally, tallyOf } from './tally.js';
 
 const periodsMax = 150;
 
@@ -21,6 +20,16 @@ export interface CanaryHistory {
   countedAt: number;
   /** What the others have served while the canary was silent. */
   others: Tally[];
+  /** The pools that the change has rebuilt. */
+  rebuilt: readonly RebuiltPool[];
+}
+
+/** The responses to one request for counts. Times are in milliseconds since the Unix epoch. */
+export interface Round {
+  readonly samples: Samples;
+  readonly askedAt: number;
+  readonly now: number;
+  readonly changedAt: number;
 }
 
 /** Turns the totals that instances send into periods. An instance's first response only marks their beginning. */
@@ -28,8 +37,14 @@ export class RequestHistory {
   /** By role and process, so that a new canary's first period has no request from before the change. */
   private readonly totals = new Map<string, Totals>();
   private readonly canaries = new Map<string, CanaryHistory>();
+  private readonly builds = new Map<string, Period[]>();
 
-  of(canary: Reader): CanaryHistory | undefined {
+  /** The periods of a build's pooled canaries together. They show what each one is too quiet or short-lived for. */
+  ofBuild(canary: Counted): readonly Period[] {
+    return this.builds.get(buildOf(canary)) ?? [];
+  }
+
+  of(canary: Counted): CanaryHistory | undefined {
     return this.canaries.get(processOf(canary));
   }
 
@@ -40,28 +55,53 @@ export class RequestHistory {
     for (const key of this.totals.keys()) if (!others.has(key) && !cohort.has(key)) this.totals.delete(key);
   }
 
-  /** @returns the group's requests since its last responses, or undefined if no canary has responded. */
-  add(group: Sampled, samples: Samples, askedAt: number, now: number): StoredPoint | undefined {
-    const growthIn = (role: Role, reader: Reader): Growth | undefined =>
-      this.growth(keyOf(role, reader), samples.get(processOf(reader)), now);
-    const others = group.others.flatMap((reader) => growthIn('other', reader)?.tally ?? []);
-    const served = group.canaries.flatMap((reader) => {
-      const history = this.of(reader) ?? { periods: [], countedAt: -Infinity, others: [] };
-      this.canaries.set(processOf(reader), history);
-      const isKnown = this.totals.has(keyOf('canary', reader));
-      const growth = growthIn('canary', reader);
-      if (isKnown && others.length > 0) history.others = [sumOf([...history.others, ...others])];
-      if (growth === undefined) return [];
-      history.periods.push({ ms: growth.ms, canary: growth.tally, others: history.others[0] });
-      history.periods.splice(0, history.periods.length - periodsMax);
-      Object.assign(history, { countedAt: askedAt, others: [] });
-      return growth.tally;
+  /** @returns the group's work since its last responses, or undefined if no canary has responded. */
+  add(group: Sampled, pooled: readonly Counted[], round: Round): Period | undefined {
+    const others = group.others.flatMap(
+      (reader) =>
+        this.growth(keyOf('other', reader), round.samples.get(processOf(reader)), round.now)?.tally ?? [],
+    );
+    const added = group.canaries.flatMap((canary) => {
+      const isCold = canary.isNew === true && durationOf(this.of(canary)?.periods ?? []) < burstMs;
+      const growth = this.addCanary(canary, others, round);
+      return growth === undefined ? [] : { ...growth, canary, isCold };
     });
-    const countsOf = (tallies: readonly Tally[]): StoredPoint['others'] =>
-      tallies.reduce((sum, tally) => plus(sum, tally.get(allRoutes)), noCounts);
-    return served.length === 0
-      ? undefined
-      : { at: now, canaries: countsOf(served), others: countsOf(others) };
+    if (added.length === 0) return undefined;
+    const periodOf = (tallies: readonly Tally[]): Period => ({
+      ms: Math.min(...added.map(({ ms }) => ms)),
+      canary: sumOf(tallies),
+      others: others.length === 0 ? undefined : sumOf(others),
+    });
+    // In a deployment, the first requests of one process after another would add up to a lasting failure.
+    const shared = added
+      .filter(({ canary }) => pooled.includes(canary))
+      .map(({ tally, isCold }) => withoutKinds(tally, isCold ? ['probe', 'request', 'graphql'] : ['probe']));
+    const { canary } = added[0]!;
+    this.builds.set(buildOf(canary), [...this.ofBuild(canary), periodOf(shared)].slice(-periodsMax));
+    return periodOf(added.map(({ tally }) => tally));
+  }
+
+  private addCanary(canary: Counted, others: readonly Tally[], round: Round): Growth | undefined {
+    const history: CanaryHistory = this.of(canary) ?? {
+      periods: [],
+      countedAt: -Infinity,
+      others: [],
+      rebuilt: [],
+    };
+    this.canaries.set(processOf(canary), history);
+    const samples = round.samples.get(processOf(canary));
+    const isKnown = this.totals.has(keyOf('canary', canary));
+    const growth = this.growth(keyOf('canary', canary), samples, round.now);
+    if (isKnown && others.length > 0) history.others = [sumOf([...history.others, ...others])];
+    if (growth === undefined) return undefined;
+    const rebuilt = samples!
+      .flatMap((sample) => sample.rebuilt ?? [])
+      .filter(({ ageMs }) => ageMs <= round.now - round.changedAt);
+    const tally = withQueriesOf(rebuilt, growth.tally);
+    history.periods.push({ ms: growth.ms, canary: tally, others: history.others[0] });
+    history.periods.splice(0, history.periods.length - periodsMax);
+    Object.assign(history, { countedAt: round.askedAt, others: [], rebuilt });
+    return { ms: growth.ms, tally };
   }
 
   private growth(
@@ -71,7 +111,7 @@ export class RequestHistory {
   ): Growth | undefined {
     if (samples === undefined) return undefined;
     const before = this.totals.get(key);
-    const tallies = new Map(samples.map(({ counter, routes }) => [counter, tallyOf(routes)]));
+    const tallies = new Map(samples.map((sample) => [sample.counter, tallyOf(entriesOf(sample))]));
     this.totals.set(key, { at: now, tallies });
     if (before === undefined) return undefined;
     const grown = [...tallies].flatMap(([counter, tally]) => {
@@ -89,6 +129,17 @@ interface Growth {
   readonly tally: Tally;
 }
 
-function keyOf(role: Role, reader: Reader): string {
+function withoutKinds(tally: Tally, kinds: readonly string[]): Tally {
+  return new Map([...tally].filter(([name]) => !kinds.includes(workKindOf(name))));
+}
+
+/** The queries of other pools say nothing about the change. */
+function withQueriesOf(pools: readonly RebuiltPool[], tally: Tally): Tally {
+  if (!tally.has('query')) return tally;
+  const queries = [...tally].filter(([name]) => pools.some((pool) => pool.name === name));
+  return new Map([...withoutKinds(tally, ['query']), ...tallyOf(queries)]);
+}
+
+function keyOf(role: Role, reader: Counted): string {
   return role === 'canary' ? processOf(reader) : `other ${processOf(reader)}`;
 }

@@ -1,13 +1,14 @@
 import { type RequestPeriod, type RequestSample } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
+import { type StoredPast } from '../../../fleet/verdict/stored-requests.js';
 import { CheckExchange } from '../../../pipeline/preflight/check-exchange.js';
 import { type Verdicts } from '../../../pipeline/preflight/open-check.js';
 import { nameOf, processOf } from '../cohort.js';
 import { type Reader } from '../readers.js';
 import { type Canary, type RolloutProgress } from '../rollout-row.js';
 import { targetOf } from '../signs-of-life.js';
-import { storedPast } from './evidence.js';
-import { sampledCanaries } from './sampling.js';
+import { storedPast } from './past.js';
+import { type Counted, sampledCanaries } from './sampling.js';
 
 const waitMs = 1_500;
 /** The change may be what keeps a canary busy. */
@@ -16,16 +17,25 @@ const canaryWaitMs = 8_500;
 /** By process. An instance that has not responded is absent. */
 export type Samples = ReadonlyMap<string, readonly RequestSample[]>;
 
-/** Requests counts from instances. They send none by themselves, so a fleet without a rollout writes nothing. */
+/** Requests counts from instances. They send none by themselves, so a fleet without a change writes nothing. */
 @Injectable()
 export class RequestProbes {
   constructor(private readonly exchange: CheckExchange) {}
 
-  totals(env: string, canaries: readonly Reader[], others: readonly Reader[]): Promise<Samples> {
+  totals(env: string, canaries: readonly Counted[], others: readonly Counted[]): Promise<Samples> {
     return this.ask(env, 'totals', [...canaries, ...others], canaries);
   }
 
-  /** Adds the recent past of the canaries that are not in `before`. Call it before they get the change, which may restart them. */
+  /** The pasts of those that respond. Call it before they get the change, which may restart them. */
+  async pasts(env: string, instances: readonly Counted[]): Promise<readonly StoredPast[]> {
+    const samples = await this.ask(env, 'recent', instances, []);
+    return instances.flatMap((instance) => {
+      const own = samples.get(processOf(instance));
+      return own === undefined ? [] : storedPast(instance, own);
+    });
+  }
+
+  /** Adds the recent past of the canaries that are not in `before`. */
   async withPasts(
     env: string,
     before: readonly Canary[],
@@ -37,20 +47,17 @@ export class RequestProbes {
     const sampled = sampledCanaries(progress.cohort, readers);
     const added = sampled.filter((reader) => !known.has(processOf(reader)) && reader.content === 'pending');
     if (added.length === 0) return progress;
-    const samples = await this.ask(env, 'recent', added, []);
-    const earlier = new Map(progress.requests?.pasts?.map((past) => [nameOf(past), past]));
-    const pasts = sampled.flatMap((reader) => {
-      const own = samples.get(processOf(reader));
-      return (own === undefined ? earlier.get(nameOf(reader)) : storedPast(reader, own)) ?? [];
-    });
+    const all = [...(progress.requests?.pasts ?? []), ...(await this.pasts(env, added))];
+    const byName = new Map(all.map((past) => [nameOf(past), past]));
+    const pasts = sampled.flatMap((reader) => byName.get(nameOf(reader)) ?? []);
     return { ...progress, requests: { ...progress.requests, pasts } };
   }
 
   private async ask(
     env: string,
     requests: RequestPeriod,
-    readers: readonly Reader[],
-    awaited: readonly Reader[],
+    readers: readonly Counted[],
+    awaited: readonly Counted[],
   ): Promise<Samples> {
     const samples = new Map<string, readonly RequestSample[]>();
     const exchanges = [...new Set(readers.map(({ app }) => app))].map(async (app) => {

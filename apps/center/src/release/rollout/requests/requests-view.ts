@@ -1,4 +1,9 @@
-import { type AppRequests, type RequestSummary, type RolloutRequests } from '@conclave/center-api';
+import {
+  type AppRequests,
+  type RequestFinding,
+  type RequestSummary,
+  type RolloutRequests,
+} from '@conclave/center-api';
 import {
   firstLatencyBucket,
   latencyBoundsMs,
@@ -6,37 +11,49 @@ import {
   type RequestCounts,
   requestOutcomes,
 } from '@conclave/config-model';
+import { type AppPoints, type StoredFinding } from '../../../fleet/verdict/stored-requests.js';
 import { type Principal } from '../../../platform/access/principal.js';
 import { type RolloutRow } from '../rollout-row.js';
-import { type AppPoints, effectOf, joined } from './evidence.js';
+import { effectOf, joined } from './evidence.js';
 import { serverErrorsIn } from './signals.js';
-import { sumBetween, totalOf } from './tally.js';
+import { isSum, sumBetween, totalOf } from './tally.js';
 
 /** Fewer requests could all fail without a finding. */
-const exercisedFrom = 20;
+export const exercisedFrom = 20;
 
-/** Of another team's app, only the signal is shown. */
 export function requestsView(principal: Principal, row: RolloutRow): RolloutRequests | undefined {
   const { apps, findings = [] } = row.progress.requests ?? {};
   if (apps === undefined) return undefined;
   const canView = (app: string): boolean => principal.may('viewer', { env: row.env, app });
   return {
     apps: apps.filter(({ app }) => canView(app)).map(appView),
-    findings: findings.map((finding) => {
-      const { signal, ...comparison } = finding;
-      return { signal, effect: effectOf(row, finding), ...(canView(finding.app) && { comparison }) };
-    }),
+    findings: findings.map((finding) => ({
+      ...findingView(finding, canView),
+      effect: effectOf(row, finding),
+    })),
   };
 }
 
-function appView({ app, points }: AppPoints): AppRequests {
+/** Of another team's app, only the signal is shown. */
+export function findingView(
+  { signal, doubt: _, ...comparison }: StoredFinding,
+  canView: (app: string) => boolean,
+): Omit<RequestFinding, 'effect'> {
+  return { signal, ...(canView(comparison.app) && { comparison }) };
+}
+
+export function appView({ app, points, laterPoints = [], before, work, checks }: AppPoints): AppRequests {
   const { canaries, others } = points.reduce(joined);
   return {
     app,
     isExercised: totalOf(canaries) >= exercisedFrom,
     canaries: summaryOf(canaries),
     others: summaryOf(others),
-    points: points.map((point) => ({
+    before: before && summaryOf(before),
+    work: work?.flatMap(({ name, ...count }) => (isSum(name) ? count : [])),
+    worst: work?.filter(({ name }) => !isSum(name)),
+    checks,
+    points: [...points, ...laterPoints].map((point) => ({
       at: point.at,
       canaries: summaryOf(point.canaries),
       others: summaryOf(point.others),

@@ -152,6 +152,14 @@ describe('server errors', () => {
     expect(await after('45s')).toMatchObject({ state: 'promoted' });
   });
 
+  it('stop nothing in the last step when the others had them too before they got the change', async () => {
+    let isDown = false;
+    await open(2, () => [isDown ? 500 : 200]);
+    const { after } = await rollOut({ steps: ['1', '100%'], bakeMs: 20_000 });
+    isDown = true;
+    expect(await after('60s')).toMatchObject({ state: 'promoted' });
+  });
+
   it('stop nothing on canaries that had them before the change restarted their applications', async () => {
     await open(4, ({ name, template }) => [name <= 'pod-2' && template === '/pay' ? 500 : 200]);
     for (const name of ['pod-5', 'pod-6', 'pod-7', 'pod-8']) await start(name);
@@ -163,7 +171,7 @@ describe('server errors', () => {
 
   it('stop nothing when a quiet canary fails two of its few requests', async () => {
     let left = 0;
-    await open(3, ({ isChanged }) => (!isChanged ? [200] : left-- > 0 ? [500] : undefined));
+    await open(3, ({ name }) => (name !== 'pod-1' ? [200] : left-- > 0 ? [500] : undefined));
     const { after } = await rollOut();
     await after('20s');
     left = 2;
@@ -173,13 +181,13 @@ describe('server errors', () => {
     });
   });
 
-  it('only warn without another instance of the same build', async () => {
+  it('abort without another instance of the same build, by the past alone', async () => {
     await open(1, failsPay);
     await start('pod-2', { build: '2' });
     const { state, requests } = await (await rollOut()).after('35s');
-    expect(state).toBe('promoted');
+    expect(state).toBe('aborted');
     expect(requests?.findings).toMatchObject([
-      { effect: 'no-others', comparison: { route: 'POST /pay', past: { affected: 0 } } },
+      { effect: 'stops', comparison: { route: 'POST /pay', past: { affected: 0 } } },
     ]);
   });
 
@@ -233,6 +241,28 @@ describe('a signal that can be intended', () => {
     routeOf = () => undefined;
     const { reason } = await (await rollOut()).after('25s');
     expect(reason?.detail).toMatch(/^all routes: \d+ of \d+ got a 4xx response other than 404 on the canary/);
+  });
+
+  it('pauses for a canary that loses its traffic, unless the others lose theirs too', async () => {
+    await open(3, ({ isChanged }) => (isChanged ? undefined : [200]));
+    const { reason } = await (await rollOut({ bakeMs: 10_000 })).after('30s');
+    expect(reason).toMatchObject({ code: 'lost-traffic' });
+    await world.close();
+    await open(3, () => [200]);
+    const { after } = await rollOut();
+    respond = () => undefined;
+    expect(await after('35s')).toMatchObject({ state: 'promoted' });
+  });
+
+  it.each([
+    ['promoted', 'in addition to', undefined],
+    ['paused', 'instead of', [200]],
+  ] as const)('is %s for 404s %s successes', async (state, _, before) => {
+    await open(0, ({ template, isChanged }) => (template.length > 5 ? (isChanged ? [404] : before) : [200]));
+    routeOf = () => undefined;
+    for (const name of ['pod-1', 'pod-2']) await start(name);
+    await world.conclave.advance('60s');
+    expect(await (await rollOut()).after('35s')).toMatchObject({ state });
   });
 
   it('aborts at the deadline without a decision, also after a user had paused', async () => {

@@ -1,11 +1,11 @@
-import { type RequestSignal } from '@conclave/center-api';
+import { type RequestRatio, type RequestSignal } from '@conclave/center-api';
 import {
   firstLatencyBucket,
   latencyBoundsMs,
   type RequestCounts,
   requestOutcomes,
 } from '@conclave/config-model';
-import { sumBetween } from './tally.js';
+import { noCounts, sumBetween, totalOf } from './tally.js';
 
 /** How one signal is read from counts. */
 export interface Measure {
@@ -21,12 +21,16 @@ export interface Measure {
 }
 
 /** A burst of six seconds can touch four periods of two. */
-const burstMs = 8_000;
+export const burstMs = 8_000;
 /** A change often empties caches and pools. */
 const warmUpMs = 16_000;
 
 export function serverErrorsIn(counts: RequestCounts): number {
   return counts[requestOutcomes.serverError]! + counts[requestOutcomes.reset]!;
+}
+
+export function failuresIn(counts: RequestCounts = noCounts): RequestRatio {
+  return { affected: serverErrorsIn(counts), total: totalOf(counts) };
 }
 
 function outcome(signal: RequestSignal, minEffect: number, count: Measure['onCanary']): Measure {
@@ -46,9 +50,11 @@ function slowerThan(bucket: number): Measure {
   };
 }
 
+export const serverErrors: Measure = outcome('server-errors', 0.02, serverErrorsIn);
+
 /** Of several measures of one signal, the first describes a finding best. */
 export const measures: readonly Measure[] = [
-  outcome('server-errors', 0.02, serverErrorsIn),
+  serverErrors,
   outcome(
     'client-errors',
     0.03,

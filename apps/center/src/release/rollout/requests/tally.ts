@@ -2,27 +2,49 @@ import {
   firstLatencyBucket,
   type RequestCounts,
   requestCountsLength,
+  type RequestSample,
   type RouteCounts,
+  workKindOf,
 } from '@conclave/config-model';
 
-/** The key of a tally's sum, which includes the requests without a route. */
+/** The key of the sum of a tally's requests, which includes those without a route. */
 export const allRoutes = '';
 
-/** Request counts by route, and their sum. */
+/** Counts by name, and the sum of each kind of work under the name of that kind. */
 export type Tally = ReadonlyMap<string, RequestCounts>;
 
 export const noCounts: RequestCounts = Array.from({ length: requestCountsLength }, () => 0);
 
-export function tallyOf(routes: readonly RouteCounts[]): Tally {
+export function sumNameOf(name: string): string {
+  const kind = workKindOf(name);
+  return kind === 'request' ? allRoutes : kind;
+}
+
+export function isSum(name: string): boolean {
+  return name === sumNameOf(name);
+}
+
+export function entriesOf({ routes, work = [] }: RequestSample): readonly RouteCounts[] {
+  return [...routes, ...work];
+}
+
+export function tallyOf(entries: readonly RouteCounts[]): Tally {
   const tally = new Map<string, RequestCounts>();
-  let sum = noCounts;
-  for (const [route, counts] of routes) {
+  for (const [name, counts] of entries) {
+    const sum = sumNameOf(name);
     // Routes whose secrets were removed can have the same name.
-    tally.set(route, tally.has(route) ? plus(tally.get(route), counts) : counts);
-    sum = plus(sum, counts);
+    if (name !== sum) tally.set(name, tally.has(name) ? plus(tally.get(name), counts) : counts);
+    tally.set(sum, plus(tally.get(sum), counts));
   }
-  if (routes.length > 0) tally.set(allRoutes, sum);
   return tally;
+}
+
+/** The work for the application's users. Probes are none, and a query is a part of other work. */
+export function servedIn(tally: Tally): RequestCounts {
+  return [allRoutes, 'job', 'message', 'graphql', 'custom'].reduce(
+    (sum, name) => plus(sum, tally.get(name)),
+    noCounts,
+  );
 }
 
 export function plus(a: RequestCounts = noCounts, b: RequestCounts = noCounts): RequestCounts {

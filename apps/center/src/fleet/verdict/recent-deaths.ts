@@ -1,0 +1,85 @@
+import { type StateView } from '@conclave/client';
+import { stopCapability } from '@conclave/config-model';
+import { Injectable } from '@nestjs/common';
+import { CenterClock } from '../../platform/runtime/runtime.js';
+import { type LiveRow, ofKind } from '../../platform/store/live-rows.js';
+import { appPath } from '../instance/fleet-rows.js';
+import { type Report } from '../instance/taken-releases.js';
+
+/** Longer than Kubernetes waits before it restarts a container. */
+const rememberedMs = 6 * 60_000;
+const deathsPerApp = 50;
+
+export interface Death extends Report {
+  /** When this center saw it. A killed process has died up to a lease's TTL earlier. */
+  readonly at: number;
+}
+
+/** Identifies one run of an instance, also when its report moves to an alias. */
+export function identityOf({ id, row }: Report): string {
+  return JSON.stringify([id.app, row.sharedId?.instanceId ?? id.instance, row.startedAt]);
+}
+
+/** The deaths that this center has seen lately. Between two crashes, the report of a crash loop looks sound or is absent. */
+@Injectable()
+export class RecentDeaths {
+  private readonly reports = new Map<string, Report>();
+  private readonly byApp = new Map<string, readonly Death[]>();
+
+  constructor(private readonly clock: CenterClock) {}
+
+  in(env: string): readonly Death[] {
+    this.forgetOld();
+    return [...this.byApp.values()].flat().filter(({ id }) => id.env === env);
+  }
+
+  /** @param isFirst true when earlier views may have been missed, and with them the announcements of stops. */
+  take({ entries, changed }: StateView<LiveRow>, isFirst: boolean): void {
+    if (isFirst) this.reports.clear();
+    for (const key of isFirst ? entries.keys() : changed) {
+      const before = this.reports.get(key);
+      const value = entries.get(key)?.value;
+      const [live] = ofKind(value === undefined ? [] : [value], 'instance');
+      const report = live && { id: live.key.id, row: live.row };
+      if (before !== undefined && before.row.startedAt !== report?.row.startedAt && isUnannounced(before))
+        this.note(before, true);
+      if (report === undefined) this.reports.delete(key);
+      else {
+        this.reports.set(key, report);
+        this.note(report, report.row.crashed === true);
+      }
+    }
+  }
+
+  /** A report that returns, as after an outage of the store, was no death. */
+  private note(report: Report, hasDied: boolean): void {
+    if (hasDied) this.forgetOld();
+    else if (this.byApp.size === 0) return;
+    const app = appPath(report.id);
+    const others = (this.byApp.get(app) ?? []).filter(
+      (death) => death.row.startedAt !== report.row.startedAt || identityOf(death) !== identityOf(report),
+    );
+    this.keep(app, hasDied ? [...others, { ...report, at: this.clock.wall() }] : others);
+  }
+
+  private forgetOld(): void {
+    const oldest = this.clock.wall() - rememberedMs;
+    for (const [app, deaths] of this.byApp)
+      this.keep(
+        app,
+        deaths.filter(({ at }) => at > oldest),
+      );
+  }
+
+  private keep(app: string, deaths: readonly Death[]): void {
+    if (deaths.length === 0) this.byApp.delete(app);
+    else this.byApp.set(app, deaths.slice(-deathsPerApp));
+  }
+}
+
+/** A client that shares its ID moves between two keys, so the end of one row says nothing. */
+function isUnannounced({ row }: Report): boolean {
+  return (
+    row.capabilities?.includes(stopCapability) === true && row.stopping !== true && row.sharedId === undefined
+  );
+}

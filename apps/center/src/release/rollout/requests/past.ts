@@ -1,0 +1,137 @@
+import { type RequestRatio } from '@conclave/center-api';
+import { type RequestCounts, requestOutcomes, type RequestSample, workKindOf } from '@conclave/config-model';
+import { type StoredPast } from '../../../fleet/verdict/stored-requests.js';
+import { buildOf, nameOf } from '../cohort.js';
+import { bound, rateOf, sumOfRatios, worseFrom } from './rates.js';
+import { type Counted } from './sampling.js';
+import { failuresIn, serverErrors } from './signals.js';
+import {
+  entriesOf,
+  isSum,
+  noCounts,
+  servedIn,
+  sumBetween,
+  sumOf,
+  type Tally,
+  tallyOf,
+  totalOf,
+} from './tally.js';
+
+/** Bounds what a past adds to a row. */
+const namesMax = 20;
+/** Less work is no baseline. */
+export const pastMin = 10;
+/** Below this rate, failures that an instance always has do not exempt it from the comparison. */
+const failingRate = 0.25;
+const failuresMin = 3;
+
+/** The baseline of one instance, or of several together. */
+export interface Past {
+  readonly tally: Tally;
+  readonly latest: ReadonlyMap<string, RequestRatio>;
+  /** Only for one instance's own past, because it predicts the amount of work. */
+  readonly ms?: number | undefined;
+  readonly isFailing: boolean;
+}
+
+/** Keeps the names that failed most. The others are compared with the past of their whole kind. */
+export function storedPast(
+  { app, instance, build }: Pick<Counted, 'app' | 'instance' | 'build'>,
+  samples: readonly RequestSample[],
+): StoredPast {
+  const failed = (counts: RequestCounts): number => totalOf(counts) - counts[requestOutcomes.ok]!;
+  const tally = tallyOf(samples.flatMap(entriesOf));
+  const latest = tallyOf(samples.flatMap((sample) => sample.latest ?? []));
+  const named = [...tally]
+    .filter(([name]) => !isSum(name))
+    .sort(([, a], [, b]) => failed(b) - failed(a) || totalOf(b) - totalOf(a));
+  const routes = [...[...tally].filter(([name]) => isSum(name)), ...named.slice(0, namesMax)];
+  return {
+    app,
+    instance,
+    build: build?.slice(0, 200),
+    routes,
+    ms: Math.max(0, ...samples.map(({ ms = 0 }) => ms)) || undefined,
+    latest: routes
+      .map(([name]) => [name, failuresIn(latest.get(name))] as const)
+      .filter(([name, { affected }]) => affected > 0 || isSum(name)),
+    isFailing: wasFailing(tally, latest) || undefined,
+  };
+}
+
+/** True when a probe or much of the latest work has failed, or some of it has just begun to. */
+function wasFailing(tally: Tally, latest: Tally): boolean {
+  const troubleIn = (counts = noCounts): RequestRatio => ({
+    affected: sumBetween(counts, requestOutcomes.unavailable, requestOutcomes.overdue + 1),
+    total: totalOf(counts),
+  });
+  return [...latest].some(([name, counts]) => {
+    const [now, all] = [troubleIn(counts), troubleIn(tally.get(name))];
+    if (workKindOf(name) === 'probe') return now.affected > 0;
+    if (now.affected < failuresMin) return false;
+    if (isSum(name) && rateOf(now) >= failingRate) return true;
+    const earlier = { affected: Math.max(0, all.affected - now.affected), total: all.total - now.total };
+    return earlier.total >= pastMin && bound(now, -2) >= worseFrom(rateOf(earlier), serverErrors.minEffect);
+  });
+}
+
+/** The stored pasts of one change. */
+export class Pasts {
+  private readonly byName: ReadonlyMap<string, StoredPast>;
+  private readonly failingBuilds: ReadonlySet<string>;
+
+  constructor(private readonly stored: readonly StoredPast[] = []) {
+    this.byName = new Map(stored.map((past) => [nameOf(past), past]));
+    const isMostlyFailing = (past: StoredPast): boolean => {
+      const working = this.ofBuild(past).filter(({ routes }) => routes.length > 0);
+      return 2 * working.filter(({ isFailing }) => isFailing).length > working.length;
+    };
+    this.failingBuilds = new Set(stored.filter(isMostlyFailing).map(buildOf));
+  }
+
+  has(instance: Pick<Counted, 'app' | 'instance'>): boolean {
+    return this.byName.has(nameOf(instance));
+  }
+
+  /** An instance can have missed an outage by chance, or not have been sampled, so most of its build count for it too. */
+  wasFailing(instance: Pick<Counted, 'app' | 'instance' | 'build'>): boolean {
+    return this.byName.get(nameOf(instance))?.isFailing === true || this.failingBuilds.has(buildOf(instance));
+  }
+
+  /** The past of these instances together. Undefined if they have none. */
+  of(instances: readonly Counted[]): Past | undefined {
+    const pasts = [...new Set(instances.flatMap((each) => this.sourcesOf(each)))];
+    if (pasts.length === 0) return undefined;
+    const latest = new Map<string, RequestRatio>();
+    for (const [name, ratio] of pasts.flatMap((past) => past.latest ?? []))
+      latest.set(name, sumOfRatios([latest.get(name), ratio]));
+    const isOwn = pasts.length === 1 && instances.every((each) => nameOf(each) === nameOf(pasts[0]!));
+    return {
+      tally: tallyOfPasts(pasts),
+      latest,
+      ms: isOwn ? pasts[0]!.ms : undefined,
+      isFailing: instances.some((each) => each.wasFailing === true || this.wasFailing(each)),
+    };
+  }
+
+  ofApp(app: string): Tally {
+    return tallyOfPasts(this.stored.filter((past) => past.app === app));
+  }
+
+  /** A new or idle process takes the past of its build. An older one that was not sampled may have been failing alone. */
+  private sourcesOf(instance: Counted): readonly StoredPast[] {
+    const own = this.byName.get(nameOf(instance));
+    if (own === undefined) return instance.isNew === true ? this.ofBuild(instance) : [];
+    const isSameBuild = own.build === undefined || buildOf(own) === buildOf(instance);
+    return isSameBuild && totalOf(servedIn(new Map(own.routes))) >= pastMin ? [own] : this.ofBuild(instance);
+  }
+
+  private ofBuild(instance: Pick<Counted, 'app' | 'build'>): readonly StoredPast[] {
+    const build = buildOf(instance);
+    return this.stored.filter((past) => buildOf(past) === build);
+  }
+}
+
+function tallyOfPasts(pasts: readonly StoredPast[]): Tally {
+  return sumOf(pasts.map(({ routes }) => new Map(routes)));
+}

@@ -1,0 +1,238 @@
+import { internalsOf } from '@conclave/client/internal';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { InstanceService } from '../../fleet/instance/instance.service.js';
+import { openVerdictRoot } from '../../fleet/verdict/verdict-row.js';
+import { ann, billing } from '../../testing/rollout-world.js';
+import { userWith } from '../../testing/test-center.js';
+import { crash, type Pod, type PodOptions, terminate, VerdictWorld } from '../../testing/verdict-world.js';
+
+type Work = NonNullable<PodOptions['work']>;
+
+let world: VerdictWorld;
+let isDown: boolean;
+beforeEach(async () => {
+  world = await VerdictWorld.open();
+  isDown = false;
+});
+afterEach(async () => {
+  await world.base.close();
+  expect(world.base.defects).toEqual([]);
+});
+
+/** A route fails while the mode names it. */
+const requests: Work = (mode, counter, now) => {
+  for (const template of ['/pay', '/cart', '/items', '/user', '/search', '/help']) {
+    const status = isDown || mode.includes(template) ? 500 : mode === 'denies' ? 401 : 200;
+    counter.responded({ method: 'GET', template }, status, now, now);
+  }
+};
+const jobs: Work = (mode, counter, now) => counter.finished('job', 'mail', mode === '/pay', now);
+const probes: Work = (mode, counter, now) => counter.probed('/ready', mode === '/pay', now);
+
+async function fleet(options: PodOptions = {}, names = ['a', 'b']) {
+  const pods: Pod[] = [];
+  for (const name of names) pods.push(await world.start(name, { work: requests, ...options }));
+  await world.verdictAfter(60);
+  return pods;
+}
+
+const activity = async () =>
+  (await world.base.any.center.activity.list(ann, 'prod')).map(({ action }) => action);
+const openRows = async () => (await world.base.store.kv.range(openVerdictRoot, { prefix: true })).entries;
+
+describe('a bake', () => {
+  it('lasts a minute, and states its evidence', async () => {
+    await fleet();
+    await world.release('good');
+    expect(await world.verdictAfter(58)).toMatchObject({ state: 'pending', bake: { ms: 60_000 } });
+    const { state, work } = (await world.verdictAfter(5))!;
+    expect([state, work?.findings, await openRows()]).toEqual(['working', [], []]);
+    const [{ kind, now, before } = expect.unreachable()] = work!.apps[0]!.work!;
+    expect([kind, now.affected, before?.affected]).toEqual(['request', 0, 0]);
+    expect(Math.abs(now.total - 2 * 6 * 60)).toBeLessThanOrEqual(24);
+    expect(before?.total).toBeGreaterThan(500);
+  });
+
+  it.each([
+    ['GET /pay', requests],
+    ['job mail', jobs],
+    ['probe /ready', probes],
+  ])('rolls back when %s fails, and sees the failures end', async (route, work) => {
+    await fleet({ work });
+    await world.release('/pay');
+    expect(await world.verdictAfter(30)).toMatchObject({
+      recovery: 'ended',
+      documents: [{ evidence: [{ state: 'failed', instances: ['a', 'b'] }] }],
+      work: { findings: [{ effect: 'fails', comparison: { route } }], apps: [{ worst: [{ name: route }] }] },
+    });
+    expect([await world.history(), await openRows()]).toEqual([['3 restores 1', '2 failed', '1'], []]);
+  });
+
+  it('says when the failures continue after its rollback', async () => {
+    await fleet();
+    await world.release('good');
+    isDown = true;
+    expect(await world.verdictAfter(20)).toMatchObject({ state: 'failed', recovery: 'pending' });
+    expect(await world.verdictAfter(30)).toMatchObject({ recovery: 'continues' });
+  });
+
+  it('ignores a burst of six seconds', async () => {
+    await fleet();
+    await world.release('good');
+    await world.verdictAfter(55);
+    isDown = true;
+    await world.verdictAfter(6);
+    isDown = false;
+    expect(await world.verdictAfter(10)).toMatchObject({ state: 'working' });
+  });
+
+  it.each([
+    ['warns', 'denies', {}],
+    ['expected', '/pay', { expectErrors: 'payments are off' }],
+  ])('keeps a release with the effect %s, but does not call it working', async (effect, mode, fields) => {
+    await fleet();
+    await world.release(mode, { policy: { rollBack: true }, ...fields });
+    expect(await world.verdictAfter(63)).toMatchObject({
+      state: 'untested',
+      work: { findings: [{ effect }] },
+    });
+    expect((await activity()).includes('errors-expected')).toBe(effect === 'expected');
+  });
+
+  it.each([
+    ['good', 'working', []],
+    ['/pay', 'untested', [{ effect: 'already-failing' }]],
+  ])('keeps the hotfix %s, 10 s into an outage', async (mode, state, findings) => {
+    await fleet();
+    await world.release('/pay /cart', {});
+    await world.verdictAfter(10);
+    await world.release(mode);
+    expect(await world.verdictAfter(63)).toMatchObject({ state, work: { findings } });
+  });
+
+  it('is not disabled by a route that always fails, or by one failing instance', async () => {
+    await world.start('sick', { work: (_, ...rest) => requests('/pay /cart /user', ...rest) });
+    await fleet({ work: (mode, ...rest) => requests(`${mode} /help`, ...rest) });
+    await world.release('good');
+    await world.verdictAfter(63);
+    await world.release('/pay');
+    await world.verdictAfter(20);
+    expect(await world.history()).toEqual(['4 restores 2', '3 failed', '2 working', '1']);
+  });
+
+  it.each([
+    ['1', 'failed', 'fails'],
+    ['2', 'untested', 'no-past'],
+  ])('compares a new process of build %s with the past of that build only', async (build, state, effect) => {
+    const pods = await fleet({ build: '1' });
+    await world.release('/pay');
+    await world.start('c', { build, work: requests });
+    for (const pod of pods) await terminate(pod);
+    expect(await world.verdictAfter(65)).toMatchObject({ state, work: { findings: [{ effect }] } });
+  });
+
+  it.each([
+    ['failed', true, [{ comparison: { route: 'query orders', errorCodes: { 42501: expect.any(Number) } } }]],
+    ['working', false, []],
+  ])(
+    'is %s when queries fail and the release has rebuilt their pool: %s',
+    async (state, isRebuilt, findings) => {
+      let pod: Pod | undefined = undefined;
+      const recorder = () => pod && internalsOf(pod.client.config)?.work;
+      pod = await world.start('a', {
+        work: (mode) => recorder()?.record('query', 'orders', mode === 'new', '42501'),
+        handle: () => isRebuilt && recorder()?.noteRebuild('orders'),
+      });
+      recorder()?.noteRebuild('orders');
+      await world.verdictAfter(60);
+      await world.release('new');
+      expect(await world.verdictAfter(63)).toMatchObject({ state, work: { findings } });
+    },
+  );
+
+  it('continues under another center, with the past from before the release', async () => {
+    await fleet();
+    await world.release('/pay');
+    await world.verdictAfter(2);
+    world.base.any.clock.suspend();
+    await world.base.startCenter();
+    await world.verdictAfter(40);
+    expect(await world.history()).toEqual(['3 restores 1', '2 failed', '1']);
+  });
+
+  it("shows another team only that its app's work is worse", async () => {
+    await fleet({ app: 'blog' });
+    await world.release('/pay');
+    const verdict = await world.verdictAfter(30, undefined, userWith('vic', 'config:viewer:prod/shop/*'));
+    expect(verdict?.work).toEqual({ apps: [], findings: [{ signal: 'server-errors', effect: 'fails' }] });
+    expect(JSON.stringify(verdict)).not.toMatch(/blog|pay/);
+  });
+});
+
+describe('the early end of a bake', () => {
+  it.each([
+    ['good', 'working'],
+    ['/pay', 'untested'],
+  ])('by a timeout takes the evidence so far: %s is %s', async (mode, state) => {
+    await fleet();
+    await world.release(mode, { policy: { rollBack: true, timeoutMs: 6_000 } });
+    expect(await world.verdictAfter(8)).toMatchObject({ state });
+  });
+
+  it.each([
+    ['good', 'a release', 'working', () => world.release('next', {})],
+    ['/pay', 'a release', 'superseded', () => world.release('next', {})],
+    ['good', 'a rollback', 'superseded', () => world.base.any.center.rollbacks.rollback(ann, billing)],
+  ])('of %s by %s is %s', async (mode, _, state, replace) => {
+    await fleet();
+    await world.release(mode);
+    await world.verdictAfter(6);
+    await replace();
+    expect(await world.verdictAfter(1, 2n)).toMatchObject({ state });
+  });
+});
+
+describe('a verdict without a rollback', () => {
+  it('waits for work that looks worse', async () => {
+    await fleet();
+    await world.release('/pay', { policy: {} });
+    await world.verdictAfter(20);
+    expect(await world.history()).toEqual(['2 failed', '1']);
+  });
+
+  it.each([
+    ['failed work', () => (isDown = true), { findings: [{ effect: 'fails' }] }],
+    ['deaths', (pods: Pod[]) => Promise.all(pods.map(crash)), { evidence: [{ cause: 'crashed', count: 2 }] }],
+  ])('is quick, and reports %s in the first minute', async (_, harm, laterFailure) => {
+    const pods = await fleet();
+    await world.release('good', { policy: {} });
+    expect(await world.verdictAfter(5)).toMatchObject({ state: 'working' });
+    await world.verdictAfter(30);
+    await harm(pods);
+    expect(await world.verdictAfter(20)).toMatchObject({ state: 'working', laterFailure });
+    const troubled = await world.base.any.center.app.get(InstanceService).troubledProgress(ann, 'prod');
+    expect(troubled).toMatchObject([{ release: '2', hasFailedLater: true }]);
+    expect((await activity()).filter((action) => action === 'release-failed')).toHaveLength(1);
+    expect([await world.history(), await openRows()]).toEqual([['2 working', '1'], []]);
+  });
+
+  it('writes nothing after the first minute', async () => {
+    await fleet();
+    await world.release('good', { policy: {} });
+    await world.verdictAfter(65);
+    const { revision } = await world.base.store.kv.range('none');
+    isDown = true;
+    expect((await world.verdictAfter(30))?.laterFailure).toBeUndefined();
+    expect((await world.base.store.kv.range('none')).revision).toBe(revision);
+  });
+});
+
+it('does not bake a key that no instance reads', async () => {
+  await fleet();
+  const { base } = world;
+  await base.edit({ unread: 1 }, [billing]);
+  await base.whileTimePasses(
+    base.any.center.releases.release(ann, { env: 'prod', documents: [billing], policy: { rollBack: true } }),
+  );
+  expect([(await world.verdictAfter(5))?.state, await openRows()]).toEqual(['untested', []]);
+});

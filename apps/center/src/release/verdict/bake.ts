@@ -1,0 +1,48 @@
+import { defaultVerdictBakeMs } from '@conclave/center-api';
+import { type StoredBake, type VerdictRow } from '../../fleet/verdict/verdict-row.js';
+import { isToleratedDeath } from './findings.js';
+import { type Finding } from './process-result.js';
+
+/** A wrong value often crashes a process just after its handler has returned, at the first message or request. */
+export const shortHoldMs = 3_000;
+/** How long after its end a bake waits for an instance that has become pending again, or for counts. */
+const graceMs = 60_000;
+
+/** @param isApplied true when enough instances have applied the release. The bake then runs, whatever they do later. */
+export function nextBake(
+  row: VerdictRow,
+  findings: readonly Finding[],
+  isApplied: boolean,
+): StoredBake | undefined {
+  const { bake, observedMs } = row;
+  if (bake === undefined)
+    return isApplied ? { ms: lengthOf(row, findings), beganAtMs: observedMs } : undefined;
+  // The first death restarts it, so that there is time for a second one.
+  const death = findings.find((each) => isToleratedDeath(each) && each.before === 'sound');
+  if (death === undefined || bake.isRestarted === true) return bake;
+  return { ms: bake.ms, beganAtMs: Math.max(bake.beganAtMs, observedMs - death.ageMs!), isRestarted: true };
+}
+
+function lengthOf({ policy, documents }: VerdictRow, findings: readonly Finding[]): number {
+  if (findings.length === 0) return 0;
+  const canRollBack = policy.rollBack !== 'never' && documents.some(({ previous }) => previous !== '0');
+  const ms = policy.bakeMs ?? (canRollBack ? defaultVerdictBakeMs : shortHoldMs);
+  const originals = findings.filter(({ isNew }) => isNew !== true);
+  const isUnused = originals.length > 0 && originals.every((each) => each.isUnused === true);
+  return isUnused ? Math.min(ms, shortHoldMs) : ms;
+}
+
+export function bakedMs({ bake, observedMs }: VerdictRow): number {
+  return bake === undefined ? 0 : observedMs - bake.beganAtMs;
+}
+
+export function isBaked(row: VerdictRow): boolean {
+  return row.bake !== undefined && (bakedMs(row) >= row.bake.ms || isOverdue(row));
+}
+
+/** True when the verdict must be reached with the evidence so far. */
+export function isOverdue(row: VerdictRow): boolean {
+  const { bake, policy, deadline, observedMs } = row;
+  if (bake === undefined) return observedMs >= deadline.endsAtMs;
+  return observedMs >= (policy.timeoutMs ?? Infinity) || bakedMs(row) >= bake.ms + graceMs;
+}

@@ -1,0 +1,75 @@
+import { formatRef, requestsCapability } from '@conclave/config-model';
+import { Injectable } from '@nestjs/common';
+import { reportedDocuments } from '../../fleet/instance/reported-releases.js';
+import { type Report } from '../../fleet/instance/taken-releases.js';
+import { RecentDeaths } from '../../fleet/verdict/recent-deaths.js';
+import { type EarlierDeath, type StoredDocument, type VerdictRow } from '../../fleet/verdict/verdict-row.js';
+import { CenterClock } from '../../platform/runtime/runtime.js';
+import { nameOf } from '../rollout/cohort.js';
+import { RequestProbes } from '../rollout/requests/request-probes.js';
+import { acrossBuilds } from '../rollout/requests/sampling.js';
+import { countedOf } from './process-log.js';
+
+const deathsMax = 100;
+
+export type Baseline = Pick<VerdictRow, 'requests' | 'earlierDeaths' | 'silent'>;
+
+/** Finds out how the readers are doing just before a release, which may restart or crash them. */
+@Injectable()
+export class Baselines {
+  constructor(
+    private readonly probes: RequestProbes,
+    private readonly deaths: RecentDeaths,
+    private readonly clock: CenterClock,
+  ) {}
+
+  async take(
+    env: string,
+    documents: readonly StoredDocument[],
+    readers: readonly Report[],
+  ): Promise<Baseline> {
+    const isOwn = ({ id }: Report): boolean => documents.some(({ app }) => app === id.app);
+    const counting = [...new Map(readers.map((report) => [nameOf(report.id), report])).values()]
+      .filter(({ row }) => row.capabilities?.includes(requestsCapability) === true)
+      .filter(({ row }) => row.starting !== true && row.stopping !== true)
+      // The oldest processes have the longest past, and are no short tasks.
+      .sort((a, b) => Number(isOwn(b)) - Number(isOwn(a)) || (a.row.startedAt ?? 0) - (b.row.startedAt ?? 0));
+    const sampled = acrossBuilds(counting.map(countedOf));
+    const pasts = await this.probes.pasts(env, sampled);
+    const responded = new Set(pasts.map(nameOf));
+    return {
+      requests: { pasts },
+      earlierDeaths: this.deathsWithPrevious(env, documents, isOwn),
+      silent: sampled.map(nameOf).filter((name) => !responded.has(name)),
+    };
+  }
+
+  /** Deaths with an even earlier release, such as one that was rolled back, say nothing about the previous one. */
+  private deathsWithPrevious(
+    env: string,
+    documents: readonly StoredDocument[],
+    isOwn: (report: Report) => boolean,
+  ): readonly EarlierDeath[] {
+    const previous = new Map(documents.map((document) => [formatRef(document), document.previous]));
+    const hadPrevious = ({ row }: Report): boolean => {
+      const reported = reportedDocuments(row).filter(({ name }) => previous.has(name));
+      return (
+        reported.length > 0 &&
+        reported.every(
+          ({ name, running }) => running.gray === undefined && String(running.release) === previous.get(name),
+        )
+      );
+    };
+    return this.deaths
+      .in(env)
+      .filter(hadPrevious)
+      .sort((a, b) => Number(isOwn(b)) - Number(isOwn(a)) || b.at - a.at)
+      .slice(0, deathsMax)
+      .map(({ id: { app, instance }, row, at }) => ({
+        app,
+        instance,
+        ageMs: Math.floor(this.clock.wall() - at),
+        wasUp: row.starting !== true,
+      }));
+  }
+}

@@ -1,0 +1,101 @@
+import { defaultVerdictBakeMs } from '@conclave/center-api';
+import { formatRef } from '@conclave/config-model';
+import { type StoredVerdict, type VerdictRow } from '../../fleet/verdict/verdict-row.js';
+import { bakedMs } from './bake.js';
+import { boundedEvidence, evidenceOf } from './evidence.js';
+import { hasDied } from './findings.js';
+import { Observer, type ObservingContext } from './observer.js';
+import { recoveryMs, recoveryOf } from './recovery.js';
+import { changeOf, failedWork } from './release-work.js';
+
+/** A center that takes over later than this would observe something other than the release. */
+const staleMs = 95_000;
+
+/** What a concluded verdict gains. It is empty when there is nothing to add. */
+export type Addition = Pick<VerdictRow, 'recovery' | 'laterFailure' | 'requests'>;
+
+/** Watches a release after its verdict: for the rest of its first minute, or until its rollback has shown an effect. */
+export class FollowUp {
+  readonly isPending = false;
+  private readonly observer: Observer;
+
+  constructor(
+    private readonly context: ObservingContext,
+    row: VerdictRow,
+  ) {
+    this.observer = new Observer(
+      context,
+      row.recovery === undefined ? row : { ...row, requests: { pasts: row.requests?.pasts } },
+    );
+  }
+
+  close(): void {
+    this.observer.close();
+  }
+
+  /** Calls must not overlap. @returns when to call it again, if soon (resolves). */
+  async advance(stored: StoredVerdict): Promise<number | void> {
+    const { observer, context } = this;
+    if (observer.signal.aborted) return;
+    const { recovery, concludedAt = 0 } = stored.row;
+    if (Math.abs(context.clock.wall() - concludedAt) > staleMs)
+      return this.end(stored, { recovery: recovery && 'unknown' });
+    const pauseMs = await observer.tick(stored);
+    if (pauseMs !== 0) return pauseMs;
+    const addition = recovery === 'pending' ? await this.recovery(stored) : await this.laterFailure(stored);
+    if (addition !== undefined) await this.end(stored, addition);
+  }
+
+  private async end(stored: StoredVerdict, addition: Addition): Promise<void> {
+    const { writes, term } = this.context;
+    if (await writes.endFollowUp(stored, addition, term.fence)) this.close();
+  }
+
+  private async recovery({ row, modRevision }: StoredVerdict): Promise<Addition | undefined> {
+    const { observer } = this;
+    const numbers = new Map(row.rollback?.documents.map((each) => [formatRef(each), each.release]));
+    const restored = row.documents.map((each) => ({ ...each, release: numbers.get(formatRef(each)) ?? '' }));
+    const { findings, sample } = await observer.look(restored, modRevision);
+    if (findings.every((each) => each === undefined)) return { recovery: 'unknown' };
+    const recovery = recoveryOf(row, sample, observer.work);
+    if (recovery === 'ended' || observer.row.observedMs - row.observedMs >= recoveryMs) {
+      const apps = row.requests?.apps?.map((each) => ({
+        ...each,
+        laterPoints: observer.row.requests?.apps?.find(({ app }) => app === each.app)?.points,
+      }));
+      return { recovery, requests: apps && { apps, findings: row.requests?.findings ?? [] } };
+    }
+    observer.work.follow({ ...changeOf(row, sample, false), stepBeganAt: row.concludedAt! });
+    return undefined;
+  }
+
+  /** Failed handlers and checks are in the reports, so only deaths and failed work need this. */
+  private async laterFailure({ createRevision }: StoredVerdict): Promise<Addition | undefined> {
+    const { observer, context } = this;
+    const { documents } = observer.row;
+    const { findings, sample, hasBaseline } = await observer.look(documents, createRevision);
+    const { row } = observer;
+    if (!hasBaseline || findings.every((each) => each === undefined)) return {};
+    const [lost = []] = findings
+      .map((each = []) => each.filter((finding) => hasDied(finding) && finding.before === 'sound'))
+      .sort((a, b) => b.length - a.length);
+    const deaths = lost.filter(({ state }) => state === 'failed').map(evidenceOf);
+    const work = failedWork(row);
+    if (deaths.length + work.length > 0) {
+      const apps = new Set([...deaths, ...work].map(({ app }) => app));
+      const laterFailure = {
+        at: Math.floor(context.clock.wall()),
+        evidence: boundedEvidence(deaths, documents[0]!.app, 1),
+        findings: work,
+        namespaces: documents
+          .filter((_, at) => findings[at]?.some(({ app }) => apps.has(app)))
+          .map(formatRef),
+      };
+      return { laterFailure };
+    }
+    const isOpen = observer.work.hasSuspicion || lost.some(({ state }) => state === 'pending');
+    if (bakedMs(row) >= defaultVerdictBakeMs && !isOpen) return {};
+    observer.work.follow(changeOf(row, sample, false));
+    return undefined;
+  }
+}

@@ -1,0 +1,47 @@
+import { type Verdict } from '@conclave/center-api';
+import { workKindOf } from '@conclave/config-model';
+import { type StoredFinding } from '../../fleet/verdict/stored-requests.js';
+import { type VerdictRow } from '../../fleet/verdict/verdict-row.js';
+import { failuresOf, newest } from '../rollout/requests/periods.js';
+import { rateOf, sumOfRatios } from '../rollout/requests/rates.js';
+import { type RequestWatch } from '../rollout/requests/request-watch.js';
+import { type Counted } from '../rollout/requests/sampling.js';
+import { allRoutes } from '../rollout/requests/tally.js';
+import { failedWork } from './release-work.js';
+
+type Recovery = NonNullable<Verdict['recovery']>;
+
+export const recoveryMs = 30_000;
+const windowsMs = [3_800, 10_000, recoveryMs];
+/** A window needs so much work that this many failures would be expected with the release. */
+const expectedFailures = 5;
+
+/**
+ * Whether the work that has failed a release succeeds again after its rollback.
+ *
+ * @param watch has counted only since the instances got the rollback.
+ */
+export function recoveryOf(
+  row: VerdictRow,
+  sample: readonly Counted[],
+  watch: RequestWatch,
+): Exclude<Recovery, 'pending'> {
+  const results = failedWork(row).map((finding) => recoveryFrom(finding, sample, watch));
+  return (['continues', 'unknown'] as const).find((result) => results.includes(result)) ?? 'ended';
+}
+
+function recoveryFrom(
+  { app, instance, route = allRoutes, canary, past }: StoredFinding,
+  sample: readonly Counted[],
+  watch: RequestWatch,
+): Recovery {
+  const ofApp = sample.filter((each) => each.app === app);
+  const same = ofApp.filter((each) => each.instance === instance);
+  const histories = (same.length > 0 ? same : ofApp).map((each) => watch.periodsOf(each));
+  const needed = workKindOf(route) === 'probe' ? 1 : expectedFailures / rateOf(canary);
+  const latest = windowsMs
+    .map((ms) => sumOfRatios(histories.map((periods) => failuresOf(newest(periods, ms, 1), 'canary', route))))
+    .find(({ total }) => total >= needed);
+  if (latest === undefined) return 'unknown';
+  return rateOf(latest) <= rateOf(past) + (rateOf(canary) - rateOf(past)) / 4 ? 'ended' : 'continues';
+}

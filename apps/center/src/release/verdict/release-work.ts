@@ -1,0 +1,133 @@
+import { requestComparisonText, type WorkFinding } from '@conclave/center-api';
+import { requestOutcomes, requestsCapability } from '@conclave/config-model';
+import { type StoredFinding } from '../../fleet/verdict/stored-requests.js';
+import { type VerdictRow } from '../../fleet/verdict/verdict-row.js';
+import { buildOf, nameOf, processOf } from '../rollout/cohort.js';
+import { Pasts } from '../rollout/requests/past.js';
+import { failuresOf } from '../rollout/requests/periods.js';
+import { rateOf } from '../rollout/requests/rates.js';
+import { type RequestWatch } from '../rollout/requests/request-watch.js';
+import { exercisedFrom } from '../rollout/requests/requests-view.js';
+import { acrossBuilds, byBuild, type Change, type Counted } from '../rollout/requests/sampling.js';
+import { allRoutes, servedIn } from '../rollout/requests/tally.js';
+import { isOwn, wasFailing } from './decision.js';
+import { countedOf } from './process-log.js';
+import { type Finding, type ProcessResult } from './process-result.js';
+
+export function workEffect(
+  { expectErrors }: VerdictRow,
+  { signal, doubt }: StoredFinding,
+): WorkFinding['effect'] {
+  if (expectErrors !== undefined) return 'expected';
+  return doubt ?? (signal === 'server-errors' ? 'fails' : 'warns');
+}
+
+export function failedWork(row: VerdictRow): readonly StoredFinding[] {
+  return (row.requests?.findings ?? []).filter((finding) => workEffect(row, finding) === 'fails');
+}
+
+/** The running instances that use the release and count their work. Those that have a past come first. */
+export function sampleOf(row: VerdictRow, results: readonly ProcessResult[]): readonly Counted[] {
+  const pasts = new Pasts(row.requests?.pasts);
+  const using = [...new Map(results.filter(isCounting).map((each) => [each.process, each])).values()];
+  const soundBuilds = new Set(using.filter((each) => !wasFailing(each)).map(buildOf));
+  const ranked = using
+    .filter((each) => !wasFailing(each) || !soundBuilds.has(buildOf(each)))
+    .map((each) => {
+      const isNew = each.isNew === true || each.process.first?.row.starting === true;
+      const rank = 3 * Number(!isOwn(row, each)) + (pasts.has(each) ? 0 : isNew ? 1 : 2);
+      return {
+        rank,
+        hasPast: isNew || pasts.has(each),
+        ...countedOf(each.process.last),
+        isNew,
+        wasFailing: wasFailing(each),
+      };
+    });
+  const buildsWithPast = new Set(ranked.filter(({ hasPast }) => hasPast).map(buildOf));
+  return acrossBuilds(
+    ranked
+      .filter((each) => each.hasPast || !buildsWithPast.has(buildOf(each)))
+      .sort((a, b) => a.rank - b.rank),
+  );
+}
+
+function isCounting({ presence, state, cause, isUnused, isCanary, process }: ProcessResult): boolean {
+  const hasValues = state === 'pending' ? cause === 'health-check' : cause !== 'rejected';
+  const counts = process.last.row.capabilities?.includes(requestsCapability) === true;
+  return presence === 'running' && hasValues && counts && isUnused !== true && !isCanary;
+}
+
+export function changeOf(
+  { env, releasedAt, requests }: VerdictRow,
+  sample: readonly Counted[],
+  isBaked: boolean,
+): Change {
+  return {
+    env,
+    sample: [...byBuild(sample).values()].map((canaries) => ({
+      app: canaries[0]!.app,
+      canaries,
+      others: [],
+    })),
+    processes: new Set(sample.map(processOf)),
+    stored: requests,
+    beganAt: releasedAt,
+    stepBeganAt: releasedAt,
+    isBaked,
+  };
+}
+
+/** Adds what their work has shown to the findings of one namespace. */
+export function withWork(
+  findings: readonly Finding[],
+  row: VerdictRow,
+  sample: readonly Counted[],
+  watch: RequestWatch,
+): readonly Finding[] {
+  const failed = failedWork(row)
+    .filter(({ app }) => findings.some((each) => each.app === app))
+    .flatMap((finding) => failedInstances(finding, sample, watch));
+  const failedNames = new Set(failed.map(nameOf));
+  const hasServed = (instance: Counted): boolean =>
+    successesOf(row, instance.app) >= exercisedFrom &&
+    watch.periodsOf(instance).some(({ canary }) => servedIn(canary)[requestOutcomes.ok]! > 0);
+  const serving = new Set(sample.filter(hasServed).map(nameOf));
+  const others = findings
+    .filter((each) => failedNames.size === 0 || !failedNames.has(nameOf(each)))
+    .map((each): Finding =>
+      each.cause === 'unchecked' && serving.has(nameOf(each))
+        ? { ...each, state: 'working', cause: undefined }
+        : each,
+    );
+  return [...failed, ...others];
+}
+
+/** The first finding decides, so it also stands for the instances that have the same failures. */
+function failedInstances(
+  finding: StoredFinding,
+  sample: readonly Counted[],
+  watch: RequestWatch,
+): readonly Finding[] {
+  const { app, signal, route = allRoutes, canary } = finding;
+  const names = sample
+    .filter(
+      (each) =>
+        each.app === app && rateOf(failuresOf(watch.periodsOf(each), 'canary', route)) >= rateOf(canary) / 2,
+    )
+    .map(({ instance }) => instance);
+  const reason = requestComparisonText(signal, finding, 'with the release');
+  return (names.length > 0 ? names : [finding.instance]).map((instance) => ({
+    app,
+    instance,
+    state: 'failed',
+    reason,
+    before: 'sound',
+    isWork: true,
+  }));
+}
+
+function successesOf({ requests }: VerdictRow, app: string): number {
+  const points = requests?.apps?.find((each) => each.app === app)?.points ?? [];
+  return points.reduce((sum, { canaries }) => sum + canaries[requestOutcomes.ok]!, 0);
+}
