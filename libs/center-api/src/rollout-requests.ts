@@ -130,7 +130,7 @@ const allOfKind: Readonly<Record<WorkKind, string>> = {
   request: 'all routes',
   job: 'all jobs',
   message: 'all messages',
-  graphql: 'all GraphQL operations',
+  graphql: 'all GraphQL resolvers',
   query: 'all queries',
   custom: 'all recorded work',
   probe: 'health probes',

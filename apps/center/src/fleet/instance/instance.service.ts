@@ -12,6 +12,7 @@ import {
   type InstanceRow,
   type NamespaceId,
   type NamespaceRef,
+  formatRef,
   parseRef,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
@@ -19,6 +20,7 @@ import { type Principal } from '../../platform/access/principal.js';
 import { deletedError } from '../../platform/namespace/deleted.js';
 import { PublicNamespaces } from '../../platform/store/public-namespaces.js';
 import { Tombstones } from '../../platform/store/tombstones.js';
+import { FleetRows } from './fleet-rows.js';
 import { pageOf } from './instance-page.js';
 import { type InstanceFilter, Instances } from './instances.js';
 import { type InstanceScope } from './progress.js';
@@ -32,6 +34,7 @@ import { failedNames, hasProblem } from './troubles.js';
 export class InstanceService {
   constructor(
     private readonly instances: Instances,
+    private readonly fleet: FleetRows,
     private readonly tombstones: Tombstones,
     private readonly publics: PublicNamespaces,
   ) {}
@@ -77,7 +80,10 @@ export class InstanceService {
     const [deleted] = (await this.tombstones.read()).around(id);
     if (deleted !== undefined) throw deletedError(deleted.object, deleted.row);
     const scope = await this.scopeOf(principal, id.env);
-    const progress = await this.instances.progress(id, scope);
+    const progress = withLaterFailure(
+      await this.instances.progress(id, scope),
+      await this.fleet.laterFailures(id.env),
+    );
     const missing = await this.instances.missingReaders(id, scope);
     return missing.length === 0 ? progress : { ...progress, missing };
   }
@@ -85,7 +91,9 @@ export class InstanceService {
   /** The progress of the namespaces with which an instance may have a problem. */
   async troubledProgress(principal: Principal, env: string): Promise<readonly Progress[]> {
     principal.checkAnyRole();
-    return this.allProgress(principal, env, undefined, (await this.instances.troubles(env)).namespaces);
+    const troubled = await this.instances.troubledNames(env);
+    const failedLater = await this.fleet.laterFailures(env);
+    return this.allProgress(principal, env, undefined, new Set([...troubled, ...failedLater.keys()]));
   }
 
   /**
@@ -125,7 +133,9 @@ export class InstanceService {
       (app === undefined || ref.app === app) &&
       principal.may('viewer', { env, ...ref }) &&
       !deletions.hides({ env, ...ref });
-    return this.instances.allProgress(env, isListed, await this.scopeOf(principal, env), names);
+    const all = await this.instances.allProgress(env, isListed, await this.scopeOf(principal, env), names);
+    const failedLater = await this.fleet.laterFailures(env);
+    return all.map((progress) => withLaterFailure(progress, failedLater));
   }
 
   private async select(
@@ -156,6 +166,12 @@ export class InstanceService {
       canView: viewFilter(principal, env, await this.publics.read()),
     };
   }
+}
+
+function withLaterFailure(progress: Progress, failures: ReadonlyMap<string, string>): Progress {
+  return failures.get(formatRef(progress)) === progress.release
+    ? { ...progress, hasFailedLater: true }
+    : progress;
 }
 
 function refsOf(names: string): readonly NamespaceRef[] {
