@@ -96,7 +96,7 @@ export class ApprovalClient {
     if (kind === 'rollback' && documents.length > 1)
       return this.undoGroup(name, { ...common, app, namespace });
     const bodies = {
-      release: { ...common, allowMissingKeys, includeAborted, skipRollback, documents },
+      release: { ...common, allowMissingKeys, includeAborted, skipRollback, expectErrors, documents },
       rollout: { ...common, allowMissingKeys, expectErrors, documents, plan },
       rollback: { ...common, app, namespace, to },
       restore: { ...common, ...restore },

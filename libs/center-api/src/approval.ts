@@ -173,7 +173,7 @@ export function overridesOf({
   const { override = '', acknowledge = [] } = preflight ?? {};
   const parts = [override, allowMissingKeys?.trim() ?? '', ...[...new Set(acknowledge)].sort()];
   // The strings of requests without these must not change, because their IDs are stored.
-  if (expectErrors !== undefined) return JSON.stringify([parts, { expectErrors }]);
+  if (expectErrors !== undefined) return JSON.stringify([parts, { expectErrors, skipRollback }]);
   if (skipRollback !== undefined) return JSON.stringify([parts, skipRollback]);
   return parts.every((part) => part === '') ? undefined : JSON.stringify(parts);
 }

@@ -135,7 +135,15 @@ function addReleasing(make: MakeCommand): void {
     .option('--include-aborted', 'also release the changes that an aborted rollout returned to the draft')
     .option(
       '--rollback-on-failure',
-      'let the config center roll this release back if it fails or times out; implies --check',
+      'let the config center roll this release back if instances fail with it and did not before; implies --check',
+    )
+    .option(
+      '--bake <duration>',
+      'how long instances must run the change before it passes (default: 60s with automatic rollback, otherwise 3s; 5m for each rollout step)',
+    )
+    .option(
+      '--expect-errors <reason>',
+      'only warn of failed or slower requests and other work; the audit log records the reason',
     )
     .addOption(
       new Option(

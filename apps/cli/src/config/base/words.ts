@@ -50,6 +50,11 @@ export function timeOf(text: string, flag = '--timeout'): number {
   return Math.round(ms);
 }
 
+/** Parses the duration of an optional flag. @throws UsageError. */
+export function durationOf(flag: string, text: string | undefined): number | undefined {
+  return text === undefined ? undefined : timeOf(text, flag);
+}
+
 /** Returns the digits unchanged, because release numbers have 64 bits. @throws UsageError. */
 export function positiveInteger(flag: string, text: string): string {
   if (!/^0*[1-9]\d*$/.test(text)) throw new UsageError(`${flag} ${text}: expected a positive integer`);

@@ -290,8 +290,9 @@ function termLines({
     preflight?.override && `overrides preflight: ${preflight.override}`,
     preflight?.acknowledge?.join(', ').replace(/^(?=.)/, 'accepts rejections by '),
     policy?.rollBack === true && 'rolls back on failure',
+    policy?.bakeMs !== undefined && `bake ${policy.bakeMs / 1_000}s`,
     skipRollback && `skips the automatic rollback: ${skipRollback}`,
-    expectErrors && `expects errors, so failed requests do not stop it: ${expectErrors}`,
+    expectErrors && `expects errors, so failed work does not stop it: ${expectErrors}`,
     includeAborted && 'includes changes from an aborted rollout',
     allowMissingKeys && `allows missing secret keys: ${allowMissingKeys}`,
   ].filter((line): line is string => Boolean(line));

@@ -53,7 +53,7 @@ export function publishArguments(command: Command): Command {
     )
     .option(
       '--timeout <duration>',
-      'deadline for the verdict, such as 90s or 2m (default: 60s after the last restart; none for a rollout)',
+      'deadline for the verdict, such as 2m; it also ends the bake (default: instances must apply the release within 60s of the last restart; none for a rollout)',
     );
 }
 

@@ -33,12 +33,10 @@ export function rolloutArguments(release: Command): Command {
       'select only instances with this label; repeatable',
       (pair, pairs?: readonly string[]) => [...(pairs ?? []), pair],
     )
-    .option('--bake <duration>', 'time for which each step must be healthy (default: 5m)')
     .option(
       '--step-deadline <duration>',
       'abort a step that has no healthy cohort for this long (default: 5m)',
-    )
-    .option('--expect-errors <reason>', 'only warn when a canary fails more requests, or is slower');
+    );
 }
 
 /** `conclave config rollout`. */

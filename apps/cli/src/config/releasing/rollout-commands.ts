@@ -27,7 +27,7 @@ import {
 } from './rollout-lines.js';
 import { rotationLines } from './rotation-lines.js';
 import { type ConfigSession } from '../base/session.js';
-import { namespaceOf, timeOf } from '../base/words.js';
+import { durationOf, namespaceOf } from '../base/words.js';
 
 interface WaitOptions {
   readonly wait?: string | true;
@@ -49,10 +49,6 @@ const silenceMaxMs = 5 * 60_000;
 /** A center returns the content of an aborted rollout to the draft within moments. */
 const restoreWaitMs = 10_000;
 
-function durationOf(flag: string, text: string | undefined): number | undefined {
-  return text === undefined ? undefined : timeOf(text, flag);
-}
-
 /** The plan that the flags of `release` describe; undefined for an ordinary release. @throws UsageError, CenterError */
 export function planOf({
   rollout,
@@ -67,12 +63,8 @@ export function planOf({
   if (expectErrors?.trim() === '')
     throw new UsageError('--expect-errors needs a reason; nothing was released');
   if (steps === undefined) {
-    if (expectErrors !== undefined)
-      throw new UsageError('--expect-errors requires --rollout or --gray; nothing was released');
-    if ((label ?? bake ?? stepDeadline) === undefined) return undefined;
-    throw new UsageError(
-      '--label, --bake and --step-deadline require --rollout or --gray; nothing was released',
-    );
+    if ((label ?? stepDeadline) === undefined) return undefined;
+    throw new UsageError('--label and --step-deadline require --rollout or --gray; nothing was released');
   }
   if (typeof wait === 'string')
     throw new UsageError(
