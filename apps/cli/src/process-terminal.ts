@@ -4,17 +4,18 @@ import { buffer } from 'node:stream/consumers';
 import { visible } from './table.js';
 import { type InteractiveTerminal } from './terminal.js';
 
+let isProgressShown = false;
 let isOutputClosed = false;
 process.stdout.once('error', () => (isOutputClosed = true));
 
 /** The terminal, the environment and the clock of this process. */
 export const processTerminal: InteractiveTerminal = {
-  print: (line) => void process.stdout.write(`${visible(line)}\n`),
+  print: (line) => writeLine(process.stdout, line),
   printDocument(text) {
     const shown = process.stdout.isTTY ? text.replace(/[^\t\r\n]+|\r(?!\n|$)/g, visible) : text;
     process.stdout.write(`${shown}\n`);
   },
-  tell: (line) => void process.stderr.write(`${visible(line)}\n`),
+  tell: (line) => writeLine(process.stderr, line),
   get isOutputClosed() {
     return isOutputClosed;
   },
@@ -38,8 +39,20 @@ export const processTerminal: InteractiveTerminal = {
   write: (bytes) => void process.stdout.write(bytes),
   readInput: () => buffer(process.stdin),
   askSecret,
-  showProgress: process.stderr.isTTY ? (line) => void process.stderr.write(`\r${line}\u001b[K`) : undefined,
+  showProgress: process.stderr.isTTY ? showProgress : undefined,
 };
+
+function writeLine(stream: NodeJS.WriteStream, line: string): void {
+  if (isProgressShown) showProgress('');
+  stream.write(`${visible(line)}\n`);
+}
+
+/** Truncates the line, because one that wraps cannot be replaced. */
+function showProgress(line: string): void {
+  const width = process.stderr.columns || Infinity;
+  process.stderr.write(`\r${visible(line).slice(0, width - 1)}\u001b[K`);
+  isProgressShown = line !== '';
+}
 
 function askSecret(prompt: string): Promise<string> {
   // Without an output stream, readline edits the line but does not echo it.

@@ -1,6 +1,9 @@
 import {
   type DeclaredKey,
+  type DeclaredNamespace,
+  keyUse,
   type KeyWarning,
+  restartTest,
   secretMask,
   SecretPaths,
   type VariableOptions,
@@ -17,6 +20,35 @@ export interface DeclaredKeys {
   readonly isOpen: boolean;
   /** Set when those readers get other keys only as variables. A key that none of these rules permits gets a warning. */
   readonly variables?: readonly VariableOptions[];
+  /**
+   * What the running builds read, and when. An entry without `restart` stands for those that have no such report, or that you
+   * cannot view. Absent when no instance reads the namespace.
+   */
+  readonly readers?: readonly DeclaredNamespace[];
+}
+
+/** When a change of a key applies. `restart`: at least one instance needs it. `unused`: no running instance reads the key. */
+export type KeyTiming = 'live' | 'restart' | 'unused' | 'unknown';
+
+const timingPrecedence: readonly KeyTiming[] = ['restart', 'unknown', 'live', 'unused'];
+
+/** Returns a function that gives the timing of any path, including one that has no value yet. */
+export function keyTimings(declared: DeclaredKeys | undefined): (path: string) => KeyTiming {
+  const readers = (declared?.readers ?? []).map(readerTimings);
+  return (path) => {
+    const timings = readers.map((timingOf) => timingOf(path));
+    return timingPrecedence.find((timing) => timings.includes(timing)) ?? 'unknown';
+  };
+}
+
+function readerTimings(reader: DeclaredNamespace): (path: string) => KeyTiming {
+  if (reader.restart === undefined) return () => 'unknown';
+  const isUsed = keyUse(reader);
+  const needsRestart = restartTest(reader.restart);
+  return (path) => {
+    if (!isUsed(path)) return 'unused';
+    return needsRestart(path) ? 'restart' : 'live';
+  };
 }
 
 /** The paths that are secret in any of these environments. */

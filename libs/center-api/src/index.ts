@@ -59,7 +59,14 @@ export * from './rollout-requests.js';
 export type * from './secrets.js';
 export { type SecretsClient } from './secrets-client.js';
 export * from './users.js';
-export { type DeclaredKeys, maskedComparison, secretPathsOf, warningsAfter } from './declared.js';
+export {
+  type DeclaredKeys,
+  type KeyTiming,
+  keyTimings,
+  maskedComparison,
+  secretPathsOf,
+  warningsAfter,
+} from './declared.js';
 export * from './verdict.js';
 export * from './webhook.js';
 export type * from './explain.js';

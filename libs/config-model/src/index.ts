@@ -316,7 +316,9 @@ export {
   decodeDeclared,
   encodeDeclared,
   isReportable,
+  type RestartRules,
 } from './declared/declared-row.js';
+export { restartTest } from './declared/restart-rules.js';
 export { KeyChecker, type KeyWarning, keyWarningsMax } from './declared/key-checker.js';
 export { combinedOpenness, keyUse } from './declared/key-use.js';
 export { mergeKeys } from './declared/merge-keys.js';

@@ -56,7 +56,7 @@ export function configCommand(terminal: InteractiveTerminal, done: (exitCode: nu
 function addReading(make: MakeCommand): void {
   addGet(make);
   linksArguments(make('links', "list, approve or reject other apps' links to private namespaces", links));
-  make('diff', 'show what a release would change', diff)
+  make('diff', 'show what a release would change, and when each key applies', diff)
     .argument('<namespace>', namespaceHelp)
     .addOption(new Option('--with <env>').hideHelp());
   compareArguments(make('compare', 'compare the current releases of two environments', compare));

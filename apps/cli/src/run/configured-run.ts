@@ -7,7 +7,12 @@ import {
   type SharedInstance,
   thisProcess,
 } from '@conclave/client/internal';
-import { appKeyFor, type ConnectionUrl, type VariableOptions } from '@conclave/config-model';
+import {
+  appKeyFor,
+  type ConnectionUrl,
+  type RestartRules,
+  type VariableOptions,
+} from '@conclave/config-model';
 import { createHash } from 'node:crypto';
 import { hostname } from 'node:os';
 import { basename, resolve } from 'node:path';
@@ -83,6 +88,7 @@ export class ConfiguredRun {
       [internal]: {
         ...(this.channel && { members: this.channel }),
         variables: this.onlyVariables(),
+        restartRules: this.restartRules(),
         process: thisProcess(`run-${basename(this.plan.command[0])}`),
         hasRun: () => this.instance?.hasRun === true,
       },
@@ -94,6 +100,14 @@ export class ConfiguredRun {
   private onlyVariables(): VariableOptions | undefined {
     const { files, variables } = this.plan;
     return files.every(({ format }) => format === 'dotenv') ? variables : undefined;
+  }
+
+  private restartRules(): RestartRules {
+    const { files, variables, exportsVariables, restarts } = this.plan;
+    return {
+      paths: restarts && files.length > 0 ? ['*'] : [],
+      variables: exportsVariables ? variables : undefined,
+    };
   }
 
   private identity(): Pick<SharedInstance, 'app' | 'env' | 'instanceId' | 'labels' | 'build'> {
@@ -136,6 +150,7 @@ export class ConfiguredRun {
       ...this.identity(),
       namespaces: plan.namespaces,
       variables: this.onlyVariables(),
+      restartRules: this.restartRules(),
       socket: channel.socket,
       counterSocket: channel.counterSocket,
       cacheDir: this.flags.cacheDir && resolve(this.flags.cacheDir),

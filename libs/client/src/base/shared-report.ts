@@ -1,4 +1,4 @@
-import { type VariableOptions } from '@conclave/config-model';
+import { type RestartRules, type VariableOptions } from '@conclave/config-model';
 
 /** Receives the ID and the row of a preflight check or probe. Resolves to the verdict, or to undefined. Never rejects. */
 export type CheckHandler = (check: string, value: string) => Promise<string | undefined>;
@@ -42,6 +42,8 @@ export interface ReportLink {
   readonly namespaces: readonly string[];
   /** Set when the command gets them only as these variables. */
   readonly variables?: VariableOptions | undefined;
+  /** Absent for wrappers up to 0.4.0. */
+  readonly restartRules?: RestartRules | undefined;
   /** The wrapper's `--cache-dir`. */
   readonly cacheDir: string | undefined;
   /** How long the wrapper can take to decide on a release. */

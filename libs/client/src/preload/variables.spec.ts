@@ -94,6 +94,7 @@ describe('preloaded variables', () => {
     await publish('PORT: "80"\napiKey: a\nDB_HOST: h');
     const environment: Environment = { apiKey: '' };
     await preload(environment, { query: 'namespaces=shop/first,shop/env' });
+    expect(warnings).toEqual([]);
     await publish('PORT: "81"\napiKey: b\nDB_HOST: hidden\nOPTIONAL: new\nOTHER: 2');
     expect(environment).toMatchObject({ PORT: '80', apiKey: '', DB_HOST: 'first' });
     expect(await reported()).toMatchObject({

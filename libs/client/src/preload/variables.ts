@@ -10,6 +10,7 @@ import { InvalidArgumentError } from '../base/errors.js';
 import { shownName } from '../config/model/config-options.js';
 import { type DocumentView } from '../config/model/document-view.js';
 import { stringsIn } from '../config/model/redaction.js';
+import { differs } from '../config/serving/startup-values.js';
 import { type Environment, setMarked } from '../process/marks.js';
 import { type ProcessPlan, variablesToSet, variableText } from '../process/process-plan.js';
 import { redactedViolations, type SchemaCheck } from './schema.js';
@@ -116,13 +117,20 @@ export class Variables {
     );
   }
 
-  /** The paths whose variables were set before the preload, or have been replaced since. It warns of each once. */
+  /**
+   * The paths whose variables were set before the preload, or have been replaced since. It warns of each once,
+   * and of a preset variable only when a release changes its key.
+   */
   overriddenPaths(name: string, view: DocumentView): readonly string[] {
     if (!this.plan.namespaces.includes(name)) return [];
     const paths = [...view.values.keys()].filter(
       (path) => this.covers(name, path) && this.isOverridden(this.naming.nameOf(path)),
     );
-    for (const path of paths) this.warnOf(this.naming.nameOf(path));
+    const startup = this.views.get(name) ?? view;
+    for (const path of paths) {
+      const variable = this.naming.nameOf(path);
+      if (!this.preset.has(variable) || differs(path, startup, view)) this.warnOf(variable);
+    }
     this.warnOfLeftovers(name, view);
     return paths.map(plainPath);
   }

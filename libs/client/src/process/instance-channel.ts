@@ -1,4 +1,4 @@
-import { type VariableOptions } from '@conclave/config-model';
+import { type RestartRules, type VariableOptions } from '@conclave/config-model';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -28,6 +28,8 @@ export interface SharedInstance {
   readonly build: string;
   readonly namespaces: readonly string[];
   readonly variables?: VariableOptions | undefined;
+  /** Absent for wrappers up to 0.4.0. */
+  readonly restartRules?: RestartRules | undefined;
   readonly socket: string;
   /** For preloads, which an earlier wrapper would take for members that never start. */
   readonly counterSocket?: string;
@@ -212,7 +214,7 @@ export function sharedInstanceIn(environment: Readonly<Environment>): SharedInst
 
 /** The side of the command. @throws when the socket cannot be reached (rejects). */
 export async function joinInstance(
-  { socket: path, build, namespaces, variables, cacheDir, decisionMs }: SharedInstance,
+  { socket: path, build, namespaces, variables, restartRules, cacheDir, decisionMs }: SharedInstance,
   live: readonly string[] = [],
 ): Promise<ReportLink> {
   const socket = connect(path);
@@ -235,6 +237,7 @@ export async function joinInstance(
     build,
     namespaces,
     variables,
+    restartRules,
     cacheDir,
     decisionMs,
     decisions: () => known,

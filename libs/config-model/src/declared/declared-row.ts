@@ -17,12 +17,24 @@ export interface DeclaredKey {
   readonly secret?: boolean;
 }
 
+/** The keys that a reader gets only at a restart. */
+export interface RestartRules {
+  /** Each includes everything below it. `*` matches every key. */
+  readonly paths: readonly string[];
+  /** The variables that are set when the process starts. */
+  readonly variables?: VariableOptions | undefined;
+  /** Those of them that change at once. */
+  readonly liveVariables?: readonly string[] | undefined;
+}
+
 export interface DeclaredNamespace {
   readonly keys: readonly DeclaredKey[];
   /** True when the application may read other keys too. */
   readonly isOpen: boolean;
   /** Set when it gets other keys only as variables: the rules that permit them. Earlier centers ignore it. */
   readonly variables?: readonly VariableOptions[];
+  /** SDKs up to 0.4.0 do not report it. */
+  readonly restart?: RestartRules | undefined;
 }
 
 /** What one build of an app reads. Instances write it, so readers must not trust it. */
@@ -54,10 +66,13 @@ export function encodeDeclared({ reportedAt, namespaces }: DeclaredRow): string 
 export function decodeDeclared(text: string): DeclaredRow {
   const row = RowReader.open(text.length > declaredLimits.row ? '' : text, 'the declared keys');
   const namespaces = Object.entries(row.object('namespaces')).map(([name, value]) => {
-    const { keys, isOpen, variables = null } = isTree(value) ? value : {};
+    const { keys, isOpen, variables = null, restart = null } = isTree(value) ? value : {};
     if (!Array.isArray(keys)) throw row.wrong('namespaces', 'an object with lists of keys');
     const read = (keys as readonly ConfigValue[]).map((key) => readKey(row, key));
-    return [name, { keys: read, isOpen: isOpen === true, ...readVariables(variables) }] as const;
+    return [
+      name,
+      { keys: read, isOpen: isOpen === true, ...readVariables(variables), ...readRestart(restart) },
+    ] as const;
   });
   return { reportedAt: row.integer('reportedAt'), namespaces: new Map(namespaces) };
 }
@@ -74,6 +89,20 @@ function readVariables(list: ConfigValue): Pick<DeclaredNamespace, 'variables'> 
     };
   });
   return { variables };
+}
+
+function readRestart(rules: ConfigValue): Pick<DeclaredNamespace, 'restart'> {
+  const { paths = null, variables, liveVariables = null } = isTree(rules) ? rules : {};
+  if (!isList(paths)) return {};
+  return {
+    restart: {
+      paths: paths.filter((path) => typeof path === 'string'),
+      ...(variables !== undefined && { variables: readVariables([variables]).variables?.[0] }),
+      ...(isList(liveVariables) && {
+        liveVariables: liveVariables.filter((name) => typeof name === 'string'),
+      }),
+    },
+  };
 }
 
 function readKey(row: RowReader, value: ConfigValue): DeclaredKey {

@@ -29,6 +29,8 @@ import { warningsFor } from './declared-types.js';
 
 const keysMax = 2_000;
 const otherAppsMax = 10;
+const readersMax = 20;
+const unknownReader: DeclaredNamespace = { keys: [], isOpen: true };
 
 /** The keys that applications read from a namespace. */
 @Injectable()
@@ -56,7 +58,15 @@ export class DeclaredService {
       paths,
     );
     const isIncomplete = apps.length <= others.length || keys.length > keysMax;
-    return { keys: keys.slice(0, keysMax), ...combinedOpenness([...parts, { isOpen: isIncomplete }]) };
+    const running = [
+      ...parts.flatMap((part) => part.readers ?? []),
+      ...(isIncomplete ? [unknownReader] : []),
+    ];
+    return {
+      keys: keys.slice(0, keysMax),
+      ...combinedOpenness([...parts, { isOpen: isIncomplete }]),
+      ...(readers.length > 0 && { readers: distinctReaders(running) }),
+    };
   }
 
   /** The warnings for the values that a release changes. */
@@ -75,7 +85,7 @@ export class DeclaredService {
     id: NamespaceId,
     app: string,
     readers: readonly Report[],
-  ): Promise<DeclaredNamespace> {
+  ): Promise<DeclaredKeys> {
     const { env } = id;
     const builds = await this.builds.newest({ env, app });
     const access = await this.accessTo(principal, id);
@@ -83,10 +93,15 @@ export class DeclaredService {
     const running = new Set([...reported].map((build) => buildKey({ env, app }, build)));
     const keys = new Map<string, DeclaredKey>();
     const current: Omit<DeclaredNamespace, 'keys'>[] = [];
+    const active: DeclaredNamespace[] = [];
     let isNewest = true;
     for (const { key, row } of builds) {
       const read = [...(row?.namespaces ?? [])].filter(([name]) => access(name) !== 'unrelated');
       if (read.length === 0) continue;
+      if (running.has(key))
+        active.push(
+          ...read.map(([name, declared]) => (access(name) === 'hidden' ? unknownReader : declared)),
+        );
       // An opaque reader stops counting when its build is replaced, while keys count until the build expires.
       const isCurrent = running.delete(key) || isNewest;
       isNewest = false;
@@ -102,7 +117,12 @@ export class DeclaredService {
       }
     }
     // The remaining builds run without a report, such as those of older SDKs.
-    return { keys: [...keys.values()], ...combinedOpenness([...current, { isOpen: running.size > 0 }]) };
+    if (running.size > 0) active.push(unknownReader);
+    return {
+      keys: [...keys.values()],
+      ...combinedOpenness([...current, { isOpen: running.size > 0 }]),
+      readers: active,
+    };
   }
 
   /** Classifies a declared namespace. Its classes read `id` when it is `id` or extends it. */
@@ -121,6 +141,13 @@ export class DeclaredService {
       return principal.may('viewer', { ...ref, env: id.env }) ? 'viewable' : 'hidden';
     };
   }
+}
+
+/** Keeps only the paths of keys, because another build may have declared a default as secret. */
+function distinctReaders(readers: readonly DeclaredNamespace[]): readonly DeclaredNamespace[] {
+  const reduced = readers.map((reader) => ({ ...reader, keys: reader.keys.map(({ path }) => ({ path })) }));
+  const distinct = [...new Map(reduced.map((reader) => [JSON.stringify(reader), reader])).values()];
+  return distinct.length > readersMax ? [...distinct.slice(0, readersMax), unknownReader] : distinct;
 }
 
 /** Adds each document's warnings, as far as preflight has not superseded them. */

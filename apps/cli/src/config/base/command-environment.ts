@@ -24,7 +24,7 @@ export async function enterEnvironment(session: ConfigSession, command: Command)
   const path = `${command.parent?.name()} ${command.name()}`;
   if (env === undefined || spanning.test(path)) return;
   // With 2>&1, a successful command must still print only JSON.
-  if (!session.isJson) session.terminal.tell(`environment: ${env}${originOf(session, command)}`);
+  if (!session.isJson) session.deferEnvironmentNotice(`environment: ${env}${originOf(session, command)}`);
   if (create === true || selfChecking.test(path)) return;
   const known = await session.center.envs().catch(skipCheck);
   if (known === undefined || known.some(({ name }) => name === env)) return;

@@ -48,8 +48,11 @@ export function centerCommands(
           session = await openSession(terminal, command, hasOwnEndpoints);
           await enterEnvironment(session, command);
           // Commander appends the command itself to the arguments and options.
-          done((await (run as unknown as Run<readonly unknown[]>)(session, ...given.slice(0, -1))) ?? 0);
+          const exitCode = await (run as unknown as Run<readonly unknown[]>)(session, ...given.slice(0, -1));
+          session.flushEnvironmentNotice();
+          done(exitCode ?? 0);
         } catch (error) {
+          session?.flushEnvironmentNotice();
           const lines = [...(session?.explain(error) ?? errorLines(error)), ...nextStepLines(error, command)];
           const failure = { lines, exitCode: exitCodeOf(error), cause: error };
           done(reportFailure(terminal, wantsJson(command.opts()), failure));

@@ -29,6 +29,7 @@ export class ConfigSession {
   readonly credentials: UserCredentials | undefined;
   readonly urls: readonly string[];
   readonly tls: TlsMaterial | undefined;
+  private environmentNotice: string | undefined;
 
   private constructor(
     readonly terminal: InteractiveTerminal,
@@ -106,18 +107,33 @@ export class ConfigSession {
     return errorLines(error);
   }
 
+  /** Keeps the line that names the environment until the first result or error. */
+  deferEnvironmentNotice(line: string): void {
+    this.environmentNotice = line;
+  }
+
+  /** Prints the deferred line, unless the result names the environment itself. */
+  flushEnvironmentNotice(result: readonly string[] = []): void {
+    const notice = this.environmentNotice;
+    this.environmentNotice = undefined;
+    if (notice !== undefined && !result.some((line) => line.includes(` in '${this.env}'`)))
+      this.terminal.tell(notice);
+  }
+
   /** Prints lines for people, or the result as JSON for programs. */
   show(result: unknown, lines: () => readonly string[]): void {
     const printed = this.isJson ? JSON.stringify(result, undefined, 2).split('\n') : lines();
+    this.flushEnvironmentNotice(printed);
     for (const line of printed) this.terminal.print(line);
   }
 
   /** Prints a part of the result early. JSON output is one value, so it waits for `show`. */
   showLines(lines: readonly string[]): void {
-    if (!this.isJson) for (const line of lines) this.terminal.print(line);
+    if (!this.isJson) this.show(undefined, () => lines);
   }
 
   showDocument(result: unknown, text: string): void {
+    this.flushEnvironmentNotice();
     if (this.isJson) this.show(result, () => []);
     else this.terminal.printDocument(text);
   }

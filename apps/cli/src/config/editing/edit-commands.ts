@@ -30,7 +30,7 @@ import {
   settingLines,
 } from '../base/changes.js';
 import { cleartextField, reportEncrypted } from './cleartext.js';
-import { warnOfSet } from '../reading/declared-command.js';
+import { timedChangeLines, warnOfSet } from '../reading/declared-command.js';
 import { valueIn } from '../reading/get-command.js';
 import { requireEnv } from '../base/known-names.js';
 import { reportRequests, warnOfRequests } from '../base/open-requests.js';
@@ -216,7 +216,7 @@ export async function diff(
     if (problem !== undefined) {
       throw new UsageError(`the draft is invalid (${problem}); correct it with \`conclave config edit\``);
     }
-    const lines = [...changeLines(changes, Infinity), ...settingLines(state)];
+    const lines = [...(await timedChangeLines(session, state, changes)), ...settingLines(state)];
     const isOnlyNotes = lines.length === 0 && changeCount(state) > 0;
     const none = isOnlyNotes ? 'only comments or the order differ' : 'no changes to release';
     const { effective, reach } = lines.length === 0 ? {} : await session.center.effective(state, 'draft');

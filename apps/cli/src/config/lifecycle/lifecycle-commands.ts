@@ -42,7 +42,12 @@ export async function listEnvs(session: ConfigSession): Promise<void> {
   const envs = await Promise.all(
     (await center.envs()).map(async (env): Promise<Env & Partial<EnvPolicy>> => {
       // The list also works with an older center, and without a quorum.
-      const policy = await center.envPolicy(env.name).catch(() => undefined);
+      const policy = await center.envPolicy(env.name).catch((error: Error) => {
+        if (!isUnknownRoute(error) && !session.isJson)
+          session.terminal.tell(
+            `warning: cannot read the rollback and pause settings of '${env.name}': ${error.message}`,
+          );
+      });
       return { ...env, ...Object.fromEntries(Object.entries(policy ?? {}).filter(([, isOn]) => isOn)) };
     }),
   );

@@ -1,4 +1,12 @@
-import { CenterError, type NamespaceName, type ReleaseOutcome, secretPathsOf } from '@conclave/center-api';
+import {
+  CenterError,
+  type ChangedValue,
+  type KeyTiming,
+  keyTimings,
+  type NamespaceName,
+  type ReleaseOutcome,
+  secretPathsOf,
+} from '@conclave/center-api';
 import {
   type ConfigValue,
   type DeclaredKey,
@@ -11,15 +19,24 @@ import {
   valuesOf,
 } from '@conclave/config-model';
 import { tableLines, visible } from '../../table.js';
+import { changeLines } from '../base/changes.js';
+import { isUnknownRoute } from '../base/older-center.js';
 import { type ConfigSession } from '../base/session.js';
 import { namespaceOf } from '../base/words.js';
+
+const timingTexts: Readonly<Record<KeyTiming, string>> = {
+  live: 'applies at once',
+  restart: 'applies at a restart',
+  unused: 'no instance reads it',
+  unknown: 'unknown when it applies',
+};
 
 /** `conclave config declared`: lists the keys that config classes read, and warns about the stored values. */
 export async function declared(session: ConfigSession, ref: string): Promise<void> {
   const { center, env, terminal } = session;
   const name = namespaceOf(ref, env);
   const state = await center.namespace(name);
-  const result = await center.declaredKeys(name);
+  const { readers: _, ...result } = await center.declaredKeys(name);
   const rowOf = ({ path, type, default: initial, secret }: DeclaredKey): readonly string[] => [
     path,
     type ?? '',
@@ -35,6 +52,26 @@ export async function declared(session: ConfigSession, ref: string): Promise<voi
   const values = (document && valuesOf(document)) ?? [];
   for (const warning of new KeyChecker(result).warnings(values)) terminal.tell(warningLine(name, warning));
   for (const path of secretPathsOf(state).cleartextIn(values)) terminal.tell(cleartextLine(name, path));
+}
+
+/** Formats the changes of a draft, each with when it applies. */
+export async function timedChangeLines(
+  { center, terminal, isJson }: ConfigSession,
+  name: NamespaceName,
+  changes: readonly ChangedValue[],
+): Promise<readonly string[]> {
+  if (isJson || changes.length === 0) return changeLines(changes, Infinity);
+  const result = await center.declaredKeys(name).catch((error: unknown) => {
+    if (!(error instanceof CenterError)) throw error;
+    if (!isUnknownRoute(error)) terminal.tell(`warning: cannot check when the keys apply: ${error.message}`);
+    return undefined;
+  });
+  const timingOf = keyTimings(result);
+  return changes.flatMap((change) =>
+    changeLines([change], Infinity).map((line, at) =>
+      at === 0 ? `${line}  [${timingTexts[timingOf(change.path)]}]` : line,
+    ),
+  );
 }
 
 /** Warns about the values that `set` has saved. It never fails, because an older center has no such route. */

@@ -105,6 +105,15 @@ export function preflightLines({ state, groups }: Preflight): readonly string[] 
   return [`preflight: ${state.replace('-', ' ')}`, ...mergedPreflightGroups(groups).flatMap(groupLines)];
 }
 
+/** One line where possible, for a check that another flag has implied. */
+function briefLines(preflight: Preflight): readonly string[] {
+  const groups = mergedPreflightGroups(preflight.groups);
+  const lines = groups.flatMap(groupLines).map((line) => line.trim());
+  if (groups.length === 1) return [`preflight: ${lines.join('; ')}`];
+  const hasNotes = lines.length > groups.length || groups.some(({ state }) => state !== 'passed');
+  return preflightLines(preflight).slice(0, hasNotes ? undefined : 1);
+}
+
 /** These apps may read the namespaces directly, without an effective change. The reach counts hidden ones. */
 export function affectedAppLines(preflight: Preflight | undefined): readonly string[] {
   const apps = new Set(
@@ -199,6 +208,7 @@ export function reportPreflight(
   terminal: Pick<Terminal, 'tell'>,
   { preflight }: Pick<ReleaseOutcome, 'preflight'>,
   options: PreflightOptions | undefined,
+  { isBrief = false } = {},
 ): void {
   if (preflight === undefined) return;
   const { state, isBlocked, isEnforced } = preflight;
@@ -215,7 +225,8 @@ export function reportPreflight(
     state === 'rejected' ||
     (isEnforced === true && state !== 'passed');
   if (options === undefined && !isNotable) return;
-  for (const line of preflightLines(preflight)) terminal.tell(line);
+  const lines = isBrief && !isNotable ? briefLines(preflight) : preflightLines(preflight);
+  for (const line of lines) terminal.tell(line);
   if (options !== undefined || isBlocked || state !== 'rejected') return;
   const effect = preflight.groups.some(({ isRemembered }) => isRemembered)
     ? 'these values can end every instance that receives them'

@@ -11,6 +11,7 @@ import { counted } from '../base/changes.js';
 import { onReason } from '../base/older-center.js';
 import { type ConfigSession } from '../base/session.js';
 import { isUnknownOutcome, withPinnedRollback } from '../base/unknown-outcome.js';
+import { aboutChangedKeys } from './changed-keys.js';
 import { rollbackLines } from './release-lines.js';
 import {
   type Awaited,
@@ -43,7 +44,7 @@ export async function awaitProgress(
   const failed = own.filter((each) => !hasApplied(each, target.fraction));
   if (failed.length === 0 && own.length === progress.length)
     return showApplied(session, awaited, progress, target);
-  session.showLines(own.flatMap(progressLines));
+  await showProgress(session, own);
   if (target.rollsBack === true) {
     const undone = await rollBackOwnRelease(session, failed);
     if (undone !== undefined) result.rollback = undone;
@@ -57,28 +58,37 @@ export async function awaitProgress(
   return exitCodes.notApplied;
 }
 
+export async function showProgress(session: ConfigSession, progress: readonly Progress[]): Promise<void> {
+  for (const each of progress) session.showLines(progressLines(await aboutChangedKeys(session, each)));
+}
+
 /** Only a success shows rotations, because the previous value of a failed release is about to be needed again. */
-export function showApplied(
+export async function showApplied(
   session: ConfigSession,
   awaited: Awaited,
   progress: readonly Progress[],
   { fraction }: WaitTarget,
-): number {
+): Promise<number> {
   const rotations = rotationsOf(awaited, progress);
+  const shown = await Promise.all(progress.map((each) => aboutChangedKeys(session, each)));
   session.showLines(
-    progress.flatMap((each, at) => [...progressLines(each), ...rotationLines(rotations[at] ?? [])]),
+    shown.flatMap((each, at) => [...progressLines(each), ...rotationLines(rotations[at] ?? [])]),
   );
   return fraction === 1 && rotations.flat().some(({ open }) => open > 0)
     ? exitCodes.notApplied
     : exitCodes.done;
 }
 
+/** @param haveAllFailed set for failures that the progress does not show, such as failed work. */
 export async function warnOfFailures(
   { center, terminal }: ConfigSession,
   env: string,
   progress: readonly Progress[],
+  haveAllFailed = false,
 ): Promise<void> {
-  for (const each of progress.filter(({ failed, missing }) => (failed ?? missing) !== undefined)) {
+  for (const each of progress.filter(
+    ({ failed, missing }) => haveAllFailed || (failed ?? missing) !== undefined,
+  )) {
     const detail = await center.releaseDetail({ ...each, env }, each.release).catch(() => undefined);
     // Undoing a rollback or restore would bring back the values that it has replaced.
     const canUndo = detail !== undefined && (detail.restores ?? detail.restoredTo) === undefined;

@@ -84,7 +84,7 @@ export async function release(
   const outcome = await withPreflight(session.terminal, preflight, (field) =>
     withPolicy(options, (policy) => releaseChanged(session, { ...request, ...field, ...policy })),
   );
-  reportPreflight(session.terminal, outcome, preflight);
+  reportPreflight(session.terminal, outcome, preflight, { isBrief: preflightOptions(options) === undefined });
   warnOfRelease(session, outcome);
   session.showLines([
     ...documentLines(outcome, dryRun ? 'would release' : 'released'),

@@ -9,6 +9,7 @@ import { refText } from '@conclave/config-model';
 import { type Terminal } from '../../terminal.js';
 import { awaitedCount, lostDuringWait } from './lost-instances.js';
 import { causeText, outcomeDetail, startupReadText } from './outcome-text.js';
+import { ProgressLog, type ProgressTerminal } from './progress-log.js';
 import { rotationsSince } from './rotation-lines.js';
 
 export const pollIntervalMs = 500;
@@ -24,7 +25,7 @@ const unknownProgress =
 
 interface WaitContext {
   readonly center: Pick<CenterClient, 'progress'>;
-  readonly terminal: Pick<Terminal, 'now' | 'wait' | 'tell'>;
+  readonly terminal: Pick<Terminal, 'wait'> & ProgressTerminal;
 }
 
 /** The releases that instances should run. Release 0 means whichever is current. */
@@ -58,7 +59,8 @@ export async function waitForInstances(
   const startedAt = terminal.now();
   let isConfirming = false;
   let lastTotal = 0;
-  for (let printed = ''; ; await terminal.wait(pollIntervalMs)) {
+  const log = new ProgressLog(terminal);
+  for (; ; await terminal.wait(pollIntervalMs)) {
     const read = await readProgress(center, outcome);
     const progress = read?.map((each) => lostDuringWait(each, terminal.now() - startedAt));
     const isExpired = deadline.hasPassed(progress ?? [], terminal.now());
@@ -73,9 +75,8 @@ export async function waitForInstances(
     if (isExpired) throw new CenterError({ code: 'unavailable', message: unknownProgress });
     [isConfirming, lastTotal] = [isDone, total];
     const note = draining > 0 ? `; previous resources are draining on ${draining}` : '';
-    const line = progress === undefined ? 'waiting for the config center' : waitingLine(progress) + note;
-    if (line !== printed) terminal.tell(line);
-    printed = line;
+    if (progress === undefined) log.update('waiting for the config center');
+    else log.update(waitingLine(progress) + note, draining > 0 ? 'draining' : waitingState(progress));
   }
 }
 
@@ -154,7 +155,16 @@ function totalOf({ applied, pending, rejected, missing = [] }: Progress): number
 
 /** The prefix distinguishes it from the result, which often has the same counts. */
 export function waitingLine(progress: readonly Progress[]): string {
-  return `waiting: ${progress.map(progressLine).join('; ')}`;
+  // Only the result can limit these to the changed keys.
+  const omitted = { overridden: undefined, restartNeeded: undefined, changedSinceStartup: undefined };
+  return `waiting: ${progress.map((each) => progressLine({ ...each, ...omitted })).join('; ')}`;
+}
+
+/** The state of a {@link ProgressLog}: the first failure is news, and each further instance is not. */
+export function waitingState(progress: readonly Progress[]): string {
+  return progress.some(({ rejected, missing }) => rejected > 0 || missing !== undefined)
+    ? 'failing'
+    : 'applying';
 }
 
 export function progressLine(progress: Progress): string {

@@ -15,12 +15,14 @@ import { changeLines, effectiveLines } from '../base/changes.js';
 import { tooOldFor } from '../base/older-center.js';
 import { warnOfDependentRequests } from '../base/open-requests.js';
 import { type PreflightFlags, preflightOptions, reportPreflight } from './preflight-flags.js';
+import { ProgressLog } from './progress-log.js';
 import { awaitRotations, pollIntervalMs, rotationsOf } from './release-progress.js';
 import { requestWarnings } from './request-lines.js';
 import {
   adviceLines,
   nextLines,
   previewLines,
+  stateKey,
   stateLine,
   statusLines,
   summaryLine,
@@ -224,25 +226,30 @@ async function follow(session: ConfigSession, first: Rollout, timeoutMs = Infini
   const checked = first.preflight === undefined ? {} : { preflight: first.preflight };
   let rollout = first;
   let respondedAt = terminal.now();
-  let line = stateLine(rollout);
+  let isReachable = true;
+  const log = new ProgressLog(terminal);
   const noted = new Set<string>();
-  for (let printed = ''; rollout.state === 'running' || rollout.state === 'paused';) {
+  while (rollout.state === 'running' || rollout.state === 'paused') {
     if (terminal.now() >= Math.min(deadline, respondedAt + silenceMaxMs)) break;
-    if (line !== printed) terminal.tell((printed = line));
+    if (isReachable) log.update(stateLine(rollout), stateKey(rollout));
+    else log.update('waiting for the config center');
     const notes = [
       ...requestWarnings(rollout),
       ...(isRequestSignal(rollout.reason?.code) ? adviceLines(rollout) : []),
     ];
-    for (const note of notes) if (!noted.has(note)) terminal.tell(note);
-    for (const note of notes) noted.add(note);
+    for (const note of notes) {
+      const withoutCounts = note.replace(/ \d+(?: of \d+|(?=[,)]))/g, '');
+      if (!noted.has(withoutCounts)) terminal.tell(note);
+      noted.add(withoutCounts);
+    }
     await terminal.wait(pollIntervalMs);
     try {
       rollout = await center.rollouts.get(rollout);
       respondedAt = terminal.now();
-      line = stateLine(rollout);
+      isReachable = true;
     } catch (error) {
       if (!(error instanceof CenterError) || error.code !== 'unavailable') throw error;
-      line = 'waiting for the config center';
+      isReachable = false;
     }
   }
   rollout = await afterRestore(session, rollout);

@@ -20,7 +20,7 @@ const holds: Readonly<Record<RolloutHold, string>> = {
   'fleet-failing': 'because other instances fail too',
 };
 
-function durationText(ms: number): string {
+export function durationText(ms: number): string {
   const seconds = Math.floor(ms / 1_000);
   return seconds >= 60 && seconds % 60 === 0 ? `${seconds / 60}m` : `${seconds}s`;
 }
@@ -51,6 +51,11 @@ export function stateLine({
     : 'a sign of life';
   if (isConfirming === true) return `${place}: ${cohort}, baked; waiting for ${awaited} from each`;
   return `${place}: ${cohort}, baked ${durationText(bakedMs)} of ${durationText(plan.bakeMs)}`;
+}
+
+/** Equal for state lines that differ only in their counts and times. */
+export function stateKey({ state, step, hold, reason, selected }: Rollout): string {
+  return JSON.stringify([state, step, hold, reason?.code, selected === 0]);
 }
 
 export function summaryLine(rollout: Rollout): string {

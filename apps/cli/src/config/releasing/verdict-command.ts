@@ -75,7 +75,9 @@ export function announcePolicy(
   if (revision === undefined || first === undefined || policy === undefined || policy.rollBack === 'never')
     return;
   const condition =
-    policy.rollBack === 'default' ? `it breaks healthy instances of ${first.app}` : 'it fails';
+    policy.rollBack === 'default'
+      ? `it breaks healthy instances of ${first.app}`
+      : 'it breaks healthy instances';
   terminal.tell(
     `the config center rolls this release back if ${condition}; to follow it from anywhere, run: ${attachCommand(env, first)}`,
   );

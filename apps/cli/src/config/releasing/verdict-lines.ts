@@ -7,16 +7,19 @@ import {
   type Verdict,
   type VerdictDocument,
   type VerdictState,
+  type WorkFinding,
 } from '@conclave/center-api';
 import { refText } from '@conclave/config-model';
-import { counted } from '../base/changes.js';
+import { counted, namesText } from '../base/changes.js';
 import { commandLine } from '../base/words.js';
+import { checkTexts, findingText, workTexts } from './evidence-text.js';
+import { durationText } from './rollout-lines.js';
 
 const missingMax = 100;
 
 const meanings: Readonly<Record<VerdictState, string>> = {
   pending: 'the config center is observing the instances',
-  working: 'the application has worked with the new values',
+  working: 'instances have passed their checks, but report no details',
   untested: 'nothing has failed, but not every namespace was exercised',
   failed: 'too many instances have failed with the release, or rejected it',
   'timed-out': 'too few instances applied the release before the deadline',
@@ -30,11 +33,27 @@ const obstacles: Readonly<Record<NoRollbackReason, string>> = {
     'the previous release has failed too; release corrected values, or pick one with `rollback --to`',
   'previous-unproven':
     'no instance was running the previous release without a problem; check `conclave config instances`',
-  'not-caused': "the environment's default ignores other apps, and instances that had a problem before",
+  'not-caused': 'no instance that was healthy before the release is known to have failed with it',
   'history-lost': 'the store was restored or compacted meanwhile; check `conclave config instances`',
   rejected: 'a check rejected the rollback; `conclave config rollback --dry-run` shows why',
 };
 
+const tolerances: Readonly<Record<Exclude<WorkFinding['effect'], 'fails'>, string>> = {
+  warns: 'this can be intended, so it does not fail the release',
+  expected: 'the release expects errors',
+  'no-past': 'there is no earlier work to compare with',
+  'already-failing': 'the instances were failing before the release',
+};
+
+const recoveries: Readonly<Record<NonNullable<Verdict['recovery']>, string>> = {
+  pending: 'it is not known yet whether the failures have ended; check with `conclave config verdict`',
+  ended: 'the failures ended after the rollback',
+  continues:
+    "the failures continue after the rollback, so the release was probably not their cause; check the application's dependencies",
+  unknown: 'too little work has run since the rollback to show whether the failures ended',
+};
+
+/** Only centers of 0.4.0 report these. */
 const vacancies = {
   replacement: 'it has stopped, and its replacement is awaited',
   gone: 'it has stopped, like all instances of its app',
@@ -58,22 +77,96 @@ export function verdictLines(verdict: Verdict, progress: readonly Progress[] = [
         `  ignored, because failing before the release: ${[counted(count, 'instance'), ...instances].join(', ')}`,
     ),
     ...(hidden === 0 ? [] : [`  failed: ${counted(hidden, 'instance')} of other apps, which are not listed`]),
+    ...documents
+      .flatMap(({ evidence }) => evidence.filter(isToleratedDeath))
+      .map(
+        (each) =>
+          `  warning: ${deathText(each)}; one death does not fail a release that other instances survive; check its log`,
+      ),
+    ...(verdict.work?.findings ?? []).map(findingLine),
     `verdict: ${verdictWord(state)}: ${meaningOf(verdict, progress)}`,
-    ...(reason === undefined ? [] : [`not rolled back: ${obstacles[reason]}`]),
+    ...(reason === undefined ? [] : [`not rolled back: ${obstacleText(reason, verdict)}`]),
   ];
 }
 
-function meaningOf({ state, documents }: Verdict, progress: readonly Progress[]): string {
-  if (state !== 'untested') return meanings[state];
+/** What has failed since a verdict that had passed. */
+export function laterFailureLines(
+  { laterFailure }: Verdict,
+  progress: readonly Progress[],
+): readonly string[] {
+  return [
+    ...(laterFailure?.evidence ?? []).map((each) => `  failed: ${deathText(each)}`),
+    ...(laterFailure?.findings ?? []).map(findingLine),
+    ...progress.flatMap(({ failedStarts, ...each }) =>
+      failedStarts === undefined
+        ? []
+        : `  failed: ${counted(failedStarts, 'start')} with release ${each.release} of ${refText(each)}, and none has succeeded`,
+    ),
+  ];
+}
+
+export function recoveryLines({ recovery }: Verdict): readonly string[] {
+  return recovery !== undefined && Object.hasOwn(recoveries, recovery) ? [recoveries[recovery]] : [];
+}
+
+export function hasFailedWork({ work }: Verdict): boolean {
+  return work?.findings.some(({ effect }) => effect === 'fails') === true;
+}
+
+function obstacleText(reason: NoRollbackReason, { policy }: Verdict): string {
+  const isLimited = reason === 'not-caused' && policy.rollBack === 'default';
+  return obstacles[reason] + (isLimited ? " (the environment's default ignores other apps)" : '');
+}
+
+function findingLine({ effect, ...finding }: WorkFinding): string {
+  const text = findingText(finding, 'with the release');
+  if (effect === 'fails') return `  ${text}`;
+  return `  warning: ${text}${Object.hasOwn(tolerances, effect) ? `; ${tolerances[effect]}` : ''}`;
+}
+
+function isToleratedDeath({ state, cause }: Evidence): boolean {
+  return state === 'untested' && (cause === 'crashed' || cause === 'missing');
+}
+
+function deathText({ count, instances }: Evidence): string {
+  return `${counted(count, 'instance')} died${instances.length === 0 ? '' : ` (${namesText(instances, count)})`}`;
+}
+
+function meaningOf(verdict: Verdict, progress: readonly Progress[]): string {
+  const { state, documents, work, bake } = verdict;
+  const counts = workTexts(work?.apps ?? []);
+  if (state === 'failed' && hasFailedWork(verdict))
+    return counts.join('; ') || 'work has failed with the release';
+  if (state !== 'working' && state !== 'untested') return meanings[state];
+  const evidence = [
+    ...counts,
+    ...checkTexts(documents.flatMap((each) => each.evidence.map(({ checks }) => checks))),
+  ];
+  if (state === 'untested') evidence.unshift(untestedText(verdict, progress, evidence.length > 0));
+  const cutShort = bake !== undefined && bake.bakedMs < bake.ms ? `; ${bakeText(bake)}` : '';
+  return (evidence.join('; ') || meanings[state]) + cutShort;
+}
+
+export function bakeText({ ms, bakedMs }: NonNullable<Verdict['bake']>): string {
+  return `baked ${durationText(bakedMs)} of ${durationText(ms)}`;
+}
+
+function untestedText(
+  { documents, work }: Verdict,
+  progress: readonly Progress[],
+  hasEvidence: boolean,
+): string {
+  if ((work?.findings ?? []).length > 0) return 'applied, with warnings';
   if (
     progress.length > 0 &&
     progress.every(isExercised) &&
     !documents.map(progressOfEvidence).every(isExercised)
   )
     return 'instances have worked with the new values, but only after the verdict, which is final';
-  return documents.length === 1
-    ? 'nothing has failed, but nothing has exercised the new values'
-    : meanings[state];
+  if (documents.length > 1) return meanings.untested;
+  return hasEvidence
+    ? 'applied, but too little has exercised the new values'
+    : 'nothing has failed, but nothing has exercised the new values';
 }
 
 function isExercised({ applied, notExercised, unconfirmed = 0 }: Progress): boolean {
@@ -92,7 +185,7 @@ export function progressOfEvidence({ evidence, ...release }: VerdictDocument): P
   for (const group of evidence) {
     const { state, cause, count, instances, ageMs = 0 } = group;
     const app = group.app === release.app ? undefined : group.app;
-    if (state === 'ignored') continue;
+    if (state === 'ignored' || isToleratedDeath(group)) continue;
     if (cause === 'crashed' || cause === 'missing') {
       for (let at = 0; at < Math.min(count, missingMax); at += 1)
         missing.push({ app, instance: instances[at], ageMs, hasReportedRelease: cause === 'crashed' });

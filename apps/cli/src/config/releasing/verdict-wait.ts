@@ -11,23 +11,37 @@ import { formatRef } from '@conclave/config-model';
 import { exitCodes } from '../../exit-codes.js';
 import { isUnknownRoute } from '../base/older-center.js';
 import { type ConfigSession } from '../base/session.js';
-import { showApplied, type WaitResult, warnOfFailures } from './progress-wait.js';
+import { workTexts } from './evidence-text.js';
+import { ProgressLog } from './progress-log.js';
+import { showApplied, showProgress, type WaitResult, warnOfFailures } from './progress-wait.js';
 import { rollbackLines } from './release-lines.js';
 import {
   type Awaited,
   hasApplied,
   pollIntervalMs,
-  progressLines,
   readProgress,
   rotationsOf,
   waitForInstances,
   waitingLine,
+  waitingState,
   type WaitTarget,
 } from './release-progress.js';
-import { attachCommand, progressOfEvidence, verdictLines } from './verdict-lines.js';
+import {
+  attachCommand,
+  bakeText,
+  hasFailedWork,
+  laterFailureLines,
+  progressOfEvidence,
+  recoveryLines,
+  verdictLines,
+} from './verdict-lines.js';
 
 /** How often the progress is read again from a center that lags behind the one that has concluded. */
 const lagPollsMax = 4;
+/** Most releases are applied in this time, and then need no line about waiting. */
+const quietMs = 3_000;
+/** A center watches the work for up to 30 s after a rollback. */
+const recoveryWaitMs = 40_000;
 
 /**
  * Polls until the release has its verdict. Undefined if the center does not conclude it.
@@ -42,7 +56,9 @@ export async function awaitVerdict(
   const { center, terminal } = session;
   const first = { ...awaited.documents[0]!, env: awaited.env };
   let [respondedAt, advancedAt, observedMs] = [terminal.now(), terminal.now(), 0];
-  for (let printed = ''; ; await terminal.wait(pollIntervalMs)) {
+  const log = new ProgressLog(terminal);
+  const quietUntil = terminal.now() + quietMs;
+  for (; ; await terminal.wait(pollIntervalMs)) {
     const verdict = await center.verdict(first, first.release).catch(unlessUnavailable);
     if (verdict === undefined || (verdict !== 'unavailable' && verdict.state !== 'pending')) return verdict;
     const now = terminal.now();
@@ -53,11 +69,9 @@ export async function awaitVerdict(
       const message = `the release was published, but no config center has concluded it in time; its policy still applies; check the Cluster page, and then run: ${attachCommand(first.env, first)}`;
       throw new CenterError({ code: 'unavailable', message });
     }
-    const line =
-      verdict === 'unavailable' ? 'waiting for the config center' : await pendingLine(session, verdict);
-    if (line === printed || line === '') continue;
-    terminal.tell(line);
-    printed = line;
+    if (verdict === 'unavailable') log.update('waiting for the config center');
+    else if (verdict.bake !== undefined) log.update(bakeLine(verdict, verdict.bake), 'baking');
+    else if (now >= quietUntil) await logApplying(session, verdict, log);
   }
 }
 
@@ -73,29 +87,20 @@ export async function showVerdict(
   result.progress = documents.map(progressOfEvidence);
   if (state === 'working' || state === 'untested') {
     result.progress = (await appliedProgress(session, verdict, target)) ?? result.progress;
-    const hasFailedSince =
-      result.progress.some((each) => each.rejected > 0 && !hasApplied(each, target.fraction)) &&
-      !documents.some(({ evidence }) => evidence.some((each) => each.state === 'ignored'));
-    if (hasFailedSince) session.showLines(result.progress.flatMap(progressLines));
-    const code = hasFailedSince
-      ? exitCodes.notApplied
-      : showApplied(session, verdict, result.progress, target);
-    session.showLines([
-      ...verdictLines(verdict, result.progress),
-      ...(hasFailedSince ? ['instances have failed since the verdict, which rolls nothing back'] : []),
-    ]);
-    if (hasFailedSince) await warnOfFailures(session, env, result.progress);
-    return code;
+    return showPassed(session, verdict, result.progress, target);
   }
   const current = (await ownProgress(session, verdict)) ?? [];
   result.progress = result.progress.map((each, at) => ({ ...each, ...notesOf(current[at]) }));
-  session.showLines([
-    ...(state === 'superseded' ? [] : result.progress.flatMap(progressLines)),
-    ...verdictLines(verdict),
-  ]);
+  if (state !== 'superseded')
+    await showProgress(
+      session,
+      result.progress.map((each) => ({ ...each, notExercised: undefined })),
+    );
+  session.showLines(verdictLines(verdict));
   // Its advice is a plain rollback, which must not lead to a release that has failed.
   const canReturn = verdict.notRolledBack === undefined || verdict.notRolledBack === 'not-caused';
-  if (current.length > 0 && canReturn) await warnOfFailures(session, env, result.progress);
+  if (current.length > 0 && canReturn)
+    await warnOfFailures(session, env, result.progress, hasFailedWork(verdict));
   if (rollback === undefined) return exitCodes.notApplied;
   result.rollback = await rollbackOutcome(session, env, rollback);
   session.showLines(rollbackLines(result.rollback, 'rolled back'));
@@ -103,14 +108,78 @@ export async function showVerdict(
     session.terminal.tell(
       'warning: the restored release is not known to work either; check `conclave config status`, and pick an earlier one with `rollback --to`',
     );
+  result.verdict = await awaitRecovery(session, verdict, target);
+  session.showLines(recoveryLines(result.verdict));
   return exitCodes.notApplied;
 }
 
+/** Prints a verdict that is working or untested, and any failures since. Returns the exit code. */
+async function showPassed(
+  session: ConfigSession,
+  verdict: Verdict,
+  progress: readonly Progress[],
+  target: WaitTarget,
+): Promise<number> {
+  const later = laterFailureLines(verdict, progress);
+  const hasFailedLater = later.length > 0 || verdict.laterFailure !== undefined;
+  const isRejected =
+    progress.some((each) => each.rejected > 0 && !hasApplied(each, target.fraction)) &&
+    !verdict.documents.some(({ evidence }) => evidence.some((each) => each.state === 'ignored'));
+  const shown = progress.map((each, at) => withTestedWork(each, verdict, at));
+  if (!hasFailedLater && !isRejected) {
+    const code = await showApplied(session, verdict, shown, target);
+    session.showLines(verdictLines(verdict, progress));
+    return code;
+  }
+  await showProgress(session, shown);
+  session.showLines([
+    ...verdictLines(verdict, progress),
+    'instances have failed since the verdict, which rolls nothing back',
+    ...later,
+  ]);
+  await warnOfFailures(session, verdict.env, (await ownProgress(session, verdict)) ?? [], hasFailedLater);
+  return exitCodes.notApplied;
+}
+
+/** An instance reports only its checks. The verdict also knows whether work has exercised it. */
+function withTestedWork(progress: Progress, { documents, work }: Verdict, at: number): Progress {
+  if (work === undefined || progress.notExercised === undefined) return progress;
+  const { notExercised } = progressOfEvidence(documents[at]!);
+  const hasShownWork =
+    work.findings.length > 0 && notExercised?.causes.every((cause) => cause === 'unchecked') === true;
+  return { ...progress, notExercised: hasShownWork ? undefined : notExercised };
+}
+
+/** After a rollback for failed work, waits until the center knows whether the failures have ended. */
+async function awaitRecovery(
+  { center, terminal }: ConfigSession,
+  concluded: Verdict,
+  { timeoutMs, followsTurns }: WaitTarget,
+): Promise<Verdict> {
+  const first = { ...concluded.documents[0]!, env: concluded.env };
+  const remainingMs = followsTurns === true ? Infinity : timeoutMs - concluded.observedMs;
+  const deadline = terminal.now() + Math.min(recoveryWaitMs, remainingMs);
+  const log = new ProgressLog(terminal);
+  let verdict = concluded;
+  while (verdict.recovery === 'pending' && terminal.now() < deadline) {
+    log.update('waiting to see whether the failures end');
+    await terminal.wait(pollIntervalMs);
+    // The rollback is final, so a failed read or a lagging center must not replace its result.
+    const read = await center.verdict(first, first.release).catch(() => undefined);
+    if (read?.recovery !== undefined) verdict = read;
+  }
+  return verdict;
+}
+
+function bakeLine({ work }: Verdict, bake: NonNullable<Verdict['bake']>): string {
+  return [`waiting: applied, ${bakeText(bake)}`, ...workTexts(work?.apps ?? [])].join('; ');
+}
+
 /** The live progress is newer, but only the evidence has the instances that have gone. */
-async function pendingLine(session: ConfigSession, verdict: Verdict): Promise<string> {
+async function logApplying(session: ConfigSession, verdict: Verdict, log: ProgressLog): Promise<void> {
   const progress =
     verdict.observedMs > 0 ? verdict.documents.map(progressOfEvidence) : await ownProgress(session, verdict);
-  return progress === undefined ? '' : waitingLine(progress);
+  if (progress !== undefined) log.update(waitingLine(progress), waitingState(progress));
 }
 
 /** At 100%, it waits for the resources that the release has replaced to close. */

@@ -4,6 +4,7 @@ import {
   formatRef,
   type InstanceTraits,
   parseRef,
+  type RestartRules,
   type VariableOptions,
 } from '@conclave/config-model';
 import { hostname, networkInterfaces } from 'node:os';
@@ -128,6 +129,10 @@ export interface ProcessWiring {
   readonly localValue?: (name: string, path: string) => string | undefined;
   /** True for a path whose variable is not restart-only. */
   readonly isLive?: (path: string) => boolean;
+  /** The names of those variables. */
+  readonly liveVariables?: readonly string[];
+  /** Set by `conclave run`: the keys that its command gets only at a restart. */
+  readonly restartRules?: RestartRules;
   /** Set when the documents that this client requests reach the application only as these variables. */
   readonly variables?: VariableOptions | undefined;
   /** Set when the client learns whether this process has started, so that its cache can keep the last run. */

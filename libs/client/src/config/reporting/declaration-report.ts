@@ -12,13 +12,14 @@ import { type Kv } from '../../kv/kv.js';
 import { compare, op } from '../../kv/operations.js';
 import { type ConfigSettings } from '../model/config-options.js';
 import { combined, type Declarations } from '../serving/declarations.js';
+import { restartRulesOf, type RestartSettings } from './restart-rules.js';
 
 type Namespaces = DeclaredRow['namespaces'];
 
 interface Dependencies {
   readonly kv: Kv;
   readonly clock: Clock;
-  readonly settings: Pick<ConfigSettings, 'env' | 'app'>;
+  readonly settings: Pick<ConfigSettings, 'env' | 'app'> & RestartSettings;
   readonly declarations: Declarations;
 }
 
@@ -55,13 +56,17 @@ export class DeclarationReport {
 
   /** @returns false (resolves) when another instance wrote first. */
   private async store(build: string, own: Namespaces, signal: AbortSignal): Promise<boolean> {
-    const { kv, clock, settings } = this.context;
+    const { kv, clock, settings, declarations } = this.context;
     const key = declaredRowKey(settings.env, settings.app, build);
     const entry = await kv.get(key, { signal });
     const stored = entry === null ? undefined : readable(entry.text);
     // Processes that share a configured build can use different classes, such as a server and its workers.
     const all = new Map(stored?.namespaces);
-    for (const [name, declared] of own) all.set(name, combined(declared, all.get(name) ?? declared));
+    for (const [name, declared] of own) {
+      const other = all.get(name);
+      const restart = restartRulesOf(settings, name, declarations.restartPaths(name), other?.restart);
+      all.set(name, { ...combined(declared, other ?? declared), restart });
+    }
     const now = Math.round(clock.wall());
     const isFresh = stored !== undefined && Math.abs(now - stored.reportedAt) < refreshMs;
     if (isFresh && fitted(all, stored.reportedAt) === entry?.text) return true;

@@ -11,8 +11,9 @@ import {
   type VariableOptions,
 } from '@conclave/config-model';
 import { type ConfigClassDefinition } from '../model/config-class.js';
+import { restartPathsOf } from './startup-values.js';
 
-type Definition = Pick<ConfigClassDefinition<object>, 'name' | 'properties' | 'declare'>;
+type Definition = Pick<ConfigClassDefinition<object>, 'name' | 'properties' | 'declare' | 'restartOnly'>;
 type Environment = Readonly<Record<string, string | undefined>>;
 
 /** Shorter values of environment variables occur in strings by coincidence. */
@@ -24,6 +25,7 @@ export class Declarations {
   /** What config classes read, and so validate. */
   private readonly validated = new Map<string, DeclaredNamespace>();
   private readonly declared = new Map<string, DeclaredNamespace>();
+  private readonly restartOnly = new Map<string, ReadonlySet<string>>();
   private all: ReadonlyMap<string, DeclaredNamespace> = new Map();
 
   /** Changes its identity whenever a reader is added. */
@@ -65,6 +67,11 @@ export class Declarations {
     return keyUse(this.validated.get(name) ?? { keys: [], isOpen: false });
   }
 
+  /** The paths that config classes get only at a restart. */
+  restartPaths(name: string): readonly string[] {
+    return [...(this.restartOnly.get(name) ?? [])];
+  }
+
   addClass(
     name: string,
     definition: Definition,
@@ -72,6 +79,10 @@ export class Declarations {
     secrets: readonly string[] = [],
   ): void {
     this.classes.add(`${name} ${definition.name}`);
+    this.restartOnly.set(
+      name,
+      new Set([...this.restartPaths(name), ...(restartPathsOf(definition) ?? ['*'])]),
+    );
     const all = keysOf(definition);
     const keys = (all ?? []).filter(({ path }) => path.length <= declaredLimits.path);
     // An initializer such as `url = process.env.DATABASE_URL` makes a deployment's value look like a default.

@@ -73,10 +73,7 @@ export class StartupValues {
   }
 
   /** Adds the restart-only paths of a class. The result removes them, for a class that fails to start. */
-  addClass(
-    name: string,
-    definition: Pick<ConfigClassDefinition<object>, 'properties' | 'restartOnly'>,
-  ): () => void {
+  addClass(name: string, definition: RestartDefinition): () => void {
     const covers = coverageOf(definition);
     if (covers === undefined) return () => undefined;
     const rule = { covers, startup: this.seeds.get(name) };
@@ -197,14 +194,22 @@ export class StartupValues {
   }
 }
 
-function coverageOf({
+type RestartDefinition = Pick<ConfigClassDefinition<object>, 'properties' | 'restartOnly'>;
+
+/** The restart-only paths of a class. Undefined if that is its whole namespace. */
+export function restartPathsOf({
   properties,
   restartOnly: isDefault = false,
-}: Pick<ConfigClassDefinition<object>, 'properties' | 'restartOnly'>): Rule['covers'] | undefined {
-  if (properties === undefined) return isDefault ? () => true : undefined;
-  const paths = Object.entries(properties).flatMap(
-    ([property, { path = property, restartOnly = isDefault }]) => (restartOnly ? path : []),
+}: RestartDefinition): readonly string[] | undefined {
+  if (properties === undefined) return isDefault ? undefined : [];
+  return Object.entries(properties).flatMap(([property, { path = property, restartOnly = isDefault }]) =>
+    restartOnly ? path : [],
   );
+}
+
+function coverageOf(definition: RestartDefinition): Rule['covers'] | undefined {
+  const paths = restartPathsOf(definition);
+  if (paths === undefined) return () => true;
   return paths.length === 0 ? undefined : coverageOfPaths(paths);
 }
 

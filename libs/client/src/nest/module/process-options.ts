@@ -79,7 +79,7 @@ function withLiveVariables(options: ConclaveModuleOptions, usesUrl: boolean, war
     source.namespaces.includes(name) && isLive(path) && source.isOverridden(source.variableOf(path))
       ? environment[source.variableOf(path)]
       : undefined;
-  return { ...options, [liveSource]: source, [internal]: { isLive, localValue } };
+  return { ...options, [liveSource]: source, [internal]: { isLive, liveVariables: names, localValue } };
 }
 
 function withLocalValues(options: ConclaveModuleOptions, warn: Warn): ProcessOptions {
