@@ -34,7 +34,7 @@ describe('approvals in the CLI', () => {
     expect(JSON.stringify(await root.approvals.get({ env: 'prod', id }))).not.toMatch(/hunter2|enc:v1/);
     const link = `${fixture.url}/console/prod/-/approvals/${id}`;
     const linked = await fixture.config('approval', 'show', link, '--user', `bob:${password}`);
-    expect([linked.stdout.toString(), linked.stderr]).toEqual([shown, 'environment: prod (from the link)\n']);
+    expect([linked.stdout.toString(), linked.stderr]).toEqual([shown, '']);
     expect((await as('bob', 'approval', 'approve', id.slice(0, 8))).code).toBe(0);
     // The value stays the same, so the approval stays usable.
     const edited = await as('root', 'set', 'shop/main', 'max=2');

@@ -35,7 +35,6 @@ it('lists the keys, and warns without failing', async () => {
   expect(listed.stdout.toString()).toMatch(/db\.password +string +\(secret\)\n.*\nretry\.max +number +3\n/);
   expect(listed.stderr).toContain("the secret 'db.password' is stored in cleartext");
   const warnings =
-    'environment: dev (the default; select another with --env)\n' +
     "warning: shop/billing: 'retry.max' does not have the declared type number\n" +
     "warning: shop/billing: no config class reads 'retry.maxx'; did you mean retry.max?\n";
   const saved = await fixture.config('set', 'shop/billing', 'retry.max=seven', 'retry.maxx=7');

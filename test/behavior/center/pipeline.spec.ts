@@ -43,7 +43,7 @@ describe('a rerun pipeline', () => {
     await createApp('shop');
     await startInstance('shop');
     const guide = readFileSync(join(repositoryRoot, 'docs/guides/pipelines.md'), 'utf8');
-    const documented = /```sh\n(.*?)```/s.exec(guide)?.[1] ?? '';
+    const documented = /```sh\n(.*?)```/s.exec(guide)?.[1]?.replace('--wait', '--bake 1s --wait') ?? '';
     const legacy = documented.replace('--rollback-on-failure', '|| conclave config rollback shop/billing');
     for (const script of [documented, documented, legacy]) {
       expect(await fixture.script(script)).toMatchObject({ code: 0 });
@@ -75,6 +75,8 @@ describe('an invalid command line', () => {
     ['release bad/billing --wait 95', '--wait 95'],
     ['release bad/billing --timeout soon', '--timeout soon'],
     ['release bad/billing --skip-rollback=', 'needs a reason'],
+    ['release bad/billing --expect-errors=', 'needs a reason'],
+    ['release bad/billing --bake long', '--bake long'],
     ['rollback bad/billing --wait all', '--wait all'],
     ['rollback bad/billing --to last', '--to last'],
     ['set other/main a\\b=1 --create', 'backslash'],

@@ -137,7 +137,7 @@ it('restores with one command once root allows emergencies', async () => {
   expect(text).toMatch(
     /"trace" → "info"\noverride +pay\/main log\.level.*\nrestored +pay\/main .* release 2/,
   );
-  expect(text).toContain('applied 3 of 3, local overrides on 1');
+  expect(text).toContain('applied 3 of 3');
   expect(settings.value.level).toBe('info');
   expect(await config('history pay/main')).toContain(`restore to ${new Date(preview.at).toISOString()}`);
 });

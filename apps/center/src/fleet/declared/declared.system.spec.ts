@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { keyTimings } from '@conclave/center-api';
 import { type ConclaveClient, configClass, type ConfigOptions, type DeclaredKey } from '@conclave/client';
 import { type FakeConclave, fakeConclave } from '@conclave/client/testing';
 import {
@@ -95,9 +96,31 @@ describe('declared keys', () => {
     expect(await keysOf('shop/billing')).toEqual({
       keys: [password, retries, { path: 'url' }],
       isOpen: false,
+      readers: [
+        {
+          keys: [{ path: 'db.password' }, { path: 'retry.max' }, { path: 'url' }],
+          isOpen: false,
+          restart: { paths: [] },
+        },
+      ],
     });
     await start([{ ...retries, type: 'string' }], config);
     expect(await reports()).toHaveLength(2);
+  });
+
+  it('say when a key applies, according to the running builds', async () => {
+    const timings = async () =>
+      ['retry.max', 'db.password', 'other'].map(keyTimings(await keysOf('shop/billing')));
+    expect(await timings()).toEqual(['unknown', 'unknown', 'unknown']);
+    await start([retries, password], { build: 'v1' });
+    const second = await start([password], { build: 'v2', restartOnly: ['db'] });
+    expect(await timings()).toEqual(['live', 'restart', 'unused']);
+    await second.close();
+    await conclave.advance('2s');
+    expect(await timings()).toEqual(['live', 'live', 'unused']);
+    // The report of an SDK up to 0.4.0.
+    await report('v1', [retries]);
+    expect(await timings()).toEqual(['unknown', 'unknown', 'unknown']);
   });
 
   it('combine the processes of a configured build', async () => {
@@ -111,7 +134,7 @@ describe('declared keys', () => {
       password,
       ...Array.from({ length: 1_000 }, (_, at) => ({ path: `${at}`.padEnd(200, 'x') })),
     ]);
-    expect(await keysOf('shop/billing')).toEqual({ keys: [password], isOpen: true });
+    expect(await keysOf('shop/billing')).toMatchObject({ keys: [password], isOpen: true });
   });
 
   it('warn of unknown keys, and of types only when no instance validates', async () => {
@@ -142,14 +165,18 @@ describe('declared keys', () => {
     expect((await keysOf('shop/billing')).isOpen).toBe(false);
     client.config.document$('billing').subscribe();
     await conclave.advance('2s');
-    expect(await keysOf('shop/billing')).toEqual({ keys: [retries], isOpen: true });
+    expect(await keysOf('shop/billing')).toMatchObject({ keys: [retries], isOpen: true });
   });
 
   it("are private to their app, whose secret flags do not count for another app's values", async () => {
     await teams.publish('shop/public', 'db:\n  password: shared\n');
     await start([password], { app: 'mail' }, 'shop/public');
     const owner = userWith('ann', 'config:viewer:prod/shop/*');
-    expect(await keysOf('shop/public', owner)).toEqual({ keys: [], isOpen: true });
+    expect(await keysOf('shop/public', owner)).toEqual({
+      keys: [],
+      isOpen: true,
+      readers: [{ keys: [], isOpen: true }],
+    });
     expect((await keysOf('shop/public')).keys).toEqual([{ path: 'db.password', type: 'string' }]);
     await report('forged', [password], 'shop/billing', 'mail');
     for (const name of ['shop/public', 'shop/billing']) {

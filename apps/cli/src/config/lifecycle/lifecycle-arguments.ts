@@ -87,7 +87,7 @@ function addChanges(kind: Kind, group: Command, make: Make): void {
       .option('--no-production', 'remove the production mark')
       .option('--enforce-preflight', 'block every release that a running instance rejects')
       .option('--no-enforce-preflight', 'block only releases from the console or with --check')
-      .option('--rollback-on-failure', 'roll back every release that fails or times out')
+      .option('--rollback-on-failure', 'roll back every release that breaks healthy instances')
       .option('--no-rollback-on-failure', 'roll back only the releases that request it')
       .option(
         '--pause-on-worse-requests',

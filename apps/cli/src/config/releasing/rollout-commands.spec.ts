@@ -20,17 +20,34 @@ function aborted(frozen?: FrozenDraft): Rollout {
 async function run(command: (session: ConfigSession) => Promise<unknown>, ...responses: Rollout[]) {
   let now = 0;
   let text = '';
+  const progress: string[] = [];
   const get = () => Promise.resolve(responses.length > 1 ? responses.shift() : responses[0]);
   const code = await command({
     env: 'prod',
     center: { rollouts: { get, abort: get } },
-    terminal: { now: () => now, wait: (ms: number) => Promise.resolve((now += ms)), tell: () => undefined },
+    terminal: {
+      now: () => now,
+      wait: (ms: number) => Promise.resolve((now += ms)),
+      tell: (line: string) => progress.push(line),
+    },
     show: (_: unknown, lines: () => string[]) => (text = lines().join('\n')),
   } as unknown as ConfigSession);
-  return { code, text, now };
+  return { code, text, now, progress };
 }
 
 const follow = (session: ConfigSession) => rolloutStatus(session, 'r1', { wait: true });
+
+it('prints a line for each step, and otherwise one every five minutes', async () => {
+  const plan = { ...aborted().plan, steps: ['1', '2'], bakeMs: 360_000 };
+  const running: Rollout = { ...aborted(), state: 'running', plan, selected: 1, healthy: 1 };
+  const baking = Array.from({ length: 720 }, (_, poll) => ({ ...running, bakedMs: 500 * poll }));
+  const { progress } = await run(follow, ...baking, { ...running, step: 1 }, aborted());
+  expect(progress).toEqual([
+    'step 1 of 2 (1): 1 of 1 instance healthy, baked 0s of 6m',
+    'step 1 of 2 (1): 1 of 1 instance healthy, baked 5m of 6m',
+    'step 2 of 2 (2): 1 of 1 instance healthy, baked 0s of 6m',
+  ]);
+});
 
 it('waits until the changes of an aborted rollout are in the draft', async () => {
   const { code, text, now } = await run(follow, aborted(returning), aborted(returning), aborted());
@@ -92,7 +109,7 @@ it('prints what requests have shown, once, and how to decide a pause', async () 
     `paused at step 1 of 1 (1): pod-1 rejects more requests with the change: ${detail}`,
     'requests of shop: 42 on the canaries (0 server errors, 41 with 4xx, 503 or no response), 42 elsewhere (0 server errors)',
     'requests of mail: not exercised; the canaries served 0 requests',
-    "warning: the requests of another app's canary are worse (slow); accepted by resuming",
+    'warning: the work of another app is worse on the canary (slow); accepted by resuming',
     'if this is intended: conclave config rollout resume r1 --env prod',
     'otherwise: conclave config rollout abort r1 --env prod; without a decision, it aborts after 5m',
   ]);

@@ -15,11 +15,12 @@ const verdictOf = (state: Verdict['state'], evidence: Omit<Evidence, keyof typeo
 });
 
 /** The lines of both streams, as a terminal shows them. */
-async function output(
+async function follow(
   verdicts: Verdict[],
   live: Partial<Progress> = {},
   detail: object = {},
-): Promise<readonly string[]> {
+): Promise<{ lines: readonly string[]; code: number }> {
+  let now = 0;
   const lines: string[] = [];
   const session = {
     env: 'dev',
@@ -28,16 +29,29 @@ async function output(
       progress: async () => ({ ...release, applied: 2, pending: 0, rejected: 0, laggards: [], ...live }),
       releaseDetail: async () => detail,
     },
-    terminal: { now: () => 0, wait: async () => undefined, tell: (line: string) => lines.push(line) },
+    terminal: { now: () => now, wait: async () => (now += 10_000), tell: (line: string) => lines.push(line) },
     showLines: (shown: readonly string[]) => lines.push(...shown),
   } as unknown as ConfigSession;
   const verdict = await awaitVerdict(session, { env: 'dev', documents: [release] }, target);
-  await showVerdict(session, verdict!, target, {});
-  return lines;
+  return { lines, code: await showVerdict(session, verdict!, target, {}) };
 }
+
+const output = async (...input: Parameters<typeof follow>) => (await follow(...input)).lines;
 
 describe('a failed verdict', () => {
   const failed = verdictOf('failed', { state: 'failed', cause: 'handler', reason: 'Work.mode threw Error' });
+
+  it.each([
+    ['continues', 'probably not their cause'],
+    ['pending', 'not known yet'],
+  ] as const)('waits a limited time for the effect of its rollback (%s)', async (recovery, text) => {
+    const undone = { ...failed, rollback: { revision: '1', documents: [], movedOn: [], skipped: [] } };
+    const { lines, code } = await follow([
+      { ...undone, recovery: 'pending' },
+      { ...undone, recovery },
+    ]);
+    expect([code, lines.at(-1)]).toEqual([4, expect.stringContaining(text)]);
+  });
 
   it('advises a rollback of a release', async () => {
     expect((await output([failed])).at(-1)).toContain('rollback shop/env --env dev --if-current 11');
@@ -66,5 +80,46 @@ describe('an untested verdict', () => {
 
   it('does not contradict counts that are newer', async () => {
     expect((await output([untested], notExercised(1))).at(-1)).toContain('only after the verdict');
+  });
+});
+
+describe('a working verdict', () => {
+  const working = verdictOf('working', { state: 'working', checks: { 'health-check': 1 } });
+  const death = { ...pods, cause: 'crashed', count: 1, instances: ['c'] } as const;
+
+  it('is awaited through a bake that is longer than the default timeout', async () => {
+    const baking = Array.from({ length: 24 }, (_, poll): Verdict => ({
+      ...working,
+      state: 'pending',
+      observedMs: 10_000 * poll,
+      bake: { ms: 240_000, bakedMs: 10_000 * poll },
+    }));
+    expect(await output([...baking, working])).toEqual([
+      'waiting: applied, baked 0s of 4m',
+      'shop/env: applied 2 of 2',
+      'verdict: working: 1 health check',
+    ]);
+  });
+
+  it('warns of a tolerated death', async () => {
+    const evidence = [...working.documents[0]!.evidence, { ...death, state: 'untested' } as const];
+    const { lines, code } = await follow([{ ...working, documents: [{ ...release, evidence }] }]);
+    expect([code, lines[1]]).toEqual([0, expect.stringContaining('warning: 1 instance died (c)')]);
+  });
+
+  it.each<[string, Partial<Verdict>, Partial<Progress>]>([
+    [
+      '1 instance died (c)',
+      { laterFailure: { at: 1, evidence: [{ ...death, state: 'failed' }], findings: [] } },
+      {},
+    ],
+    ['2 starts with release 11', {}, { failedStarts: 2 }],
+  ])('exits with 4 after a later failure: %s', async (text, later, live) => {
+    const { lines, code } = await follow([{ ...working, ...later }], live);
+    expect([code, ...lines.slice(-2)]).toEqual([
+      4,
+      expect.stringContaining(text),
+      expect.stringContaining('--if-current 11'),
+    ]);
   });
 });
