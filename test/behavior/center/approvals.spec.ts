@@ -43,6 +43,23 @@ describe('approvals in the CLI', () => {
     expect((await as('root', 'set', 'shop/main', 'max=3')).stderr).not.toContain('request');
   });
 
+  it('applies a release that expects errors, whose approval covers no other exception', async () => {
+    const words = ['release', 'shop/main', '--expect-errors', 'maintenance', '--bake', '1s'];
+    await root.editDraft(name, { set: { max: 7 } });
+    expect((await as('root', ...words)).code).toBe(5);
+    const { id } = await newest();
+    expect((await as('bob', 'approval', 'approve', id)).stdout.toString()).toMatch(
+      /bake 1s\nexpects errors.*maintenance/,
+    );
+    expect((await as('root', ...words, '--skip-rollback', 'hurry')).code).toBe(5);
+    expect((await as('root', 'approval', 'apply', id)).code).toBe(0);
+    await root.editDraft(name, { set: { max: 3 } });
+    expect(await root.verdict(name)).toMatchObject({
+      expectErrors: 'maintenance',
+      policy: { bakeMs: 1_000 },
+    });
+  });
+
   it('warns of a request before an import, a key rotation and a change of its base', async () => {
     await root.createNamespace('shop', { name: 'base' });
     const base = { ...name, namespace: 'base' };

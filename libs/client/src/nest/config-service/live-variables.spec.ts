@@ -1,4 +1,12 @@
-import { decodeInstance, instanceKey, parseConnectionUrl } from '@conclave/config-model';
+import {
+  declaredRowKey,
+  decodeDeclared,
+  decodeInstance,
+  instanceKey,
+  keyUse,
+  parseConnectionUrl,
+  restartTest,
+} from '@conclave/config-model';
 import { type ConfigFactory, ConfigModule, ConfigService, registerAs } from '@nestjs/config';
 import { Test } from '@nestjs/testing';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -344,4 +352,17 @@ describe('a live variable that was read during startup', () => {
     const { readAtStartup, changedSinceStartup } = (await reported())!;
     expect([readAtStartup, changedSinceStartup]).toEqual([paths, undefined]);
   });
+});
+
+it('declares which variables need a restart', async () => {
+  const { center } = await start();
+  await center.clock.advance(3_000);
+  const { kv } = center.world.client();
+  const { build } = decodeInstance(
+    (await kv.get(instanceKey({ env: 'dev', app: 'shop', instance: 'pod-1' })))!.text,
+  );
+  const row = decodeDeclared((await kv.get(declaredRowKey('dev', 'shop', build!)))!.text);
+  const declared = row.namespaces.get('shop/env')!;
+  expect(Object.keys(first).filter(restartTest(declared.restart!))).toEqual(['SECRET']);
+  expect(keyUse(declared)('UNLISTED')).toBe(false);
 });
