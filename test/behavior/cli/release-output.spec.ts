@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { servingRequests } from '../../e2e/center/served-requests.js';
 import { useFixture } from '../behavior-fixture.js';
 
-const Settings = configClass<{ max: number; port: number; pool: number }>({
+const Settings = configClass<Record<string, unknown>>({
   name: 'Settings',
   namespace: 'main',
   properties: {
@@ -11,6 +11,7 @@ const Settings = configClass<{ max: number; port: number; pool: number }>({
     port: { default: 80, env: 'PORT' },
     pool: { default: 1, restartOnly: true },
   },
+  validate: (value) => ({ value }),
 });
 
 const fixture = useFixture();
@@ -19,7 +20,7 @@ const fixture = useFixture();
 async function startApp(app: string): Promise<void> {
   const name = { env: 'dev', app, namespace: 'main' };
   await fixture.publish(name, 'max=1', 'port=80', 'pool=1');
-  const requests = servingRequests((): number => (settings.value.max === 0 ? 500 : 200));
+  const requests = servingRequests((): number => (settings.value['max'] === 0 ? 500 : 200));
   const client = fixture.instance({ app, environment: { PORT: '81' }, ...requests });
   const settings = await client.config.ref(Settings);
   client.config.onChange(settings, () => undefined);

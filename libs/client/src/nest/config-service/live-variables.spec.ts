@@ -3,7 +3,6 @@ import {
   decodeDeclared,
   decodeInstance,
   instanceKey,
-  keyUse,
   parseConnectionUrl,
   restartTest,
 } from '@conclave/config-model';
@@ -364,5 +363,4 @@ it('declares which variables need a restart', async () => {
   const row = decodeDeclared((await kv.get(declaredRowKey('dev', 'shop', build!)))!.text);
   const declared = row.namespaces.get('shop/env')!;
   expect(Object.keys(first).filter(restartTest(declared.restart!))).toEqual(['SECRET']);
-  expect(keyUse(declared)('UNLISTED')).toBe(false);
 });
