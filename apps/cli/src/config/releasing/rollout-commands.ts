@@ -15,19 +15,21 @@ import { changeLines, effectiveLines } from '../base/changes.js';
 import { tooOldFor } from '../base/older-center.js';
 import { warnOfDependentRequests } from '../base/open-requests.js';
 import { type PreflightFlags, preflightOptions, reportPreflight } from './preflight-flags.js';
+import { ProgressLog } from './progress-log.js';
 import { awaitRotations, pollIntervalMs, rotationsOf } from './release-progress.js';
 import { requestWarnings } from './request-lines.js';
 import {
   adviceLines,
   nextLines,
   previewLines,
+  stateKey,
   stateLine,
   statusLines,
   summaryLine,
 } from './rollout-lines.js';
 import { rotationLines } from './rotation-lines.js';
 import { type ConfigSession } from '../base/session.js';
-import { namespaceOf, timeOf } from '../base/words.js';
+import { durationOf, namespaceOf } from '../base/words.js';
 
 interface WaitOptions {
   readonly wait?: string | true;
@@ -49,10 +51,6 @@ const silenceMaxMs = 5 * 60_000;
 /** A center returns the content of an aborted rollout to the draft within moments. */
 const restoreWaitMs = 10_000;
 
-function durationOf(flag: string, text: string | undefined): number | undefined {
-  return text === undefined ? undefined : timeOf(text, flag);
-}
-
 /** The plan that the flags of `release` describe; undefined for an ordinary release. @throws UsageError, CenterError */
 export function planOf({
   rollout,
@@ -67,12 +65,8 @@ export function planOf({
   if (expectErrors?.trim() === '')
     throw new UsageError('--expect-errors needs a reason; nothing was released');
   if (steps === undefined) {
-    if (expectErrors !== undefined)
-      throw new UsageError('--expect-errors requires --rollout or --gray; nothing was released');
-    if ((label ?? bake ?? stepDeadline) === undefined) return undefined;
-    throw new UsageError(
-      '--label, --bake and --step-deadline require --rollout or --gray; nothing was released',
-    );
+    if ((label ?? stepDeadline) === undefined) return undefined;
+    throw new UsageError('--label and --step-deadline require --rollout or --gray; nothing was released');
   }
   if (typeof wait === 'string')
     throw new UsageError(
@@ -232,25 +226,30 @@ async function follow(session: ConfigSession, first: Rollout, timeoutMs = Infini
   const checked = first.preflight === undefined ? {} : { preflight: first.preflight };
   let rollout = first;
   let respondedAt = terminal.now();
-  let line = stateLine(rollout);
+  let isReachable = true;
+  const log = new ProgressLog(terminal);
   const noted = new Set<string>();
-  for (let printed = ''; rollout.state === 'running' || rollout.state === 'paused';) {
+  while (rollout.state === 'running' || rollout.state === 'paused') {
     if (terminal.now() >= Math.min(deadline, respondedAt + silenceMaxMs)) break;
-    if (line !== printed) terminal.tell((printed = line));
+    if (isReachable) log.update(stateLine(rollout), stateKey(rollout));
+    else log.update('waiting for the config center');
     const notes = [
       ...requestWarnings(rollout),
       ...(isRequestSignal(rollout.reason?.code) ? adviceLines(rollout) : []),
     ];
-    for (const note of notes) if (!noted.has(note)) terminal.tell(note);
-    for (const note of notes) noted.add(note);
+    for (const note of notes) {
+      const withoutCounts = note.replace(/ \d+(?: of \d+|(?=[,)]))/g, '');
+      if (!noted.has(withoutCounts)) terminal.tell(note);
+      noted.add(withoutCounts);
+    }
     await terminal.wait(pollIntervalMs);
     try {
       rollout = await center.rollouts.get(rollout);
       respondedAt = terminal.now();
-      line = stateLine(rollout);
+      isReachable = true;
     } catch (error) {
       if (!(error instanceof CenterError) || error.code !== 'unavailable') throw error;
-      line = 'waiting for the config center';
+      isReachable = false;
     }
   }
   rollout = await afterRestore(session, rollout);
