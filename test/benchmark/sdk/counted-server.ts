@@ -1,16 +1,10 @@
 // A Nest application with Fastify and one route. With an endpoint as its argument, it also reads configuration there.
 import 'reflect-metadata';
-import type { ConclaveClient } from '@conclave/client';
 import { Controller, Get, Module } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import { FastifyAdapter } from '@nestjs/platform-fastify';
 import assert from 'node:assert/strict';
 import { hasSubscribers } from 'node:diagnostics_channel';
-
-export interface Usage {
-  readonly requests: number;
-  readonly cpuMicros: number;
-}
 
 let requests = 0;
 
@@ -33,12 +27,12 @@ const sdk = endpoints.length === 0 ? undefined : await import('@conclave/client/
 class AppModule {}
 
 const app = await NestFactory.create(AppModule, new FastifyAdapter(), { logger: ['error'] });
-if (sdk) app.get<ConclaveClient>(sdk.getConclaveToken()).config.document$('main').subscribe();
+if (sdk) app.get(sdk.getConclaveToken()).config.document$('main').subscribe();
 await app.listen(0, '127.0.0.1');
 assert.equal(hasSubscribers('http.server.request.start'), sdk !== undefined, 'only the SDK must count');
 process.on('disconnect', () => process.exit());
 process.on('message', () => {
   const { user, system } = process.cpuUsage();
-  process.send?.({ requests, cpuMicros: user + system } satisfies Usage);
+  process.send?.({ requests, cpuMicros: user + system });
 });
 process.send?.(await app.getUrl());

@@ -4,7 +4,11 @@ import { join } from 'node:path';
 import { MemberProcess } from '../../members/member-process.js';
 import { h1load } from '../h2load.js';
 import { ratioRowTable } from '../ratio-row.js';
-import type { Usage } from './counted-server.js';
+
+interface Usage {
+  readonly requests: number;
+  readonly cpuMicros: number;
+}
 
 const connections = 32;
 const warmUpSeconds = 3.5;
