@@ -42,6 +42,7 @@ export const systemTools = {
   '/usr/lib/python3/dist-packages/javaproperties': 'python3-javaproperties',
   '/usr/lib/python3/dist-packages/yaml': 'python3-yaml',
   '/usr/sbin/mariadbd': 'mariadb-server',
+  '/usr/sbin/pgbouncer': 'pgbouncer',
   '/usr/share/fonts/opentype/noto/NotoSansCJK-Regular.ttc': 'fonts-noto-cjk',
 };
 

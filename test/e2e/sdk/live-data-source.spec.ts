@@ -11,6 +11,7 @@ import { hasMariaDb } from './mariadb-server.js';
 import { type LoginServer, mariaDbLogins, postgresLogins } from './login-servers.js';
 import { permissionTests } from './live-data-source/permission-tests.js';
 import { parityTests } from './live-data-source/parity-tests.js';
+import { targetTests } from './live-data-source/target-tests.js';
 
 const Note = new EntitySchema<{ id: number }>({
   name: 'note',
@@ -135,4 +136,5 @@ describe.for([
 
   describe.runIf(isInstalled)('compared with plain TypeORM', () => parityTests(type, () => server));
   describe.runIf(isInstalled)('with another user', () => permissionTests(type, () => server));
+  describe.runIf(isInstalled)('with a new target', () => targetTests(type, () => server));
 });

@@ -1,8 +1,9 @@
 import { setTimeout } from 'node:timers/promises';
 import { configClass, type DatabaseLogin, liveMysqlPool, livePgPool, type Resource } from '@conclave/client';
-import { internalsOf } from '@conclave/client/internal';
+import { internal, internalsOf, RequestCounter, requestSourceOf } from '@conclave/client/internal';
 import { fakeConclave } from '@conclave/client/testing';
 import { TestConclave } from '@conclave/client/testing/nest';
+import { requestOutcomes } from '@conclave/config-model';
 import { type Job, type Queue } from 'bullmq';
 import { sql } from 'drizzle-orm';
 import { drizzle } from 'drizzle-orm/mysql2';
@@ -12,6 +13,7 @@ import { Kysely, MysqlDialect, PostgresDialect } from 'kysely';
 import mysql from 'mysql2';
 import mysqlPromises from 'mysql2/promise';
 import pg from 'pg';
+import { type Sql } from 'postgres';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { RedisServers } from '../../benchmark/latency/redis-servers.js';
 import { freePorts, hasProgram } from '../../members/member-process.js';
@@ -19,6 +21,8 @@ import { type LoginServer, mariaDbLogins, postgresLogins } from './login-servers
 import { hasMariaDb } from './mariadb-server.js';
 import { PageFiles } from './page-files.js';
 import { postgresPrograms } from './postgres-server.js';
+import { mysqlStyles, pgStyles } from './query-styles.js';
+import { underLoad } from './under-load.js';
 
 interface Tables {
   orders: { total: number };
@@ -36,7 +40,9 @@ async function instance(path: string, first: string) {
   const fake = fakeConclave();
   const center = new TestConclave(fake, 'shop', 'dev');
   await center.publish('env', { [path]: first });
-  const client = fake.client({ config: { app: 'shop', env: 'dev' } });
+  const requests = requestSourceOf(new RequestCounter(), fake.clock, 'shop');
+  const config = { app: 'shop', env: 'dev', report: true, [internal]: { requests } };
+  const client = fake.client({ config });
   onTestFinished(() => client.close());
   const internals = internalsOf(client.config)!;
   const state = () => internals.rotations.of('shop/env', 'shop/env').at(0)?.state;
@@ -48,7 +54,7 @@ async function instance(path: string, first: string) {
     await expect.poll(state, { interval: 5 }).not.toBe('open');
     return state();
   };
-  return { client, internals, release, rotate, failure };
+  return { client, internals, release, rotate, failure, state, requests };
 }
 
 /** Runs a sample of the guide. @param imports replaces the sample's imports of the application's own files. */
@@ -63,34 +69,6 @@ function sample<T>(name: string, imports: object): Promise<T> {
     files.remove();
     Reflect.deleteProperty(globalThis, slot);
   });
-}
-
-/** Runs each operation in three loops during ten rotations, and returns how many have succeeded. None may fail. */
-async function underLoad(
-  operations: readonly (() => Promise<unknown>)[],
-  rotate: (round: number) => Promise<void>,
-) {
-  const failures: unknown[] = [];
-  let [count, isDone] = [0, false];
-  const loops = [...operations, ...operations, ...operations].map(async (operation) => {
-    while (!isDone && failures.length < 10)
-      await operation().then(
-        () => (count += 1),
-        (error) => failures.push(error),
-      );
-  });
-  try {
-    for (let round = 1; round <= 10; round += 1) {
-      const before = count;
-      await rotate(round);
-      await expect.poll(() => count >= before + 20 || failures, { interval: 5 }).toBe(true);
-    }
-  } finally {
-    isDone = true;
-    await Promise.all(loops);
-  }
-  expect(failures).toEqual([]);
-  return count;
 }
 
 describe.for([
@@ -171,6 +149,50 @@ describe.for([
     expect(JSON.stringify(await query('SELECT current_user'))).toContain('second');
   });
 
+  it.runIf(isInstalled)('counts queries in every style, and confirms no login with failed ones', async () => {
+    server.execute('CREATE TABLE ids (id int PRIMARY KEY)');
+    const { rotate, query, pool, state, requests } = await plainPool(newLogin('counted'));
+    server.execute(`ALTER USER counted ${type === 'postgres' ? 'PASSWORD' : 'IDENTIFIED BY'} 'changed'`);
+    await rotate(urlOf('counted', 'changed'));
+    await query('INSERT INTO ids VALUES (1)');
+    await expect(query('INSERT INTO ids VALUES (1)')).rejects.toThrow(/duplicate/i);
+    expect(state()).toBe('closed');
+
+    const code = type === 'postgres' ? '42P01' : 'ER_NO_SUCH_TABLE';
+    const styles = pool instanceof pg.Pool ? pgStyles(pool) : mysqlStyles(pool);
+    for (const run of styles) {
+      expect(await run('SELECT id FROM ids')).toEqual([{ id: 1 }]);
+      await expect(run('SELECT id FROM absent')).rejects.toMatchObject({ code });
+    }
+    const { work = [], rebuilt } = requests.sample('totals');
+    const counts = new Map(work).get('query database')!;
+    expect([counts[requestOutcomes.ok], counts[requestOutcomes.serverError]]).toEqual([
+      styles.length + 1,
+      styles.length,
+    ]);
+    expect([state(), rebuilt]).toEqual([
+      'unverified',
+      [{ name: 'query database', ageMs: 0, errorCodes: { [code]: styles.length } }],
+    ]);
+  });
+
+  if (type === 'postgres') {
+    it.runIf(isInstalled)('fails no query of the postgres.js recipe in ten rotations', async () => {
+      const { client, rotate, release, failure } = await instance('DATABASE_URL', newLogin('js0'));
+      const { database } = await sample<{ database: Resource<Sql> }>('sql.ts', { client });
+      await release(urlOf('js0', 'wrong'));
+      await expect.poll(failure).toContain('28P01');
+      const operations = [
+        () => database.use((sql) => sql`INSERT INTO orders VALUES (1)`),
+        () => database.use((sql) => sql.begin((tx) => tx`INSERT INTO orders VALUES (1)`)),
+      ];
+      await underLoad(operations, async (round) => {
+        expect(await rotate(newLogin(`js${round}`))).toBe('closed');
+        server.removeUser(`js${round - 1}`);
+      });
+    });
+  }
+
   it.runIf(isInstalled)('survives a session set-up that fails for a login that it tries', async () => {
     const { rotate, pool } = await plainPool(newLogin('plain'));
     let sessions = 0;
@@ -181,7 +203,7 @@ describe.for([
     };
     if (pool instanceof pg.Pool) pool.on('connect', setUp);
     else pool.pool.on('connection', setUp);
-    expect([await rotate(newLogin('tried')), sessions]).toEqual(['unverified', 1]);
+    expect([await rotate(newLogin('tried')), sessions]).toEqual(['unverified', type === 'postgres' ? 3 : 1]);
   });
 
   it.runIf(isInstalled)('survives the loss of its connections, and does not wait for them', async () => {

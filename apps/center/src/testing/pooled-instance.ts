@@ -8,6 +8,8 @@ export interface PooledOptions extends Partial<ConfigOptions> {
   readonly preflight?: boolean;
   /** Without one, it only reads the password. Default true. */
   readonly hasPool?: boolean;
+  /** True for a pool without `verify`. */
+  readonly isLazy?: boolean;
 }
 
 export interface PooledInstance {
@@ -20,11 +22,16 @@ export interface PooledInstance {
   crash(): Promise<void>;
 }
 
+function verify(password: string): Promise<never> | undefined {
+  if (password === 'wrong') throw Object.assign(new Error(`${password} is wrong`), { code: '28P01' });
+  return password === 'slow' ? new Promise(() => undefined) : undefined;
+}
+
 /** An instance in `prod` with a pool for `db.password`. A login fails with `wrong`, and hangs with `slow`. */
 export async function startPooled(
   conclave: FakeConclave,
   instanceId: string,
-  { namespace = 'billing', preflight = true, hasPool = true, ...options }: PooledOptions = {},
+  { namespace = 'billing', preflight = true, hasPool = true, isLazy = false, ...options }: PooledOptions = {},
 ): Promise<PooledInstance> {
   const clock = new ProcessClock(conclave.clock);
   const identity = { app: 'shop', env: 'prod', instanceId, build: '1', report: true, environment: {} };
@@ -41,10 +48,7 @@ export async function startPooled(
           if (purpose === 'preflight') tried.push(password);
           return password;
         },
-        verify: (password) => {
-          if (password === 'wrong') throw Object.assign(new Error(`${password} is wrong`), { code: '28P01' });
-          return password === 'slow' ? new Promise(() => undefined) : undefined;
-        },
+        ...(!isLazy && { verify }),
       });
   await conclave.advance('2s');
   return { pool, config, clock, tried, crash: () => config.close({ crashed: true }) };

@@ -1,4 +1,10 @@
-import { instanceName, type Progress, type Rotation, sameRotations } from '@conclave/center-api';
+import {
+  instanceName,
+  type Progress,
+  type Rotation,
+  rotationSummary,
+  sameRotations,
+} from '@conclave/center-api';
 import { Link } from '@tanstack/react-router';
 import { type ReactElement } from 'react';
 import { useTexts } from '../texts/texts.js';
@@ -33,7 +39,7 @@ function Row({
   env,
   app,
   paths,
-  rotation: { release, isSecret, closed, open, unconfirmed, instances },
+  rotation,
 }: {
   readonly env: string;
   readonly app: string;
@@ -41,16 +47,17 @@ function Row({
   readonly rotation: Rotation;
 }): ReactElement {
   const { say } = useTexts();
+  const { release, isSecret, closed, open, unconfirmed, instances } = rotation;
   const state = open > 0 ? 'open' : unconfirmed > 0 ? 'unconfirmed' : 'closed';
   const unlisted = open + unconfirmed - instances.length;
   const count = { open, unconfirmed, closed }[state];
-  const isLacking = instances.some(({ missing }) => missing !== undefined);
+  const summary = rotationSummary(rotation);
   return (
     <div>
       <div className="grow problem" style={{ overflowWrap: 'anywhere' }}>
         <span className="mono">{paths.join(say('listSeparator'))}</span>
-        <span className={isLacking ? 'error' : undefined}>
-          {say(isLacking ? 'rotationSummary_lacking' : `rotationSummary_${state}`, { count, release })}
+        <span className={summary === 'lacking' || summary === 'failing' ? 'error' : undefined}>
+          {say(`rotationSummary_${summary}`, { count, release })}
           {state === 'closed' && isSecret === true && say('sentenceGap') + say('rotationRevoke')}
         </span>
         {instances.map((each) => (
@@ -67,9 +74,10 @@ function Row({
               {' · '}
               {[
                 each.app,
-                each.missing === undefined && say(`rotationUse_${each.state}`),
+                (each.missing ?? each.errorCodes) === undefined && say(`rotationUse_${each.state}`),
                 each.copies?.map(({ namespace, path }) => `${namespace}: ${path}`).join(say('listSeparator')),
                 each.missing && say('rotationMissing', { permissions: each.missing.join('; ') }),
+                each.errorCodes && say('rotationErrors', { codes: each.errorCodes.join(', ') }),
               ]
                 .filter(Boolean)
                 .join(' · ')}

@@ -54,6 +54,19 @@ export const outcomesEn = {
   rotationUse_unverified: 'Its new login may lack permissions of the old one. Compare them.',
   rotationUse_copied:
     'It also reads that value at another key. If that is the same credential, change it too, and restart the instance unless a resource uses that key.',
+  rotationUse_untested: 'Its resource has no verify function.',
+  rotationUse_baking: 'It runs a release that is still baking.',
+  'rotationUse_work-failed': 'Work has failed with the release.',
+  'rotationUse_rolled-back': 'It has returned to an earlier value.',
+  rotationErrors: 'Queries have failed with its new login ({{codes}}).',
+  rotationSummary_failing:
+    'Work has failed with the new value. Keep the previous one until you have fixed the cause.',
+  'rotationSummary_rolled-back':
+    'Release {{release}} is a rollback, so an earlier value is in use again. Do not revoke that one.',
+  rotationSummary_baking:
+    'A rollback can still restore the previous value. Keep it until the bake has ended.',
+  rotationSummary_untested:
+    'These instances no longer use the previous value, but the new one is untested. Make a call with it before you revoke the previous one.',
   rotationMissing: 'Its new login lacks {{permissions}}.',
   rotationSummary_lacking:
     'The new login lacks permissions, so requests may be failing now. Grant them or roll back, and keep the previous login until then.',
@@ -113,6 +126,15 @@ export const outcomesZh: Readonly<Record<keyof typeof outcomesEn, string>> = {
   rotationUse_abandoned: '使用该值的一次构建已超时但仍在运行。请重启它。',
   rotationUse_unverified: '新账号可能缺少旧账号的权限。请对比两者的权限。',
   rotationUse_copied: '它还通过另一个键读取该值。若是同一凭据，请一并修改；若没有资源跟随该键，还需重启它。',
+  rotationUse_untested: '其资源没有 verify 函数。',
+  rotationUse_baking: '它运行的某个版本仍在观察期。',
+  'rotationUse_work-failed': '该版本发布后有操作失败。',
+  'rotationUse_rolled-back': '已恢复使用较早的值。',
+  rotationErrors: '新账号的查询出现失败（{{codes}}）。',
+  rotationSummary_failing: '使用新值的操作出现失败。请在排除原因之前保留旧值。',
+  'rotationSummary_rolled-back': '版本 {{release}} 是一次回滚，较早的值已重新启用，请勿吊销该值。',
+  rotationSummary_baking: '回滚仍可能恢复旧值。请保留旧值，直到观察期结束。',
+  rotationSummary_untested: '以下实例已不再使用旧值，但新值尚未验证。请先用新值成功调用一次，再吊销旧值。',
   rotationMissing: '它的新账号缺少 {{permissions}}。',
   rotationSummary_lacking: '新账号缺少权限，请求可能正在失败。请授予权限或回滚，在此之前保留旧账号。',
   'outcomeCause_older-sdk': '其 SDK 不上报应用是否运行正常。',

@@ -11,8 +11,8 @@ import { checkVerify, type LoginOptions, loginOptionNames } from './pool-resourc
 import { SwitchingPool } from './switching-pool.js';
 
 /**
- * The options of `livePgPool` and `liveMysqlPool`. Without `verify`, a rotation to another database user is reported as
- * unconfirmed.
+ * The options of `livePgPool` and `liveMysqlPool`. Without `verify`, a rotation to another user, database or server is
+ * reported as unconfirmed.
  */
 export interface LivePoolOptions<Driver, PoolOptions> extends LoginOptions {
   /** The package `pg` or `mysql2`. */

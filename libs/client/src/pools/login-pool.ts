@@ -2,7 +2,9 @@ import { EventEmitter } from 'node:events';
 import { abortable, cancellationOf } from '../base/cancellation.js';
 import { type DatabaseLogin } from './database-login.js';
 import { type Permissions } from './permissions.js';
-import { type DriverPool, type PoolDriver, type Query } from './pool-driver.js';
+import { type DriverPool, type Loan, type OnResult, type PoolDriver, type Query } from './pool-driver.js';
+import { QueryResults } from './query-results.js';
+import { type RowSecurity } from './row-security.js';
 
 export interface Identity {
   /** As the server names it, wherever the driver has found it. */
@@ -10,15 +12,29 @@ export interface Identity {
   readonly db: string | null;
 }
 
+/** What a login can do. */
+export interface Access {
+  /** Undefined when the application's tables are unknown. */
+  readonly permissions: Permissions | undefined;
+  readonly rows: RowSecurity;
+}
+
 /** The real pool of one login. */
 export class LoginPool<Connection> {
   readonly pool: DriverPool<Connection>;
+  readonly results = new QueryResults();
+  /** Set while it is the newest pool, because a draining one says nothing about the current login. */
+  onResult: OnResult | undefined;
   /** Known once it is verified. */
   identity: Identity | undefined;
+  /** Its server, database and user, once it is verified. A new password does not change it. */
+  target = '';
+  /** The last login before it that had another target. */
+  predecessor: { readonly target: string; readonly rows: RowSecurity | undefined } | undefined;
   /** Set when it may be unable to do the work of the pool before it: the permissions that it is known to lack. */
   missing: readonly string[] | undefined;
   /** Set while it lacks any: the permissions of the last login that had them all. Its successor needs those too. */
-  expected: Permissions | undefined;
+  expected: Access | undefined;
 
   /** @param listeners gets the events of the pool. */
   constructor(
@@ -27,10 +43,29 @@ export class LoginPool<Connection> {
     private readonly listeners: EventEmitter,
   ) {
     this.pool = this.forwarding(driver.createPool(login), driver.events);
+    this.pool.native.on(driver.events[0], (connection: Connection) =>
+      driver.observe(connection, (errorCode) => this.onResult?.(errorCode)),
+    );
+  }
+
+  /** True while another comparison can change {@link missing}. */
+  get needsRecheck(): boolean {
+    return this.expected !== undefined || (this.missing ?? []).length > 0;
+  }
+
+  /** A failed connection counts as a failed query. The error of an exhausted pool has no code, and does not. */
+  async borrow(): Promise<Loan<Connection>> {
+    try {
+      return await this.pool.borrow();
+    } catch (error) {
+      const { code } = (error ?? {}) as { readonly code?: unknown };
+      if (typeof code === 'string') this.onResult?.(code);
+      throw error;
+    }
   }
 
   /** Runs statements on a connection of their own, because those of the pool can all be in use. */
-  async probe<T>(signal: AbortSignal, run: (query: Query) => Promise<T>): Promise<T> {
+  async probe<T>(signal: AbortSignal, run: (query: Query, connection: Connection) => Promise<T>): Promise<T> {
     const { driver } = this;
     const probe = driver.createProbe(this.login);
     probe.native.on(driver.events[0], (connection: object) =>
@@ -43,7 +78,7 @@ export class LoginPool<Connection> {
       const { connection, release, cut } = await probe.borrow();
       try {
         signal.throwIfAborted();
-        return await abortable(run(driver.queryOn(connection)), signal);
+        return await abortable(run(driver.queryOn(connection), connection), signal);
       } finally {
         if (signal.aborted) cut(cancellationOf(signal));
         else release();

@@ -1,6 +1,7 @@
 import { EventEmitter } from 'node:events';
 import { promisify } from 'node:util';
 import { type DatabaseLogin, loginFields, loginIn } from './database-login.js';
+import { type CommandQueue, observeCommands } from './mysql-results.js';
 import {
   type DriverPool,
   type Loan,
@@ -12,7 +13,8 @@ import {
 
 type Callback<T = void> = (error: unknown, value: T) => void;
 
-export interface MysqlConnection extends EventEmitter {
+export interface MysqlConnection extends EventEmitter, CommandQueue {
+  readonly config: Readonly<Record<'host' | 'port' | 'socketPath' | 'user', unknown>>;
   readonly stream?: { destroy(error: unknown): void };
   release(): void;
   destroy(): void;
@@ -41,6 +43,8 @@ export function mysqlDriver(mysql: Mysql, options: object): PoolDriver<MysqlConn
     events: ['connection', 'acquire', 'release', 'enqueue'],
     endsLoans: true,
     identitySql: 'SELECT CURRENT_USER() AS login, DATABASE() AS db',
+    addressOf: ({ config: { host, port, socketPath, user } }) => [host, port, socketPath, user],
+    observe: observeCommands,
     createPool,
     // The driver limits the login by default.
     createProbe: createPool,

@@ -3,9 +3,9 @@ import { labelOf, type Permission, type Permissions, type Table } from './permis
 import { type Query } from './pool-driver.js';
 
 /** The user cannot use the table in this way, the table does not exist, or the server is read-only. */
-const tableErrors: readonly unknown[] = [1044, 1142, 1146, 1290, 1792];
-/** The user cannot use one of the columns, or it does not exist. */
-const columnErrors: readonly unknown[] = [1054, 1143];
+const tableErrors: readonly unknown[] = [1044, 1049, 1142, 1146, 1290, 1792, 1836];
+/** The user cannot use one of the columns, it does not exist, or it is generated. */
+const columnErrors: readonly unknown[] = [1054, 1143, 1906, 3105];
 
 type Statement = (columns: readonly string[]) => string;
 
@@ -74,17 +74,20 @@ async function permittedParts(
   return permitted;
 }
 
-/** MariaDB writes a default that uses a sequence with quoted names. MySQL has no sequences. */
+/**
+ * The columns whose sequence is usable. MariaDB quotes a sequence with its database, which can differ between two
+ * logins. MySQL has no sequences.
+ */
 async function usableSequences(query: Query, { schema, name }: Table): Promise<readonly string[]> {
-  const defaults = await query<{ readonly value: unknown }>(
-    `SELECT column_default AS value FROM information_schema.columns
+  const defaults = await query<{ readonly part: string; readonly value: unknown }>(
+    `SELECT column_name AS part, column_default AS value FROM information_schema.columns
      WHERE table_schema = COALESCE(${literal(schema)}, DATABASE()) AND table_name = ${literal(name)}`,
   );
   const usable: string[] = [];
-  for (const { value } of defaults) {
+  for (const { part, value } of defaults) {
     const sequence = /^nextval\((`(?:[^`]|``)+`\.`(?:[^`]|``)+`)\)$/.exec(String(value))?.[1];
     if (sequence === undefined) continue;
-    usable.push(...(await permittedParts(query, [sequence], () => `EXPLAIN SELECT NEXTVAL(${sequence})`)));
+    usable.push(...(await permittedParts(query, [part], () => `EXPLAIN SELECT NEXTVAL(${sequence})`)));
   }
   return usable;
 }

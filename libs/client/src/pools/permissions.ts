@@ -5,6 +5,8 @@ export interface Table {
   readonly schema?: string | undefined;
   readonly name: string;
   readonly isView: boolean;
+  /** A fencing gate deletes no rows, and its table can be in another database. */
+  readonly isGate?: boolean;
   /** The columns that the application reads, and those that it can write. */
   readonly columns: readonly string[];
   readonly writable: readonly string[];
@@ -15,8 +17,8 @@ const statements = ['SELECT', ...writes] as const;
 
 export interface Permission {
   readonly table: string;
-  readonly action: (typeof statements)[number] | 'sequence usage' | 'row access';
-  /** A column, sequence or row security policy. Two logins can have the same action for different parts. */
+  readonly action: (typeof statements)[number] | 'sequence usage' | 'the same schema';
+  /** A column, sequence or schema. Two logins can have the same action for different parts. */
   readonly part: string;
 }
 
@@ -29,37 +31,54 @@ export class MissingPermissionsError extends VerificationError {
   readonly code: string;
 
   constructor(missing: readonly string[]) {
-    const text =
-      missing.slice(0, 3).join('; ') + (missing.length > 3 ? `; and ${missing.length - 3} more` : '');
+    const text = shortList(missing);
     super(`the new login lacks ${text}; grant that, or pass your own verify`);
     this.code = `lacks ${text}`;
   }
+}
+
+export function shortList(items: readonly string[]): string {
+  return items.slice(0, 3).join('; ') + (items.length > 3 ? `; and ${items.length - 3} more` : '');
 }
 
 export function labelOf({ schema, name }: Table): string {
   return schema === undefined ? name : `${schema}.${name}`;
 }
 
-/**
- * Describes what the new login has lost, as in `INSERT, DELETE on orders`.
- *
- * @throws MissingPermissionsError if it has lost a whole table, or every write that this process may need.
- */
-export function lostPermissions(
-  before: Permissions,
-  after: Permissions,
-  hasWritten: boolean,
-): readonly string[] {
+/** Describes what the new login has lost, as in `INSERT, DELETE on orders`. */
+export function lostPermissions(before: Permissions, after: Permissions): readonly string[] {
   const keyOf = ({ table, action, part }: Permission): string => JSON.stringify([table, action, part]);
   const kept = new Set(after.map(keyOf));
-  const lost = before.filter((each) => !kept.has(keyOf(each)));
-  const usable = tablesWith(after, statements);
-  const closed = [...tablesWith(before, statements)].filter((table) => !usable.has(table));
-  if (closed.length > 0)
-    throw new MissingPermissionsError(closed.map((table) => `any access to table ${table}`));
-  if (hasWritten && tablesWith(before, writes).size > 0 && tablesWith(after, writes).size === 0)
-    throw new MissingPermissionsError(['any write access']);
-  return described(lost);
+  const usable = tablesWith(before, statements);
+  return described(before.filter((each) => usable.has(each.table) && !kept.has(keyOf(each))));
+}
+
+/** @throws MissingPermissionsError if the new login has lost a whole table, or every write that this process may need. */
+export function checkUsable(before: Permissions, after: Permissions, hasWritten: boolean): void {
+  const needsWrites = hasWritten && tablesWith(before, writes).size > 0;
+  const missing = missingAccess([...tablesWith(before, statements)], after, needsWrites);
+  if (missing.length > 0) throw new MissingPermissionsError(missing);
+}
+
+/** What is evidently missing when there is no login to compare with. */
+export function unmetNeeds(tables: readonly Table[], permissions: Permissions): readonly string[] {
+  const own = tables.filter(({ isGate }) => isGate !== true);
+  return missingAccess(
+    own.map(labelOf),
+    permissions,
+    own.some(({ isView }) => !isView),
+  );
+}
+
+function missingAccess(
+  tables: readonly string[],
+  permissions: Permissions,
+  needsWrites: boolean,
+): readonly string[] {
+  const usable = tablesWith(permissions, statements);
+  const closed = tables.filter((table) => !usable.has(table));
+  if (closed.length > 0) return closed.map((table) => `any access to table ${table}`);
+  return needsWrites && tablesWith(permissions, writes).size === 0 ? ['any write access'] : [];
 }
 
 function tablesWith(permissions: Permissions, actions: readonly Permission['action'][]): ReadonlySet<string> {

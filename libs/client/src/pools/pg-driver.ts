@@ -1,9 +1,23 @@
 import { type EventEmitter } from 'node:events';
 import { type DatabaseLogin } from './database-login.js';
 import { type PgOptions, withLogin } from './pg-options.js';
-import { type DriverPool, type PoolDriver, probeMs, type Query, withCallback } from './pool-driver.js';
+import { pgRowSecurity } from './pg-row-security.js';
+import {
+  type DriverPool,
+  type OnResult,
+  type PoolDriver,
+  probeMs,
+  type Query,
+  withCallback,
+} from './pool-driver.js';
 
 export interface PgClient extends EventEmitter {
+  readonly host?: string;
+  readonly port?: number;
+  readonly user?: string;
+  readonly database?: string;
+  /** Emits the server's messages. The client of `pg-native` has none. */
+  readonly connection?: EventEmitter;
   release: (error?: unknown) => void;
   query(sql: string, values?: readonly unknown[]): Promise<{ readonly rows?: readonly unknown[] }>;
 }
@@ -18,6 +32,12 @@ export interface Pg {
 
 type Callback = (error: unknown, client?: PgClient, release?: PgClient['release']) => void;
 
+/**
+ * The SQLSTATE classes of a rejected login and of a missing database or schema; then a read-only server, a denied
+ * permission, and a missing table, column or function.
+ */
+const loginErrors = /^(?:28...|3D...|3F...|25006|42501|42P01|42703|42883)$/;
+
 export function pgDriver(pg: Pg, options: PgOptions): PoolDriver<PgClient> {
   const poolWith = (login: DatabaseLogin, limits?: object): DriverPool<PgClient> =>
     poolOf(new pg.Pool({ ...withLogin(options, login), ...limits }));
@@ -26,7 +46,10 @@ export function pgDriver(pg: Pg, options: PgOptions): PoolDriver<PgClient> {
     prototype: pg.Pool.prototype as object,
     events: ['connect', 'acquire', 'release', 'remove', 'error'],
     endsLoans: false,
-    identitySql: 'SELECT session_user AS login, current_database() AS db',
+    identitySql: `SELECT session_user AS login, current_database() AS db, current_user, current_setting('search_path')`,
+    rowSecurity: pgRowSecurity,
+    addressOf: ({ host, port, user, database }) => [host, port, user, database],
+    observe,
     createPool: (login) => poolWith(login),
     createProbe: (login) => poolWith(login, { connectionTimeoutMillis, query_timeout: probeMs }),
     queryOn: (client) => (async (sql, values) => (await client.query(sql, values)).rows ?? []) as Query,
@@ -45,6 +68,13 @@ export function pgDriver(pg: Pg, options: PgOptions): PoolDriver<PgClient> {
       };
     },
   };
+}
+
+function observe({ connection }: PgClient, onResult: OnResult): void {
+  connection?.on('commandComplete', () => onResult(undefined));
+  connection?.on('errorMessage', ({ code = '' }: { readonly code?: string }) => {
+    if (loginErrors.test(code)) onResult(code);
+  });
 }
 
 function poolOf(native: InstanceType<Pg['Pool']>): DriverPool<PgClient> {

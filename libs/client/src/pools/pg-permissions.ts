@@ -7,7 +7,7 @@ import { type Query } from './pool-driver.js';
  */
 const sql = `
 WITH tables AS (
-  SELECT wanted.label, wanted.columns::jsonb AS columns, c.oid
+  SELECT wanted.label, wanted.columns::jsonb AS columns, c.oid, n.nspname
   FROM unnest($1::text[], $2::text[], $3::text[], $4::text[]) AS wanted (label, schema, name, columns)
   JOIN pg_class c ON c.relname = wanted.name
   JOIN pg_namespace n ON n.oid = c.relnamespace
@@ -30,15 +30,10 @@ JOIN pg_depend e ON e.classid = 'pg_attrdef'::regclass AND e.objid = d.oid AND e
 JOIN pg_class s ON s.oid = e.refobjid
 WHERE CASE WHEN s.relkind = 'S' THEN has_sequence_privilege(s.oid, 'USAGE, UPDATE') END
 UNION ALL
-SELECT label, 6, 'row access', '' FROM tables t WHERE NOT row_security_active(t.oid)
-UNION ALL
-SELECT label, 6, 'row access', p.polname::text
-FROM tables t JOIN pg_policy p ON p.polrelid = t.oid AND p.polpermissive
-WHERE NOT row_security_active(t.oid)
-  OR EXISTS (SELECT FROM unnest(p.polroles) AS r WHERE CASE WHEN r = 0 THEN true ELSE pg_has_role(r, 'USAGE') END)
+SELECT label, 6, 'the same schema', nspname::text FROM tables
 ORDER BY 1, 2`;
 
-/** The permissions of a connection's user. Row security counts too, because it hides rows without an error. */
+/** The permissions of a connection's user. Another search path can lead to another table of the same name. */
 export function pgPermissions(query: Query, tables: readonly Table[]): Promise<Permissions> {
   return query<Permission>(sql, [
     tables.map(labelOf),

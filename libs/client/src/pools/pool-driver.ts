@@ -1,6 +1,9 @@
 import { type EventEmitter } from 'node:events';
 import { type DatabaseLogin } from './database-login.js';
 
+/** Gets the code of an error that points to the login or the database, or undefined for a success. */
+export type OnResult = (errorCode: string | undefined) => void;
+
 /** Runs a statement, and resolves to its rows. */
 export type Query = <Row = Record<string, unknown>>(
   sql: string,
@@ -30,8 +33,14 @@ export interface PoolDriver<Connection> {
   readonly events: readonly [string, ...string[]];
   /** True when the end of a pool also closes the connections that it has lent. */
   readonly endsLoans: boolean;
-  /** Returns the columns `login` and `db`. */
+  /** Returns the columns `login` and `db`, and whatever else selects the tables and permissions of a session. */
   readonly identitySql: string;
+  /** Reads a `RowSecurity`. Absent for a database without row security. */
+  readonly rowSecurity?: (query: Query) => Promise<ReadonlyMap<string, string | null>>;
+  /** Where the driver has connected, and as whom. */
+  addressOf(connection: Connection): readonly unknown[];
+  /** Follows the server's responses on a new connection. It sees no statement, and changes no result. */
+  observe(connection: Connection, onResult: OnResult): void;
   createPool(login: DatabaseLogin): DriverPool<Connection>;
   /** A pool with time limits. In the application's pool, they would also end the wait for a free connection. */
   createProbe(login: DatabaseLogin): DriverPool<Connection>;

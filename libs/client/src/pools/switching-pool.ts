@@ -45,7 +45,7 @@ export class SwitchingPool<Connection> implements Lender<Connection> {
     for (const resource = this.resource ?? (await this.open()); ;) {
       const held = resource.hold();
       this.holds.add(held);
-      const borrowing = held.value.pool.borrow();
+      const borrowing = held.value.borrow();
       try {
         return this.holding(await abortable(borrowing, held.signal), held);
       } catch (error) {

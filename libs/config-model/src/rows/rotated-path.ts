@@ -8,7 +8,7 @@ export const rotationChecksCapability = 'rotation-checks';
 
 /** For each requested namespace. A report that has this many may have dropped older ones. */
 export const rotatedPathsMax = 50;
-/** For the `copies` and the `missing` of one path. */
+/** For the `copies`, `missing` and `errorCodes` of one path. */
 export const rotatedDetailsMax = 5;
 const textMax = 200;
 
@@ -21,6 +21,7 @@ export const rotatedStates = [
   'unverified',
   'no-resource',
   'copied',
+  'untested',
   'closed',
 ] as const;
 
@@ -42,14 +43,18 @@ export interface RotatedPath {
    * one was closed while in use, so a server may still run its statement. `no-resource`: the application reads the path in
    * another way, so nothing shows when it stops using a value. `abandoned`: a build with the replaced value has
    * timed out and not ended. `unverified`: the new login may lack permissions of the old one. `copied`: another path has
-   * the replaced value.
+   * the replaced value. `untested`: the earlier resources are closed, but nothing has succeeded with the new secret.
    */
   readonly state: (typeof rotatedStates)[number];
   readonly isSecret?: true;
+  /** For `closed`: a resource has passed a test with the new value. SDKs up to 0.4.0 do not report it. */
+  readonly isTested?: true;
   /** For `copied`. */
   readonly copies?: readonly SecretCopy[];
   /** For `unverified`: the permissions that are known to be missing, such as `DELETE on orders`. */
   readonly missing?: readonly string[];
+  /** For `unverified`: the codes with which queries of the new login have failed. */
+  readonly errorCodes?: readonly string[];
 }
 
 export function leastReassuring<T extends Pick<RotatedPath, 'state'>>(uses: readonly T[]): T | undefined {
@@ -75,7 +80,7 @@ export function rotatedOf(value: ConfigValue | undefined): { readonly rotated?: 
   return rotated.length === 0 ? {} : { rotated };
 }
 
-function detailsOf(details: ConfigTree): Pick<RotatedPath, 'copies' | 'missing'> {
+function detailsOf(details: ConfigTree): Pick<RotatedPath, 'copies' | 'missing' | 'errorCodes' | 'isTested'> {
   const itemsOf = (value: ConfigValue | undefined): readonly ConfigValue[] =>
     value !== undefined && isList(value) ? value.slice(0, rotatedDetailsMax) : [];
   const copies = itemsOf(details['copies'])
@@ -85,8 +90,13 @@ function detailsOf(details: ConfigTree): Pick<RotatedPath, 'copies' | 'missing'>
         ? { namespace, path: path.slice(0, textMax) }
         : [],
     );
-  const missing = itemsOf(details['missing']).flatMap((each) =>
-    typeof each === 'string' ? each.slice(0, textMax) : [],
-  );
-  return { ...(copies.length > 0 && { copies }), ...(missing.length > 0 && { missing }) };
+  const stringsOf = (name: string): readonly string[] =>
+    itemsOf(details[name]).flatMap((each) => (typeof each === 'string' ? each.slice(0, textMax) : []));
+  const [missing, errorCodes] = [stringsOf('missing'), stringsOf('errorCodes')];
+  return {
+    ...(copies.length > 0 && { copies }),
+    ...(missing.length > 0 && { missing }),
+    ...(errorCodes.length > 0 && { errorCodes }),
+    ...(details['isTested'] === true && { isTested: true }),
+  };
 }

@@ -21,6 +21,7 @@ class Login {
   @ConfigKey('username') username?: string;
   @ConfigKey('password') password?: string;
   @ConfigKey('database') database?: string;
+  @ConfigKey('port') port?: number;
   @ConfigKey('url') url?: string;
 }
 
@@ -28,8 +29,9 @@ export interface Application {
   readonly source: DataSource;
   /** Resolves to the reason if the release has failed. */
   release(login: DatabaseLogin): Promise<string | undefined>;
-  /** What it reports about the previous user name. */
-  rotation(): Pick<RotatedPath, 'state' | 'missing'> | undefined;
+  /** What it reports about the previous value. @param path default `username`. */
+  rotation(path?: string): Pick<RotatedPath, 'state' | 'missing'> | undefined;
+  advance(ms: number): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -55,13 +57,14 @@ export async function application(
   return {
     source: module.get(DataSource),
     close,
+    advance: (ms) => module.get(TestConclave).fake.advance(ms),
     release: async (next) => {
       await module.get(TestConclave).publish('db', { ...next });
       await expect.poll(() => outcome().state, { interval: 5 }).not.toBe('in-progress');
       return outcome().reason;
     },
-    rotation: () => {
-      const found = rotations.of('test/db', 'test/db').find(({ path }) => path === 'username');
+    rotation: (wanted = 'username') => {
+      const found = rotations.of('test/db', 'test/db').find(({ path }) => path === wanted);
       return found && { state: found.state, missing: found.missing };
     },
   };

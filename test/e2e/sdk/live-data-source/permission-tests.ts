@@ -1,6 +1,7 @@
+import { fencingTableSql, typeOrmFencingGate } from '@conclave/client';
 import { type LiveDataSourceOptions } from '@conclave/client/nest';
 import { EntitySchema } from 'typeorm';
-import { beforeAll, expect, it } from 'vitest';
+import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import { type LoginServer } from '../login-servers.js';
 import { application, type DatabaseType, userOf } from './application.js';
 
@@ -107,15 +108,88 @@ export function permissionTests(type: DatabaseType, server: () => LoginServer): 
     expect(await switchTo(userWith(...all))).toEqual({ state: 'closed' });
   });
 
+  it('confirms a login after the GRANT for which its queries have failed', async () => {
+    const app = await start();
+    const user = userWith('SELECT, INSERT, UPDATE ON orders', sequence, others);
+    await app.switchTo(user);
+    await expect(app.source.manager.delete(Order, { total: 0 })).rejects.toThrow('denied');
+    server().execute(`GRANT DELETE ON orders TO ${user}`);
+    await expect.poll(() => app.advance(1_000).then(() => app.rotation())).toEqual({ state: 'closed' });
+  });
+
+  it("compares a fencing gate's table, from which nothing deletes", async () => {
+    const { switchTo, source, username } = await start();
+    server().execute(
+      `${fencingTableSql(isPostgres ? 'postgres' : 'mysql', 'Gate')}; GRANT ALL ON Gate TO ${username}`,
+    );
+    onTestFinished(() => void server().execute('DROP TABLE Gate'));
+    typeOrmFencingGate(source, { table: 'Gate' });
+    expect(await switchTo(userWith(...all))).toMatch(/lacks any access to table gate/i);
+    expect(await switchTo(userWith(...all, 'SELECT, INSERT, UPDATE ON Gate'))).toEqual({ state: 'closed' });
+  });
+
   if (isPostgres) {
-    it('does not confirm a user from whom row security hides the rows', async () => {
-      const { switchTo, username } = await start();
-      server().execute(
-        `ALTER TABLE ${odd} ENABLE ROW LEVEL SECURITY; CREATE POLICY own ON ${odd} TO ${username} USING (true)`,
+    /** The policies have `$user` for the first user. */
+    async function startWithPolicies(policies: readonly string[], options?: LiveDataSourceOptions) {
+      const app = await start(options);
+      const created = policies.map(
+        (each, at) => `CREATE POLICY p${at} ON orders ${each.replace('$user', app.username)}`,
       );
+      const dropped = policies.map((_, at) => `DROP POLICY p${at} ON orders`);
+      server().execute(['ALTER TABLE orders ENABLE ROW LEVEL SECURITY', ...created].join('; '));
+      onTestFinished(
+        () => void server().execute(['ALTER TABLE orders DISABLE ROW LEVEL SECURITY', ...dropped].join('; ')),
+      );
+      return app;
+    }
+
+    beforeAll(() => {
+      server().execute(
+        `CREATE FUNCTION who() RETURNS text AS 'SELECT session_user::text' LANGUAGE sql;
+         CREATE FUNCTION tenant() RETURNS text AS 'SELECT who()' LANGUAGE sql`,
+      );
+    });
+
+    it.each([
+      [['TO $user USING (true)']],
+      [['USING (true)', 'AS RESTRICTIVE TO $user USING (id = 1)']],
+      [['USING (total::text = current_user)']],
+      [['USING (total::text = tenant())']],
+      [["USING (total::text = current_setting('app.tenant', true))"]],
+    ])('does not confirm a user who may see other rows under %j', async (policies) => {
+      const { switchTo, username } = await startWithPolicies(policies);
+      server().execute(`ALTER USER ${username} SET app.tenant = '5'`);
       expect(await switchTo(userWith(...all))).toEqual({
         state: 'unverified',
-        missing: ["row access on it's? odd"],
+        missing: ['the same row access on orders'],
+      });
+    });
+
+    it.each([{}, { verify: () => true }])('rejects a bypass of row security with %o', async (options) => {
+      const { switchTo } = await startWithPolicies(
+        ["USING (id::text = current_setting('app.user', true))"],
+        options,
+      );
+      const user = userWith(...all);
+      server().execute(`ALTER USER ${user} BYPASSRLS`);
+      expect(await switchTo(user)).toBe('database threw RowSecurityError (bypasses row security on orders)');
+      expect(await switchTo(userWith(...all))).toEqual({ state: 'closed' });
+    });
+
+    it('can roll back to a user who has bypassed row security before', async () => {
+      const { switchTo, username } = await startWithPolicies([]);
+      server().execute(`ALTER USER ${username} BYPASSRLS`);
+      expect(await switchTo(userWith(...all))).toMatchObject({ state: 'unverified' });
+      expect(await switchTo(username)).toEqual({ state: 'closed' });
+    });
+
+    it('does not confirm a user whose search path leads to another table', async () => {
+      const { switchTo } = await start();
+      const user = userWith(...all);
+      server().execute(`CREATE SCHEMA AUTHORIZATION ${user} CREATE TABLE ${odd} (id int)`);
+      expect(await switchTo(user)).toEqual({
+        state: 'unverified',
+        missing: ["the same schema on it's? odd"],
       });
     });
   }

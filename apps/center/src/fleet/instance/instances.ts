@@ -23,13 +23,15 @@ import { LastResults } from '../../platform/store/last-results.js';
 import { type LiveRow, LiveRows, ofKind } from '../../platform/store/live-rows.js';
 import { PublicNamespaces, type PublicRefs } from '../../platform/store/public-namespaces.js';
 import { Readership } from '../../platform/store/readership.js';
+import { releaseIdOf } from './failed-starts.js';
 import { FleetRows } from './fleet-rows.js';
 import { missingReaders } from './missing-readers.js';
 import { type MissingReport, namesOf } from './missing-report.js';
 import { type InstanceScope, progressOf } from './progress.js';
 import { messageSources, type NamespaceFilter, shownMessage } from './report-messages.js';
 import { stateOfReport } from './report-states.js';
-import { rotatedPaths, rotationOf } from './rotations.js';
+import { RotationHolds } from './rotation-holds.js';
+import { rotatedNamespaces, rotatedPaths, rotationOf } from './rotations.js';
 import {
   hasReceived,
   type InForceByName,
@@ -73,6 +75,7 @@ export class Instances {
     private readonly fleet: FleetRows,
     private readonly publics: PublicNamespaces,
     private readonly clock: CenterClock,
+    private readonly holds: RotationHolds,
   ) {}
 
   /**
@@ -193,6 +196,12 @@ export class Instances {
     return this.troubled.of(env, [reports, inForce], () => troublesOf(reports, inForce));
   }
 
+  /** As `app/namespace`: those whose progress can show a problem. It is not scoped. */
+  async troubledNames(env: string): Promise<ReadonlySet<string>> {
+    const failed = await this.fleet.failedStarts(env);
+    return new Set([...(await this.troubles(env)).namespaces, ...failed.map(({ name }) => name)]);
+  }
+
   /**
    * The progress of namespaces with a current release.
    *
@@ -241,13 +250,33 @@ export class Instances {
     readers: readonly Report[],
     scope: InstanceScope,
   ): Promise<Progress> {
-    const progress = progressOf(id, inForce, readers, scope);
+    const failedStarts = await this.failedStarts(id, inForce);
+    const progress = {
+      ...progressOf(id, inForce, readers, scope),
+      ...(failedStarts > 0 && { failedStarts }),
+    };
     const name = formatRef(id);
     const paths = rotatedPaths(name, inForce, readers);
     if (paths.length === 0) return progress;
     const { readers: missing } = await this.readersOf(id, await this.vanished(id.env), inForce);
-    const inputs = { name, inForce, readers, missing, ...scope };
+    const holds = await this.holds.of(id, paths, rotatedNamespaces(readers), inForce);
+    const inputs = { name, inForce, readers, missing, holds, ...scope };
     return { ...progress, rotations: paths.map((path) => rotationOf(path, inputs)) };
+  }
+
+  /** Reports are untrusted, so it counts only apps that may read the namespace. */
+  private async failedStarts(id: NamespaceId, inForce: InForceByName): Promise<number> {
+    const name = formatRef(id);
+    const current = inForce.get(name)?.current;
+    const records = (await this.fleet.failedStarts(id.env)).filter(
+      (each) => each.name === name && each.release === (current && releaseIdOf(current)),
+    );
+    if (records.length === 0) return 0;
+    const allowed = await this.readership.among(
+      id,
+      records.map(({ app }) => app),
+    );
+    return records.flatMap(({ app, processes }) => (allowed.has(app) ? processes : [])).length;
   }
 
   /** The missing instances, from the moment at which their report ends. A frozen process keeps its connections. */

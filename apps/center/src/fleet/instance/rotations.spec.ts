@@ -1,6 +1,8 @@
-import { type NamespaceName } from '@conclave/center-api';
+import { type NamespaceName, type ReleasePolicy } from '@conclave/center-api';
+import { internal, RequestCounter, requestSourceOf } from '@conclave/client/internal';
 import { decodeInstance, encodeInstance, instanceKey } from '@conclave/config-model';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { RollbackService } from '../../release/direct/rollback.service.js';
 import { TrialService } from '../../release/trial/trial.service.js';
 import { type PooledOptions, startPooled } from '../../testing/pooled-instance.js';
 import { billing, pay, root, SecretWorld, shared } from '../../testing/secret-world.js';
@@ -8,21 +10,22 @@ import { Instances } from './instances.js';
 
 let world: SecretWorld;
 beforeEach(async () => {
-  world = await SecretWorld.open();
+  world = await SecretWorld.openWithFakeTime();
   await rotate('one');
 });
 afterEach(() => world.close());
 
-async function rotate(password: string, name: NamespaceName = billing) {
+async function rotate(password: string, name: NamespaceName = billing, policy?: ReleasePolicy) {
   await world.set(name, 'db.password', password);
-  await release(name);
+  await release(name, policy);
 }
 
-async function release(name: NamespaceName) {
+async function release(name: NamespaceName, policy?: ReleasePolicy) {
   const releasing = world.center.releases.release(root, {
     env: 'prod',
     documents: [name],
     allowMissingKeys: 'test',
+    ...(policy && { policy }),
   });
   await Promise.all([releasing, world.conclave.advance('4s')]);
   await world.conclave.advance('2s');
@@ -143,4 +146,75 @@ it('does not take the values of a cancelled trial for a rotation', async () => {
   await trials.takeBack(root, 'prod', id);
   await world.conclave.advance('2s');
   expect(await rotations()).toBeUndefined();
+});
+
+const bake = { rollBack: true, bakeMs: 20_000 };
+const states = async (name?: NamespaceName) =>
+  (await rotations(name))?.[0].instances.map(({ state }) => state);
+
+it('needs a success with the new secret in each app', async () => {
+  await start('lazy', { isLazy: true });
+  await rotate('two');
+  expect(await rotations()).toMatchObject([
+    { closed: 0, unconfirmed: 1, instances: [{ state: 'untested' }] },
+  ]);
+  await start('verifies');
+  await rotate('three');
+  expect(await states()).toEqual([]);
+});
+
+it('does not take a closed path of SDK 0.4.0 for a success', async () => {
+  const { config } = await start('pooled');
+  await rotate('two');
+  const key = (instance: string) => instanceKey({ env: 'prod', app: 'shop', instance });
+  const { text } = (await world.client.kv.get(key('pooled')))!;
+  await world.client.kv.put(key('older'), text.replace(',"isTested":true', ''));
+  await Promise.all([config.close(), world.conclave.advance('2s')]);
+  expect(await states()).toEqual(['older-sdk']);
+});
+
+it('waits for the bake of a base, and for that of a later release of its reader', async () => {
+  await rotate('one', shared);
+  await world.center.drafts.save(root, pay, { content: 'name: pay', extends: ['shop/shared'], seen: '0' });
+  await release(pay);
+  const { config } = await start('pay-1', { app: 'pay', namespace: 'main' });
+  config.current('main');
+  for (const name of [shared, pay]) {
+    await world.set(name, name === shared ? 'db.password' : 'other', 'two');
+    await release(name, bake);
+    expect(await rotations(shared)).toMatchObject([{ unconfirmed: 1, instances: [{ state: 'baking' }] }]);
+    await world.conclave.advance('30s');
+    expect(await states(shared)).toEqual([]);
+  }
+});
+
+it('confirms nothing after a rollback, even before its watches have delivered that', async () => {
+  await start('pooled');
+  await rotate('two', billing, bake);
+  const instances = world.center.app.get(Instances);
+  const [inForce, reports] = [await instances.inForce('prod'), await instances.reports('prod')];
+  await Promise.all([
+    world.center.app.get(RollbackService).rollback(root, billing),
+    world.conclave.advance('10s'),
+  ]);
+  expect(await states()).toEqual(['rolled-back']);
+  vi.spyOn(instances, 'inForce').mockResolvedValue(inForce);
+  vi.spyOn(instances, 'reports').mockResolvedValue(reports);
+  expect(await rotations()).toMatchObject([{ release: '2', closed: 0, unconfirmed: 1 }]);
+});
+
+it('does not confirm a release with which work has failed', async () => {
+  const requests = requestSourceOf(new RequestCounter(), world.conclave.clock, 'pooled');
+  const options = { preflight: false, [internal]: { requests } };
+  const { pool } = await start('pooled', options);
+  const work = (): void => {
+    requests.record('job', 'mail', pool!.current === 'two');
+    timer = world.conclave.clock.setTimer(100, work);
+  };
+  let timer = world.conclave.clock.setTimer(100, work);
+  await world.conclave.advance('30s');
+  await rotate('two', billing, { rollBack: false });
+  await world.conclave.advance('30s');
+  timer.cancel();
+  expect(await states()).toEqual(['work-failed']);
 });

@@ -10,6 +10,7 @@ import {
 } from '@conclave/config-model';
 import { type NamespaceFilter } from './report-messages.js';
 import { stateOfReport } from './report-states.js';
+import { type Holds } from './rotation-holds.js';
 import { type InForceByName, type Report } from './taken-releases.js';
 
 const rotationsMax = 20;
@@ -22,12 +23,14 @@ export interface RotationInputs {
   readonly readers: readonly Report[];
   /** The last reports of readers that have ended without announcing it. */
   readonly missing: readonly Report[];
+  readonly holds: Holds;
   /** True for the apps whose instances the caller may know. */
   readonly isNamed: (app: string) => boolean;
   readonly canView: NamespaceFilter;
 }
 
-type Use = Pick<RotatedPath, 'copies' | 'missing'> & { readonly state: RotationUse | 'closed' };
+type Details = Pick<RotatedPath, 'copies' | 'missing' | 'errorCodes'>;
+type Use = Details & { readonly state: RotationUse | 'closed' };
 type Subject = Pick<Rotation, 'path' | 'release' | 'isSecret'>;
 
 /** The paths of a namespace that a resource has followed, newest first. Without a resource, nothing could confirm anything. */
@@ -51,11 +54,22 @@ export function rotatedPaths(
   return [...newest.values()].sort(byAge).slice(0, rotationsMax);
 }
 
-/** Counts the instances that may still use the value which a release has replaced. */
+/** The namespaces, as `app/namespace`, in which these instances have seen values replaced. */
+export function rotatedNamespaces(readers: readonly Report[]): ReadonlySet<string> {
+  const documents = readers
+    .flatMap(({ row }) => [...row.namespaces])
+    .flatMap(([name, applied]) => [[name, applied] as const, ...(applied.extends ?? [])]);
+  return new Set(documents.flatMap(([name, { rotated }]) => (rotated === undefined ? [] : name)));
+}
+
+/** Counts the instances that may still need the value which a release has replaced. */
 export function rotationOf(subject: Subject, inputs: RotationInputs): Rotation {
   const { name, readers, missing, isNamed } = inputs;
+  const testedApps = new Set(
+    readers.filter(({ row }) => hasTested(row, name, subject)).map(({ id }) => id.app),
+  );
   const uses = [
-    ...readers.map((report) => ({ id: report.id, ...checkedUseOf(report, subject, inputs) })),
+    ...readers.map((report) => ({ id: report.id, ...checkedUseOf(report, subject, inputs, testedApps) })),
     ...missing.map(({ id }) => ({ id, state: 'missing' as const })),
   ];
   const others = uses.flatMap(({ state, ...rest }) => (state === 'closed' ? [] : { state, ...rest }));
@@ -69,11 +83,44 @@ export function rotationOf(subject: Subject, inputs: RotationInputs): Rotation {
   return { ...subject, ...counts, instances };
 }
 
-/** An SDK that has closed its resources may still read the secret elsewhere, or have a login that cannot work. */
-function checkedUseOf(report: Report, { path, isSecret }: Subject, inputs: RotationInputs): Use {
+function hasTested(row: InstanceRow, name: string, { path, release }: Subject): boolean {
+  return reportedPaths(row, name).some(
+    (each) => each.path === path && each.release === release && each.isTested,
+  );
+}
+
+/** Closed resources are not enough: the new value must have worked in this app, and must be past its bake. */
+function checkedUseOf(
+  report: Report,
+  subject: Subject,
+  inputs: RotationInputs,
+  testedApps: ReadonlySet<string>,
+): Use {
+  const { path, isSecret = false, release } = subject;
   const use = useOf(report, path, inputs);
+  if (use.state !== 'closed' && use.state !== 'untested') return use;
+  const hold = inputs.holds.byRelease.get(release);
+  if (hold !== undefined) return { state: hold };
+  const isTested = testedApps.has(report.id.app);
+  if (!isTested && use.state === 'untested') return use;
+  // SDKs up to 0.3.0 look for no copies, and 0.4.0 reports a path as closed without a test.
   const isChecked = report.row.capabilities?.includes(rotationChecksCapability) === true;
-  return use.state === 'closed' && isSecret === true && !isChecked ? { state: 'older-sdk' } : use;
+  const isUnproven =
+    !isTested && reportedPaths(report.row, inputs.name).some((each) => each.path === path && !each.isTested);
+  if (isSecret && (!isChecked || isUnproven)) return { state: 'older-sdk' };
+  return { state: isBaking(report, inputs) ? 'baking' : 'closed' };
+}
+
+/** The rollback of any namespace that it reads can restore a copy or an override of the replaced value. */
+function isBaking(report: Report, { inForce, holds }: RotationInputs): boolean {
+  return [...stateOfReport(report, inForce).taken.keys()].some((name) => {
+    const current = inForce.get(name)?.current?.release ?? 0n;
+    // The end of a rollout or a trial restores the values that it has replaced.
+    return (
+      holds.baking.has(name) ||
+      reportedPaths(report.row, name).some(({ release }) => BigInt(release) > current)
+    );
+  });
 }
 
 function useOf(report: Report, path: string, { name, inForce, canView }: RotationInputs): Use {
@@ -100,15 +147,16 @@ function useOf(report: Report, path: string, { name, inForce, canView }: Rotatio
 }
 
 function visibleUse(
-  { state, copies = [], missing }: RotatedPath,
+  { state, copies = [], missing, errorCodes }: RotatedPath,
   requested: string,
   canView: NamespaceFilter,
-): Pick<RotatedPath, 'state' | 'copies' | 'missing'> {
+): Details & Pick<RotatedPath, 'state'> {
   const visible = copies.filter(({ namespace }) => canView(namespace));
   return {
     state,
     ...(visible.length > 0 && { copies: visible }),
     ...(missing && canView(requested) && { missing }),
+    ...(errorCodes && canView(requested) && { errorCodes }),
   };
 }
 

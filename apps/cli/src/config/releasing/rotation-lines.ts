@@ -1,4 +1,10 @@
-import { type Progress, type Rotation, type RotationUse, sameRotations } from '@conclave/center-api';
+import {
+  type Progress,
+  type Rotation,
+  type RotationUse,
+  rotationSummary,
+  sameRotations,
+} from '@conclave/center-api';
 import { visible } from '../../table.js';
 import { counted } from '../base/changes.js';
 
@@ -17,6 +23,10 @@ const uses: Readonly<Record<RotationUse, string>> = {
   unverified: "its new login may lack permissions of the old one; compare them, or give the pool a 'verify'",
   copied:
     'it also reads that value at another key; if that is the same credential, change it too, and restart the instance unless a resource uses that key',
+  untested: "its resource has no 'verify'",
+  baking: 'it runs a release that is still baking',
+  'work-failed': 'work has failed with the release',
+  'rolled-back': 'it has returned to an earlier value',
 };
 
 /** The rotations that this release, or a later one, has caused. Release 0 means the current one. */
@@ -41,23 +51,35 @@ export function rotationLines(rotations: readonly Rotation[]): readonly string[]
   });
 }
 
-function useOf({ state, copies, missing }: Rotation['instances'][number]): string {
+function useOf({ state, copies, missing, errorCodes }: Rotation['instances'][number]): string {
   if (missing !== undefined)
     return `its new login lacks ${visible(missing.join('; '))}; grant that, or roll back`;
+  if (errorCodes !== undefined)
+    return `queries have failed with its new login (${visible(errorCodes.join(', '))}); check its logs, or roll back`;
   const use = Object.hasOwn(uses, state) ? uses[state] : state;
   const places = copies?.map(({ namespace, path }) => `${path} in ${namespace}`).join(', ');
   return places === undefined ? use : use.replace('another key', () => visible(places));
 }
 
-function summaryOf(
-  paths: string,
-  { closed, open, unconfirmed, isSecret, release, instances }: Rotation,
-): string {
+function summaryOf(paths: string, rotation: Rotation): string {
+  const { closed, open, unconfirmed, isSecret, release } = rotation;
   const value = `the value of ${paths} that release ${release} replaced`;
-  if (open > 0) return `still in use: ${counted(open, 'instance')} may use ${value}; do not revoke it yet`;
-  if (instances.some(({ missing }) => missing !== undefined))
-    return `not confirmed: the new login lacks permissions, so requests may be failing now; keep ${value} until you have granted them`;
-  if (unconfirmed > 0)
-    return `not confirmed: ${counted(unconfirmed, 'instance')} may use ${value}; check before you revoke it`;
-  return `closed: on ${counted(closed, 'instance')}, no resource uses ${value}${isSecret ? '; you can revoke it' : ''}`;
+  switch (rotationSummary(rotation)) {
+    case 'open':
+      return `still in use: ${counted(open, 'instance')} may use ${value}; do not revoke it yet`;
+    case 'lacking':
+      return `not confirmed: the new login lacks permissions, so requests may be failing now; keep ${value} until you have granted them`;
+    case 'failing':
+      return `not confirmed: work has failed with the new value; keep ${value} until you have fixed the cause`;
+    case 'rolled-back':
+      return `not confirmed: release ${release} is a rollback, so an earlier value of ${paths} is in use again; do not revoke that one`;
+    case 'baking':
+      return `not confirmed: a rollback can still restore ${value}; check again after the bake, with \`conclave config verdict\``;
+    case 'untested':
+      return `not confirmed: the instances below no longer use ${value}, but the new one is untested; make a call with it before you revoke the old one, and give the resource a 'verify' for the next rotation`;
+    case 'unconfirmed':
+      return `not confirmed: ${counted(unconfirmed, 'instance')} may use ${value}; check before you revoke it`;
+    case 'closed':
+      return `closed: on ${counted(closed, 'instance')}, no resource uses ${value}${isSecret ? '; you can revoke it' : ''}`;
+  }
 }

@@ -1,7 +1,9 @@
 import { ConclaveError } from '../../base/errors.js';
+import { fencingTables } from '../../base/fencing-tables.js';
 import { type Fence } from './fence.js';
 import { isOvertaken } from './fencing-gate-conflict.js';
 import {
+  defaultTable,
   gateStatements,
   type GateRow,
   type GateStatement,
@@ -87,6 +89,7 @@ export function sqlFencingGate<Tx extends SqlTransaction>(
 ): FencingGate<Tx> {
   processOptionWarnings.check('sqlFencingGate()', options, optionNames);
   const statements = gateStatements(options.dialect, options.table);
+  fencingTables.add(options.table ?? defaultTable);
   return {
     run: async (given, fence, fn) => {
       const resources = sortedResources(given);

@@ -1,5 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { DeadlockError, InvalidArgumentError } from '../../base/errors.js';
+import { fencingTables } from '../../base/fencing-tables.js';
 import { defaultTable, fencingTableSql, type SqlDialect } from './fencing-gate-statements.js';
 import { type FencingGate } from './fencing-gate.js';
 import { sqlFencingGate, type SqlTransaction } from './sql-fencing-gate.js';
@@ -151,6 +152,7 @@ export function fencingMigration(options: TypeOrmFencingGateOptions = {}): new (
   processOptionWarnings.check('fencingMigration()', options, migrationNames);
   const table = options.table ?? defaultTable;
   fencingTableSql('sqlite', table);
+  fencingTables.add(table);
   return class implements FencingMigration {
     /**
      * TypeORM sorts migrations by the thirteen digits at the end of the name, and records applied ones by

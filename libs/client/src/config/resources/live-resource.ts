@@ -24,11 +24,16 @@ export interface ResourceContext<T> {
   readonly onSwitch: OnSwitch<T> | undefined;
 }
 
-/**
- * Called when an object replaces another. It returns undefined if the new one can do the work of the old one, and
- * otherwise the permissions that it is known to lack, if any.
- */
-export type OnSwitch<T> = (value: T) => readonly string[] | undefined;
+/** Why an object may be unable to do the work of the one before it. Both lists are empty when that is unknown. */
+export interface Doubt {
+  /** The permissions that it lacks. */
+  readonly missing: readonly string[];
+  /** The codes with which its queries have failed. */
+  readonly errorCodes: readonly string[];
+}
+
+/** Called when an object replaces another. It returns a function for the current doubt about the new one. */
+export type OnSwitch<T> = (value: T) => () => Doubt | undefined;
 
 export const defaultTimeout = '20s';
 
@@ -56,7 +61,7 @@ export class LiveResource<C extends object, T> implements Resource<T> {
   private readonly builds = new Map<AbortController, BuildContext['purpose']>();
   /** By property: the values before its last change. */
   private readonly replaced = new Map<PropertyKey, Readonly<C>>();
-  private readonly doubts = new Map<PropertyKey, readonly string[]>();
+  private readonly doubts = new Map<PropertyKey, () => Doubt | undefined>();
   private retry: Timer | undefined;
   private closing: Promise<void> | undefined;
 
@@ -88,9 +93,19 @@ export class LiveResource<C extends object, T> implements Resource<T> {
     return this.builder.open;
   }
 
-  /** The properties whose last change brought an object that may lack permissions, with those that it does lack. */
-  get unverified(): ReadonlyMap<PropertyKey, readonly string[]> {
-    return this.doubts;
+  /** True when the current object has passed a test. Many clients do not connect before their first call. */
+  get isTested(): boolean {
+    return this.active !== undefined && this.options.verify !== undefined;
+  }
+
+  /** The properties whose last change brought an object that is in doubt. */
+  get unverified(): ReadonlyMap<PropertyKey, Doubt> {
+    const unverified = new Map<PropertyKey, Doubt>();
+    for (const [key, doubtOf] of this.doubts) {
+      const doubt = doubtOf();
+      if (doubt !== undefined) unverified.set(key, doubt);
+    }
+    return unverified;
   }
 
   hold(): HeldResource<T> {
@@ -183,15 +198,16 @@ export class LiveResource<C extends object, T> implements Resource<T> {
 
   private replace(built: Generation<C, T>): void {
     const previous = this.generation();
-    const missing = this.context.onSwitch?.(built.value);
-    for (const key of this.changedKeys(previous.config, built.config)) {
-      if (missing === undefined) this.doubts.delete(key);
-      else this.doubts.set(key, missing);
-    }
+    const doubtOf = this.context.onSwitch?.(built.value) ?? (() => undefined);
+    // The new object is checked for the faults that are known, so it also decides about the earlier changes.
+    for (const [key, { missing, errorCodes }] of this.unverified)
+      if (missing.length + errorCodes.length > 0) this.doubts.set(key, doubtOf);
+    for (const key of this.changedKeys(previous.config, built.config)) this.doubts.set(key, doubtOf);
     void this.builder.retire(previous);
     this.active = built;
     this.succeed();
-    if (missing !== undefined && missing.length > 0)
+    const missing = doubtOf()?.missing ?? [];
+    if (missing.length > 0)
       this.context.warn(`has switched to a login that lacks ${missing.join('; ')}; grant that, or roll back`);
   }
 

@@ -20,7 +20,10 @@ export interface ResourceOptions<C extends object, T> {
    * open. No other build begins until it and `verify` have ended, or the `timeout` has passed. A later result is disposed of.
    */
   readonly create: (config: Readonly<C>, context: BuildContext) => T | Promise<T>;
-  /** Tests a new object, such as by a query. It fails by throwing or by returning false. Default: no test. */
+  /**
+   * Tests a new object, such as by a query. It fails by throwing or by returning false. Without it, the rotation of a
+   * secret is not confirmed.
+   */
   readonly verify?: (value: T, context: BuildContext) => unknown;
   /** Closes an object. It is called exactly once for each result of `create`. */
   readonly dispose: (value: T) => unknown;

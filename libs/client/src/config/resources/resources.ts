@@ -10,7 +10,7 @@ import { type ChangeHandlers } from '../serving/change-handlers.js';
 import { type ConfigRef, LiveConfigRef } from '../serving/config-ref.js';
 import { isTouched } from '../serving/environment-layer.js';
 import { holdsAny } from './credentials.js';
-import { BuildTimeoutError, LiveResource, type OnSwitch } from './live-resource.js';
+import { BuildTimeoutError, type Doubt, LiveResource, type OnSwitch } from './live-resource.js';
 import { VerificationError } from './resource-builder.js';
 import { type Resource, type ResourceOptions } from './resource.js';
 import { snapshotOf } from '../../base/snapshot-of.js';
@@ -99,14 +99,28 @@ export class Resources {
     return rotatedStates.find((state) => states.includes(state));
   }
 
-  /** The permissions that were lost with the last change of a path. */
-  missingOf(namespace: string, path: string): readonly string[] {
-    const all = this.of(namespace).flatMap((entry) =>
-      [...entry.resource.unverified].flatMap(([key, missing]) =>
-        isTouched(pathsOf(entry, [key]), path) ? missing : [],
+  /** What is known to be wrong since the last change of a path. */
+  doubtOf(namespace: string, path: string): Doubt {
+    const doubts = this.of(namespace).flatMap((entry) =>
+      [...entry.resource.unverified].flatMap(([key, doubt]) =>
+        isTouched(pathsOf(entry, [key]), path) ? doubt : [],
       ),
     );
-    return [...new Set(all)].map((each) => redactReason(each, this.context.secrets.all));
+    const listOf = (field: keyof Doubt): readonly string[] =>
+      [...new Set(doubts.flatMap((doubt) => doubt[field]))].map((each) =>
+        redactReason(each, this.context.secrets.all),
+      );
+    return { missing: listOf('missing'), errorCodes: listOf('errorCodes') };
+  }
+
+  /** True when a resource that is built from the path has passed a test. */
+  isTested(namespace: string, path: string): boolean {
+    return this.of(namespace).some((entry) => entry.resource.isTested && isTouched(pathsOf(entry), path));
+  }
+
+  /** Updates the report after a doubt has changed. */
+  noteChange(): void {
+    this.context.changed();
   }
 
   /** The states of the objects, in any namespace, that have one of these credentials and should no longer have it. */

@@ -36,6 +36,7 @@ async function start(values: Record<string, unknown>, options: Partial<ConfigOpt
       name: paths.join(),
       keys: paths,
       create: () => 0,
+      verify: () => true,
       dispose: () => 0,
     });
   const { rotations } = internalsOf(config)!;
@@ -45,7 +46,7 @@ async function start(values: Record<string, unknown>, options: Partial<ConfigOpt
       .map(({ path, state, copies = [] }) =>
         [path, state, ...copies.map((each) => `${each.namespace} ${each.path}`)].join(' '),
       );
-  return { read, pool, states, rotations };
+  return { config, read, pool, states, rotations };
 }
 
 describe('a replaced secret', () => {
@@ -131,6 +132,19 @@ describe('a replaced secret', () => {
       'dbUser copied shop/env queue',
       'dbCache closed',
     ]);
+  });
+
+  it('is untested, with its user name, until a resource has verified the new one', async () => {
+    const { config, read, pool, states } = await start({ user: 'a' });
+    await config.resource(await read(['user', 'dbPassword']), {
+      name: 'lazy',
+      create: () => 0,
+      dispose: () => 0,
+    });
+    await release({ dbPassword: next, user: 'b' });
+    expect(states()).toEqual(['dbPassword untested', 'user untested']);
+    await pool('dbPassword');
+    expect(states()).toEqual(['dbPassword closed', 'user closed']);
   });
 
   it('counts the password of a replaced URL', async () => {

@@ -25,7 +25,7 @@ interface Change {
   readonly gray?: { readonly before: Change | undefined };
 }
 
-type Use = Pick<RotatedPath, 'state' | 'copies' | 'missing'>;
+type Use = Pick<RotatedPath, 'state' | 'copies' | 'missing' | 'errorCodes' | 'isTested'>;
 
 /**
  * Remembers which credentials this process has seen replaced, so that its report can say whether it still uses the
@@ -36,7 +36,10 @@ export class Rotations {
   private readonly changes = new Map<string, Map<string, Change>>();
 
   constructor(
-    private readonly resources: Pick<Resources, 'stateOf' | 'missingOf' | 'statesWith' | 'areTogether'>,
+    private readonly resources: Pick<
+      Resources,
+      'stateOf' | 'doubtOf' | 'isTested' | 'statesWith' | 'areTogether'
+    >,
     private readonly copies: SecretCopies,
   ) {}
 
@@ -91,12 +94,21 @@ export class Rotations {
 
   private usesOf(name: string, path: string, change: Change): { byPath: Use; byValue: readonly Use[] } {
     const state = change.isUsed ? (this.resources.stateOf(name, path) ?? 'no-resource') : 'closed';
-    const missing = state === 'unverified' ? this.resources.missingOf(name, path) : [];
-    const byPath = { state, ...(missing.length > 0 && { missing: missing.slice(0, rotatedDetailsMax) }) };
+    const { missing, errorCodes } = this.resources.doubtOf(name, path);
+    const isTested = this.resources.isTested(name, path);
+    const byPath: Use = {
+      state,
+      ...(state === 'unverified' && missing.length > 0 && { missing: missing.slice(0, rotatedDetailsMax) }),
+      ...(state === 'unverified' &&
+        errorCodes.length > 0 && { errorCodes: errorCodes.slice(0, rotatedDetailsMax) }),
+      ...(state === 'closed' && isTested && { isTested }),
+    };
     if (state === 'no-resource') return { byPath, byValue: [] };
     const copies = this.copies.find(change.replaced).slice(0, rotatedDetailsMax);
-    const held = this.resources.statesWith(change.replaced).map((each): Use => ({ state: each }));
-    return { byPath, byValue: copies.length > 0 ? [...held, { state: 'copied', copies }] : held };
+    const byValue = this.resources.statesWith(change.replaced).map((each): Use => ({ state: each }));
+    if (copies.length > 0) byValue.push({ state: 'copied', copies });
+    if (change.isSecret && change.isUsed && !isTested) byValue.push({ state: 'untested' });
+    return { byPath, byValue };
   }
 }
 

@@ -1,4 +1,5 @@
 import { type ModulesContainer } from '@nestjs/core';
+import { fencingTables } from '../../base/fencing-tables.js';
 import { labelOf, type Permissions, type Table } from '../../pools/permissions.js';
 import { type Query } from '../../pools/pool-driver.js';
 import { type Workload } from '../../pools/pool-resource.js';
@@ -25,6 +26,8 @@ interface DataSource {
 export interface Dialect {
   /** The property of an entity that qualifies its table. */
   readonly qualifier: 'schema' | 'database';
+  /** The name under which the database stores an identifier without quotes. */
+  readonly unquoted: (name: string) => string;
   readonly permissions: (query: Query, tables: readonly Table[]) => Promise<Permissions>;
 }
 
@@ -43,9 +46,17 @@ export class EntityWorkload implements Workload<object> {
     private readonly driver: () => object,
   ) {}
 
-  permissions(): ((query: Query) => Promise<Permissions>) | undefined {
-    const tables = this.tables();
-    return tables.length === 0 ? undefined : (query) => this.dialect.permissions(query, tables);
+  tables(): readonly Table[] {
+    const entities = this.entityTables();
+    const known = new Set(entities.map(labelOf));
+    const gates = [...fencingTables].map((name) => gateTable(this.dialect.unquoted(name)));
+    return entities.length === 0 ? [] : [...entities, ...gates.filter((gate) => !known.has(labelOf(gate)))];
+  }
+
+  async permissions(query: Query, tables: readonly Table[]): Promise<Permissions> {
+    const gates = new Set(tables.filter(({ isGate }) => isGate).map(labelOf));
+    const all = await this.dialect.permissions(query, tables);
+    return all.filter(({ table, action }) => action !== 'DELETE' || !gates.has(table));
   }
 
   hasWritten(): boolean {
@@ -73,7 +84,7 @@ export class EntityWorkload implements Workload<object> {
   }
 
   /** The entities of one table, as with inheritance, each have some of its columns. */
-  private tables(): readonly Table[] {
+  private entityTables(): readonly Table[] {
     const tables = new Map<string, Table>();
     for (const entity of this.dataSource()?.entityMetadatas ?? []) {
       const stored = entity.columns.filter(({ isVirtualProperty }) => isVirtualProperty !== true);
@@ -100,6 +111,12 @@ export class EntityWorkload implements Workload<object> {
       .map(({ instance }) => instance as DataSource | undefined)
       .find((source) => source?.options?.driver === this.driver());
   }
+}
+
+function gateTable(qualified: string): Table {
+  const [name = '', schema] = qualified.split('.').reverse();
+  const columns = ['resource', 'cluster_id', 'token'];
+  return { schema, name, isView: false, isGate: true, columns, writable: columns };
 }
 
 function withNames(names: readonly string[], columns: readonly EntityColumn[]): readonly string[] {

@@ -15,8 +15,8 @@ import { feature, type SourceContext, withSwitchingDriver } from './typeorm-opti
 export type { DatabaseLogin };
 
 /**
- * The options of `liveDataSource`. Without `verify`, a new database user's permissions on the entities' tables are
- * compared with those of the previous user.
+ * The options of `liveDataSource`. Without `verify`, the permissions on the entities' tables are compared whenever
+ * the user, database or server changes.
  */
 export interface LiveDataSourceOptions extends LoginOptions {
   /** The name of the Conclave connection; default `default`. */

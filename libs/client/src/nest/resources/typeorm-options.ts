@@ -28,8 +28,12 @@ export interface SourceContext extends Pick<PoolSource<object>, 'config' | 'ref'
   readonly modules: ModulesContainer;
 }
 
-const postgres: Dialect = { qualifier: 'schema', permissions: pgPermissions };
-const mysql: Dialect = { qualifier: 'database', permissions: mysqlPermissions };
+const postgres: Dialect = {
+  qualifier: 'schema',
+  unquoted: (name) => name.toLowerCase(),
+  permissions: pgPermissions,
+};
+const mysql: Dialect = { qualifier: 'database', unquoted: (name) => name, permissions: mysqlPermissions };
 
 /** The options of a data source, with a driver whose pool switches. @throws InvalidArgumentError */
 export function withSwitchingDriver(source: SourceOptions, context: SourceContext): object {

@@ -1,0 +1,41 @@
+import { type OnResult } from './pool-driver.js';
+
+interface Packet {
+  isError(): boolean;
+  asError(encoding: string): { readonly errno: number; readonly code?: string };
+}
+
+interface Command {
+  /** Handles a packet of the response, and returns true after the last one. */
+  execute: (packet: Packet | undefined, ...rest: unknown[]) => boolean;
+}
+
+/** The part of a `mysql2` connection through which every query, stream and prepared statement passes. */
+export interface CommandQueue {
+  addCommand?: (command: Command) => unknown;
+}
+
+const deniedErrors = [1044, 1045, 1142, 1143, 1227, 1370, 1820];
+/** A database, column, table or function does not exist. */
+const missingErrors = [1046, 1049, 1054, 1146, 1305];
+const readOnlyErrors = [1290, 1792, 1836];
+const loginErrors: ReadonlySet<number> = new Set([...deniedErrors, ...missingErrors, ...readOnlyErrors]);
+
+/** It reads the packets, because an added callback or error listener would change how the driver delivers a result. */
+export function observeCommands(connection: CommandQueue, onResult: OnResult): void {
+  const { addCommand } = connection;
+  if (addCommand === undefined) return;
+  connection.addCommand = (command) => {
+    const { execute } = command;
+    command.execute = (packet, ...rest) => {
+      const isError = packet?.isError() === true;
+      const isDone = execute.call(command, packet, ...rest);
+      if (isError) {
+        const { errno, code } = packet.asError('utf8');
+        if (loginErrors.has(errno)) onResult(code ?? String(errno));
+      } else if (isDone && packet !== undefined && 'sql' in command) onResult(undefined);
+      return isDone;
+    };
+    return addCommand.call(connection, command);
+  };
+}
