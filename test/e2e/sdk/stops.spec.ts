@@ -33,10 +33,11 @@ afterAll(async () => {
 
 /** Each of these runs until its stdin closes. */
 const script = (code: string): string[] => ['--input-type=module', '-e', `${code}; process.stdin.resume()`];
-const sdk = (atEnd: string): string[] =>
+const sdk = (atEnd: string, atStart = ''): string[] =>
   script(`const { createClient, configClass } = await import('@conclave/client');
     const client = createClient({ config: { app: process.env.NAME, instanceId: 'own' } });
     await client.config.ref(configClass({ name: 'C', namespace: 'main', validate: (value) => ({ value }) }));
+    ${atStart};
     process.stdin.on('end', () => { ${atEnd} })`);
 const preload = ['--import', '@conclave/client/register'];
 const { resolve } = createRequire(import.meta.url);
@@ -52,7 +53,11 @@ const run = (status: number, settle = '1ms'): string[] => [
   `read x; exit ${status}`,
 ];
 
-async function start({ onTestFinished }: TestContext, args: readonly string[], state = 'up-to-date') {
+async function start(
+  { onTestFinished }: TestContext,
+  args: readonly string[],
+  state: string | null = 'up-to-date',
+) {
   const id = { env, app: `app-${++apps}`, namespace: 'main' };
   await center.createApp({ name: id.app });
   await center.createNamespace(id.app, { name: 'main' });
@@ -87,10 +92,11 @@ async function start({ onTestFinished }: TestContext, args: readonly string[], s
     watching.unsubscribe();
     child.kill('SIGKILL');
   });
-  await vi.waitFor(
-    async () => expect(await center.instances(env, id.app), stderr).toMatchObject([{ state }]),
-    { interval: 250 },
-  );
+  if (state !== null)
+    await vi.waitFor(
+      async () => expect(await center.instances(env, id.app), stderr).toMatchObject([{ state }]),
+      { interval: 250 },
+    );
   /** Resolves to whether every row that the process has had was last marked as stopping. */
   const stop = async (signal?: NodeJS.Signals): Promise<boolean> => {
     if (signal === undefined) child.stdin.end();
@@ -101,14 +107,14 @@ async function start({ onTestFinished }: TestContext, args: readonly string[], s
     expect(lastRows.size).toBeGreaterThan(0);
     return [...lastRows.values()].every(({ stopping }) => stopping === true);
   };
-  return { id, stop, child, exited, stderr: () => stderr };
+  const rows = (): readonly InstanceRow[] => [...lastRows.values()];
+  return { id, prefix, rows, stop, child, exited, stderr: () => stderr };
 }
 
 describe.concurrent('a real process', () => {
   it.for([
     ['closes its client', true, sdk('client.close().then(() => process.exit())')],
     ['runs out of work', true, sdk('')],
-    ['runs out of work with an error code', false, sdk('process.exitCode = 1')],
     [
       "has replaced the preload's client under another id",
       true,
@@ -121,6 +127,66 @@ describe.concurrent('a real process', () => {
     ['is a command that fails', false, run(3)],
   ] as const)('that %s announces its stop: %s', async ([, isAnnounced, args], test) => {
     expect(await (await start(test, args)).stop()).toBe(isAnnounced);
+  });
+
+  const thread = `new (await import('node:worker_threads')).Worker('setInterval(() => {}, 1e3)', { eval: true })`;
+  const closeAndFail = 'client.close().then(() => process.exit(1))';
+  it.for([
+    ['exits with 0', 0, sdk('process.exit()')],
+    ['runs out of work with an error code', 1, sdk('process.exitCode = 1')],
+    ['throws while it has a thread', 1, sdk('throw new Error()', thread)],
+    ['exits with 1 after close()', 1, sdk(closeAndFail)],
+    ['gets its code from an exit listener', 3, sdk('', `process.on('exit', () => (process.exitCode = 3))`)],
+  ] as const)('that %s reports that, and leaves no row', async ([, code, args], test) => {
+    const { stop, exited, rows, prefix } = await start(test, args);
+    expect(await stop()).toBe(code === 0);
+    expect(await exited).toEqual([code, null]);
+    expect(rows()).toMatchObject([code === 0 ? { finished: true } : { crashed: true }]);
+    expect(await client.kv.get(`${prefix}own`)).toBeNull();
+  });
+
+  it('that dies before its first report names its release', async (test) => {
+    const { stop, rows } = await start(test, sdk('', 'throw new Error()'), null);
+    await stop();
+    expect(rows()).toMatchObject([{ crashed: true }]);
+    expect([...rows()[0].namespaces.values()]).toMatchObject([{ release: 1n }]);
+  });
+
+  it("that dies after close() keeps its successor's row", async (test) => {
+    const closing = `process.stdin.once('data', () => client.close())`;
+    const { stop, child, prefix } = await start(test, sdk('process.exit(1)', closing));
+    const key = `${prefix}own`;
+    const { text } = (await client.kv.get(key))!;
+    child.stdin.write('close');
+    await test.expect.poll(() => client.kv.get(key)).toBeNull();
+    await client.kv.put(key, text);
+    await stop();
+    expect((await client.kv.get(key))?.text).toBe(text);
+  });
+
+  it.for([
+    ['no listener', [null, 'SIGTERM'], ''],
+    ['signal-exit', [null, 'SIGTERM'], signalExit],
+    ['an exit with 1', [1, null], onSignal(closeAndFail)],
+  ] as const)('announces a SIGTERM after a release, with %s', async ([, ending, setup], test) => {
+    const { id, stop, exited, rows } = await start(test, sdk('', setup));
+    await center.saveDraft(id, { content: 'a: 2', seen: '0' });
+    await center.release({ env, documents: [{ app: id.app, namespace: 'main' }] });
+    await test.expect.poll(() => rows()[0].namespaces.get(`${id.app}/main`)?.release).toBe(2n);
+    expect(await stop('SIGTERM')).toBe(true);
+    expect(await exited).toEqual(ending);
+    expect(rows()[0].finished).toBeUndefined();
+  });
+
+  it('that is blocked still ends at SIGTERM', async (test) => {
+    const { child, exited, stderr } = await start(
+      test,
+      sdk(`console.error('blocked'); Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0)`),
+    );
+    child.stdin.end();
+    await test.expect.poll(stderr).toContain('blocked');
+    child.kill('SIGTERM');
+    expect(await exited).toEqual([null, 'SIGTERM']);
   });
 
   it.for(['SIGTERM', 'SIGINT'] as const)(

@@ -1,6 +1,8 @@
 import { type NamespaceName, type Rollout, type RolloutPlan } from '@conclave/center-api';
 import { type Clock, configClass, type ConclaveClient, type ConfigOptions } from '@conclave/client';
+import { stepsOf } from '@conclave/client/internal';
 import { fakeConclave } from '@conclave/client/testing';
+import { etcdserverpb as pb } from '@conclave/protocol';
 import { RolloutService } from '../release/rollout/rollout.service.js';
 import { openTestCenter, person, type TestCenter } from './test-center.js';
 
@@ -135,6 +137,26 @@ export class RolloutWorld {
     // A start during an outage or with an invalid release fails, and the report says so.
     client.config.ref(Retries).catch(() => undefined);
     await this.conclave.settle();
+  }
+
+  /** Stops an instance as SIGTERM does. */
+  async terminate(name: string): Promise<void> {
+    const { client } = this.instances.get(name)!;
+    stepsOf(client)!.signal();
+    await client.close();
+  }
+
+  /** Ends an instance's process, and sends the calls of its exit thread. */
+  async exit(name: string, code: number): Promise<void> {
+    const { client, clock } = this.instances.get(name)!;
+    const { store } = this.store;
+    clock.suspend();
+    for (const { path, message } of stepsOf(client)!.reportExit(code)) {
+      if (path.endsWith('/Txn')) await store.txn(pb.TxnRequest.decode(message));
+      else if (path.endsWith('/LeaseRevoke')) await store.leaseRevoke(pb.LeaseRevokeRequest.decode(message));
+      else await store.leaseGrant(pb.LeaseGrantRequest.decode(message)).catch(() => undefined);
+      await this.conclave.settle();
+    }
   }
 
   async edit(set: Record<string, string | number>, names: readonly NamespaceName[]): Promise<void> {

@@ -1,20 +1,41 @@
 import { type StateView } from '@conclave/client';
-import { decodeSegment, encodeSegment, type InstanceId } from '@conclave/config-model';
+import {
+  decodeSegment,
+  encodeSegment,
+  formatRef,
+  type InstanceId,
+  type NamespaceId,
+} from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { firstValueFrom, type Observable, race } from 'rxjs';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { after } from '../../platform/runtime/timing.js';
+import { LastResults } from '../../platform/store/last-results.js';
 import { storeUnavailable } from '../../platform/store/store-errors.js';
 import { type AppId } from '../declared/declared-builds.js';
+import { type FailedStarts, failedStartsIn } from './failed-starts.js';
 import { decodeMissing, missingForMs, type MissingReport } from './missing-report.js';
 
 export const fleetRoot = '/conclave/fleet/';
 const timeoutMs = 5_000;
 
-/** Only the journal decodes its state, so that an unreadable one fails its job and is not overwritten. */
+/** Only the journal decodes all of its state, so that an unreadable one fails its job and is not overwritten. */
 export type FleetRow =
-  | { readonly kind: 'state'; readonly id: AppId; readonly text: string }
+  | {
+      readonly kind: 'state';
+      readonly id: AppId;
+      readonly text: string;
+      readonly starts: readonly FailedStarts[];
+    }
+  | {
+      readonly kind: 'later-failure';
+      readonly id: NamespaceId;
+      readonly release: string;
+      readonly at: number;
+    }
   | ({ readonly kind: 'missing' } & MissingReport);
+
+type AppStarts = FailedStarts & { readonly app: string };
 
 export function appPath({ env, app }: AppId): string {
   return `${encodeSegment(env, 'env')}/${encodeSegment(app, 'app')}/`;
@@ -29,12 +50,17 @@ export function missingKey(id: InstanceId): string {
   return `${fleetRoot}${appPath(id)}_missing/${encodeSegment(id.instance, 'instance')}`;
 }
 
+export function laterFailureKey(id: NamespaceId): string {
+  return `${fleetRoot}${appPath(id)}${encodeSegment(id.namespace, 'namespace')}/failed-later`;
+}
+
 /** The missing instances and the state that `fleet/journal` has recorded. Its job keeps them in memory. */
 @Injectable()
 export class FleetRows {
   /** The instances that have ended unannounced, and whose row the journal has not written yet. The journal sets it. */
   unrecorded: () => readonly MissingReport[] = () => [];
   readonly views$: Observable<StateView<FleetRow>>;
+  private readonly starts = new LastResults<readonly AppStarts[]>();
 
   constructor(
     client: StoreClient,
@@ -50,6 +76,29 @@ export class FleetRows {
     return view;
   }
 
+  /** `app` is the app whose starts have failed. */
+  async failedStarts(env: string): Promise<readonly AppStarts[]> {
+    const view = await this.view();
+    return this.starts.of(env, [view], () =>
+      [...view.entries.values()].flatMap(({ value }) =>
+        value.kind === 'state' && value.id.env === env
+          ? value.starts.map((each) => ({ ...each, app: value.id.app }))
+          : [],
+      ),
+    );
+  }
+
+  /** The releases that have failed after their verdict, by `app/namespace`. They are listed as long as a missing instance. */
+  async laterFailures(env: string): Promise<ReadonlyMap<string, string>> {
+    const { entries } = await this.view();
+    const oldest = this.clock.wall() - missingForMs;
+    const failures = new Map<string, string>();
+    for (const { value } of entries.values())
+      if (value.kind === 'later-failure' && value.id.env === env && value.at > oldest)
+        failures.set(formatRef(value.id), value.release);
+    return failures;
+  }
+
   /** Includes an instance that has only just reported again. */
   async missing(env: string): Promise<readonly MissingReport[]> {
     const view = await this.view();
@@ -61,9 +110,13 @@ export class FleetRows {
 }
 
 function rowOf(key: string, text: string): FleetRow {
-  const [env = '', app = '', , instance = ''] = key.slice(fleetRoot.length).split('/');
+  const [env = '', app = '', namespace = '', instance = ''] = key.slice(fleetRoot.length).split('/');
   const id = { env: decodeSegment(env), app: decodeSegment(app) };
-  if (key === stateKey(id)) return { kind: 'state', id, text };
+  if (key === stateKey(id)) return { kind: 'state', id, text, starts: failedStartsIn(text) };
+  if (!namespace.startsWith('_') && instance === 'failed-later') {
+    const { release, at } = JSON.parse(text) as { release: string; at: number };
+    return { kind: 'later-failure', id: { ...id, namespace: decodeSegment(namespace) }, release, at };
+  }
   const instanceId = { ...id, instance: decodeSegment(instance) };
   if (key !== missingKey(instanceId)) throw new Error(`${key} is not a fleet row`);
   return { kind: 'missing', id: instanceId, ...decodeMissing(text) };

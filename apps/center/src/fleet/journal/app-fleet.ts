@@ -10,6 +10,7 @@ import { type Departure } from './departures.js';
 import { showsHealth } from './health-changes.js';
 import { trackedMax } from './journal-state.js';
 import { rejectedReleases } from './rejections.js';
+import { StartWatch } from './start-watch.js';
 
 /** What this center has seen of one app. The maps are keyed by instance name. */
 export interface AppFleet {
@@ -22,6 +23,7 @@ export interface AppFleet {
   /** The latest departure of each name, until it is recorded. */
   readonly departures: Map<string, Departure>;
   readonly missing: Map<string, MissingReport>;
+  readonly starts: StartWatch;
   stored?: { readonly text: string; readonly modRevision: Revision } | undefined;
 }
 
@@ -56,6 +58,7 @@ export class AppFleets {
         changedAt: 0n,
         departures: new Map(),
         missing: new Map(),
+        starts: new StartWatch(),
       });
     return this.apps.get(path)!;
   }
@@ -64,7 +67,8 @@ export class AppFleets {
     if (running.size + departures.size + missing.size === 0 && !stored) this.apps.delete(appPath(id));
   }
 
-  updateReports(view: StateView<LiveRow>): readonly AppId[] {
+  updateReports(view: StateView<LiveRow>, now: number): readonly AppId[] {
+    const isFirst = this.reports === undefined;
     const changes = changesOf(this.reports, view);
     this.reports = view;
     return changes.flatMap(({ value, modRevision, isDeleted }) => {
@@ -79,6 +83,8 @@ export class AppFleets {
       else fleet.interimBuilds.set(id.instance, interim);
       const revision = isDeleted ? view.revision : modRevision;
       if (revision > fleet.changedAt || fleet.changedAt > view.revision) fleet.changedAt = revision;
+      if (isFirst) fleet.starts.adopt(id.instance, row, now);
+      else if (fleet.starts.update(id.instance, before, isDeleted ? undefined : row, now)) return fleet.id;
       return before && looksSame(before, row) && !isDeleted ? [] : fleet.id;
     });
   }
@@ -88,6 +94,7 @@ export class AppFleets {
     this.recorded = view;
     return changes.map(({ value, modRevision, isDeleted }) => {
       const fleet = this.of(value.id);
+      if (value.kind === 'later-failure') return fleet.id;
       if (value.kind === 'state') fleet.stored = isDeleted ? undefined : { text: value.text, modRevision };
       else if (isDeleted) fleet.missing.delete(value.id.instance);
       else fleet.missing.set(value.id.instance, value);

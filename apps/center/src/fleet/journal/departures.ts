@@ -82,7 +82,8 @@ function departuresOf(
     if (parsed?.kind !== 'instance') return [];
     const { id } = parsed;
     const row = decodeInstance(new TextDecoder().decode(prev));
-    const isUnannounced = row.capabilities?.includes(stopCapability) === true && row.stopping !== true;
+    const hasStopped = row.stopping === true && row.crashed !== true;
+    const isUnannounced = row.capabilities?.includes(stopCapability) === true && !hasStopped;
     const departure = { id, revision, seenAt, ...(isUnannounced && { lastReport: boundedReport(row) }) };
     // A client that has moved back from its alias deleted that row without ending.
     const alias = row.sharedId?.alias.slice(0, 255) ?? id.instance;

@@ -19,6 +19,7 @@ import { FleetEvents } from './fleet-events.js';
 import { blamedJob } from './health-changes.js';
 import { decodeState, emptyState, encodeState, type JournalState } from './journal-state.js';
 import { type Observation, observe } from './observation.js';
+import { withStartResults } from './start-results.js';
 
 /** An app's changes within this time are one write. */
 const gatherMs = 1_000;
@@ -59,7 +60,7 @@ export class FleetJournal implements OnModuleInit {
   private changedApps$(): Observable<readonly AppId[]> {
     const fleets = (this.fleets = new AppFleets());
     const apps$ = merge(
-      this.rows.views$('instances').pipe(map((view) => fleets.updateReports(view))),
+      this.rows.views$('instances').pipe(map((view) => fleets.updateReports(view, this.clock.wall()))),
       this.recorded.views$.pipe(map((view) => fleets.updateRecorded(view))),
       departures$(this.client, () => this.clock.wall()).pipe(
         map((all) => all.map((each) => fleets.addDeparture(each))),
@@ -104,11 +105,15 @@ export class FleetJournal implements OnModuleInit {
     const departures = [...fleet.departures.values()].filter((each) => each.revision <= revision);
     const now = Math.floor(this.clock.wall());
     const observation = observe(state.observed, fleet, departures, isJobFailing, now);
-    if (observation.hasChanges) {
+    fleet.starts.settle(now);
+    const results = new Set(fleet.starts.results);
+    const starts = withStartResults(state.starts, fleet.starts, now);
+    if (observation.hasChanges || JSON.stringify(starts) !== JSON.stringify(state.starts)) {
       // New events have a limit of their own, so the start of an incident never waits for the budget.
       if (observation.newEvents === 0 && throttledMs(state, now) > 0) return throttledMs(state, now);
       const next = encodeState({
         observed: observation.observed,
+        starts,
         reportsAt: changedAt > state.reportsAt ? changedAt : state.reportsAt,
         departuresAt: lastRevision(departures) ?? state.departuresAt,
         refilledAt: Math.min(Math.max(state.refilledAt, now) + refillMs, now + budgetMs),
@@ -118,7 +123,8 @@ export class FleetJournal implements OnModuleInit {
       if ((await this.writer.commit(conditions, writes)) === undefined) return refillMs;
     }
     dropDepartures(fleet, lastRevision(departures) ?? 0n);
-    return fleet.departures.size > 0 ? gatherMs : observation.dueAt - now;
+    fleet.starts.results = fleet.starts.results.filter((result) => !results.has(result));
+    return fleet.departures.size > 0 ? gatherMs : Math.min(observation.dueAt, fleet.starts.dueAt) - now;
   }
 
   private async writesOf(id: AppId, observation: Observation): Promise<readonly Operation[]> {

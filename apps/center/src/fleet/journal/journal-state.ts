@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { type FleetEvent } from '@conclave/center-api';
 import { type Revision } from '@conclave/client';
 import { rowVersion } from '@conclave/config-model';
+import { type FailedStarts } from '../instance/failed-starts.js';
 
 /** The number of an app's instances that an event counts, and whose health the state remembers. */
 export const trackedMax = 1_000;
@@ -51,6 +52,8 @@ export interface Observed {
 /** All that a center needs to continue the journal of an app. */
 export interface JournalState {
   readonly observed: Observed;
+  /** Not in `observed`, where a center of 0.4.0 would take it for a change. Its next write drops it. */
+  readonly starts?: readonly FailedStarts[] | undefined;
   /** The reports and the departures up to these revisions are recorded. */
   readonly reportsAt: Revision;
   readonly departuresAt: Revision;

@@ -71,7 +71,7 @@ const patienceMs = 5_000;
 @Injectable()
 export class LiveRows implements OnModuleInit {
   private readonly states: ReadonlyMap<RowFamily, Observable<StateView<LiveRow>>>;
-  private readonly changes = new Subject<readonly [RowFamily, ReadonlySet<string>]>();
+  private readonly changes = new Subject<readonly [RowFamily, StateView<LiveRow>]>();
   private readonly listed = new WeakMap<object, readonly LiveRow[]>();
 
   constructor(
@@ -91,16 +91,21 @@ export class LiveRows implements OnModuleInit {
   /** Starts to follow the store, so that the first request need not wait. */
   onModuleInit(): void {
     const views = rowFamilies.map((family) =>
-      this.views$(family).pipe(tap(({ changed }) => this.changes.next([family, changed]))),
+      this.views$(family).pipe(tap((view) => this.changes.next([family, view]))),
     );
     this.jobs.add({ name: 'watches', trigger: () => combineLatest(views).pipe(map(() => [])) });
   }
 
   /** Emits the keys of each change. It never fails, because the watch resumes after an error. */
   changedKeys$(family: RowFamily): Observable<ReadonlySet<string>> {
+    return this.changes$(family).pipe(map(({ changed }) => changed));
+  }
+
+  /** Like {@link changedKeys$}, with the whole view. */
+  changes$(family: RowFamily): Observable<StateView<LiveRow>> {
     return this.changes.pipe(
       filter(([each]) => each === family),
-      map(([, keys]) => keys),
+      map(([, view]) => view),
     );
   }
 

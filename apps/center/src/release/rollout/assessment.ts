@@ -2,9 +2,10 @@ import { type RolloutReasonCode } from '@conclave/center-api';
 import { isFailing } from '@conclave/config-model';
 import { nameOf, processOf, stateOf } from './cohort.js';
 import { type Reader } from './readers.js';
-import { type StoredFinding } from './requests/evidence.js';
+import { type StoredFinding } from '../../fleet/verdict/stored-requests.js';
 import { type Outstanding } from './requests/request-watch.js';
 import { type Canary, type StoredReason } from './rollout-row.js';
+import { type Tasks } from './tasks.js';
 
 /** How long a canary may be absent, and how long a rollout waits before it assesses its cohort again. */
 export const patienceMs = 30_000;
@@ -18,6 +19,9 @@ export interface Observation {
   readonly readers: readonly Reader[];
   /** The processes that have reported `stopping`, or that run without the namespaces. Their reports may be gone already. */
   readonly stopped: Pick<ReadonlySet<string>, 'has'>;
+  /** The processes that have reported their death, also after a stop. */
+  readonly crashed: Pick<ReadonlySet<string>, 'has'>;
+  readonly tasks: Tasks;
   /** The time, and the start of the current step, in milliseconds since the Unix epoch. */
   readonly now: number;
   readonly stepBeganAt: number;

@@ -88,7 +88,7 @@ describe('a cohort in shards', () => {
     await world.rollOut({ ...half, steps: ['100%'], labels: { zone: ['a'] } });
     await world.conclave.advance('2s');
     expect(world.running(2)).toEqual(['pod-1', 'cart-1', 'pod-3']);
-    await world.whileTimePasses(world.instances.get('cart-1')!.client.close());
+    await world.whileTimePasses(world.terminate('cart-1'));
     await world.conclave.advance('2s');
     await world.startInstance('cart-1', { app: 'cart', labels: { zone: 'b' } });
     await world.conclave.advance('2s');

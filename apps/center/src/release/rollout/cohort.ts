@@ -3,6 +3,10 @@ import { isFailing } from '@conclave/config-model';
 import { type Reader } from './readers.js';
 import { type Canary, type RolloutProgress } from './rollout-row.js';
 
+/** Bounds the rollout's row. Beyond it, whole apps are left out. */
+const restartKindsMax = 100;
+
+type Kind = Pick<Reader, 'app' | 'build' | 'isPreload'>;
 type Named = Pick<Canary, 'app' | 'instance'>;
 
 export function nameOf({ app, instance }: Named): string {
@@ -26,15 +30,39 @@ export function isEligible(reader: Reader): boolean {
   return reader.isTargeted && isAvailable(reader) && !isFailing(reader.health);
 }
 
+/** Processes of one kind apply the same keys at once. */
+function kindOf(reader: Kind): string {
+  return `${buildOf(reader)}${reader.isPreload === true ? ' preload' : ''}`;
+}
+
+/** Records that processes like these would keep their startup values. */
+export function withRestartNeeded(progress: RolloutProgress, readers: readonly Kind[]): RolloutProgress {
+  if (readers.length === 0) return progress;
+  const { restartApps = [], restartKinds = [] } = progress;
+  const kinds = new Set([...restartKinds, ...readers.map(kindOf)]);
+  const coversApps = kinds.size > restartKindsMax || restartApps.length > restartKinds.length;
+  return {
+    ...progress,
+    restartApps: [...new Set([...restartApps, ...readers.map(({ app }) => app)])],
+    restartKinds: coversApps ? undefined : [...kinds],
+  };
+}
+
 /** Excludes the instances that could not test the changes: they would keep their startup values, or read none of the keys. */
 export function ableToTest(
   readers: readonly Reader[],
-  { restartApps = [], unaffectedBuilds = [] }: Pick<RolloutProgress, 'restartApps' | 'unaffectedBuilds'>,
+  {
+    restartApps = [],
+    restartKinds,
+    unaffectedBuilds = [],
+  }: Pick<RolloutProgress, 'restartApps' | 'restartKinds' | 'unaffectedBuilds'>,
 ): readonly Reader[] {
   if (restartApps.length + unaffectedBuilds.length === 0) return readers;
   const unaffected = new Set(unaffectedBuilds);
+  const needsRestart = (reader: Reader): boolean =>
+    restartKinds?.includes(kindOf(reader)) ?? restartApps.includes(reader.app);
   return readers.map((reader) =>
-    (reader.canRestart || !restartApps.includes(reader.app)) && !unaffected.has(buildOf(reader))
+    (reader.canRestart || !needsRestart(reader)) && !unaffected.has(buildOf(reader))
       ? reader
       : { ...reader, isTargeted: false },
   );
@@ -63,6 +91,13 @@ export function vacancies(step: string, cohort: readonly Canary[], readers: read
   return Math.max(0, stepSize(step, cohort.length + eligible.length) - cohort.length);
 }
 
+interface Selection {
+  readonly startedAfter?: number;
+  readonly withLeaders?: boolean;
+  /** Instances that count toward the step's size, but must not be selected now. */
+  readonly isDeferred?: (reader: Reader) => boolean;
+}
+
 /**
  * The canaries that bring a cohort up to the size of a step.
  *
@@ -73,16 +108,25 @@ export function additions(
   step: string,
   cohort: readonly Canary[],
   readers: readonly Reader[],
-  { startedAfter = -Infinity, withLeaders = false } = {},
+  { startedAfter = -Infinity, withLeaders = false, isDeferred = () => false }: Selection = {},
 ): readonly Canary[] {
   const selected = new Set(cohort.map(nameOf));
   const others = readers.filter((reader) => !selected.has(nameOf(reader)));
-  const eligible = others.filter((reader) => isEligible(reader) && (reader.startedAt ?? 0) > startedAfter);
+  const upApps = new Set(
+    readers.filter((each) => isEligible(each) && !each.isStarting).map(({ app }) => app),
+  );
+  // A process that is still starting may be in an older crash loop, which would abort the rollout.
+  const isReady = (reader: Reader): boolean =>
+    !isDeferred(reader) && !(reader.isStarting && upApps.has(reader.app));
+  const eligible = others.filter(
+    (reader) => isEligible(reader) && (reader.startedAt ?? 0) > startedAfter && isReady(reader),
+  );
   const comesFirst = (reader: Reader): boolean => withLeaders && isOwnLeader(reader);
   const leaders = eligible.filter(comesFirst);
   const missing = vacancies(step, cohort, readers) - leaders.length;
   const rest = missing > 0 ? eligible.filter((each) => !comesFirst(each)).sort(byPreference) : [];
-  const chosen = [...leaders, ...rest.slice(0, missing)];
+  const testing = [...readers.filter((reader) => selected.has(nameOf(reader))), ...leaders];
+  const chosen = [...leaders, ...untestedBuildsFirst(rest, testing).slice(0, missing)];
   // A gray rule matches ids regardless of the app, so every instance with a listed id must be observed.
   const ids = new Set([...cohort, ...chosen].map(({ instance }) => instance));
   return others
@@ -94,6 +138,18 @@ export function additions(
       isTrusted: isNewSdk && isOwnApp,
       ...(readsShards && { readsShards }),
     }));
+}
+
+/** A change can harm only one build, so each build of the rollout's apps gets a canary before any gets a second. */
+function untestedBuildsFirst(candidates: readonly Reader[], testing: readonly Reader[]): readonly Reader[] {
+  const tested = new Set(testing.map(buildOf));
+  const first: Reader[] = [];
+  for (const reader of candidates) {
+    if (!reader.isOwnApp || !reader.isNewSdk || tested.has(buildOf(reader))) continue;
+    tested.add(buildOf(reader));
+    first.push(reader);
+  }
+  return [...new Set([...first, ...candidates])];
 }
 
 /** Those of the step's additions that can prove that they are alive. Older SDKs would delay every step. */

@@ -93,11 +93,22 @@ describe('the end of a bake', () => {
 });
 
 describe('the cohort', () => {
+  it('has each build before a second instance of one, and no instance that is still starting', async () => {
+    world = await RolloutWorld.open(2);
+    await world.startInstance('loop', { build: '2', start: { up: 'manual' } });
+    await world.startInstance('worker', { build: '3' });
+    await world.conclave.advance('2s');
+    const rollout = await start({ plan: { ...plan, steps: ['2', '100%'] } });
+    await after('2s', rollout);
+    expect(world.running(2)).toEqual(['pod-1', 'worker']);
+    expect(await after('70s', rollout)).toMatchObject({ state: 'promoted', selected: 3 });
+  });
+
   it('takes a running instance in place of a stopped canary only after a user resumes', async () => {
     world = await RolloutWorld.open(3);
     const rollout = await start({ plan: { ...plan, deadlineMs: 20_000 } });
     await world.conclave.advance('2s');
-    await world.instances.get('pod-1')!.client.close();
+    await world.terminate('pod-1');
     expect(await after('30s', rollout)).toMatchObject({
       state: 'paused',
       reason: { code: 'no-replacement' },
@@ -130,7 +141,7 @@ describe('the cohort', () => {
     const rollout = await start({ plan: { ...plan, steps: ['100%'] } });
     for (const at of [1, 2, 3, 4]) {
       await world.conclave.advance('3s');
-      await world.instances.get(`pod-${at}`)!.client.close();
+      await world.terminate(`pod-${at}`);
       await world.conclave.advance('1s');
       await world.startInstance(`new-${at}`);
     }

@@ -14,21 +14,45 @@ import {
   patienceMs,
   reasonOf,
 } from './assessment.js';
-import { ableToTest, additions, isEligible, isOwnLeader, nameOf, vacancies } from './cohort.js';
+import {
+  ableToTest,
+  additions,
+  isEligible,
+  isOwnLeader,
+  nameOf,
+  processOf,
+  vacancies,
+  withRestartNeeded,
+} from './cohort.js';
 import { type Selections, selectionsOf, withSuccessors } from './predecessors.js';
-import { type StoredFinding } from './requests/evidence.js';
-import { type RolloutProgress, type RolloutRow, type StoredReason } from './rollout-row.js';
+import { type StoredFinding } from '../../fleet/verdict/stored-requests.js';
+import { type Reader } from './readers.js';
+import { type Canary, type RolloutProgress, type RolloutRow, type StoredReason } from './rollout-row.js';
+import {
+  hasFailed,
+  hasTested,
+  isControl,
+  isTask,
+  lifetimeOf,
+  withoutExplained,
+  withUnexplained,
+} from './tasks.js';
 
 /** A deployment stops each canary once, but not its replacement. A liveness probe's kills stop those too. */
 const stoppedReplacementsMax = 2;
 const replacementsMax = 3;
 /** A shorter absence may be the lag of the driver's view behind the center that selected the canary. */
 const returnAfterMs = 5_000;
+const leaversMax = 1_000;
 
 /** What a driver remembers between decisions. It is lost with the driver, whose successor begins with a hold. */
 export interface DriverMemory {
   readonly fleet: FleetMemory;
   readonly selections: Selections;
+  /** The latest canaries that have left the cohort. */
+  readonly leavers: readonly Canary[];
+  /** The step in which a task has last finished with the change. */
+  readonly taskStep?: number | undefined;
   readonly bakedMs: number;
   /** True when the cohort was healthy at the last decision. Only time between two such decisions is bake time. */
   readonly wasHealthy: boolean;
@@ -60,6 +84,7 @@ export function initialMemory(
   return {
     fleet: { absentMs: new Map(), outsiders: new Set(), crashAgesMs: [] },
     selections: selectionsOf(isTakeover ? [] : cohort, startedAt),
+    leavers: [],
     bakedMs,
     wasHealthy: false,
     stalledMs: 0,
@@ -75,14 +100,21 @@ export function decide(
   observation: Observation,
 ): Decision {
   const { elapsedMs, isLive } = observation;
-  const { cohort, selections } = withSuccessors(stored.cohort, before.selections, observation.readers);
+  // A canary that has closed its client and then died is assessed like any other that is lost.
+  const dead = before.leavers.filter((canary) => observation.crashed.has(processOf(canary)));
+  const leavers = before.leavers.filter((canary) => !dead.includes(canary));
+  const { cohort, selections } = withSuccessors(
+    [...stored.cohort, ...dead],
+    before.selections,
+    observation.readers,
+  );
   const assessment = assess(cohort, before.fleet, observation);
   const { progress, bakedMs } = afterReturns({ ...stored, cohort }, before, assessment.canaries, isLive);
-  const memory = { ...before, bakedMs, selections, fleet: assessment.fleet, hold: undefined };
+  const memory = { ...before, bakedMs, selections, leavers, fleet: assessment.fleet, hold: undefined };
   // No outage explains a rejection, so it does not wait for a hold.
   const rejected = assessment.canaries.find(({ state }) => state === 'rejected');
   if (rejected !== undefined) return { kind: 'abort', reason: reasonOf('rejected', rejected) };
-  // Nor does a finding, because it was compared with other instances in the same period.
+  // Nor does a finding, because its comparison has already considered the other instances.
   const failing = observation.findings.find(({ signal }) => signal === 'server-errors');
   if (failing !== undefined) return { kind: 'abort', reason: reasonOfFinding(failing) };
   if (!isLive) return held(progress, memory, 'store-outage', patienceMs);
@@ -103,15 +135,18 @@ export function decide(
       patienceMs,
     );
   }
-  const next = withoutLeavers(
-    { kind: 'continue', progress: { ...progress, hold: undefined, isConfirming: undefined }, memory },
-    canaries,
-  );
+  const resumed = {
+    ...withoutExplained(progress, observation.tasks),
+    hold: undefined,
+    isConfirming: undefined,
+  };
+  const rest = withoutTasks({ kind: 'continue', progress: resumed, memory }, canaries, observation);
+  const next = withoutLeavers(rest.decision, rest.canaries, observation);
   if (next.kind !== 'continue') return next;
   return (
     paused(plan, next, observation) ??
     withoutAwaiting(next, observation) ??
-    advanced(plan, next, canaries, observation)
+    advanced(plan, next, rest.canaries, observation)
   );
 }
 
@@ -135,7 +170,12 @@ function paused(
 
 function reasonOfFinding(finding: StoredFinding): RolloutReason {
   const { signal, app, instance } = finding;
-  return { code: signal, app, instance, detail: requestComparisonText(signal, finding) };
+  return {
+    code: signal,
+    app,
+    ...(instance !== '' && { instance }),
+    detail: requestComparisonText(signal, finding),
+  };
 }
 
 /** Drops the canaries that await a restart, which preflight has not foreseen. Undefined if there are none. */
@@ -145,10 +185,9 @@ function withoutAwaiting({ progress, memory }: Continue, { readers }: Observatio
   if (awaiting.length === 0) return undefined;
   const dropped = new Set(awaiting.map(nameOf));
   const cohort = progress.cohort.filter((canary) => !dropped.has(nameOf(canary)));
-  const restartApps = [...new Set([...(progress.restartApps ?? []), ...awaiting.map(({ app }) => app)])];
   return {
     kind: 'continue',
-    progress: { ...progress, cohort, restartApps, bakedMs: 0 },
+    progress: { ...withRestartNeeded(progress, awaiting), cohort, bakedMs: 0 },
     memory: { ...memory, bakedMs: 0, wasHealthy: false },
   };
 }
@@ -226,8 +265,39 @@ function failureOf({
   return failures.find(({ isFleetWide }) => !isFleetWide) ?? failures[0];
 }
 
+/** Drops the tasks that have finished. The bake continues, and they need no replacement. */
+function withoutTasks(
+  { progress, memory }: Continue,
+  all: readonly AssessedCanary[],
+  { tasks }: Observation,
+): { readonly decision: Continue; readonly canaries: readonly AssessedCanary[] } {
+  const left = all.filter(({ state }) => state === 'left').map(({ canary }) => canary);
+  const finished = new Map(
+    left.flatMap((canary) => {
+      const exit = tasks.exits.get(processOf(canary));
+      return exit && isTask(exit, tasks, progress) && !hasFailed(exit) ? [[canary, exit] as const] : [];
+    }),
+  );
+  const canaries = all.filter(({ canary }) => !finished.has(canary));
+  const isTested = [...finished.values()].some((exit) => hasTested(exit, tasks));
+  const decision: Continue = {
+    kind: 'continue',
+    progress: { ...progress, cohort: canaries.map(({ canary }) => canary) },
+    memory: {
+      ...memory,
+      leavers: [...memory.leavers, ...left].slice(-leaversMax),
+      taskStep: isTested ? progress.step : memory.taskStep,
+    },
+  };
+  return { decision, canaries };
+}
+
 /** Drops the canaries that stopped or were lost, and restarts the bake. */
-function withoutLeavers(decision: Continue, canaries: readonly AssessedCanary[]): Decision {
+function withoutLeavers(
+  decision: Continue,
+  canaries: readonly AssessedCanary[],
+  { tasks }: Observation,
+): Decision {
   const { progress, memory } = decision;
   const cohort = canaries
     .filter((each) => each.state !== 'left' && !isLost(each))
@@ -240,13 +310,23 @@ function withoutLeavers(decision: Continue, canaries: readonly AssessedCanary[])
   if (stoppedReplacements >= stoppedReplacementsMax && cohort.every(({ isReplacement }) => isReplacement))
     return { kind: 'abort', reason: { code: 'no-survivor' } };
   const lost = canaries.find(isLost);
+  const exits = left
+    .flatMap(({ canary }) => tasks.exits.get(processOf(canary)) ?? [])
+    .filter((exit) => exit.isFinished && !hasFailed(exit));
   // A deployment replaces each canary once. Far more replacements would restart the bake for ever.
   const unstable =
     replacements > replacementsMax + 2 * canaries.length ? ({ code: 'unstable' } as const) : undefined;
   const pause = progress.pause ?? (lost === undefined ? unstable : reasonOf('lost', lost));
   return {
     kind: 'continue',
-    progress: { ...progress, cohort, replacements, stoppedReplacements, pause, bakedMs: 0 },
+    progress: {
+      ...withUnexplained(progress, exits),
+      cohort,
+      replacements,
+      stoppedReplacements,
+      pause,
+      bakedMs: 0,
+    },
     memory: { ...memory, bakedMs: 0, wasHealthy: false },
   };
 }
@@ -258,7 +338,7 @@ function advanced(
   canaries: readonly AssessedCanary[],
   observation: Observation,
 ): Decision {
-  const { elapsedMs, stepBeganAt } = observation;
+  const { elapsedMs, stepBeganAt, now } = observation;
   const readers = ableToTest(observation.readers, before);
   const needsRestart =
     before.restartApps !== undefined && !readers.some(isEligible) && observation.readers.some(isEligible);
@@ -271,29 +351,51 @@ function advanced(
   // Only once: if the content ends a leader, it must not follow the leadership to each successor.
   const withLeaders =
     before.step === plan.steps.length - 1 && !before.hasLeaders && readers.some(isOwnLeader);
+  const tasks = runningTasks(readers, before, observation);
+  const isServer = (process: Canary | Reader): boolean => !tasks.has(processOf(process));
+  // Tasks test a change only for a fleet of tasks. They never take the place of a server.
+  const hasOnlyTasks = !isReplacing && !readers.some((reader) => isEligible(reader) && isServer(reader));
+  const isTested = before.cohort.some(isServer) || (hasOnlyTasks && memory.taskStep === before.step);
+  // The end of a bake waits for all canaries, so new tasks would postpone it for ever.
+  const isEnding = isTested && memory.bakedMs >= plan.bakeMs;
+  const takesTasks = !isEnding && !isReplacing && (isTested || hasOnlyTasks);
+  const isDeferred = (reader: Reader): boolean =>
+    isServer(reader) ? isControl(lifetimeOf(reader, now), before) : !takesTasks;
   const added = isReplacing
-    ? additions(step, before.cohort, readers, { startedAfter: stepBeganAt }).map((each) => ({
+    ? additions(step, before.cohort, readers, { startedAfter: stepBeganAt, isDeferred }).map((each) => ({
         ...each,
         isReplacement: true as const,
       }))
-    : additions(step, before.cohort, readers, { withLeaders });
+    : additions(step, before.cohort, readers, { withLeaders, isDeferred });
   const progress = {
     ...before,
     cohort: [...before.cohort, ...added],
     ...(withLeaders && { hasLeaders: true as const }),
   };
-  const lagging = canaries.find(({ state }) => state !== 'healthy');
+  const lagging = canaries.find(
+    ({ state, canary }) => state !== 'healthy' && (state !== 'pending' || isServer(canary) || isEnding),
+  );
   const isShort =
-    progress.cohort.length === 0 || (isReplacing && vacancies(step, progress.cohort, readers) > 0);
-  if (!isShort && added.length === 0 && lagging === undefined)
-    return baking(plan, progress, memory, observation);
-  const selections = new Map([...memory.selections, ...selectionsOf(added, observation.now)]);
+    !isTested || (isReplacing && vacancies(step, progress.cohort, readers.filter(isServer)) > 0);
+  const selections = new Map([...memory.selections, ...selectionsOf(added, now)]);
+  if (!isShort && !added.some(isServer) && lagging === undefined)
+    return baking(plan, progress, { ...memory, selections }, observation);
   const stalled = { ...memory, selections, stalledMs: memory.stalledMs + elapsedMs, wasHealthy: false };
-  if (stalled.stalledMs < plan.deadlineMs || (isReplacing && added.length > 0))
+  if (stalled.stalledMs < plan.deadlineMs || (added.some(isServer) && (isReplacing || canaries.length === 0)))
     return { kind: 'continue', progress, memory: stalled };
   if (lagging !== undefined) return { kind: 'abort', reason: reasonOf('not-applied', lagging) };
+  // A task that has run the change since before the deadline will finish, or turn out to be a server.
+  if (!isReplacing && canaries.length > 0) return { kind: 'continue', progress, memory: stalled };
   if (!isReplacing) return { kind: 'abort', reason: { code: 'empty' } };
   return { kind: 'continue', progress: { ...progress, pause: { code: 'no-replacement' } }, memory: stalled };
+}
+
+function runningTasks(
+  readers: readonly Reader[],
+  progress: RolloutProgress,
+  { tasks, now }: Observation,
+): ReadonlySet<string> {
+  return new Set(readers.filter((reader) => isTask(lifetimeOf(reader, now), tasks, progress)).map(processOf));
 }
 
 /** Counts the bake time of a healthy cohort. */
@@ -336,6 +438,7 @@ function baked(plan: Plan, before: RolloutProgress, memory: DriverMemory, now: n
     cohort,
     replacements: 0,
     stoppedReplacements: undefined,
+    unexplainedExits: undefined,
     bakedMs: plan.bakeMs,
   };
   if (progress.step === plan.steps.length - 1)

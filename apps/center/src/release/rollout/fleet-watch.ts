@@ -13,12 +13,14 @@ const tickMs = 1_000;
 /** A slower probe counts as an outage. The SDK waits longer than this and one tick to report `stopping`. */
 const probeLimitMs = 1_500;
 /** Longer than an absence and a hold together. */
-const stopMemoryMs = 120_000;
+export const stopMemoryMs = 120_000;
 
 /** A driver's view of the instances, and whether it can trust that view. */
 export class FleetWatch {
   /** The time of each `stopping` report, by process. The report itself is deleted a moment later. */
   readonly stopped = new Map<string, number>();
+  /** The time of each reported death, which can follow a stop. */
+  readonly crashed = new Map<string, number>();
   private view: StateView<LiveRow> | undefined;
   private probedAt: number | undefined;
   private hasProbeFailed = false;
@@ -56,14 +58,20 @@ export class FleetWatch {
     this.view = view;
     const changed = [...view.changed].flatMap((key) => view.entries.get(key)?.value ?? []);
     for (const { key, row } of ofKind(changed, 'instance')) {
-      if (row.stopping === true) this.stopped.set(processOf({ ...key.id, ...row }), this.clock.wall());
+      const process = processOf({ ...key.id, startedAt: row.startedAt });
+      const now = this.clock.wall();
+      if (row.crashed === true) {
+        this.stopped.delete(process);
+        this.crashed.set(process, now);
+      } else if (row.stopping === true) this.stopped.set(process, now);
     }
   }
 
   /** Sends a linearizable read, because a watch stays silent for a while after the store has lost its quorum. */
   private probe(signal: AbortSignal): void {
     const now = this.clock.wall();
-    for (const [process, at] of this.stopped) if (now - at > stopMemoryMs) this.stopped.delete(process);
+    for (const ends of [this.stopped, this.crashed])
+      for (const [process, at] of ends) if (now - at > stopMemoryMs) ends.delete(process);
     if (this.probedAt !== undefined) return;
     this.probedAt = now;
     const settled = (hasFailed: boolean): void => {

@@ -5,6 +5,7 @@ import {
   matches,
   loadingCapability,
   type PassedChecks,
+  preloadCapability,
   probeCapability,
   requestsCapability,
   restartCapability,
@@ -32,6 +33,8 @@ export interface Reader {
   readonly sharedId?: string | undefined;
   readonly startedAt: number | undefined;
   readonly build?: string | undefined;
+  /** True when it has no client besides the preload's, like the primary of a cluster. */
+  readonly isPreload?: boolean;
   readonly isOwnApp: boolean;
   /** True when its SDK reports `stopping`. */
   readonly isNewSdk: boolean;
@@ -56,7 +59,7 @@ export interface Reader {
   readonly failure?: (typeof failuresOfContent)[number] | undefined;
   /** The number of the rollout's namespaces that it reads. */
   readonly coverage: number;
-  /** True when it matches the plan's labels. */
+  /** True when it is alive and matches the plan's labels. */
   readonly isTargeted: boolean;
   /** `blocked`: a trial, a pinned file or the rejection of another release keeps it from running the content. */
   readonly content: 'applied' | 'pending' | 'rejected' | 'blocked';
@@ -67,6 +70,7 @@ export interface Reader {
   readonly requested: readonly string[];
   /** Undefined without a health check. */
   readonly health: InstanceHealth | undefined;
+  readonly isStarting?: boolean;
   readonly isStopping: boolean;
 }
 
@@ -97,6 +101,11 @@ export class Readers {
     });
   }
 
+  /** Interprets the last report of a selected instance, whose access is already checked. */
+  ofCanary(report: Report): Reader | undefined {
+    return this.read({ ...report, shared: [...this.documents.keys()] });
+  }
+
   /** Undefined for an instance that cannot be a canary: its app may not read the content, or is known to reject it. */
   private read({ id: { app, instance }, row, shared }: ReaderReport): Reader | undefined {
     const { plan, documents, overrides } = this.subject;
@@ -119,6 +128,7 @@ export class Readers {
       sharedId: row.sharedId?.instanceId,
       startedAt: row.startedAt,
       build: row.build,
+      isPreload: row.capabilities?.includes(preloadCapability) === true,
       isOwnApp,
       takesProbes: row.capabilities?.includes(probeCapability) === true,
       isLoading: row.capabilities?.includes(loadingCapability) === true,
@@ -138,13 +148,16 @@ export class Readers {
       jobs: content === 'applied' ? row.jobs : undefined,
       isNewSdk: row.capabilities?.includes('rollouts') === true,
       coverage: new Set(uses.map(({ name }) => name)).size,
-      isTargeted: matches('', { labels }, { instanceId: instance, labels: row.labels, address: row.address }),
+      isTargeted:
+        row.crashed !== true &&
+        matches('', { labels }, { instanceId: instance, labels: row.labels, address: row.address }),
       content,
       error: rejected?.applied.error,
       errorSources: rejected && messageSources(row, rejected.asked),
       // Another team's unrelated releases must not delay the rollout.
       requested: isOwnApp ? [...row.namespaces.keys()] : uses.map(({ asked }) => asked),
       health: row.health,
+      isStarting: row.starting === true,
       isStopping: row.stopping === true,
     };
   }

@@ -85,6 +85,12 @@ describe('a rollout of a restart-only key', () => {
     expect(await states()).toEqual(['kept up-to-date']);
   });
 
+  it('leaves out only the build that would keep its value', async () => {
+    await startInstance('primary', { ...keeping, build: '2' });
+    await startInstance('worker', {});
+    expect(await after('70s', await start())).toMatchObject({ state: 'promoted', selected: 1 });
+  });
+
   it("is not held up by another app's restart-only key", async () => {
     await startInstance('own', {});
     await startInstance('foreign', { ...keeping, app: 'blog' });

@@ -9,6 +9,7 @@ import { LiveRows } from '../../platform/store/live-rows.js';
 import { Readership } from '../../platform/store/readership.js';
 import { CohortWrites, endedShards } from './cohort-writes.js';
 import { DrivenRollout } from './driven-rollout.js';
+import { FinishedProcesses } from './finished-processes.js';
 import { FleetWatch } from './fleet-watch.js';
 import { RequestProbes } from './requests/request-probes.js';
 import { RolloutRows } from './rollout-rows.js';
@@ -26,6 +27,8 @@ interface Task {
 /** Advances all rollouts while this center is elected. A slow promotion does not delay another rollout's abort. */
 @Injectable()
 export class RolloutDriver implements OnModuleInit {
+  private readonly finished = new FinishedProcesses();
+
   constructor(
     private readonly client: StoreClient,
     private readonly jobs: Jobs,
@@ -41,6 +44,8 @@ export class RolloutDriver implements OnModuleInit {
   ) {}
 
   onModuleInit(): void {
+    // Also between terms, so that a rollout knows the tasks from its start.
+    this.rows.changes$('instances').subscribe((view) => this.finished.update(view, this.clock.wall()));
     const removals$ = this.removals$();
     this.jobs.add<Task>({
       name: 'rollouts',
@@ -65,9 +70,9 @@ export class RolloutDriver implements OnModuleInit {
 
   /** Every rollout is due once a second, and after each change of the rollouts, the releases or the reports. */
   private decisions$(term: Term): Observable<readonly Task[]> {
-    const { clock, steps, instances, readership, signs, probes } = this;
+    const { clock, finished, steps, instances, readership, signs, probes } = this;
     const fleet = new FleetWatch(this.client, clock);
-    const context = { fleet, steps, instances, readership, signs, probes, clock, term };
+    const context = { fleet, finished, steps, instances, readership, signs, probes, clock, term };
     const driven = new Map<string, DrivenRollout>();
     return combineLatest([
       this.rollouts.active$,

@@ -14,7 +14,7 @@ import {
   rolloutRulePrefix,
 } from '@conclave/config-model';
 import { frozenPrefixOf } from '../../platform/namespace/frozen-keys.js';
-import { type StoredRequests } from './requests/evidence.js';
+import { type StoredRequests } from '../../fleet/verdict/stored-requests.js';
 
 /** Only active rollouts are stored here, because any key under this prefix starts every member's center. */
 export const activeRoot = '/conclave/rollouts/';
@@ -40,6 +40,14 @@ export interface StoredReason extends RolloutReason {
   readonly sources?: readonly string[] | undefined;
 }
 
+/** The canaries of one build that have exited by themselves with 0, and are not known to be tasks. */
+export interface UnexplainedExits {
+  readonly build: string;
+  readonly count: number;
+  /** The longest. */
+  readonly lifetimeMs: number;
+}
+
 /** The part of a rollout that changes. */
 export interface RolloutProgress {
   readonly step: number;
@@ -50,6 +58,8 @@ export interface RolloutProgress {
   readonly replacements: number;
   /** The number of those that were replacements themselves. */
   readonly stoppedReplacements?: number | undefined;
+  /** Those that have exited with 0. Earlier centers ignore it. */
+  readonly unexplainedExits?: readonly UnexplainedExits[] | undefined;
   /** Default: the start of the rollout. */
   readonly stepBeganAt?: number;
   /** Identifies the releases with which the cohort has baked, in addition to the rollout's own. */
@@ -58,6 +68,8 @@ export interface RolloutProgress {
   readonly isConfirming?: true | undefined;
   /** The apps that apply some of the changes only at a restart. Earlier centers ignore it. */
   readonly restartApps?: readonly string[] | undefined;
+  /** Narrows those apps to these kinds of processes. Earlier centers ignore it. */
+  readonly restartKinds?: readonly string[] | undefined;
   /** The builds that read none of the changed keys. Earlier centers ignore it. */
   readonly unaffectedBuilds?: readonly string[] | undefined;
   /** Set once the last step has selected the leaders. Earlier centers ignore it. */

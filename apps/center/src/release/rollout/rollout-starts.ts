@@ -32,7 +32,7 @@ import { type StoredNamespace } from '../../platform/namespace/stored-namespace.
 import { CenterRandom } from '../../platform/runtime/random.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
-import { ableToTest, additions, candidatesToProbe } from './cohort.js';
+import { ableToTest, additions, candidatesToProbe, withRestartNeeded } from './cohort.js';
 import { unaffectedBuilds } from './unaffected-builds.js';
 import { CohortWrites } from './cohort-writes.js';
 import { fitsTransaction, rowsOf, transactionBytesMax } from './gray-rows.js';
@@ -115,8 +115,7 @@ export class RolloutStarts {
     const empty = { ...planned, overrides: { ...request.overrides, preflight } };
     const readers = new Readers(empty);
     const progress = {
-      ...empty.progress,
-      restartApps: restartAppsOf(groups),
+      ...withRestartNeeded(empty.progress, needingRestart(groups, readers.of(reports))),
       unaffectedBuilds: await this.unaffected(request, empty, readers),
     };
     const policy = decodeEnvPolicy((await this.client.kv.get(policyKey(request.env)))?.text);
@@ -214,9 +213,12 @@ function auditsOfStart(row: RolloutRow): readonly AuditWrite[] {
   return [started, auditOfRollout(row, { action: 'errors-expected', comment }, by, startedAt)];
 }
 
-function restartAppsOf(groups: readonly PreflightGroup[]): readonly string[] | undefined {
-  const apps = groups.flatMap(({ app, restartKeys }) => (restartKeys === undefined ? [] : app));
-  return apps.length === 0 ? undefined : [...new Set(apps)];
+function needingRestart(groups: readonly PreflightGroup[], readers: readonly Reader[]): readonly Reader[] {
+  return groups
+    .filter(({ restartKeys }) => restartKeys !== undefined)
+    .flatMap(({ app, checkedBy }) =>
+      readers.filter((each) => each.app === app && checkedBy.includes(each.instance)),
+    );
 }
 
 function documentOf(

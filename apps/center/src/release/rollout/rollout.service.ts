@@ -212,6 +212,7 @@ export class RolloutService {
           pause: undefined,
           replacements: 0,
           stoppedReplacements: undefined,
+          unexplainedExits: undefined,
           requests: acceptingPause(progress),
         };
     const row = { ...stored.row, progress: { ...progress, ...change } };

@@ -126,7 +126,7 @@ describe('a staged rollout', () => {
         step: 0,
         canaries: [{ instance: name, state: 'healthy' }],
       });
-      await world.instances.get(name)!.client.close();
+      await world.terminate(name);
       await world.startInstance(`new-${at}`);
     }
     expect(await after('1s', rollout)).toMatchObject({ state: 'aborted', reason: { code: 'no-survivor' } });
@@ -322,7 +322,7 @@ it('a promotion that is based on an outdated rollout ends after one attempt', as
   const outdated = await app.get(RolloutRows).get(rollout);
   await world.any.rollouts.pause(ann, rollout);
   // Without instances, preflight writes nothing.
-  await world.instances.get('pod-1')!.client.close();
+  await world.terminate('pod-1');
   await world.conclave.settle();
   await world.conclave.advance('1s');
   let writes = 0;
