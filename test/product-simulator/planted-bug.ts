@@ -21,7 +21,7 @@ export function operationsFor({
   pod,
 }: PlantedBug): readonly Operation[] {
   if (signature.startsWith('verdicts/')) return verdictPlanOf(seed, operations);
-  if (signature === 'outcomes/revoked-while-in-use') return rotationPlanOf(seed, operations);
+  if (signature.startsWith('outcomes/revoked-')) return rotationPlanOf(seed, operations);
   if (pod !== undefined) return deploymentPlanOf(seed, operations);
   return (wrapper === undefined ? planOf : restartPlanOf)(seed, operations);
 }

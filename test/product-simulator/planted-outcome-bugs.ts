@@ -1,5 +1,6 @@
 import { internalsOf } from '@conclave/client/internal';
 import { Instances } from '../../apps/center/src/fleet/instance/instances.js';
+import { RotationHolds } from '../../apps/center/src/fleet/instance/rotation-holds.js';
 import { type Decision } from '../../apps/center/src/release/verdict/decision.js';
 import { VerdictWrites } from '../../apps/center/src/release/verdict/verdict-writes.js';
 import { type TestCenter } from '../../apps/center/src/testing/test-center.js';
@@ -60,7 +61,7 @@ export const outcomeBugs: readonly PlantedBug[] = [
   {
     name: 'draining-pools-ignored',
     signature: 'outcomes/revoked-while-in-use',
-    seed: 20,
+    seed: 5,
     operations: 2,
     client: ({ config }) => {
       const { resources } = internalsOf(config)!;
@@ -71,17 +72,35 @@ export const outcomeBugs: readonly PlantedBug[] = [
   {
     name: 'rejection-counts-as-closed',
     signature: 'outcomes/revoked-while-in-use',
-    seed: 8,
+    seed: 6,
     operations: 3,
     center: countRejectionsAsClosed,
   },
   {
     name: 'copies-ignored',
     signature: 'outcomes/revoked-while-in-use',
-    seed: 10,
+    seed: 16,
     operations: 5,
     client: ({ config }) =>
       wrap(Reflect.get(internalsOf(config)!.rotations, 'copies') as { find(): unknown[] }, 'find', () => []),
+  },
+  {
+    name: 'confirmed-during-bake',
+    signature: 'outcomes/revoked-before-rollback',
+    seed: 10,
+    operations: 6,
+    center: ({ app }) =>
+      wrap(app.get(RotationHolds), 'of', async (holdsOf, ...args) => ({
+        ...(await holdsOf(...args)),
+        baking: new Set<string>(),
+      })),
+  },
+  {
+    name: 'lazy-client-counts-as-tested',
+    signature: 'outcomes/revoked-without-success',
+    seed: 67,
+    operations: 3,
+    client: ({ config }) => wrap(internalsOf(config)!.resources, 'isTested', () => true),
   },
   {
     name: 'up-at-once',

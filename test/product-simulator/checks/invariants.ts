@@ -13,6 +13,7 @@ import { OnlyReleasesChangeValues } from './only-releases-change-values.js';
 import { PastIsTrue } from './past-is-true.js';
 import { RestartsAreConfirmed } from './restarts-are-confirmed.js';
 import { ReviewIsTheChange } from './review-is-the-change.js';
+import { RevokingIsSafe } from './revoking-is-safe.js';
 import { RotationsAreTrue } from './rotations-are-true.js';
 import { SecretsStaySecret } from './secrets-stay-secret.js';
 import { StatusIsTrue } from './status-is-true.js';
@@ -54,7 +55,10 @@ export const restartInvariants: Checkers = {
 
 export const deploymentInvariants: Checkers = { ...restartInvariants, outcomes: [PhasesAreTrue] };
 
-export const rotationInvariants: Checkers = { ...restartInvariants, outcomes: [RotationsAreTrue] };
+export const rotationInvariants: Checkers = {
+  ...restartInvariants,
+  outcomes: [RotationsAreTrue, RevokingIsSafe],
+};
 
 export const verdictInvariants = { verdicts: [VerdictsAreTrue], work: [WorkEnds] } satisfies Checkers;
 

@@ -146,6 +146,8 @@ const rotationChains: ReadonlyMap<readonly string[], number> = new Map([
   [['rotate-with-size', 'await-drain', 'reset-size', 'await-drain'], 2],
   [['copy-password', 'await-drain', 'rotate-password', 'await-drain'], 2],
   [['rotate-password', 'rollback', 'await-drain'], 1],
+  [['rotate-login', 'await-drain', 'await-drain', 'await-drain', 'await-drain'], 6],
+  [['rotate-login', 'await-drain'], 2],
 ]);
 
 /** Draws the operations of a seed's fifth run, in which passwords are rotated and revoked. */

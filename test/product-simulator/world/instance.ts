@@ -5,11 +5,13 @@ import {
   type DocumentView,
   type NamespaceStatus,
 } from '@conclave/client';
+import { internal, RequestCounter, requestSourceOf } from '@conclave/client/internal';
 import { areSame, flatten, type Values } from '../model/values.js';
 import { type Build, type Harm, harmsOf, sizeViolations, totalViolations } from './builds.js';
 import { ownNamespaces, restartOnlyPath } from './cast.js';
 import { Connection } from './connection.js';
 import { Handlers } from './handlers.js';
+import { Logins } from './logins.js';
 import { Pools } from './pools.js';
 import { Process } from './time.js';
 import { type World } from './world.js';
@@ -69,6 +71,7 @@ export class Instance {
   private readonly released = new Map<string, unknown>();
   handlers: Handlers | undefined;
   pools: Pools | undefined;
+  logins: Logins | undefined;
   private readonly connection: Connection;
   private refs: readonly ConfigRef<object>[] = [];
   /** The harmful values that it runs, and whether they have taken effect. */
@@ -89,6 +92,9 @@ export class Instance {
         ...{ env, app, build, instanceId: id, address: '127.0.0.1', cache: false, report: !isProbe },
         environment: { CONCLAVE_SECRET_KEY: appKey },
         restartOnly: world.hasRestartOnlyKey(app) ? [restartOnlyPath] : [],
+        ...(world.loginNamespace !== undefined && {
+          [internal]: { requests: requestSourceOf(new RequestCounter(), this.process, id) },
+        }),
         // A denied reader keeps running, and reports the namespace that it cannot read.
         start: { mode: options.foreign === undefined ? 'allow-cached' : 'defaults' },
       },
@@ -180,6 +186,10 @@ export class Instance {
     const pools = (this.pools = new Pools(this.client, this.process, connected));
     // It rejects when the instance stops during the first build.
     names.forEach((name, at) => void pools.follow(name, this.refs[at]).catch(() => undefined));
+    const name = names.find((each) => each === this.world.loginNamespace);
+    if (name === undefined) return;
+    this.logins = new Logins(this.client, this.process);
+    this.logins.run(name).catch(() => undefined);
   }
 
   /** The SDK omits the instance's own app from names. */

@@ -46,6 +46,8 @@ export class World {
   readonly hasHandlers: boolean;
   /** True when instances have a pool for each namespace's password. */
   readonly hasResources: boolean;
+  /** Set in a run of rotations: the namespace from which instances read their `Logins`. */
+  loginNamespace: string | undefined;
   readonly time = new Time();
   readonly model = new Model();
   readonly api = new Api(this);
