@@ -34,13 +34,30 @@ describe('approvals in the CLI', () => {
     expect(JSON.stringify(await root.approvals.get({ env: 'prod', id }))).not.toMatch(/hunter2|enc:v1/);
     const link = `${fixture.url}/console/prod/-/approvals/${id}`;
     const linked = await fixture.config('approval', 'show', link, '--user', `bob:${password}`);
-    expect([linked.stdout.toString(), linked.stderr]).toEqual([shown, 'environment: prod (from the link)\n']);
+    expect([linked.stdout.toString(), linked.stderr]).toEqual([shown, '']);
     expect((await as('bob', 'approval', 'approve', id.slice(0, 8))).code).toBe(0);
     // The value stays the same, so the approval stays usable.
     const edited = await as('root', 'set', 'shop/main', 'max=2');
     expect(edited.stderr).toContain(`warning: the draft of shop/main is in approved request ${id} by root`);
     expect((await as('root', 'release', 'shop/main')).code).toBe(0);
     expect((await as('root', 'set', 'shop/main', 'max=3')).stderr).not.toContain('request');
+  });
+
+  it('applies a release that expects errors, whose approval covers no other exception', async () => {
+    const words = ['release', 'shop/main', '--expect-errors', 'maintenance', '--bake', '1s'];
+    await root.editDraft(name, { set: { max: 7 } });
+    expect((await as('root', ...words)).code).toBe(5);
+    const { id } = await newest();
+    expect((await as('bob', 'approval', 'approve', id)).stdout.toString()).toMatch(
+      /bake 1s\nexpects errors.*maintenance/,
+    );
+    expect((await as('root', ...words, '--skip-rollback', 'hurry')).code).toBe(5);
+    expect((await as('root', 'approval', 'apply', id)).code).toBe(0);
+    await root.editDraft(name, { set: { max: 3 } });
+    expect(await root.verdict(name)).toMatchObject({
+      expectErrors: 'maintenance',
+      policy: { bakeMs: 1_000 },
+    });
   });
 
   it('warns of a request before an import, a key rotation and a change of its base', async () => {
