@@ -8,6 +8,9 @@ on:
 permissions:
   contents: read
 
+env:
+  REGISTRY: ${{ vars.IMAGE_REGISTRY }}
+
 defaults:
   run:
     # Naming the shell enables pipefail.
@@ -31,12 +34,13 @@ jobs:
       - id: names
         name: Check the tag, and name the image
         run: |
+          : "${REGISTRY:?Nothing was published. Set the repository variable IMAGE_REGISTRY.}"
           version=$(node -p "require('./package.json').version")
           if [ "$GITHUB_REF_NAME" != "v$version" ]; then
             echo "::error::The tag is $GITHUB_REF_NAME, but package.json has $version. Nothing was published. Correct one of them."
             exit 1
           fi
-          printf 'version=%s\nimage=%s\n' "$version" "ghcr.io/${GITHUB_REPOSITORY,,}" >> "$GITHUB_OUTPUT"
+          printf 'version=%s\nimage=%s\n' "$version" "$REGISTRY/${GITHUB_REPOSITORY,,}" >> "$GITHUB_OUTPUT"
       - run: node scripts/bootstrap.mjs
       - run: node scripts/pack.mjs --out=dist/publish --repository="$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
       - name: Test the tarballs that will be published
@@ -91,8 +95,8 @@ jobs:
         env:
           TOKEN: ${{ github.token }}
         run: |
-          docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$TOKEN"
-          helm registry login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$TOKEN"
+          docker login "$REGISTRY" --username "$GITHUB_ACTOR" --password-stdin <<< "$TOKEN"
+          helm registry login "$REGISTRY" --username "$GITHUB_ACTOR" --password-stdin <<< "$TOKEN"
           docker push "$IMAGE:$VERSION" | tee image.log
           helm push "dist/publish/conclave-$VERSION.tgz" "oci://$IMAGE/charts" 2>&1 | tee chart.log
           for name in image chart; do
@@ -131,11 +135,13 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           node-version: 24
-          registry-url: https://registry.npmjs.org
       - uses: actions/download-artifact@v5
         with:
           name: packages
-      - run: npm publish --provenance --access=public "$TARBALL"
+      - run: |
+          registry=$(npm config get registry)
+          npm config set "${registry#https:}:_authToken=$NODE_AUTH_TOKEN"
+          npm publish --provenance --access=public "$TARBALL"
         env:
           TARBALL: ./conclave-${{ matrix.package }}-${{ needs.pack.outputs.version }}.tgz
           NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
