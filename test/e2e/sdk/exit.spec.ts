@@ -223,6 +223,39 @@ describe.each(targets)('a leader that exits, on %s', (kind) => {
     expect(await crashLeader(fixture, { options, before, meanwhile: invalidateTokens })).toEqual(released);
   });
 
+  it.skipIf(!hasEtcdctl)('reports its death after close(), without root permissions', async () => {
+    const fixture = await ownMember(kind, ['--bcrypt-cost=4']);
+    const commands = [
+      'user add root:secret',
+      'user grant-role root root',
+      'user add shop:secret',
+      'role add shop',
+      'role grant-permission shop readwrite / --prefix',
+      'user grant-role shop shop',
+      'auth enable',
+    ];
+    for (const command of commands) etcdctl(fixture.address, ...command.split(' '));
+    const auth = { username: 'shop', password: 'secret' };
+    const { kv } = fixture.client({ auth });
+    const key = '/conclave/instances/dev/shop/own';
+    const config = { env: 'dev', app: 'shop', instanceId: 'own', cache: false } as const;
+    const leading = `client.config.document$('main').subscribe({ error() {} });
+      while ((await client.kv.get('${key}')) === null);
+      await client.close();
+      process.exit(3)`;
+    const file = join(folder, 'closing.mjs');
+    writeFileSync(
+      file,
+      programOf({ leading }, { endpoints: [fixture.member.url], auth, config, scope: 'app' }),
+    );
+    const child = spawn(process.execPath, [file]);
+    onTestFinished(() => void child.kill('SIGKILL'));
+    expect(await once(child, 'exit')).toEqual([3, null]);
+    await expect.poll(() => kv.get(key)).toBeNull();
+    const { revision } = await kv.range(key);
+    expect((await kv.get(key, { revision: revision - 1n }))?.text).toContain('"crashed":true');
+  });
+
   it('uses its CA, server name and client certificate', async () => {
     const authority = new TestAuthority(folder);
     authority.issue('member', { names: 'DNS:store.test' });
