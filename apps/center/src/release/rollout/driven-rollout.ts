@@ -10,11 +10,13 @@ import { type Readership } from '../../platform/store/readership.js';
 import { type Observation } from './assessment.js';
 import { ableToTest, candidatesToProbe, nameOf, processOf } from './cohort.js';
 import { decide, type Decision, type DriverMemory, initialMemory } from './decision.js';
+import { type FinishedProcesses } from './finished-processes.js';
 import { type FleetWatch, gapMaxMs } from './fleet-watch.js';
 import { type Reader, Readers } from './readers.js';
 import { effectOf } from './requests/evidence.js';
 import { type RequestProbes } from './requests/request-probes.js';
 import { RequestWatch } from './requests/request-watch.js';
+import { changeOfRollout } from './requests/sampling.js';
 import {
   grayKeysOf,
   namespacesOf,
@@ -28,6 +30,7 @@ import { surroundingsOf } from './surroundings.js';
 
 export interface DrivingContext {
   readonly fleet: FleetWatch;
+  readonly finished: FinishedProcesses;
   readonly steps: RolloutSteps;
   readonly instances: Instances;
   readonly readership: Readership;
@@ -105,7 +108,7 @@ export class DrivenRollout {
 
   private observe(row: RolloutRow, progress: RolloutProgress, readers: readonly Reader[]): void {
     this.confirm(row, progress, readers);
-    this.requests.follow(row, progress, readers);
+    this.requests.follow(changeOfRollout(row, progress, readers));
   }
 
   /** New request counts wait for the next write, unless they are due. */
@@ -177,8 +180,10 @@ export class DrivenRollout {
       isLive: isContinuous && fleet.isLive,
       ...seen,
       findings: progress.requests?.findings?.filter((each) => effectOf(row, each) === 'stops') ?? [],
-      outstanding: this.requests.outstanding(progress, seen.readers),
+      outstanding: this.requests.outstanding(changeOfRollout(row, progress, seen.readers)),
       stepBeganAt: progress.stepBeganAt ?? startedAt,
+      crashed: fleet.crashed,
+      tasks: this.context.finished.tasksOf(row, this.readers),
       stopped: { has: (process) => fleet.stopped.has(process) || others.has(process) },
     });
   }
