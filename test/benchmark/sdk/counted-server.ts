@@ -1,6 +1,6 @@
 // A Nest application with Fastify and one route. With an endpoint as its argument, it also reads configuration there.
 import 'reflect-metadata';
-import { Controller, Get, Module } from '@nestjs/common';
+import { Controller, type DynamicModule, Get, Module } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import { FastifyAdapter } from '@nestjs/platform-fastify';
 import assert from 'node:assert/strict';
@@ -18,18 +18,30 @@ class Orders {
 }
 
 const endpoints = process.argv.slice(2);
-const sdk = endpoints.length === 0 ? undefined : await import('@conclave/client/nest');
 
-@Module({
-  imports: sdk ? [sdk.ConclaveModule.forRoot({ endpoints, app: 'shop', env: 'dev', cache: false })] : [],
-  controllers: [Orders],
-})
+async function conclaveModules(): Promise<DynamicModule[]> {
+  const { ConclaveModule, ConfigClass, ConfigKey } = await import('@conclave/client/nest');
+
+  @ConfigClass({
+    namespace: 'orders',
+    schema: { '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) } },
+  })
+  class OrdersConfig {
+    @ConfigKey('mode') mode: string = 'default';
+  }
+
+  return [
+    ConclaveModule.forRoot({ endpoints, app: 'shop', env: 'dev', cache: false }),
+    ConclaveModule.forFeature([OrdersConfig]),
+  ];
+}
+
+@Module({ imports: endpoints.length > 0 ? await conclaveModules() : [], controllers: [Orders] })
 class AppModule {}
 
 const app = await NestFactory.create(AppModule, new FastifyAdapter(), { logger: ['error'] });
-if (sdk) app.get(sdk.getConclaveToken()).config.document$('main').subscribe();
 await app.listen(0, '127.0.0.1');
-assert.equal(hasSubscribers('http.server.request.start'), sdk !== undefined, 'only the SDK must count');
+assert.equal(hasSubscribers('http.server.request.start'), endpoints.length > 0, 'only the SDK must count');
 process.on('disconnect', () => process.exit());
 process.on('message', () => {
   const { user, system } = process.cpuUsage();

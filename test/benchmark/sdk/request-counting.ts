@@ -11,7 +11,8 @@ interface Usage {
 }
 
 const connections = 32;
-const warmUpSeconds = 3.5;
+/** A time would not do, because on a busy machine the compiler's work would reach into the measurement. */
+const warmUpRequests = 50_000;
 
 /** Compares the CPU time per request of a Nest application with and without Conclave. */
 export async function measureCounting(effort: {
@@ -50,7 +51,8 @@ async function costsOf(sides: readonly (readonly string[])[], seconds: number): 
     const urls = await Promise.all(servers.map(nextMessage<string>));
     const load = (duration: number): Promise<Usage[]> =>
       Promise.all(servers.map((server, at) => usageAfterLoad(server, urls[at], duration)));
-    const before = await load(warmUpSeconds);
+    let before = await load(1);
+    while (before.some(({ requests }) => requests < warmUpRequests)) before = await load(1);
     const after = await load(seconds);
     return after.map(
       ({ cpuMicros, requests }, at) => (cpuMicros - before[at].cpuMicros) / (requests - before[at].requests),
