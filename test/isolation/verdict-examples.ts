@@ -12,11 +12,15 @@ export async function reportOutcome(
   { store }: World,
   t: Team,
   ref: Ref,
-  state: 'working' | 'failed',
+  state: 'working' | 'failed' | 'in-progress',
 ): Promise<void> {
   const { env, app, instance } = t;
   const { release, sha256 } = decodeCurrent((await store.kv.get(currentKey({ env, ...ref })))!.text);
-  const outcome = { state, ...(state === 'failed' && { reason: `${t.name} cannot connect` }) };
+  const outcome = {
+    state,
+    ...(state === 'failed' && { reason: `${t.name} cannot connect` }),
+    ...(state === 'in-progress' && { cause: 'handler' as const }),
+  };
   const namespaces = new Map([
     [`${ref.app}/${ref.namespace}`, { state: 'applied', release, sha256, outcome } as const],
   ]);

@@ -3,6 +3,7 @@ import { describe } from './operations/operation.js';
 import { deploymentPlanOf, planOf, restartPlanOf, rotationPlanOf, verdictPlanOf } from './operations/plan.js';
 import { plantedBugs } from './planted-bugs.js';
 import { run, type RunOptions, type RunResult, type Violation } from './run.js';
+import { runScorecard } from './scorecard/scorecard.js';
 import { shrink } from './shrink.js';
 
 const flags = {
@@ -16,6 +17,7 @@ const flags = {
   find: { type: 'string' },
   planted: { type: 'string' },
   'keep-going': { type: 'boolean' },
+  scorecard: { type: 'boolean' },
   shrink: { type: 'boolean' },
   trace: { type: 'boolean' },
   twice: { type: 'boolean' },
@@ -39,6 +41,10 @@ export async function main(args: string[]): Promise<number> {
   ].map(Number);
   if (![first, last, ...counts].every(Number.isInteger) || last < first)
     throw new Error('expected integers, as in --seeds=1..1000 --operations=200');
+  if (values.scorecard) {
+    await runScorecard({ first, last, trace: values.trace === true, print });
+    return 0;
+  }
   const results = new Map<number, readonly RunResult[]>();
   const startedAt = performance.now();
   let hasFailed = false;

@@ -109,7 +109,7 @@ const crashInstance: Activity = {
   },
 };
 
-function handlerEnds(state: 'working' | 'failed'): Activity {
+function reportHandler(state: 'working' | 'failed' | 'in-progress'): Activity {
   return {
     title: `report a ${state} handler`,
     run: (world, own) => reportOutcome(world, own, own.ref, state),
@@ -118,7 +118,7 @@ function handlerEnds(state: 'working' | 'failed'): Activity {
 
 const withPolicy = (policy: ReleasePolicy): readonly Step[] => [
   ...released,
-  handlerEnds('working'),
+  reportHandler('working'),
   edit(2),
   example('POST /releases', (t) => ({
     body: { env: t.env, documents: [t.ref], policy },
@@ -236,13 +236,13 @@ const writing = {
     { title: 'record a missing instance', before: [createApp], trigger: [crashInstance], seconds: 2 },
   ],
   'release-failures': [
-    { title: 'audit a failed release', before: released, trigger: [handlerEnds('failed')], seconds: 0.5 },
+    { title: 'audit a failed release', before: released, trigger: [reportHandler('failed')], seconds: 0.5 },
   ],
   verdicts: [
     {
       title: 'conclude that a release works',
       before: withPolicy({}),
-      trigger: [handlerEnds('working')],
+      trigger: [reportHandler('working')],
       seconds: 1,
       observe: verdictOf('working', false),
     },
@@ -250,7 +250,7 @@ const writing = {
     {
       title: 'roll back a release after its deadline',
       before: withPolicy({ rollBack: true, timeoutMs: 4_000 }),
-      trigger: [],
+      trigger: [reportHandler('in-progress')],
       seconds: 3,
       observe: verdictOf('timed-out', true),
     },

@@ -108,7 +108,7 @@ export interface AutomaticRollback {
 export interface WorkFinding extends Omit<RequestFinding, 'effect'> {
   /**
    * `fails`: it fails the release. The others keep it from being `working`. `warns`: the signal can be intended.
-   * `expected`: the release expects errors. `no-past`: there is nothing to compare with. `already-failing`: the instances
+   * `expected`: the release expects errors. `no-past`: too little earlier work exists to compare. `already-failing`: the instances
    * were failing before the release.
    */
   readonly effect: 'fails' | 'warns' | 'expected' | 'no-past' | 'already-failing';

@@ -11,6 +11,8 @@ export interface CommandTraits {
   readonly startMs: number;
   /** True when it keeps retrying instead of exiting, which only a health check can notice. */
   readonly mayHang: boolean;
+  /** Default: the harm that one of the values names. */
+  readonly harmOf?: (values: readonly string[]) => Harm | undefined;
 }
 
 /** One run of an application that reads variables at its start. With a harmful value, it never comes up. */
@@ -31,7 +33,7 @@ export class Command implements Launcher {
   run({ environment }: Launch): Promise<Outcome> {
     const variables = Object.entries(environment).filter(([name]) => name.startsWith('APP_'));
     this.values = variables.map(([, value = '']) => value);
-    this.harm = harmsOf(new Map(variables)).at(0);
+    this.harm = this.traits.harmOf ? this.traits.harmOf(this.values) : harmsOf(new Map(variables)).at(0);
     this.state = 'starting';
     this.onLaunch(this);
     const { harm, traits, process } = this;

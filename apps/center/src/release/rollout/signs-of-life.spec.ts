@@ -45,11 +45,11 @@ describe('the renewed lease of a loading process', () => {
   });
 
   it.each([
-    ['its report expires', 'timed-out', 40],
+    ['its report expires', 'failed', 40],
     ['it responds', 'working', 20],
     ['no thread can renew it any more', 'working', 130],
   ] as const)('holds a verdict until %s', async (event, state, seconds) => {
-    await world.release('good');
+    await world.release('good', { policy: { rollBack: true, bakeMs: 3_000 } });
     await world.verdictAfter(2);
     const lease = await freezeWhileLoading();
     expect(await world.verdictAfter(40)).toMatchObject({ state: 'pending' });

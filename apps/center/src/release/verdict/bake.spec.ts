@@ -131,6 +131,19 @@ describe('a bake', () => {
     expect(await world.verdictAfter(65)).toMatchObject({ state, work: { findings: [{ effect }] } });
   });
 
+  it('reports failures that a short past cannot prove, and does not call them working', async () => {
+    let count = 0;
+    await world.start('a', {
+      work: (mode, counter, now) => counter.finished('job', 'mail', mode === 'new' && ++count % 3 === 0, now),
+    });
+    await world.verdictAfter(11);
+    await world.release('new');
+    expect(await world.verdictAfter(95)).toMatchObject({
+      state: 'untested',
+      work: { findings: [{ effect: 'no-past' }] },
+    });
+  });
+
   it.each([
     ['failed', true, [{ comparison: { route: 'query orders', errorCodes: { 42501: expect.any(Number) } } }]],
     ['working', false, []],

@@ -2,7 +2,7 @@ import { type RequestRatio, type RequestSignal } from '@conclave/center-api';
 import { type RequestCounts, requestOutcomes, workKindOf } from '@conclave/config-model';
 import { balancerMatches } from './balancer-signals.js';
 import { strengthOf } from './evidence.js';
-import { type Past, pastMin } from './past.js';
+import { longPast, type Past, pastMin } from './past.js';
 import { type Difference, durationOf, failuresOf, type Match, newest, type Period } from './periods.js';
 import { bound, rateOf, worseFrom } from './rates.js';
 import { type Measure, measures, serverErrors } from './signals.js';
@@ -98,7 +98,7 @@ function matchesOn(
     const now = ratioOf(latest, 'canary', measure.onCanary);
     if (now.affected <= measure.minEffect * now.total) return [];
     windows ??= windowsOf(periods.map(cellOf));
-    const before = pastOf(past, route, measure);
+    const baselines = baselinesOf(past, route, measure);
     const sharedRates = [withOthers, withOthers.slice(-1)].flatMap((some) =>
       [route, sumNameOf(route)].map((name) => rateOf(failuresOf(some, 'others', name))),
     );
@@ -106,7 +106,11 @@ function matchesOn(
     const countsNotFound = measure.signal === 'client-errors' && measure.ignoresNotFound !== true;
     return windows
       .filter((window) => !countsNotFound || !hasOnlyAddedNotFound(window, route, past))
-      .flatMap((window) => matchIn(window, { route, measure, past: before, latest: now, sharedRate }) ?? []);
+      .flatMap((window) =>
+        baselines.flatMap(
+          (each) => matchIn(window, { route, measure, past: each, latest: now, sharedRate }) ?? [],
+        ),
+      );
   });
 }
 
@@ -145,12 +149,14 @@ function matchIn(
   const canary = ratioOf(cells, 'canary', measure.onCanary);
   const elsewhere = ratioOf(cells, 'others', measure.onBaseline);
   const hasOthers = elsewhere.total >= requestsMin.others;
+  if (hasOthers && past?.isUnproven === true) return undefined;
   const doubt = hasOthers ? undefined : doubtOf(past);
   // Without a past, no further work could decide it, so a few failures are reported at once.
-  const isMostlyFailing = doubt === 'no-past' && isSum(route) && rateOf(canary) >= 0.25;
+  const hasNoBaseline = !hasOthers && past === undefined;
+  const isMostlyFailing = hasNoBaseline && isSum(route) && rateOf(canary) >= 0.25;
   const lowest = canary.affected < requestsMin.affected && !isMostlyFailing ? 0 : bound(canary, -suspicion);
   if (lowest < measure.minEffect || (doubt !== undefined && measure !== serverErrors)) return undefined;
-  const ownRate = doubt === undefined ? (past?.rate ?? 0) : 0;
+  const ownRate = doubt === 'already-failing' ? 0 : (past?.rate ?? 0);
   const baseline = Math.max(hasOthers ? bound(elsewhere, confidence.others) : sharedRate, ownRate);
   const limit = worseFrom(baseline, measure.minEffect);
   if (latest.affected < limit * latest.total || lowest < limit) return undefined;
@@ -165,12 +171,12 @@ function matchIn(
     past: past?.shown,
     doubt,
   };
-  const isLasting = doubt === 'no-past' || (kept.total > 0 && bound(kept, -confidence.canary) >= limit);
+  const isLasting = hasNoBaseline || (kept.total > 0 && bound(kept, -confidence.canary) >= limit);
   return { difference, isLasting };
 }
 
 function doubtOf(past: Baseline | undefined): Difference['doubt'] {
-  if (past === undefined) return 'no-past';
+  if (past === undefined || past.isUnproven === true) return 'no-past';
   return past.isFailing ? 'already-failing' : undefined;
 }
 
@@ -178,10 +184,28 @@ interface Baseline {
   readonly rate: number;
   readonly shown: RequestRatio | undefined;
   readonly isFailing: boolean;
+  /** True when the rate is the one observed in a short past, without its confidence bound. */
+  readonly isUnproven?: true;
 }
 
-/** A name with a short past takes that of its whole kind, so an instance that was failing everywhere is recognized. */
-function pastOf(past: Past | undefined, route: string, measure: Measure): Baseline | undefined {
+/** The bound of a short past is so high that it would hide failures, which a missing past reports. */
+function baselinesOf(
+  past: Past | undefined,
+  route: string,
+  measure: Measure,
+): readonly (Baseline | undefined)[] {
+  const proven = pastOf(past, route, measure, confidence.past);
+  const isShort = totalOf(past?.tally.get(sumNameOf(route)) ?? noCounts) < longPast;
+  if (proven?.isFailing !== false || !isShort || measure !== serverErrors) return [proven];
+  return [proven, { ...pastOf(past, route, measure, 0)!, isUnproven: true }];
+}
+
+/**
+ * A name with a short past takes that of its whole kind, so an instance that was failing everywhere is recognized.
+ *
+ * @param z the confidence of the rate, in standard deviations.
+ */
+function pastOf(past: Past | undefined, route: string, measure: Measure, z: number): Baseline | undefined {
   const [all, own] = [past?.tally.get(sumNameOf(route)) ?? noCounts, past?.tally.get(route) ?? noCounts];
   if (past === undefined || totalOf(all) < pastMin) return undefined;
   const ratio = (counts: RequestCounts): RequestRatio => ({
@@ -191,8 +215,8 @@ function pastOf(past: Past | undefined, route: string, measure: Measure): Baseli
   const { affected, total } = ratio(own);
   const rate =
     total >= requestsMin.pastOfRoute
-      ? bound(ratio(own), confidence.past)
-      : Math.max(affected / Math.max(1, total), bound(ratio(all), confidence.past));
+      ? bound(ratio(own), z)
+      : Math.max(affected / Math.max(1, total), bound(ratio(all), z));
   return {
     rate: Math.max(rate, measure === serverErrors ? rateOf(past.latest.get(route)) : 0),
     shown: total === 0 ? undefined : { affected: measure.onCanary(own), total },

@@ -21,6 +21,8 @@ import {
 const namesMax = 20;
 /** Less work is no baseline. */
 export const pastMin = 10;
+/** Less work proves only that most of it has succeeded. */
+export const longPast = 100;
 /** Below this rate, failures that an instance always has do not exempt it from the comparison. */
 const failingRate = 0.25;
 const failuresMin = 3;
@@ -57,6 +59,30 @@ export function storedPast(
       .filter(([name, { affected }]) => affected > 0 || isSum(name)),
     isFailing: wasFailing(tally, latest) || undefined,
   };
+}
+
+/** The pasts of the sampled canaries, and the longest other one of each of their builds, which new processes need. */
+export function mergedPasts(
+  known: readonly StoredPast[],
+  added: readonly StoredPast[],
+  sampled: readonly Counted[],
+): readonly StoredPast[] {
+  const byName = new Map(known.map((past) => [nameOf(past), past]));
+  for (const past of added) {
+    const earlier = byName.get(nameOf(past));
+    const isPredecessor = earlier !== undefined && buildOf(earlier) === buildOf(past);
+    if (!isPredecessor || workIn(past) >= Math.min(workIn(earlier), longPast)) byName.set(nameOf(past), past);
+  }
+  const own = sampled.flatMap((canary) => byName.get(nameOf(canary)) ?? []);
+  const former = [...byName.values()]
+    .filter((past) => !own.includes(past))
+    .sort((a, b) => workIn(b) - workIn(a));
+  const builds = [...new Set(sampled.map(buildOf))];
+  return [...own, ...builds.flatMap((build) => former.find((past) => buildOf(past) === build) ?? [])];
+}
+
+function workIn({ routes }: StoredPast): number {
+  return totalOf(servedIn(new Map(routes)));
 }
 
 /** True when a probe or much of the latest work has failed, or some of it has just begun to. */
@@ -123,7 +149,7 @@ export class Pasts {
     const own = this.byName.get(nameOf(instance));
     if (own === undefined) return instance.isNew === true ? this.ofBuild(instance) : [];
     const isSameBuild = own.build === undefined || buildOf(own) === buildOf(instance);
-    return isSameBuild && totalOf(servedIn(new Map(own.routes))) >= pastMin ? [own] : this.ofBuild(instance);
+    return isSameBuild && workIn(own) >= pastMin ? [own] : this.ofBuild(instance);
   }
 
   private ofBuild(instance: Pick<Counted, 'app' | 'build'>): readonly StoredPast[] {

@@ -3,11 +3,11 @@ import { Injectable } from '@nestjs/common';
 import { type StoredPast } from '../../../fleet/verdict/stored-requests.js';
 import { CheckExchange } from '../../../pipeline/preflight/check-exchange.js';
 import { type Verdicts } from '../../../pipeline/preflight/open-check.js';
-import { nameOf, processOf } from '../cohort.js';
+import { processOf } from '../cohort.js';
 import { type Reader } from '../readers.js';
 import { type Canary, type RolloutProgress } from '../rollout-row.js';
 import { targetOf } from '../signs-of-life.js';
-import { storedPast } from './past.js';
+import { mergedPasts, storedPast } from './past.js';
 import { type Counted, sampledCanaries } from './sampling.js';
 
 const waitMs = 1_500;
@@ -47,9 +47,7 @@ export class RequestProbes {
     const sampled = sampledCanaries(progress.cohort, readers);
     const added = sampled.filter((reader) => !known.has(processOf(reader)) && reader.content === 'pending');
     if (added.length === 0) return progress;
-    const all = [...(progress.requests?.pasts ?? []), ...(await this.pasts(env, added))];
-    const byName = new Map(all.map((past) => [nameOf(past), past]));
-    const pasts = sampled.flatMap((reader) => byName.get(nameOf(reader)) ?? []);
+    const pasts = mergedPasts(progress.requests?.pasts ?? [], await this.pasts(env, added), sampled);
     return { ...progress, requests: { ...progress.requests, pasts } };
   }
 

@@ -104,6 +104,15 @@ describe('server errors', () => {
     expect(points.length).toBeGreaterThan(2);
   });
 
+  it.each(['pod-1', 'pod-2'])('abort on the replacement %s, by the past of the only canary', async (name) => {
+    await open(1, failsPay);
+    const { after } = await rollOut();
+    await after('1s');
+    await world.terminate('pod-1');
+    await start(name);
+    expect(await after('30s')).toMatchObject({ state: 'aborted', reason: { code: 'server-errors' } });
+  });
+
   it('abort after a bake that is shorter than the ignored seconds', async () => {
     await open(3, failsPay);
     expect(await (await rollOut({ bakeMs: 2_000 })).after('20s')).toMatchObject({ state: 'aborted' });
