@@ -11,8 +11,8 @@ import { Workload } from './workload.js';
 const user = person('Ann');
 const { env, app, namespace } = subject;
 const documents = [{ app, namespace }];
-/** Before the first release of a scenario. A wrapper needs 35 s to be up. */
-const warmUpMs = 50_000;
+/** The age of the fleet at the first release of a scenario. */
+const warmUpMs = 120_000;
 const pollMs = 5_000;
 const limitMs = 20 * 60_000;
 const rolloutPlan = { steps: ['1', '100%'], bakeMs: 60_000 };
@@ -22,7 +22,6 @@ export interface Result {
   readonly outcome: 'stopped' | 'kept' | 'open';
   /** The verdict or the rollout's state, with its reason. */
   readonly detail: string;
-  readonly isCalledWorking: boolean;
   readonly afterMs: number;
 }
 
@@ -49,7 +48,7 @@ export async function play(scenario: Scenario, { print, plant }: PlayOptions = {
       decided = await site.complete(read());
     }
     if (site.defects.length > 0) throw site.defects[0];
-    const open = { outcome: 'open', detail: 'undecided', isCalledWorking: false } as const;
+    const open = { outcome: 'open', detail: 'undecided' } as const;
     return { ...(decided ?? open), afterMs: site.time.now - changedAt };
   } finally {
     await site.close();
@@ -111,7 +110,7 @@ async function releaseDirectly(site: Site, { usesDefault }: Scenario): Promise<R
     if (state === 'pending') return undefined;
     site.note(JSON.stringify([verdict.documents, verdict.work?.findings]));
     const outcome = rollback === undefined ? 'kept' : 'stopped';
-    return { outcome, detail: `${state} ${notRolledBack}`.trim(), isCalledWorking: state === 'working' };
+    return { outcome, detail: `${state} ${notRolledBack}`.trim() };
   };
 }
 
@@ -124,6 +123,6 @@ async function rollOut(site: Site): Promise<Read> {
     if (state === 'running') return undefined;
     site.note(JSON.stringify(reason ?? state));
     const outcome = state === 'promoted' ? 'kept' : 'stopped';
-    return { outcome, detail: `${state} ${reason?.code ?? ''}`.trim(), isCalledWorking: false };
+    return { outcome, detail: `${state} ${reason?.code ?? ''}`.trim() };
   };
 }

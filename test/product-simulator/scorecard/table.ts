@@ -30,15 +30,26 @@ export function tableOf(played: readonly Played[]): readonly string[] {
     const rows = own.map((name) => rowOf(name, [name]));
     return own.length === 1 ? rows : [...rows, rowOf(`**all ${truth}**`, own)];
   };
-  const harmful = played.filter(({ scenario }) => kinds[scenario.kind].truth === 'harmful');
   return [
     '| Change | Direct releases rolled back | Rollouts aborted or paused | Together |',
     '|---|---|---|---|',
     ...(['harmful', 'harmless', 'outage'] as const).flatMap(rowsOf),
     '',
-    `Harmful releases that were called working: ${harmful.filter(({ result }) => result.isCalledWorking).length}`,
-    `Undecided changes: ${played.filter(({ result }) => result.outcome === 'open').length}`,
+    'Misjudged:',
+    ...causesOf(played),
   ];
+}
+
+/** Counts the misjudged changes by their truth, method and result, the most frequent first. */
+function causesOf(played: readonly Played[]): readonly string[] {
+  const counts = new Map<string, number>();
+  for (const { scenario, result } of played.filter(isMisjudged)) {
+    const cause = `${kinds[scenario.kind].truth}, ${scenario.method}: ${result.detail}`;
+    counts.set(cause, (counts.get(cause) ?? 0) + 1);
+  }
+  return [...counts]
+    .sort(([, a], [, b]) => b - a)
+    .map(([cause, count]) => `${String(count).padStart(5)}  ${cause}`);
 }
 
 function cellOf(played: readonly Played[]): string {

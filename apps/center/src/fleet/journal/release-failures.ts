@@ -11,7 +11,7 @@ import { StoreWriter, type Write } from '../../platform/store/store-writer.js';
 import { appPath, fleetRoot, laterFailureKey } from '../instance/fleet-rows.js';
 import { Instances } from '../instance/instances.js';
 import { failedNames } from '../instance/troubles.js';
-import { RecentDeaths } from '../verdict/recent-deaths.js';
+import { RecentEnds } from '../verdict/recent-ends.js';
 
 /**
  * Audits the first failure of each current release, which also sends it to webhooks. The entry names no instance,
@@ -26,7 +26,7 @@ export class ReleaseFailures implements OnModuleInit {
     private readonly writer: StoreWriter,
     private readonly rows: LiveRows,
     private readonly instances: Instances,
-    private readonly deaths: RecentDeaths,
+    private readonly ends: RecentEnds,
     private readonly jobs: Jobs,
   ) {}
 
@@ -36,7 +36,7 @@ export class ReleaseFailures implements OnModuleInit {
       trigger: () =>
         this.rows.views$('instances').pipe(
           map((view, at) => {
-            this.deaths.take(view, at === 0);
+            this.ends.take(view, at === 0);
             return suspects(view, at === 0);
           }),
         ),

@@ -78,6 +78,8 @@ export interface VerdictRow extends Omit<Verdict, 'rollback' | 'bake' | 'work' |
   readonly bake?: StoredBake | undefined;
   readonly requests?: StoredRequests | undefined;
   readonly earlierDeaths?: readonly EarlierDeath[] | undefined;
+  /** The builds of its own apps that have finished a task with the previous release, in the minute before this one. */
+  readonly taskBuilds?: readonly { readonly app: string; readonly build: string | undefined }[] | undefined;
   /** The sampled instances that did not respond just before the release. */
   readonly silent?: readonly string[] | undefined;
   readonly laterFailure?: StoredLaterFailure | undefined;

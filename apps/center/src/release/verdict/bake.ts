@@ -23,9 +23,10 @@ export function nextBake(
   return { ms: bake.ms, beganAtMs: Math.max(bake.beganAtMs, observedMs - death.ageMs!), isRestarted: true };
 }
 
-function lengthOf({ policy, documents }: VerdictRow, findings: readonly Finding[]): number {
-  if (findings.length === 0) return 0;
+function lengthOf({ policy, documents, taskBuilds = [] }: VerdictRow, findings: readonly Finding[]): number {
   const canRollBack = policy.rollBack !== 'never' && documents.some(({ previous }) => previous !== '0');
+  // Between two runs of a task, the next one can still test the release.
+  if (findings.length === 0 && !(canRollBack && taskBuilds.length > 0)) return 0;
   const ms = policy.bakeMs ?? (canRollBack ? defaultVerdictBakeMs : shortHoldMs);
   const originals = findings.filter(({ isNew }) => isNew !== true);
   const isUnused = originals.length > 0 && originals.every((each) => each.isUnused === true);

@@ -1,25 +1,26 @@
+import { defaultVerdictBakeMs } from '@conclave/center-api';
 import { formatRef, requestsCapability } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { reportedDocuments } from '../../fleet/instance/reported-releases.js';
 import { type Report } from '../../fleet/instance/taken-releases.js';
-import { RecentDeaths } from '../../fleet/verdict/recent-deaths.js';
-import { type EarlierDeath, type StoredDocument, type VerdictRow } from '../../fleet/verdict/verdict-row.js';
+import { RecentEnds } from '../../fleet/verdict/recent-ends.js';
+import { type StoredDocument, type VerdictRow } from '../../fleet/verdict/verdict-row.js';
 import { CenterClock } from '../../platform/runtime/runtime.js';
 import { nameOf } from '../rollout/cohort.js';
 import { RequestProbes } from '../rollout/requests/request-probes.js';
 import { acrossBuilds } from '../rollout/requests/sampling.js';
 import { countedOf } from './process-log.js';
 
-const deathsMax = 100;
+const endsMax = 100;
 
-export type Baseline = Pick<VerdictRow, 'requests' | 'earlierDeaths' | 'silent'>;
+export type Baseline = Pick<VerdictRow, 'requests' | 'earlierDeaths' | 'taskBuilds' | 'silent'>;
 
 /** Finds out how the readers are doing just before a release, which may restart or crash them. */
 @Injectable()
 export class Baselines {
   constructor(
     private readonly probes: RequestProbes,
-    private readonly deaths: RecentDeaths,
+    private readonly ends: RecentEnds,
     private readonly clock: CenterClock,
   ) {}
 
@@ -39,17 +40,18 @@ export class Baselines {
     const responded = new Set(pasts.map(nameOf));
     return {
       requests: { pasts },
-      earlierDeaths: this.deathsWithPrevious(env, documents, isOwn),
+      ...this.earlierEnds(env, documents, isOwn),
       silent: sampled.map(nameOf).filter((name) => !responded.has(name)),
     };
   }
 
-  /** Deaths with an even earlier release, such as one that was rolled back, say nothing about the previous one. */
-  private deathsWithPrevious(
+  /** Only ends with the previous release count. Those with an even earlier one, such as one that was rolled back, do not. */
+  private earlierEnds(
     env: string,
     documents: readonly StoredDocument[],
     isOwn: (report: Report) => boolean,
-  ): readonly EarlierDeath[] {
+  ): Pick<Baseline, 'earlierDeaths' | 'taskBuilds'> {
+    const now = this.clock.wall();
     const previous = new Map(documents.map((document) => [formatRef(document), document.previous]));
     const hadPrevious = ({ row }: Report): boolean => {
       const reported = reportedDocuments(row).filter(({ name }) => previous.has(name));
@@ -60,16 +62,22 @@ export class Baselines {
         )
       );
     };
-    return this.deaths
-      .in(env)
+    const earlierDeaths = this.ends
+      .deathsIn(env)
       .filter(hadPrevious)
       .sort((a, b) => Number(isOwn(b)) - Number(isOwn(a)) || b.at - a.at)
-      .slice(0, deathsMax)
+      .slice(0, endsMax)
       .map(({ id: { app, instance }, row, at }) => ({
         app,
         instance,
-        ageMs: Math.floor(this.clock.wall() - at),
+        ageMs: Math.floor(now - at),
         wasUp: row.starting !== true,
       }));
+    const taskBuilds = this.ends
+      .tasksIn(env)
+      .filter((end) => now - end.at < defaultVerdictBakeMs && isOwn(end) && hadPrevious(end))
+      .slice(-endsMax)
+      .map(({ id, row }) => ({ app: id.app, build: row.build?.slice(0, 200) }));
+    return { earlierDeaths, taskBuilds };
   }
 }

@@ -1,6 +1,6 @@
 import { loadingCapability, probeCapability, stopCapability } from '@conclave/config-model';
 import { type Report } from '../../fleet/instance/taken-releases.js';
-import { identityOf } from '../../fleet/verdict/recent-deaths.js';
+import { identityOf } from '../../fleet/verdict/recent-ends.js';
 import { type Counted } from '../rollout/requests/sampling.js';
 
 export interface ProcessEnd {

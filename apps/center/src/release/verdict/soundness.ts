@@ -32,8 +32,10 @@ export function withSoundness(
   });
   const byName = new Map(originals.map(({ instance, before }) => [instance, before]));
   const sound = originals.filter(({ before }) => before === 'sound');
-  const soundBuilds = new Set(sound.map(({ build }) => build));
-  const hasVacancy = sound.some(({ presence }) => presence !== 'running');
+  const tasks = (row.taskBuilds ?? []).filter(({ app }) => app === results[0]?.app);
+  const soundBuilds = new Set([...sound, ...tasks].map(({ build }) => build));
+  const hasVacancy =
+    originals.length === 0 ? tasks.length > 0 : sound.some(({ presence }) => presence !== 'running');
   const inheritedBy = ({ instance, build, isStarting }: ProcessResult): EarlierState => {
     if (isCrashing || deaths.some((death) => death.instance === instance)) return 'failing';
     // Under a new name, it may belong to an older crash loop.

@@ -225,8 +225,14 @@ export class VerdictWrites {
   }
 }
 
-function withoutBaseline({ requests, earlierDeaths: _, silent: __, ...row }: VerdictRow): VerdictRow {
-  return { ...row, requests: requests?.apps && { ...requests, pasts: undefined } };
+function withoutBaseline({ requests, ...row }: VerdictRow): VerdictRow {
+  return {
+    ...row,
+    earlierDeaths: undefined,
+    taskBuilds: undefined,
+    silent: undefined,
+    requests: requests?.apps && { ...requests, pasts: undefined },
+  };
 }
 
 /**

@@ -258,6 +258,20 @@ describe('a changing fleet', () => {
     expect(await world.history()).toEqual([`2 ${state}`, '1']);
   });
 
+  it.each([
+    [10, 'finishes', ({ client }: Pod) => client.close(), ['2 untested', '1']],
+    [10, 'crashes', crash, ['3 restores 1', '2 failed', '1']],
+    [70, 'crashes', crash, ['2 untested', '1']],
+  ])('follows a release %i s after a task, whose next run %s', async (seconds, _, end, history) => {
+    await (await world.start('run-1')).client.close();
+    await stateAfter(seconds);
+    await world.release('good');
+    await stateAfter(20);
+    await end(await world.start('run-2', { isStarting: true }));
+    await stateAfter(45);
+    expect(await world.history()).toEqual(history);
+  });
+
   it('awaits no replacement while another instance runs the release', async () => {
     await terminate((await releaseToTwo())[0]);
     await world.start('c', { isStarting: true });

@@ -114,17 +114,16 @@ function matchesOn(
   });
 }
 
-/** True when the 404s have come in addition to the usual successes, as those of a scanner do. */
+/** True when the 404s have come in addition to the usual requests, as those of a scanner do. */
 function hasOnlyAddedNotFound(cells: readonly Cell[], route: string, past: Past | undefined): boolean {
-  const sumOf = (outcome: number): number => ratioOf(cells, 'canary', (counts) => counts[outcome]!).affected;
-  const [successes, notFound] = [sumOf(requestOutcomes.ok), sumOf(requestOutcomes.notFound)];
-  if (past?.ms === undefined || notFound === 0) return false;
-  const earlier = past.tally.get(route)?.[requestOutcomes.ok] ?? 0;
-  const elsewhere = ratioOf(cells, 'others', (counts) => counts[requestOutcomes.ok]!).affected;
-  if (successes === 0 && earlier + elsewhere > 0) return false;
+  const foundIn = (counts = noCounts): number => totalOf(counts) - counts[requestOutcomes.notFound]!;
+  const { affected: found, total } = ratioOf(cells, 'canary', foundIn);
+  if (past?.ms === undefined || found === total) return false;
+  const earlier = foundIn(past.tally.get(route));
+  if (found === 0 && earlier + ratioOf(cells, 'others', foundIn).affected > 0) return false;
   const scale = durationOf(cells) / past.ms;
   const noise = confidence.canary * Math.sqrt(earlier * scale * (1 + scale));
-  return earlier * scale - successes <= Math.max(notFound / 2, noise);
+  return earlier * scale - found <= Math.max((total - found) / 2, noise);
 }
 
 /** The whole time tests a rare route, and the last 30 s a late failure. The last period can only raise a suspicion. */

@@ -10,7 +10,7 @@ import { type Report } from '../instance/taken-releases.js';
 const rememberedMs = 6 * 60_000;
 const deathsPerApp = 50;
 
-export interface Death extends Report {
+export interface End extends Report {
   /** When this center saw it. A killed process has died up to a lease's TTL earlier. */
   readonly at: number;
 }
@@ -20,17 +20,26 @@ export function identityOf({ id, row }: Report): string {
   return JSON.stringify([id.app, row.sharedId?.instanceId ?? id.instance, row.startedAt]);
 }
 
-/** The deaths that this center has seen lately. Between two crashes, the report of a crash loop looks sound or is absent. */
+/**
+ * The deaths and finished tasks that this center has seen lately. Between two crashes or two runs, the report of a crash
+ * loop or a task looks sound or is absent.
+ */
 @Injectable()
-export class RecentDeaths {
+export class RecentEnds {
   private readonly reports = new Map<string, Report>();
-  private readonly byApp = new Map<string, readonly Death[]>();
+  private readonly byApp = new Map<string, readonly End[]>();
+  /** The last one of each app and build, oldest first. */
+  private readonly finished = new Map<string, End>();
 
   constructor(private readonly clock: CenterClock) {}
 
-  in(env: string): readonly Death[] {
+  deathsIn(env: string): readonly End[] {
     this.forgetOld();
     return [...this.byApp.values()].flat().filter(({ id }) => id.env === env);
+  }
+
+  tasksIn(env: string): readonly End[] {
+    return [...this.finished.values()].filter(({ id }) => id.env === env);
   }
 
   /** @param isFirst true when earlier views may have been missed, and with them the announcements of stops. */
@@ -47,6 +56,7 @@ export class RecentDeaths {
       else {
         this.reports.set(key, report);
         this.note(report, report.row.crashed === true);
+        if (report.row.finished === true || report.row.crashed === true) this.noteTask(report);
       }
     }
   }
@@ -62,6 +72,17 @@ export class RecentDeaths {
     this.keep(app, hasDied ? [...others, { ...report, at: this.clock.wall() }] : others);
   }
 
+  /** A task can close its client and then exit with an error. */
+  private noteTask(report: Report): void {
+    const [key, at] = [JSON.stringify([appPath(report.id), report.row.build]), this.clock.wall()];
+    this.finished.delete(key);
+    if (report.row.crashed !== true) this.finished.set(key, { ...report, at });
+    for (const [oldest, end] of this.finished) {
+      if (at - end.at < rememberedMs) break;
+      this.finished.delete(oldest);
+    }
+  }
+
   private forgetOld(): void {
     const oldest = this.clock.wall() - rememberedMs;
     for (const [app, deaths] of this.byApp)
@@ -71,7 +92,7 @@ export class RecentDeaths {
       );
   }
 
-  private keep(app: string, deaths: readonly Death[]): void {
+  private keep(app: string, deaths: readonly End[]): void {
     if (deaths.length === 0) this.byApp.delete(app);
     else this.byApp.set(app, deaths.slice(-deathsPerApp));
   }
