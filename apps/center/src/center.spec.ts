@@ -242,6 +242,7 @@ describe('the history', () => {
     await center.rollbacks.rollback(ann, { ...billing, to: '1' });
     const found = await center.history.releases(ann, billing, { changed: 'Retry.MAX' });
     expect(found.map(({ release }) => release)).toEqual(['4', '2', '1']);
+    expect(found[1]).toMatchObject({ changedPaths: ['retry.max'], changeCount: 1 });
     expect(await center.history.release(ann, billing, 2n)).toMatchObject({
       changes: [{ path: 'retry.max', before: 1, by: li.actor }],
     });

@@ -4,6 +4,7 @@ export * from './audit.js';
 export { authorHeader, formatAuthor, parseAuthor } from './author.js';
 export * from './catalogue.js';
 export { CenterClient, type CenterClientOptions } from './center-client.js';
+export * from './changed-keys.js';
 export * from './cluster.js';
 export * from './coordination.js';
 export {
@@ -23,6 +24,7 @@ export {
   editsOf,
   settingsBetween,
 } from './draft-changes.js';
+export * from './evidence-totals.js';
 export * from './failure.js';
 export * from './instance.js';
 export * from './instance-page.js';

@@ -129,6 +129,9 @@ export interface ReleaseSummary extends NamespaceName {
    */
   readonly group?: Readonly<Record<string, Int64>>;
   readonly isInForce: boolean;
+  /** In lists: the first few changed paths, and the number of all. */
+  readonly changedPaths?: readonly string[];
+  readonly changeCount?: number;
   /** In lists, for a release with a policy. */
   readonly verdict?: VerdictState;
   /** In lists: the user who approved it, in a protected environment. */

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { CenterError } from './failure.js';
-import { completePlan, parseLabels, stepSize } from './rollout-plan.js';
+import { completePlan, defaultSteps, parseLabels, stepSize, withoutEmptySteps } from './rollout-plan.js';
 
 it('rounds percentages up, and never exceeds the population', () => {
   expect([
@@ -40,4 +40,15 @@ it('either rejects generated steps or selects at least one instance with each', 
       if (!(error instanceof CenterError)) throw error;
     }
   }
+});
+
+it.each([
+  [0, ['1', '10%', '100%']],
+  [1, ['1']],
+  [10, ['1', '100%']],
+  [11, ['1', '10%', '100%']],
+])('fits the default steps to %i instances', (readers, expected) => {
+  const steps = defaultSteps.map((target) => ({ target, size: stepSize(target, readers), added: [] }));
+  const fitted = withoutEmptySteps({ readers, eligible: readers, unchecked: 0, steps });
+  expect(fitted.steps.map(({ target }) => target)).toEqual(expected);
 });

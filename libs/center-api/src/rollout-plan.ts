@@ -1,10 +1,25 @@
 import { CenterError } from './failure.js';
-import { type Rollout, type RolloutPlan, type RolloutReason, type RolloutReasonCode } from './rollout.js';
+import {
+  type Rollout,
+  type RolloutPlan,
+  type RolloutPreview,
+  type RolloutReason,
+  type RolloutReasonCode,
+} from './rollout.js';
 
 const stepsMax = 20;
 const labelBytesMax = 4_096;
 const defaultMs = 5 * 60_000;
 const durationMaxMs = 7 * 86_400_000;
+
+/** For a user who names no steps. {@link withoutEmptySteps} fits them to a fleet. */
+export const defaultSteps: readonly string[] = ['1', '10%', '100%'];
+
+/** Omits the steps that add no instance. If none adds one, the fleet is unknown, so all stay. */
+export function withoutEmptySteps(preview: RolloutPreview): RolloutPreview {
+  const steps = preview.steps.filter(({ size }, at, all) => size > (all[at - 1]?.size ?? 0));
+  return steps.length === 0 ? preview : { ...preview, steps };
+}
 
 /** Validates a plan and fills in its defaults. @throws CenterError `invalid` */
 export function completePlan(plan: RolloutPlan): Required<RolloutPlan> {

@@ -133,7 +133,10 @@ export interface Rollout {
     readonly release: Int64;
     /** At most 50 changed paths. */
     readonly paths: readonly string[];
-    /** The differences from the current release. Only an active rollout has them, and not in lists. */
+    /**
+     * The differences from the current release. An active rollout has them, and an aborted one has those that are back in the
+     * draft and have not been edited since. Not in lists.
+     */
     readonly changes?: readonly ChangedValue[];
     readonly settings?: readonly ChangedSetting[];
     /** The content of an aborted rollout, until it is back in the draft. */

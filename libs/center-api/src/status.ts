@@ -22,6 +22,8 @@ export interface InstancesIssue {
   readonly reasons: readonly string[];
   /** For `missing`: the latest detection, in milliseconds since the Unix epoch. */
   readonly missingSince?: number;
+  /** For `missing`: set when no instance of the app is running. That makes it an error. */
+  readonly isAppDown?: true;
   /** For `unhealthy`: the releases with which some of them have failed. Those get no {@link ReleaseIssue}. */
   readonly failedReleases?: readonly (NumberedRelease & { readonly count: number })[];
 }
@@ -30,6 +32,11 @@ export interface InstancesIssue {
 export interface ReleaseIssue extends NumberedRelease {
   readonly kind: 'release';
   readonly state: 'failed' | 'rejected' | 'pending' | 'restart-needed';
+  /**
+   * For a failure that no running instance reports. `starts`: all first starts with the release have failed, and `count` is their
+   * number. `after-verdict`: instances died or failed their work in its first minute, and `count` is the number that run it.
+   */
+  readonly cause?: 'starts' | 'after-verdict';
   readonly count: number;
 }
 

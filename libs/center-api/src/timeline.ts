@@ -18,8 +18,8 @@ export interface TimelineQuery {
   readonly before?: string;
   /** Default 20, at most 100. */
   readonly limit?: number;
-  /** `releases` lists only releases, rollouts and requests. */
-  readonly only?: 'releases';
+  /** `releases` lists only releases, rollouts and requests. `notable` leaves new builds and token events out of an environment's timeline. */
+  readonly only?: 'releases' | 'notable';
 }
 
 interface TimelinePosition {

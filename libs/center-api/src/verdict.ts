@@ -165,3 +165,12 @@ export interface VerdictResponse {
 export function isFailedVerdict(state: VerdictState): boolean {
   return state === 'failed' || state === 'timed-out';
 }
+
+export function hasFailedWork({ work }: Verdict): boolean {
+  return work?.findings.some(({ effect }) => effect === 'fails') === true;
+}
+
+/** A single death that other instances have survived. It does not fail the release. */
+export function isToleratedDeath({ state, cause }: Evidence): boolean {
+  return state === 'untested' && (cause === 'crashed' || cause === 'missing');
+}

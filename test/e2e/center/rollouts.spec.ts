@@ -52,7 +52,8 @@ describe.each(quickTargets)('rollout commands on %s', (kind) => {
     const values = await startFleet(center, (config) => fixture.client({ config }));
     await center.editDraft(billing, { set: { 'retry.max': 4 } });
     expect(await run('release shop/billing --rollout 50%,10%', 2)).toContain('ascending order');
-    const output = await run('release shop/billing --rollout 1,100% --bake 1s --wait');
+    // Of the default steps, 10% adds no instance.
+    const output = await run('release shop/billing --rollout --bake 1s --wait');
     expect(output).toMatch(
       /step 2 \(100%\): 3 instances, adds pod-2, pod-3\npromoted\nrequests of shop: not exercised.*\nreleased .* as release 2/,
     );
@@ -68,6 +69,7 @@ describe.each(quickTargets)('rollout commands on %s', (kind) => {
     expect(await run('rollout status shop/billing --wait --timeout 1s', 1)).toContain('has not ended');
     expect(await run('rollout abort shop/billing')).toContain('requested by Ann');
     expect(await run('rollout status shop/billing --wait', 5)).toContain('in the draft again');
+    expect(await run('rollout status shop/billing')).toContain('~ retry.max  4 → 5');
     await expect.poll(values, patience).toEqual([4, 4, 4]);
 
     const { stdout } = await fixture.config(

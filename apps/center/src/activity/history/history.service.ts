@@ -60,6 +60,9 @@ export class HistoryService {
     let until = before === undefined ? undefined : (await this.client.kv.get(rangeEnd))?.createRevision;
     const listed = found.slice(0, limit);
     const verdicts = await this.verdicts.of(listed.map(({ release: head }) => ({ id, head })));
+    const previews = await this.digests.previews(
+      listed.map(({ release }) => ({ id, number: release.number })),
+    );
     return listed.map(({ release, from }, at) => {
       const storeRestores = restores
         .filter(({ revision }) => revision > from && (until === undefined || revision < until))
@@ -67,6 +70,10 @@ export class HistoryService {
       until = from;
       const summary: ReleaseSummary = {
         ...summaryOf(id, release, current?.row.release),
+        ...(previews[at] && {
+          changedPaths: previews[at].changes.map(({ path }) => path),
+          changeCount: previews[at].changeCount,
+        }),
         ...(verdicts[at] && { verdict: verdicts[at].row.state }),
         ...(isUnapproved({ createRevision: from }, release, since) ? { isUnapproved: true } : {}),
       };

@@ -51,6 +51,12 @@ export class InstanceService {
     return filter.problems ? all.filter(hasProblem) : all;
   }
 
+  /** The apps that have a running instance. */
+  async runningApps(principal: Principal, env: string): Promise<ReadonlySet<string>> {
+    principal.checkAnyRole();
+    return new Set((await this.select(principal, env, undefined, {})).map(({ id }) => id.app));
+  }
+
   async page(principal: Principal, query: InstancePageQuery): Promise<InstancePage> {
     const { env, app, namespaces } = query;
     const all = await this.list(principal, env, app, { missing: namespaces === undefined });

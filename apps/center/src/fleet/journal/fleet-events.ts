@@ -52,15 +52,19 @@ export class FleetEvents {
   /**
    * The newest events of several apps. It compares keys first, so that it reads only the values that it returns, and it
    * stops at the first app whose events are all older.
+   *
+   * @param omitted a kind to leave out. Its events do not count toward the limit.
    */
   async listAll(
     env: string,
     apps: readonly string[],
     { since = 0, until = Infinity, limit }: EventRange,
+    omitted?: FleetEvent['kind'],
   ): Promise<readonly (FleetEvent & { readonly id: string; readonly app: string })[]> {
     if (limit < 1 || timeSegment(since) >= timeSegment(until)) return [];
     const recent = (await this.latest(env, new Set(apps))).filter(({ at }) => at >= since);
-    const options = { limit, keysOnly: true, sort: { by: 'key', order: 'descend' } } as const;
+    const perApp = omitted === undefined ? limit : eventsMax;
+    const options = { limit: perApp, keysOnly: true, sort: { by: 'key', order: 'descend' } } as const;
     let newest: { readonly key: string; readonly app: string; readonly id: string }[] = [];
     for (let from = 0; from < recent.length; from += readsPerTransaction) {
       if (recent[from]!.at < parseInt(newest[limit - 1]?.id ?? '0', 10)) break;
@@ -75,7 +79,9 @@ export class FleetEvents {
         })),
       );
       const found = batch.flatMap(({ app, prefix }, at) =>
-        keys[at]!.map(({ key }) => ({ key, app, id: key.slice(prefix.length) })),
+        keys[at]!.filter(({ key }) => omitted === undefined || !key.endsWith(`-${omitted}`))
+          .slice(0, limit)
+          .map(({ key }) => ({ key, app, id: key.slice(prefix.length) })),
       );
       newest = [...newest, ...found].sort((a, b) => (a.id + a.app < b.id + b.app ? 1 : -1)).slice(0, limit);
     }

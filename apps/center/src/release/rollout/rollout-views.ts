@@ -4,7 +4,6 @@ import { problemOf } from '../../editing/draft/shown-namespace.js';
 import { Instances } from '../../fleet/instance/instances.js';
 import { Changes } from '../../pipeline/changes/changes.js';
 import { Principal } from '../../platform/access/principal.js';
-import { changedValues } from '../../platform/namespace/changed-values.js';
 import { includesRef } from '../../platform/namespace/dependents.js';
 import { currentVersion, readNamespace } from '../../platform/namespace/stored-namespace.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
@@ -37,7 +36,7 @@ export class RolloutViews {
     const requests = requestsView(principal, row);
     const summary = { ...(await this.summary(principal, row)), ...(requests && { requests }) };
     if (summary.state === 'aborted') {
-      const documents = summary.documents.map((each) => this.afterAbort(row.env, each));
+      const documents = summary.documents.map((each) => this.afterAbort(row, each));
       return { ...summary, documents: await Promise.all(documents) };
     }
     const content = row.end === undefined ? await this.frozen.documents(row) : undefined;
@@ -55,15 +54,20 @@ export class RolloutViews {
   }
 
   /** The release or rollback that aborts a rollout takes precedence at its own paths, so nothing may have returned. */
-  private async afterAbort(env: string, shown: ShownDocument): Promise<ShownDocument> {
+  private async afterAbort({ env, startedAt }: RolloutRow, shown: ShownDocument): Promise<ShownDocument> {
     const { app, namespace, paths, frozen } = shown;
     if (frozen !== undefined) return shown;
-    const stored = await readNamespace(this.client, { env, app, namespace }, { includesDeleted: true });
+    const id = { env, app, namespace };
+    const stored = await readNamespace(this.client, id, { includesDeleted: true });
     const draft = stored.draft?.row;
     // A draft with a syntax error has no values to compare.
     if (draft !== undefined && problemOf(draft) !== undefined) return shown;
-    const drafted = new Set(draft && changedValues(currentVersion(stored), draft).map(({ path }) => path));
-    const notInDraft = paths.filter((path) => !drafted.has(path));
-    return notInDraft.length === 0 ? shown : { ...shown, notInDraft };
+    const drafted =
+      draft && (await this.changes.ofDocument(currentVersion(stored), { ...draft, id })).changes;
+    const notInDraft = paths.filter((path) => drafted?.some((change) => change.path === path) !== true);
+    // A value that was set after the start is not the rollout's.
+    const changes =
+      drafted?.filter(({ path, at = Infinity }) => paths.includes(path) && at <= startedAt) ?? [];
+    return { ...shown, ...(changes.length > 0 && { changes }), ...(notInDraft.length > 0 && { notInDraft }) };
   }
 }

@@ -241,6 +241,19 @@ describe('a gray release', () => {
     expect(draft?.conflicts).toBeUndefined();
   });
 
+  it('shows the values of an aborted rollout, except those that a user has edited since', async () => {
+    world = await RolloutWorld.open(1);
+    const rollout = await world.rollOut(gray, { a: 8 });
+    await world.any.rollouts.abort(ann, rollout);
+    const changes = async () => (await after('1s', rollout)).documents[0]?.changes;
+    expect(await changes()).toMatchObject([
+      { path: 'version', before: 1, after: 2 },
+      { path: 'a', after: 8 },
+    ]);
+    await world.any.center.drafts.edit(ann, billing, { set: { a: 9 } });
+    expect(await changes()).toMatchObject([{ path: 'version' }]);
+  });
+
   it('merges a newer draft into the restored one', async () => {
     world = await RolloutWorld.open(1);
     const rollout = await world.rollOut(gray, { a: 1 });

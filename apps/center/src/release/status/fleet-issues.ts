@@ -23,21 +23,26 @@ const listedStates = ['unhealthy', 'missing', 'from-cache'] as const;
  * An instance that has failed with a release is usually unhealthy too. It is then reported once, as unhealthy.
  *
  * @param lost the progress among missing instances.
+ * @param running the apps that have a running instance. It is needed only when instances are missing.
  */
 export function fleetIssues(
   instances: readonly Instance[],
   progress: readonly Progress[],
   lost: readonly Progress[] = [],
+  running: ReadonlySet<string> = new Set(),
 ): readonly StatusIssue[] {
   const unhealthy = instances.filter((each) => isIn(each, 'unhealthy'));
   return [
     ...listedStates.flatMap((state) => {
       const byApp = new Map<string, Instance[]>();
       for (const each of instances) if (isIn(each, state)) append(byApp, each.app, each);
-      return [...byApp].map(([app, own]) => instancesIssue(app, state, own));
+      return [...byApp].map(([app, own]) =>
+        instancesIssue(app, state, own, state === 'missing' && !running.has(app)),
+      );
     }),
     ...electionIssues(instances),
     ...progress.flatMap((each) => releaseIssues(each, each.failed ? countFailed(unhealthy, each) : 0)),
+    ...progress.flatMap(unreportedFailures),
     ...lost.flatMap((each) =>
       releaseIssues(each, 0).filter((issue) => issue.kind === 'release' && issue.state === 'failed'),
     ),
@@ -93,13 +98,14 @@ function instancesIssue(
   app: string,
   state: InstancesIssue['state'],
   instances: readonly Instance[],
+  isAppDown: boolean,
 ): StatusIssue {
   const unhealthy = state === 'unhealthy' ? instances : [];
   const failedReleases = releasesFailedOn(unhealthy);
   return {
     kind: 'instances',
     app,
-    severity: state === 'unhealthy' ? 'error' : 'warning',
+    severity: state === 'unhealthy' || isAppDown ? 'error' : 'warning',
     state,
     count: instances.length,
     instances: instances
@@ -110,8 +116,17 @@ function instancesIssue(
     ...(state === 'missing' && {
       missingSince: Math.max(...instances.map(({ missingSince = 0 }) => missingSince)),
     }),
+    ...(isAppDown && { isAppDown }),
     ...(failedReleases.length > 0 && { failedReleases }),
   };
+}
+
+/** Failed starts, deaths and failed work are in no running instance's report. */
+function unreportedFailures(progress: Progress): readonly StatusIssue[] {
+  const { app, namespace, release, applied, failedStarts, hasFailedLater } = progress;
+  const issue = { kind: 'release', app, namespace, release, severity: 'error', state: 'failed' } as const;
+  if (failedStarts !== undefined) return [{ ...issue, cause: 'starts', count: failedStarts }];
+  return hasFailedLater === true ? [{ ...issue, cause: 'after-verdict', count: applied }] : [];
 }
 
 function releaseIssues(progress: Progress, reportedAsUnhealthy: number): readonly StatusIssue[] {

@@ -94,7 +94,9 @@ export class StatusService {
       this.instances.troubledProgress(principal, env),
       this.instances.lostProgress(principal, env),
     ]);
-    return fleetIssues(instances, progress, lost);
+    const hasMissing = instances.some(({ missingSince }) => missingSince !== undefined);
+    const running = hasMissing ? await this.instances.runningApps(principal, env) : undefined;
+    return fleetIssues(instances, progress, lost, running);
   }
 
   private async workers(principal: Principal, env: string): Promise<readonly StatusIssue[]> {

@@ -122,6 +122,19 @@ describe('the status', () => {
     expect(await failures()).toEqual([]);
   });
 
+  it('reports missing instances as an error only while none of their app is running', async () => {
+    const row = { sdk: '1', labels: {}, address: undefined, startedAt: 1, namespaces: new Map() };
+    const id = { env: 'prod', app: 'shop', instance: 'pod' };
+    const survivor = instanceKey({ ...id, instance: 'survivor' });
+    await world.client.kv.put(instanceKey({ ...id, app: 'platform' }), encodeInstance(row));
+    await world.client.kv.put(missingKey(id), encodeMissing({ id, since: world.now, row }));
+    await world.conclave.settle();
+    expect(await issuesOf(root)).toMatchObject([{ state: 'missing', severity: 'error', isAppDown: true }]);
+    await world.client.kv.put(survivor, encodeInstance(row));
+    await world.conclave.settle();
+    expect(await issuesOf(root)).toMatchObject([{ state: 'missing', severity: 'warning' }]);
+  });
+
   it('counts the progress of only those namespaces with which an instance has a problem', async () => {
     const report = async (app: string, name: string, state: 'applied' | 'rejected') => {
       const sha256 = createHash('sha256').update('retries: 3\n').digest('hex');
@@ -190,5 +203,17 @@ it('reports an instance that has failed with a release once', () => {
   expect(fleetIssues([unhealthy, failed('b', undefined)], progress(2))).toMatchObject([
     issue,
     { kind: 'release', state: 'failed', count: 1 },
+  ]);
+});
+
+it('names a release whose first starts all fail, or that has failed after its verdict', () => {
+  const release = { app: 'shop', namespace: 'main', release: '2' };
+  const progress = { ...release, applied: 3, pending: 0, rejected: 0, laggards: [] };
+  const issue = { ...release, kind: 'release', state: 'failed', severity: 'error' };
+  expect(fleetIssues([], [{ ...progress, failedStarts: 2 }])).toEqual([
+    { ...issue, cause: 'starts', count: 2 },
+  ]);
+  expect(fleetIssues([], [{ ...progress, hasFailedLater: true }])).toEqual([
+    { ...issue, cause: 'after-verdict', count: 3 },
   ]);
 });

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import {
   type ActivityEntry,
   auditActions,
+  type FleetEvent,
   type Timeline,
   type TimelineQuery,
   type TimelineRelease,
@@ -14,7 +15,7 @@ import { borrowedNamespaces } from '../../activity/history/borrowed-namespaces.j
 import { ConfigHistories } from '../../activity/history/config-histories.js';
 import { Catalogue } from '../../catalogue/catalogue.js';
 import { InstanceService } from '../../fleet/instance/instance.service.js';
-import { FleetEvents } from '../../fleet/journal/fleet-events.js';
+import { type EventRange, FleetEvents } from '../../fleet/journal/fleet-events.js';
 import { type Principal } from '../../platform/access/principal.js';
 import { timeMax } from '../../platform/dto/query-fields.js';
 import { distinctRefs, includesRef } from '../../platform/namespace/dependents.js';
@@ -33,6 +34,11 @@ const releaseActions = ['released', 'rolled-back'];
 const listedActions = auditActions.filter(
   (action) => !/^(approval-|rollout-|emergency-restored|release-concluded)/.test(action),
 );
+const actionsOf = {
+  all: listedActions,
+  notable: listedActions.filter((action) => !action.startsWith('token-')),
+  releases: releaseActions,
+} as const;
 
 /**
  * What has happened in all apps of an environment that the caller can view. The audit log selects the namespaces
@@ -57,18 +63,23 @@ export class EnvTimelineService {
     principal.checkAnyRole();
     if (!principal.may('viewer', { env })) return { rows: [], hasMore: false };
     await this.catalogue.require({ kind: 'env', env }, principal);
-    const { limit = pageDefault, only } = query;
+    const { limit = pageDefault, only = 'all' } = query;
     const range = idRangeOf(query);
     const { limit: wanted, since, until } = timeRangeOf(range, limit);
     // With both bounds, the index sorts all entries between them instead of reading the newest.
     const times = { ...(since > 0 && { since }), ...(until <= timeMax && { until }) };
-    const actions = only === 'releases' ? releaseActions : listedActions;
-    const [entries, { requests }, events] = await Promise.all([
-      this.activity.find(principal, env, { ...times, actions }, wanted),
+    const [entries, { requests }] = await Promise.all([
+      this.activity.find(principal, env, { ...times, actions: actionsOf[only] }, wanted),
       this.approvals.list(principal, env),
-      only === 'releases' ? [] : this.events(principal, env, range, limit),
     ]);
-    const changes = await this.changes(principal, env, entries, { range, limit: limit + 1 });
+    // An event that is older than a full page of entries cannot be on the page.
+    const eventRange = { since: entries[wanted - 1]?.at ?? since, until, limit: wanted };
+    const [changes, events] = await Promise.all([
+      this.changes(principal, env, entries, { range, limit: limit + 1 }),
+      only === 'releases'
+        ? []
+        : this.events(principal, env, eventRange, only === 'notable' ? 'build' : undefined),
+    ]);
     const unused = requests.filter(({ state }) => state !== 'used').map(requestRow);
     const rows = rowsIn([...changes, ...unused, ...events], range);
     return { rows: rows.slice(0, limit), hasMore: rows.length > limit };
@@ -140,13 +151,13 @@ export class EnvTimelineService {
   private async events(
     principal: Principal,
     env: string,
-    range: IdRange,
-    limit: number,
+    range: EventRange,
+    omitted: FleetEvent['kind'] | undefined,
   ): Promise<readonly TimelineRow[]> {
     const apps = (await this.catalogue.apps(principal))
       .map(({ name }) => name)
       .filter((app) => principal.may('viewer', { env, app }));
-    return (await this.fleet.listAll(env, apps, timeRangeOf(range, limit))).map(({ id, app, ...event }) => {
+    return (await this.fleet.listAll(env, apps, range, omitted)).map(({ id, app, ...event }) => {
       // An app's name can have characters that a row ID cannot.
       const suffix = createHash('sha256').update(app).digest('hex').slice(0, 8);
       return { kind: 'fleet', id: rowId(event.at, `d-${id}-${suffix}`), at: event.at, app, event };

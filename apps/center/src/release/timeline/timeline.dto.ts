@@ -3,6 +3,8 @@ import { ApiProperty, ApiPropertyOptional } from '@nestjs/swagger';
 import { IsIn, IsOptional, IsString, Matches } from 'class-validator';
 import { limitMax, OptionalNumber, timeMax } from '../../platform/dto/query-fields.js';
 
+const selections = ['releases', 'notable'] as const;
+
 export class TimelineQueryDto implements TimelineQuery {
   @OptionalNumber('Milliseconds since the Unix epoch.', 0, timeMax)
   readonly since?: number;
@@ -18,10 +20,14 @@ export class TimelineQueryDto implements TimelineQuery {
   @OptionalNumber('Default 20.', 1, limitMax)
   readonly limit?: number;
 
-  @ApiPropertyOptional({ description: 'Lists only releases, rollouts and requests.', enum: ['releases'] })
+  @ApiPropertyOptional({
+    description:
+      "`releases` lists only releases, rollouts and requests. `notable` leaves new builds and token events out of an environment's timeline.",
+    enum: selections,
+  })
   @IsOptional()
-  @IsIn(['releases'])
-  readonly only?: 'releases';
+  @IsIn(selections)
+  readonly only?: (typeof selections)[number];
 }
 
 export class InheritedChangesQuery {

@@ -7,6 +7,7 @@ import { stateKey } from '../../fleet/instance/fleet-rows.js';
 import { beginEvent } from '../../fleet/journal/event-series.js';
 import { FleetEvents } from '../../fleet/journal/fleet-events.js';
 import { emptyState, encodeState } from '../../fleet/journal/journal-state.js';
+import { StoreWriter } from '../../platform/store/store-writer.js';
 import { IncidentWorld, onBase, responder } from '../../testing/incident-world.js';
 import { idOf, root } from '../../testing/teams.js';
 import { userWith } from '../../testing/test-center.js';
@@ -134,6 +135,33 @@ describe("an environment's timeline", () => {
     expect(JSON.stringify(rows)).not.toContain('payroll');
     expect((await read({ since, only: 'releases' })).rows).toEqual([rows[1], rows[3]]);
     expect((await read({ since, until: since + 1 })).rows).toEqual([rows[3]]);
+  });
+
+  it('does not let new builds and token events crowd out its notable rows', async () => {
+    await becomeUnhealthy('shop');
+    const builds = Array.from({ length: 30 }, () => {
+      world.now += 1;
+      return beginEvent(undefined, { kind: 'build', build: `v${world.now}`, reports: [] }, world.now).last;
+    });
+    const writes = await world.center.app.get(FleetEvents).writes({ env, app: 'shop' }, builds, 0);
+    await world.client.kv
+      .txn()
+      .do(...writes)
+      .commit();
+    world.now += 1;
+    await world.center.app
+      .get(StoreWriter)
+      .record(root.actor, { action: 'token-deleted', env, app: 'shop', subject: 'shop@prod' });
+    await world.conclave.settle();
+    const page = { since: linked, limit: 2 };
+    expect((await read(page, root)).rows).toMatchObject([
+      { entry: { action: 'token-deleted' } },
+      { event: { kind: 'build' } },
+    ]);
+    expect((await read({ ...page, only: 'notable' }, root)).rows).toMatchObject([
+      { event: { kind: 'unhealthy' } },
+      { kind: 'release' },
+    ]);
   });
 
   it('has the same rows on pages of any size', async () => {

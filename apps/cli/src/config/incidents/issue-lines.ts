@@ -32,7 +32,7 @@ function issueText(issue: StatusIssue, clock: WallClock): string {
     case 'instances':
       return instancesText(issue);
     case 'release':
-      return `${refText(issue)} release ${issue.release} ${releaseStates[issue.state]} ${counted(issue.count, 'instance')}`;
+      return `${refText(issue)} release ${issue.release} ${releaseText(issue)}`;
     case 'election': {
       const { name, state, reason } = issue.election;
       const problem =
@@ -84,10 +84,24 @@ export function storeIssueText(issue: StoreIssue): string {
   }
 }
 
-function instancesText({ state, count, instances, reasons, failedReleases = [] }: InstancesIssue): string {
+function releaseText({ state, cause, count }: ReleaseIssue): string {
+  if (cause === 'starts') return `has failed ${counted(count, 'start')}, and none has succeeded`;
+  if (cause === 'after-verdict') return 'has failed after its verdict, and is still current';
+  return `${releaseStates[state]} ${counted(count, 'instance')}`;
+}
+
+function instancesText({
+  state,
+  count,
+  instances,
+  reasons,
+  isAppDown,
+  failedReleases = [],
+}: InstancesIssue): string {
   const releases = failedReleases.map((each) => `${refText(each)} release ${each.release}`).join(', ');
   return (
     `${counted(count, 'instance')} ${state === 'from-cache' ? 'running from cache' : state} (${namesText(instances, count)})` +
+    (isAppDown === true ? ', and none is running' : '') +
     `${releases && ` after ${releases}`}${reasons.length === 0 ? '' : `: ${reasons.join('; ')}`}`
   );
 }

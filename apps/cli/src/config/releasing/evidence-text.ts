@@ -1,12 +1,13 @@
 import {
   type AppRequests,
+  checkTotals,
   isRequestSignal,
   requestComparisonText,
-  type RequestRatio,
   type WorkCount,
   type WorkFinding,
+  workTotals,
 } from '@conclave/center-api';
-import { checkKinds, type PassedChecks, type WorkKind, workKinds } from '@conclave/config-model';
+import { type PassedChecks, type WorkKind } from '@conclave/config-model';
 import { counted } from '../base/changes.js';
 
 const workNames: Readonly<Record<WorkKind, readonly [singular: string, plural: string]>> = {
@@ -29,22 +30,12 @@ const checkNames: Readonly<Record<keyof PassedChecks, string>> = {
 
 /** One part for each kind of work that has run, such as `412 requests, 0 failed (0 of 2,010 before)`. */
 export function workTexts(apps: readonly AppRequests[]): readonly string[] {
-  const all = apps.flatMap(({ work = [] }) => work);
-  return workKinds.flatMap(
-    (kind) =>
-      workText(
-        kind,
-        all.filter((each) => each.kind === kind),
-      ) ?? [],
-  );
+  return workTotals(apps).map(workText);
 }
 
 /** One part for each kind of check, with the highest number that an instance has passed. */
 export function checkTexts(passed: readonly (PassedChecks | undefined)[]): readonly string[] {
-  return checkKinds.flatMap((kind) => {
-    const count = Math.max(0, ...passed.map((checks) => checks?.[kind] ?? 0));
-    return count === 0 ? [] : counted(count, checkNames[kind]);
-  });
+  return checkTotals(passed).map(({ kind, count }) => counted(count, checkNames[kind]));
 }
 
 /** @param place where the change runs. */
@@ -55,21 +46,11 @@ export function findingText({ signal, comparison }: Omit<WorkFinding, 'effect'>,
     : `the work of ${comparison.app} is worse ${place} (${String(signal)})`;
 }
 
-function workText(kind: WorkKind, counts: readonly WorkCount[]): string | undefined {
-  const now = sum(counts.map((each) => each.now));
-  if (now.total === 0) return undefined;
-  const before = sum(counts.flatMap((each) => each.before ?? []));
+function workText({ kind, now, before }: WorkCount): string {
   const past =
-    before.total === 0 ? '' : ` (${numberText(before.affected)} of ${numberText(before.total)} before)`;
+    before === undefined ? '' : ` (${numberText(before.affected)} of ${numberText(before.total)} before)`;
   const [singular, plural] = workNames[kind];
   return `${numberText(now.total)} ${now.total === 1 ? singular : plural}, ${numberText(now.affected)} failed${past}`;
-}
-
-function sum(ratios: readonly RequestRatio[]): RequestRatio {
-  return ratios.reduce((a, b) => ({ affected: a.affected + b.affected, total: a.total + b.total }), {
-    affected: 0,
-    total: 0,
-  });
 }
 
 function numberText(count: number): string {

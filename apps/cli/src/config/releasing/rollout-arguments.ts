@@ -18,8 +18,8 @@ export function rolloutArguments(release: Command): Command {
   return release
     .addOption(
       new Option(
-        '--rollout <steps>',
-        'release in steps, such as 1,10%,100%, and abort if a canary fails',
+        '--rollout [steps]',
+        'release in steps, and abort if a canary fails; without a value, those of 1,10%,100% that add an instance',
       ).conflicts([...ordinaryOnly, 'gray']),
     )
     .addOption(

@@ -2,11 +2,13 @@ import {
   CenterError,
   completePlan,
   type CreateRelease,
+  defaultSteps,
   isRequestSignal,
   parseLabels,
   type PromoteRollout,
   type Rollout,
   type RolloutPlan,
+  withoutEmptySteps,
 } from '@conclave/center-api';
 import { type NamespaceRef, refText } from '@conclave/config-model';
 import { exitCodes, UsageError } from '../../exit-codes.js';
@@ -37,7 +39,7 @@ interface WaitOptions {
 }
 
 export interface RolloutOptions extends WaitOptions {
-  readonly rollout?: string;
+  readonly rollout?: string | true;
   readonly gray?: string;
   readonly label?: readonly string[];
   readonly bake?: string;
@@ -73,7 +75,7 @@ export function planOf({
       '--wait takes no percentage in a rollout, whose steps say whom to wait for; nothing was released',
     );
   return completePlan({
-    steps: steps.split(','),
+    steps: steps === true ? defaultSteps : steps.split(','),
     bakeMs: durationOf('--bake', bake),
     deadlineMs: durationOf('--step-deadline', stepDeadline),
     labels: parseLabels(label ?? []),
@@ -85,14 +87,21 @@ export function planOf({
 export async function startRollout(
   session: ConfigSession,
   { dryRun, ...request }: CreateRelease,
-  plan: RolloutPlan,
+  given: RolloutPlan,
   options: RolloutOptions & PreflightFlags,
 ): Promise<number> {
   const { center, env } = session;
   const timeoutMs = durationOf('--timeout', options.timeout);
   const release = { ...request, preflight: preflightOptions({ ...options, check: true }) };
   const acknowledged = options.acknowledge && { preflight: { acknowledge: options.acknowledge } };
-  const preview = await center.rollouts.preview({ env, documents: release.documents, plan, ...acknowledged });
+  const full = await center.rollouts.preview({
+    env,
+    documents: release.documents,
+    plan: given,
+    ...acknowledged,
+  });
+  const preview = options.rollout === true ? withoutEmptySteps(full) : full;
+  const plan = { ...given, steps: preview.steps.map(({ target }) => target) };
   if (dryRun === true) {
     const check = { ...release, dryRun, skipUnchanged: true };
     const first = await center.release(check);

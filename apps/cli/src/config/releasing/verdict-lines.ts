@@ -1,5 +1,7 @@
 import {
   type Evidence,
+  hasFailedWork,
+  isToleratedDeath,
   type Judgement,
   type NoRollbackReason,
   type Progress,
@@ -109,10 +111,6 @@ export function recoveryLines({ recovery }: Verdict): readonly string[] {
   return recovery !== undefined && Object.hasOwn(recoveries, recovery) ? [recoveries[recovery]] : [];
 }
 
-export function hasFailedWork({ work }: Verdict): boolean {
-  return work?.findings.some(({ effect }) => effect === 'fails') === true;
-}
-
 function obstacleText(reason: NoRollbackReason, { policy }: Verdict): string {
   const isLimited = reason === 'not-caused' && policy.rollBack === 'default';
   return obstacles[reason] + (isLimited ? " (the environment's default ignores other apps)" : '');
@@ -122,10 +120,6 @@ function findingLine({ effect, ...finding }: WorkFinding): string {
   const text = findingText(finding, 'with the release');
   if (effect === 'fails') return `  ${text}`;
   return `  warning: ${text}${Object.hasOwn(tolerances, effect) ? `; ${tolerances[effect]}` : ''}`;
-}
-
-function isToleratedDeath({ state, cause }: Evidence): boolean {
-  return state === 'untested' && (cause === 'crashed' || cause === 'missing');
 }
 
 function deathText({ count, instances }: Evidence): string {

@@ -2,6 +2,7 @@ import {
   type AutomaticRollback,
   CenterError,
   defaultVerdictTimeoutMs,
+  hasFailedWork,
   type Progress,
   releasedDocument,
   type ReleaseOutcome,
@@ -29,7 +30,6 @@ import {
 import {
   attachCommand,
   bakeText,
-  hasFailedWork,
   laterFailureLines,
   progressOfEvidence,
   recoveryLines,
