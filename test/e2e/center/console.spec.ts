@@ -9,7 +9,9 @@ import { abortedRollout, blockedDraft, statusWith } from './sheets/rollout-answe
 import { usePage } from './use-page.js';
 
 describe.skipIf(browserPath === undefined)('the console without authentication', () => {
-  const openedPage = usePage((complaint) => /status of (502 .*\/rollbacks|503 .*\/envs)$/.test(complaint));
+  const openedPage = usePage((complaint) =>
+    /status of (502 .*\/rollbacks|503 .*\/envs|500 .*\/apps)$/.test(complaint),
+  );
   let fixture: CenterFixture;
   let center: CenterClient;
   let page: Page;
@@ -95,6 +97,20 @@ describe.skipIf(browserPath === undefined)('the console without authentication',
       await intercept(page, '*/api/v1/envs', () => ({ status: 503, json: { code: 'unavailable', message } }));
       await open('/-/cluster');
       await page.getByRole('banner').getByText('Member out of service').waitFor();
+    });
+
+    it('reports a list that has failed to load, instead of showing it as empty', async () => {
+      let hasFailed = true;
+      const failure = { status: 500, json: { code: 'defect', message: 'internal error' } };
+      await intercept(page, '*/api/v1/apps', ({ url }) => (hasFailed ? failure : { forwardTo: url }));
+      await open('/dev/-/config');
+      const alert = page.getByRole('alert').filter({ hasText: /could not be loaded.*internal error/ });
+      await alert.waitFor();
+      expect(await page.getByText('No apps').count()).toBe(0);
+      hasFailed = false;
+      await alert.getByRole('button', { name: 'Retry' }).click();
+      await page.getByRole('link', { name: 'shop', exact: true }).waitFor();
+      expect(await alert.count()).toBe(0);
     });
 
     describe('background jobs', () => {

@@ -71,9 +71,23 @@ describe.skipIf(browserPath === undefined)('the layout of the console', () => {
     await page.keyboard.press('Enter');
     await page.getByRole('link', { name: 'Release 1 change' }).click();
     const confirm = page.getByRole('button', { name: 'Release to 1 instance' });
+    await page.locator('.confirm.floating').waitFor();
     await expectOnFirstScreen(confirm);
     await confirm.click();
     await expectOnFirstScreen(page.getByRole('button', { name: 'Roll back' }));
+  });
+
+  it('never covers a preflight that has not passed, and shows the type that it rejects', async () => {
+    await center.editDraft(billing, { set: { 'retry.max': '5' } });
+    await page.goto(`${fixture.url}/console/dev/shop/-/release`);
+    const preflight = page.getByRole('region', { name: 'Preflight' });
+    await preflight.getByText('Rejected').first().waitFor();
+    expect(await page.getByRole('region', { name: 'Changes' }).innerText()).toMatch(/- 5\s+\+ "5"/);
+    const [panel, form] = [(await preflight.boundingBox())!, (await page.locator('form').boundingBox())!];
+    expect(panel.y + panel.height, 'it needs scrolling').toBeGreaterThan(
+      page.viewportSize()!.height - form.height,
+    );
+    expect(form.y).toBeGreaterThanOrEqual(panel.y + panel.height);
   });
 
   it('rolls back from the overview and from the history at 390 px', async () => {

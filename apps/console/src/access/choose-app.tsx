@@ -10,7 +10,7 @@ import { useAccessSearch } from './access-search.js';
 export function ChooseApp({ onClose }: { readonly onClose: () => void }) {
   const { say } = useTexts();
   const { go } = useAccessSearch();
-  const { data: apps = [] } = useQuery(read.apps());
+  const { data: apps = [], isSuccess } = useQuery(read.apps());
   const { data: envs = [] } = useQuery(read.envs());
   const [app = apps[0]?.name, setApp] = useState<string>();
   const [env = envs[0]?.name, setEnv] = useState<string>();
@@ -30,7 +30,7 @@ export function ChooseApp({ onClose }: { readonly onClose: () => void }) {
           </button>
         </form>
       ) : (
-        <p className="dim">{say('noApps')}</p>
+        isSuccess && <p className="dim">{say('noApps')}</p>
       )}
     </Ask>
   );

@@ -58,7 +58,12 @@ export function ReviewPage(): ReactElement {
         <div className="panel">
           <h2>{say('whatChanges')}</h2>
           {diffs.length === 0 && <div className="empty">{emptyText(review, say)}</div>}
-          <DocumentDiffs documents={diffs} effective={effective} reach={reach} />
+          <DocumentDiffs
+            documents={diffs}
+            effective={effective}
+            reach={reach}
+            timedIn={review.state === 'pending' || review.state === 'approved' ? env : undefined}
+          />
         </div>
         {review.restoreNotes !== undefined && <RestoreNoteList env={env} {...review.restoreNotes} />}
         {preflightResult !== undefined && (

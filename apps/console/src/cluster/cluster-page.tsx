@@ -61,12 +61,12 @@ function Status({ status, isStale }: { readonly status: ClusterStatus; readonly 
         ))}
       </div>
       {status.usage !== undefined && <UsageByApp usage={status.usage} />}
-      <BackgroundJobs jobs={jobs} />
       {connected === undefined ? (
         <p className="section dim">{say('noCharts')}</p>
       ) : (
         <MemberCharts member={connected.name} />
       )}
+      <BackgroundJobs jobs={jobs} />
     </div>
   );
 }

@@ -8,7 +8,7 @@ import { type ConfigValue, secretMask } from '@conclave/config-model';
 import { useParams } from '@tanstack/react-router';
 import { useMemo } from 'react';
 import { DiffLines } from '../parts/line-diff.js';
-import { textOf } from '../parts/values.js';
+import { displayText } from '../parts/value-text.js';
 import { useDenial } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
 
@@ -133,12 +133,10 @@ function Marks({ row, comparison }: { readonly row: Row; readonly comparison: Co
   );
 }
 
-function shown({ id, isSecret, before, after }: Row, value: ConfigValue | undefined) {
+function shown({ id, isSecret }: Row, value: ConfigValue | undefined) {
   if (isSecret) return '••••••••';
   const text = id === extendsId && Array.isArray(value) ? value.join(', ') || undefined : value;
   if (text === undefined) return <span className="faint">–</span>;
   if (text === secretMask) return secretMask;
-  // Without quotes, 3 and "3" would look equal.
-  const needsQuotes = id !== extendsId && textOf(before) === textOf(after);
-  return needsQuotes ? JSON.stringify(text) : textOf(text) || '""';
+  return displayText(text);
 }

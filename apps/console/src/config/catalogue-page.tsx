@@ -24,8 +24,8 @@ export function CataloguePage() {
   const setOpened = (open: CatalogueSearch['open']): void => go(catalogueSearch({ filter, open }));
   const exporting = useMutation({ mutationFn: () => downloadArchive(env) });
   const namespaces = useQuery(read.namespaces(env));
-  const { data: apps = [] } = useQuery(read.apps());
-  const byApp = new Map<string, NamespaceSummary[]>(apps.map(({ name }) => [name, []]));
+  const apps = useQuery(read.apps());
+  const byApp = new Map<string, NamespaceSummary[]>(apps.data?.map(({ name }) => [name, []]));
   for (const each of namespaces.data ?? []) {
     if (each.isReadOnly === true && !byApp.has(each.app)) byApp.set(each.app, []);
     if (`${each.app}/${each.namespace}`.includes(filter)) byApp.get(each.app)?.push(each);
@@ -68,8 +68,10 @@ export function CataloguePage() {
       {opened === 'import' && <ImportArchive env={env} onClose={() => setOpened(undefined)} />}
       <Failure error={exporting.error} />
       <Failure error={namespaces.error} retry={() => void namespaces.refetch()} />
-      {namespaces.isPending && <Skeleton />}
-      {namespaces.isSuccess && <Apps env={env} apps={shown} isFiltered={filter !== ''} />}
+      {(namespaces.isPending || apps.isPending) && <Skeleton />}
+      {namespaces.isSuccess && apps.data !== undefined && (
+        <Apps env={env} apps={shown} isFiltered={filter !== ''} />
+      )}
       {opened === 'new' && <NewApp env={env} onClose={() => setOpened(undefined)} />}
     </>
   );

@@ -14,6 +14,7 @@ import { Author } from '../parts/author.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { When } from '../parts/when.js';
 import { WriteButton } from '../parts/write-button.js';
+import { useReleaseProgress } from '../release/use-release-progress.js';
 import { Overrides } from '../restore/overrides.js';
 import { type NamespaceView, namespaceViews } from '../router.js';
 import { AbortedNote, RolloutNotes } from '../rollout/rollout-links.js';
@@ -170,8 +171,7 @@ function Namespace(name: Name) {
 function Heading({ env, app, namespace, state }: Name & { readonly state: NamespaceState }) {
   const { say } = useTexts();
   const { current, format } = state;
-  const { data: progress = [] } = useQuery(read.progress(env, app));
-  const running = progress.find((each) => each.namespace === namespace);
+  const running = useReleaseProgress({ env, app, namespace });
   const all = running === undefined ? 0 : running.applied + running.pending + running.rejected;
   const changes = changeCount(state);
   const isProtected = useIsProtected(env);

@@ -1,9 +1,11 @@
+import { type KeyTiming } from '@conclave/center-api';
 import { type ConfigValue, type KeyWarning } from '@conclave/config-model';
 import { Link } from '@tanstack/react-router';
 import { type ReactElement, type KeyboardEvent, type ReactNode, useRef, useState } from 'react';
 import { KeyWarningLine } from '../declared/key-warnings.js';
 import { useConnection } from '../parts/connection.js';
-import { Change, textOf, valueOf } from '../parts/values.js';
+import { displayText, textOf, valueOf } from '../parts/value-text.js';
+import { Change } from '../parts/values.js';
 import { When } from '../parts/when.js';
 import { type Needs, useDenial, WriteButton } from '../parts/write-button.js';
 import { SecretActions } from '../secrets/secret-actions.js';
@@ -21,6 +23,8 @@ interface ValueLineProps {
   /** Why running instances would reject the value. */
   readonly violations: readonly string[];
   readonly warning: KeyWarning | undefined;
+  /** Undefined while it loads. */
+  readonly timing: KeyTiming | undefined;
   readonly measure: (line: HTMLElement | null) => void;
   readonly index: number;
   /** True when the address names this line. */
@@ -37,6 +41,7 @@ export function ValueLine({
   typed,
   violations,
   warning,
+  timing,
   measure,
   index,
   isNamed,
@@ -67,6 +72,13 @@ export function ValueLine({
             {message}
           </div>
         ))}
+      </td>
+      <td
+        className="small dim"
+        data-label={say('timingColumn') + say('colon')}
+        title={timing && say(`timing_${timing}`)}
+      >
+        {timing && say(`timingCell_${timing}`)}
       </td>
       <td className="dim">
         <span className="row">
@@ -157,9 +169,9 @@ function ValueCell({
         {isSecret && change?.isSecret !== true ? (
           '••••••••'
         ) : typed !== undefined && !isSecret ? (
-          <em>{textOf(typed) || '""'}</em>
+          <em>{displayText(typed)}</em>
         ) : change === undefined ? (
-          textOf(value) || '""'
+          displayText(value)
         ) : (
           <Change change={change} />
         )}

@@ -1,6 +1,7 @@
 import {
   type EditDraft,
   type EffectiveConfig,
+  type KeyTiming,
   type NamespaceName,
   type NamespaceState,
   secretPathsOf,
@@ -16,9 +17,9 @@ import { useQuery } from '@tanstack/react-query';
 import { useNavigate, useSearch } from '@tanstack/react-router';
 import { useMemo, useRef, useState } from 'react';
 import { read } from '../center.js';
-import { useKeyChecker } from '../declared/use-declared.js';
+import { useKeyChecker, useKeyTimings } from '../declared/use-declared.js';
 import { Failure } from '../parts/failure.js';
-import { textOf } from '../parts/values.js';
+import { textOf } from '../parts/value-text.js';
 import { type Needs, WriteButton } from '../parts/write-button.js';
 import { EncryptedNotice } from '../secrets/encrypted-notice.js';
 import { AddSecret } from '../secrets/secret-actions.js';
@@ -52,6 +53,7 @@ export function ValueTable({ name, state }: ValueTableProps) {
   const needs: Needs = { role: 'editor', scope: name };
   const rows = useRows(state, effective);
   const checker = useKeyChecker(state);
+  const timingOf = useKeyTimings(state);
   const { edit, typed, isSaving, isWaiting, refusal, encrypted, storeCleartext } = useTableEdits(name);
   const violationsAt = useViolationsAt(name.env, state);
   const document = state.draft ?? state.current ?? { format: state.format, content: '' };
@@ -105,6 +107,7 @@ export function ValueTable({ name, state }: ValueTableProps) {
           typed={typed}
           violationsAt={violationsAt}
           checker={checker}
+          timingOf={timingOf}
           edit={(change) => void edit(change).catch(() => undefined)}
         />
       )}
@@ -193,6 +196,7 @@ function Lines({
   typed,
   violationsAt,
   checker,
+  timingOf,
   edit,
 }: {
   readonly needs: Needs;
@@ -201,6 +205,7 @@ function Lines({
   readonly typed: TableEdits['typed'];
   readonly violationsAt: (path: string) => readonly string[];
   readonly checker: KeyChecker;
+  readonly timingOf: ((path: string) => KeyTiming) | undefined;
   readonly edit: (edit: EditDraft) => void;
 }) {
   const { say } = useTexts();
@@ -212,9 +217,10 @@ function Lines({
       <table aria-rowcount={rows.length}>
         <thead>
           <tr>
-            <th style={{ width: '34%' }}>{say('key')}</th>
+            <th style={{ width: '27%' }}>{say('key')}</th>
             <th>{say('value')}</th>
-            <th style={{ width: 216 }}>{say('lastChange')}</th>
+            <th style={{ width: 108 }}>{say('timingColumn')}</th>
+            <th style={{ width: 208 }}>{say('lastChange')}</th>
           </tr>
         </thead>
         <VirtualRows rows={rows} lines={lines}>
@@ -227,6 +233,7 @@ function Lines({
               typed={typed.get(row.path)}
               violations={violationsAt(row.path)}
               warning={row.origin === undefined ? checker.warning(row.path, row.value) : undefined}
+              timing={timingOf?.(row.path)}
               measure={lines.measureElement}
               index={index}
               isNamed={row.path === named}

@@ -5,7 +5,7 @@ import { type FormEvent, useState } from 'react';
 import { authorName, center, read, rememberAuthor } from '../center.js';
 import { Failure } from '../parts/failure.js';
 import { NarrowTitle } from '../parts/narrow-title.js';
-import { valueOf } from '../parts/values.js';
+import { valueOf } from '../parts/value-text.js';
 import { WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
 import { type TextKey } from '../texts/en.js';

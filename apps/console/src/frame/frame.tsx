@@ -7,6 +7,7 @@ import { KeysDialog } from '../keys/keys-dialog.js';
 import { useKeys } from '../keys/use-keys.js';
 import { initialsOf } from '../parts/author.js';
 import { useConnection } from '../parts/connection.js';
+import { LoadFailures } from '../parts/load-failures.js';
 import { UnknownOutcomeNotice } from '../parts/unknown-outcome.js';
 import { SearchDialog } from '../search/search-dialog.js';
 import { SearchField } from '../search/search-field.js';
@@ -56,6 +57,7 @@ export function Frame() {
       <Menu env={env} help={help} />
       <main key={language} tabIndex={-1}>
         <UnknownOutcomeNotice />
+        <LoadFailures />
         {profile?.groupsProblem === 'overage' && <GroupsProblem profile={profile} contact={sso?.contact} />}
         <SectionTabs env={env} />
         <Outlet />

@@ -9,6 +9,7 @@ import { Link, useNavigate, useSearch } from '@tanstack/react-router';
 import { Fragment, type ReactElement, useDeferredValue } from 'react';
 import { RestoreTitle } from '../activity/restore-note.js';
 import { read } from '../center.js';
+import { firstNames } from '../home/fleet-lines.js';
 import { Author } from '../parts/author.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { Effects } from '../parts/review.js';
@@ -17,7 +18,8 @@ import { When } from '../parts/when.js';
 import { WriteButton } from '../parts/write-button.js';
 import { useRollback } from '../release/rollback-dialog.js';
 import { VerdictChip } from '../release/verdict-chip.js';
-import { VerdictPanel } from '../release/verdict-panel.js';
+import { VerdictPanels } from '../release/verdict-panels.js';
+import { Report } from '../report/report-panels.js';
 import { useTexts } from '../texts/texts.js';
 import { exact } from '../texts/time.js';
 
@@ -59,7 +61,10 @@ export default function HistoryView({ name }: { readonly name: NamespaceName }) 
               </Fragment>
             ))}
           </nav>
-          <Detail name={name} release={selected} against={against} />
+          <Report>
+            <Detail name={name} release={selected} against={against} />
+            {selected.verdict !== undefined && <PastVerdict name={name} release={selected} />}
+          </Report>
         </div>
       )}
     </>
@@ -133,6 +138,8 @@ function Summary({
     isUnapproved,
     verdict,
     approvedBy,
+    changedPaths = [],
+    changeCount,
   },
   isChosen,
 }: {
@@ -154,6 +161,13 @@ function Summary({
         {release}
       </span>
       <span className="grow">
+        <span className="mono" style={{ display: 'block' }}>
+          {firstNames(
+            say,
+            changedPaths.map((path) => path || say('text')),
+            changeCount,
+          )}
+        </span>
         <span className="cut" style={{ display: 'block' }}>
           {comment || (restores !== undefined && say('backTo', { number: restores }))}
         </span>
@@ -220,7 +234,6 @@ function Detail({
           <Author by={release.releasedBy} />
         </p>
       )}
-      {release.verdict !== undefined && <VerdictPanel name={name} release={release.release} />}
       <Failure error={back.error ?? detail.error} />
       {back.dialog}
       {detail.isPending && <Skeleton rows={3} />}
@@ -228,6 +241,19 @@ function Detail({
       {detail.data !== undefined && <Effects documents={[detail.data]} effective={detail.data.effective} />}
     </div>
   );
+}
+
+function PastVerdict({
+  name,
+  release: { release, releasedAt },
+}: {
+  readonly name: NamespaceName;
+  readonly release: ReleaseSummary;
+}): ReactElement {
+  const { data: verdict, error, refetch } = useQuery(read.verdict(name, release));
+  if (verdict === undefined || verdict === null)
+    return <Failure error={error} retry={() => void refetch()} />;
+  return <VerdictPanels {...{ name, verdict, releasedAt }} />;
 }
 
 function Changes({ detail: { changes, settings } }: { readonly detail: ReleaseDetail }) {

@@ -24,7 +24,17 @@ export function AppSummary({ env, app }: AppName): ReactElement {
           {(fleet.isError || logins.isError) && <div className="dim">{say('notKnown')}</div>}
           {fleet.data?.total === 0 && <div className="dim">{say('noInstancesYet')}</div>}
           {fleet.data?.states.map((group) => (
-            <InstancesLine key={group.state} env={env} app={app} group={group} notes={[]} />
+            <InstancesLine
+              key={group.state}
+              env={env}
+              app={app}
+              group={
+                group.state === 'missing' && group.count === fleet.data.counts.all
+                  ? { ...group, isAppDown: true }
+                  : group
+              }
+              notes={[]}
+            />
           ))}
           {logins.data?.logins.map((login) => (
             <LoginLine key={login.token} {...login} />

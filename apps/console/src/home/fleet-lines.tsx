@@ -28,13 +28,13 @@ interface InstancesProps extends AppName {
 /** It opens the values of the first instance. */
 export function InstancesLine({ env, app, group, notes }: InstancesProps): ReactElement {
   const { say, language } = useTexts();
-  const { state, count, instances, reasons, reasonCount, missingSince = 0 } = group;
+  const { state, count, instances, reasons, reasonCount, missingSince = 0, isAppDown } = group;
   return (
     <Link to="/$env/$app/-/instances" params={{ env, app }} search={{ open: `${app}/${instances[0]}` }}>
-      <span className={`dot ${stateTones[state]}`} />
+      <span className={`dot ${isAppDown ? 'bad' : stateTones[state]}`} />
       <span className="grow problem">
         <span>
-          {say(`fleet_${state}`, { number: count })}
+          {say(isAppDown ? 'fleetAllMissing' : `fleet_${state}`, { number: count })}
           {state === 'unhealthy' &&
             reasons.length > 0 &&
             say('colon') + firstNames(say, reasons, reasonCount)}

@@ -1,5 +1,6 @@
 import { hasOverrides, type Instance, instanceProblems, type InstanceState } from '@conclave/center-api';
 import { Fragment, type ReactElement } from 'react';
+import { selectionLabel } from '../parts/selection-label.js';
 import { useTexts } from '../texts/texts.js';
 import { clock } from '../texts/time.js';
 import { stateOf } from './instances-search.js';
@@ -23,6 +24,9 @@ export function InstanceStatus({ instance }: { readonly instance: Instance }): R
   const states = [...new Set([stateOf(instance), ...instanceProblems(instance)])].filter(
     (state) => phase === undefined || state !== 'up-to-date',
   );
+  const trial = namespaces
+    .flatMap((each) => [each, ...(each.extends ?? [])])
+    .find((each) => each.trial !== undefined)?.trial;
   const reasons = [
     missingSince === undefined
       ? undefined
@@ -46,7 +50,8 @@ export function InstanceStatus({ instance }: { readonly instance: Instance }): R
           </span>{' '}
         </Fragment>
       ))}
-      {hasOverrides(instance) && <span className="chip warn">{say('ownValues')}</span>}{' '}
+      {trial !== undefined && <span className="chip accent">{say(selectionLabel(trial))}</span>}{' '}
+      {hasOverrides(instance) && <span className="chip">{say('ownValues')}</span>}{' '}
       {reasons.map((reason, at) => (
         <span key={at} className="instance-reason" title={reason}>
           {reason}{' '}

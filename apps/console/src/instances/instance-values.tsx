@@ -6,7 +6,7 @@ import { center } from '../center.js';
 import { aboutApp } from '../live-queries.js';
 import { useVirtualRows, VirtualRows } from '../config/virtual-rows.js';
 import { Failure, Skeleton } from '../parts/failure.js';
-import { textOf } from '../parts/values.js';
+import { textOf } from '../parts/value-text.js';
 import { useTexts } from '../texts/texts.js';
 import { instancesSearch } from './instances-search.js';
 import { Cause, codeText, Source, Value } from './sourced-value.js';

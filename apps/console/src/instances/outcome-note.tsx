@@ -4,7 +4,7 @@ import { type Say, useTexts } from '../texts/texts.js';
 
 type Outcome = NonNullable<InstanceNamespace['outcome']>;
 
-export const outcomeTones = {
+const outcomeTones = {
   'in-progress': '',
   working: 'good',
   failed: 'bad',

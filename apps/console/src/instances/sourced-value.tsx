@@ -1,7 +1,7 @@
 import { type ExplainedValue, type SourcedValue, type ValueSource } from '@conclave/center-api';
 import { Link } from '@tanstack/react-router';
 import { type ReactElement, useState } from 'react';
-import { textOf } from '../parts/values.js';
+import { displayText } from '../parts/value-text.js';
 import { useDenials } from '../parts/write-button.js';
 import { explainEn } from '../texts/explain.js';
 import { type Say, useTexts } from '../texts/texts.js';
@@ -26,7 +26,7 @@ export function Value({ value, withheld }: SourcedValue): ReactElement {
   const [isExpanded, setIsExpanded] = useState(false);
   if (withheld !== undefined) return <em className="dim">{codeText(say, 'Withheld', withheld)}</em>;
   if (value === undefined) return <em className="dim">{say('explainNotSet')}</em>;
-  const text = textOf(value) || '""';
+  const text = displayText(value);
   const isCut = !isExpanded && text.length > previewLength;
   return (
     <>

@@ -1,4 +1,4 @@
-import { type Instance, type InstanceNamespace, usesNamespace } from '@conclave/center-api';
+import { type Instance, type InstanceNamespace, pathsAmong, usesNamespace } from '@conclave/center-api';
 
 interface Ref {
   readonly app: string;
@@ -14,15 +14,10 @@ export function takenBy({ namespaces }: Instance, ref: Ref): readonly InstanceNa
   return namespaces.filter((each) => usesNamespace(each, ref));
 }
 
-/**
- * The paths that have another value on an instance. An overridden path counts if it is the same path,
- * contains it, or lies within it.
- */
+/** The changed keys that have another value on an instance. @param changed undefined if any key may have changed. */
 export function overriddenOf(
   { overridden = [] }: InstanceNamespace,
-  paths: readonly string[],
+  changed: readonly string[] | undefined,
 ): readonly string[] {
-  return overridden.filter((own) =>
-    paths.some((path) => own === path || own.startsWith(`${path}.`) || path.startsWith(`${own}.`)),
-  );
+  return pathsAmong(overridden, changed);
 }

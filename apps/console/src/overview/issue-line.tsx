@@ -113,7 +113,11 @@ function Namespace({
       <span className="grow problem">
         {issue.kind === 'draft'
           ? say('draftWaits', { name, time: ago(issue.savedAt, language) })
-          : say(releaseTexts[issue.state], { name, count: issue.count })}
+          : say(issue.cause === undefined ? releaseTexts[issue.state] : `releaseFailure_${issue.cause}`, {
+              name,
+              number: issue.release,
+              count: issue.count,
+            })}
       </span>
     </Link>
   );

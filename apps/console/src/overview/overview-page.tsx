@@ -26,7 +26,7 @@ export function OverviewPage(): ReactElement {
         <TimeFilter />
       </div>
       <div className="columns">
-        <TimelineList scope={{ env }} empty={hasNoApps ? undefined : <FirstSteps env={env} />}>
+        <TimelineList scope={{ env }} only="notable" empty={hasNoApps ? undefined : <FirstSteps env={env} />}>
           {hasNoApps && <NoApps env={env} />}
         </TimelineList>
         <NeedsAttention env={env} />

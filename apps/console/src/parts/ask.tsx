@@ -1,4 +1,5 @@
 import { type ReactNode } from 'react';
+import { LoadFailures } from './load-failures.js';
 import { useModal } from './modal.js';
 
 /** A dialog with a question. The browser keeps the focus inside it. */
@@ -15,6 +16,7 @@ export function Ask({
   return (
     <dialog ref={dialog} onClose={onClose} aria-label={title}>
       <h1 style={{ marginBottom: 8 }}>{title}</h1>
+      <LoadFailures />
       {children}
     </dialog>
   );

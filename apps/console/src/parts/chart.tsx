@@ -21,8 +21,10 @@ interface ChartProps<Field extends string> {
   readonly series: readonly { readonly field: Field; readonly label: string }[];
   readonly format: (value: number, language: string) => string;
   readonly axis?: (highest: number) => number;
-  /** True when the period may have ended, so that its ends are shown as times. */
-  readonly isPast?: boolean;
+  /** For a period that may have ended. It names the left end, and the right end is then shown as a time. */
+  readonly startLabel?: string;
+  /** Vertical lines, in the order of their times. Those at or after the end are left out. */
+  readonly markers?: readonly { readonly at: number; readonly label: string }[];
 }
 
 /** A line chart. Its legend shows the latest values, or those under the pointer. */
@@ -32,7 +34,8 @@ export function Chart<Field extends string>({
   series,
   format,
   axis = roundAxis,
-  isPast,
+  startLabel,
+  markers = [],
 }: ChartProps<Field>) {
   const { say, language } = useTexts();
   const { to, samples } = metrics;
@@ -41,6 +44,9 @@ export function Chart<Field extends string>({
   const [pointed, setPointed] = useState<Sample<Field>>();
   const values = samples.flatMap((sample) => series.map(({ field }) => sample[field] ?? 0));
   const scale: Scale = { from, to, max: axis(Math.max(0, ...values)) };
+  const marked = markers
+    .filter(({ at }) => at < to)
+    .map(({ at, label }) => ({ position: positionOf(at, scale), label }));
   const point = ({ clientX, currentTarget }: PointerEvent<SVGSVGElement>): void => {
     const { left, width } = currentTarget.getBoundingClientRect();
     const at = from + ((to - from) * (clientX - left)) / width;
@@ -59,7 +65,18 @@ export function Chart<Field extends string>({
           );
         })}
       </div>
-      <div className="small faint">{format(scale.max, language)}</div>
+      <div className="small faint markers">
+        {format(scale.max, language)}
+        {marked.map(({ position, label }, index) => (
+          // The labels of close markers point away from each other, unless that leaves the chart.
+          <span
+            key={label}
+            style={index === 0 || position > 70 ? { right: `${100 - position}%` } : { left: `${position}%` }}
+          >
+            {label}
+          </span>
+        ))}
+      </div>
       <svg
         viewBox="0 0 100 100"
         preserveAspectRatio="none"
@@ -68,6 +85,9 @@ export function Chart<Field extends string>({
         onPointerLeave={() => setPointed(undefined)}
       >
         <path className="grid" d="M0 0H100M0 50H100M0 100H100" />
+        {marked.map(({ position, label }) => (
+          <path key={label} className="cursor" d={`M${position} -16V100`} />
+        ))}
         {pointed !== undefined && <path className="cursor" d={`M${positionOf(pointed.at, scale)} 0V100`} />}
         {series.map(({ field }, index) => {
           const points = samples.map((sample) => ({ at: sample.at, value: sample[field] }));
@@ -75,8 +95,12 @@ export function Chart<Field extends string>({
         })}
       </svg>
       <div className="row small faint">
-        <span className="grow">{isPast ? clock(from, language) : ago(from, language, to)}</span>
-        <span>{pointed === undefined && !isPast ? say('chartNow') : clock(pointed?.at ?? to, language)}</span>
+        <span className="grow">{startLabel ?? ago(from, language, to)}</span>
+        <span>
+          {pointed === undefined && startLabel === undefined
+            ? say('chartNow')
+            : clock(pointed?.at ?? to, language)}
+        </span>
       </div>
     </section>
   );

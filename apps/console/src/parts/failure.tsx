@@ -1,5 +1,6 @@
 import { chineseError, chineseReason } from '../texts/center-errors.js';
-import { useTexts } from '../texts/texts.js';
+import { type Language, useTexts } from '../texts/texts.js';
+import { useShownError } from './shown-errors.js';
 
 interface FailureProps {
   readonly error: unknown;
@@ -29,7 +30,11 @@ export function Failure({ error, title, retry }: FailureProps) {
 
 /** An error's message in the language of the page. */
 export function ErrorText({ error }: { readonly error: unknown }): string {
-  const { language } = useTexts();
+  useShownError(error);
+  return errorText(error, useTexts().language);
+}
+
+export function errorText(error: unknown, language: Language): string {
   if (!(error instanceof Error)) return String(error ?? '');
   return language === 'zh' ? chineseError(error) : error.message;
 }

@@ -6,19 +6,7 @@ export function ProgressBar({
   progress,
   isLarge = false,
 }: {
-  readonly progress:
-    | Pick<
-        Progress,
-        | 'applied'
-        | 'pending'
-        | 'rejected'
-        | 'failed'
-        | 'restartNeeded'
-        | 'overridden'
-        | 'notExercised'
-        | 'unconfirmed'
-      >
-    | undefined;
+  readonly progress: Progress | undefined;
   /** A large bar has its numbers in a heading, so it shows no caption. */
   readonly isLarge?: boolean;
 }) {
@@ -28,11 +16,6 @@ export function ProgressBar({
   if (all === 0) return <span className="small faint">{say('noInstances')}</span>;
   const awaiting = progress?.restartNeeded?.instances ?? 0;
   const overriding = progress?.overridden?.instances ?? 0;
-  // A release's own page uses green only for instances that have worked with it.
-  const untested = Math.max(
-    awaiting,
-    isLarge ? (progress?.notExercised?.instances ?? 0) + (progress?.unconfirmed ?? 0) : 0,
-  );
   const text =
     // Failing instances are not counted as applied, and "0 of 2 applied" would suggest that the release has not arrived.
     (failed > 0 ? say('failedOf', { failed, all }) : say('appliedOf', { applied, all })) +
@@ -41,8 +24,8 @@ export function ProgressBar({
   return (
     <div role="img" aria-label={text}>
       <div className="bar" style={{ height: isLarge ? 8 : 6 }}>
-        <i style={{ flex: applied - untested }} />
-        {untested > 0 && <i style={{ flex: untested, background: 'var(--warn)' }} />}
+        <i style={{ flex: applied - awaiting }} />
+        {awaiting > 0 && <i style={{ flex: awaiting, background: 'var(--warn)' }} />}
         <i className="bad" style={{ flex: rejected }} />
         <i className="wait" style={{ flex: pending }} />
       </div>

@@ -8,6 +8,7 @@ import {
 } from '@conclave/center-api';
 import { type NamespaceRef } from '@conclave/config-model';
 import { type ReactElement } from 'react';
+import { TimedDiff } from '../declared/timed-diff.js';
 import { useTexts } from '../texts/texts.js';
 import { Diff } from './values.js';
 
@@ -18,10 +19,14 @@ interface DocumentChanges extends NamespaceRef {
   readonly settings?: readonly ChangedSetting[];
 }
 
+type DocumentDiffsProps = ReviewedChange & {
+  readonly documents: readonly DocumentChanges[];
+  /** The environment, to show when each key applies there. */
+  readonly timedIn?: string | undefined;
+};
+
 /** The reach of a change, the changes of its namespaces, and their effects after inheritance. */
-export function DocumentDiffs(
-  change: ReviewedChange & { readonly documents: readonly DocumentChanges[] },
-): ReactElement {
+export function DocumentDiffs({ timedIn: env, ...change }: DocumentDiffsProps): ReactElement {
   const { say } = useTexts();
   const documents: readonly DocumentChanges[] = change.documents;
   return (
@@ -29,12 +34,18 @@ export function DocumentDiffs(
       <ReachText reach={change.reach} />
       {documents.map(({ changes = [], settings = [], ...ref }) => {
         const name = nameOf(ref);
-        return changes.length + settings.length === 0 ? (
-          <p key={name} className="body">
-            {say('approvalNoValues', { name })}
-          </p>
+        if (changes.length + settings.length === 0) {
+          return (
+            <p key={name} className="body">
+              {say('approvalNoValues', { name })}
+            </p>
+          );
+        }
+        const diff = { name, changes, settings };
+        return env === undefined ? (
+          <Diff key={name} {...diff} />
         ) : (
-          <Diff key={name} name={name} changes={changes} settings={settings} />
+          <TimedDiff key={name} of={{ ...ref, env }} {...diff} />
         );
       })}
       <Effects {...change} />

@@ -1,23 +1,15 @@
-import { type ChangedSetting, type ChangedValue, lineDiff, type SecretChange } from '@conclave/center-api';
-import { type ConfigValue, typedValue } from '@conclave/config-model';
+import {
+  type ChangedSetting,
+  type ChangedValue,
+  type KeyTiming,
+  lineDiff,
+  type SecretChange,
+} from '@conclave/center-api';
 import { Fragment, type ReactElement, useMemo } from 'react';
 import { useTexts } from '../texts/texts.js';
 import { PipelineRun } from './author.js';
 import { DiffLines } from './line-diff.js';
-
-/** Formats a value for an input field: text without quotes, everything else as JSON. */
-export function textOf(value: ConfigValue | undefined): string {
-  if (value === undefined) return '';
-  return typeof value === 'string' ? value : JSON.stringify(value);
-}
-
-/**
- * Converts the input into a value of the same type as before. So text stays text, even if it looks like a
- * number.
- */
-export function valueOf(text: string, before: ConfigValue | undefined): ConfigValue {
-  return typeof before === 'string' ? text : typedValue(text);
-}
+import { displayText } from './value-text.js';
 
 /** The CSS class and the sign of each kind in a diff. */
 const secretStyles: Readonly<Record<SecretChange, readonly [string, string]>> = {
@@ -27,6 +19,14 @@ const secretStyles: Readonly<Record<SecretChange, readonly [string, string]>> = 
   encrypted: ['plus', '~'],
   decrypted: ['exposed', '!'],
   reencrypted: ['plus', '~'],
+};
+
+/** A change that does nothing yet is easily taken for one that works. */
+const timingTones: Readonly<Record<KeyTiming, string>> = {
+  live: '',
+  restart: 'warn',
+  unused: 'warn',
+  unknown: '',
 };
 
 /** Older centers have stored no kind, and later ones may add kinds. */
@@ -65,10 +65,10 @@ function Leaf({ change }: { readonly change: ChangedValue }): ReactElement {
   }
   return (
     <span className="mono">
-      {before !== undefined && <del>{textOf(before) || '""'}</del>}
+      {before !== undefined && <del>{displayText(before)}</del>}
       {before !== undefined && after !== undefined && ' → '}
       {after !== undefined ? (
-        <ins>{textOf(after) || '""'}</ins>
+        <ins>{displayText(after)}</ins>
       ) : (
         <span className="small"> {say('isGone')}</span>
       )}
@@ -76,22 +76,27 @@ function Leaf({ change }: { readonly change: ChangedValue }): ReactElement {
   );
 }
 
-/** Shows changes over several lines, for review before a release. */
-export function Diff({
-  name,
-  changes,
-  settings = [],
-}: {
+export interface DiffProps {
   readonly name: string;
   readonly changes: readonly ChangedValue[];
   readonly settings?: readonly ChangedSetting[] | undefined;
-}) {
+  /** Adds when each key applies. */
+  readonly timingOf?: ((path: string) => KeyTiming) | undefined;
+}
+
+/** Shows changes over several lines, for review before a release. */
+export function Diff({ name, changes, settings = [], timingOf }: DiffProps) {
   const { say } = useTexts();
   return (
     <div className="diff">
       {changes.flatMap(leavesOf).map((change) => (
         <div key={change.path}>
-          <DiffTitle subject={change.path || say('text')} name={name} by={change.by} />
+          <DiffTitle
+            subject={change.path || say('text')}
+            name={name}
+            by={change.by}
+            timing={timingOf?.(change.path)}
+          />
           <ChangeLines change={change} />
         </div>
       ))}
@@ -111,18 +116,22 @@ function DiffTitle({
   subject,
   name,
   by,
+  timing,
 }: {
   readonly subject: string;
   readonly name: string;
   readonly by?: ChangedValue['by'];
+  readonly timing?: KeyTiming | undefined;
 }): ReactElement {
+  const { say } = useTexts();
   return (
     <div className="key" style={{ overflowWrap: 'anywhere' }}>
       <strong className="mono" style={{ color: 'var(--text)' }}>
         {subject}
       </strong>
       {[name, by?.name].map((detail) => (detail ? ` · ${detail}` : '')).join('')}
-      {by && <PipelineRun by={by} />}
+      {by && <PipelineRun by={by} />}{' '}
+      {timing && <span className={`chip ${timingTones[timing]}`}>{say(`timing_${timing}`)}</span>}
     </div>
   );
 }
@@ -143,8 +152,8 @@ function ChangeLines({ change }: { readonly change: ChangedValue }) {
   if (lines !== undefined) return <DiffLines lines={lines} />;
   return (
     <>
-      {before !== undefined && <div className="minus">- {textOf(before)}</div>}
-      {after !== undefined && <div className="plus">+ {textOf(after)}</div>}
+      {before !== undefined && <div className="minus">- {displayText(before)}</div>}
+      {after !== undefined && <div className="plus">+ {displayText(after)}</div>}
     </>
   );
 }

@@ -1,6 +1,7 @@
 import { type ReleaseOutcome } from '@conclave/center-api';
 import { Link } from '@tanstack/react-router';
 import { type ReactElement } from 'react';
+import { TimedDiff } from '../declared/timed-diff.js';
 import { Effects } from '../parts/review.js';
 import { Diff } from '../parts/values.js';
 import { useTexts } from '../texts/texts.js';
@@ -53,7 +54,7 @@ function Draft({
         </p>
       )}
       {changes.length + settings.length > 0 && (
-        <Diff name={namespace} changes={changes} settings={settings} />
+        <TimedDiff of={state} name={namespace} changes={changes} settings={settings} />
       )}
       {isOnlyComments && (
         <p className="body">

@@ -1,42 +1,25 @@
-import {
-  type NamespaceState,
-  type NamespaceSummary,
-  type PreflightOptions,
-  type ReleaseOutcome,
-} from '@conclave/center-api';
-import { useMutation, useQueries, useQuery } from '@tanstack/react-query';
-import { useNavigate, useParams } from '@tanstack/react-router';
+import { type NamespaceState, type NamespaceSummary } from '@conclave/center-api';
+import { useQueries, useQuery } from '@tanstack/react-query';
+import { useParams } from '@tanstack/react-router';
 import { useState } from 'react';
 import { DependentRequests, RequestNote, useDraftRequests } from '../approval/draft-requests.js';
-import { center, queries, read } from '../center.js';
-import { DraftWarnings } from '../declared/key-warnings.js';
+import { read } from '../center.js';
 import { useReaders } from '../instances/instance-queries.js';
 import { ReadersFailure } from '../instances/readers-failure.js';
 import { Failure, Skeleton } from '../parts/failure.js';
-import { CommentField } from '../parts/override-field.js';
-import { useNeedsAll, WriteButton } from '../parts/write-button.js';
-import { MissingKeys } from '../secrets/missing-keys.js';
-import { PreflightPanel, releaseOptions } from '../preflight/preflight-panel.js';
-import {
-  documentsOf,
-  hasAborted,
-  isPreflightFailure,
-  type PreflightQuery,
-  usePreflight,
-} from '../preflight/use-preflight.js';
-import { RolloutAdvice, RolloutButton } from '../rollout/rollout-dialog.js';
+import { hasAborted, usePreflight } from '../preflight/use-preflight.js';
 import { RolloutNotes } from '../rollout/rollout-links.js';
 import { useTexts } from '../texts/texts.js';
 import { TrialNotes, useTrials } from '../trial/trial-notes.js';
-import { TryDialog } from '../trial/try-dialog.js';
 import { Affected } from './affected.js';
 import { AbortedChanges, DraftChanges } from './draft-changes.js';
 import { plannedDraft } from './planned-drafts.js';
-import { ReleaseButton } from './release-button.js';
-import { useRollbackChoice } from './rollback-choice.js';
+import { failingAmong } from './recommendation.js';
+import { ReleaseForm } from './release-form.js';
 import { useReach } from './use-reach.js';
+import { useRecommendation } from './way-choice.js';
 
-/** Shows the changes of a release and the affected instances, with one button that releases. */
+/** Shows the changes of a release and the affected instances, and recommends one way to release. */
 export function ReleasePage() {
   const { say } = useTexts();
   const { env = '', app = '' } = useParams({ strict: false });
@@ -80,6 +63,10 @@ function Composer({
   const reach = useReach(states, check);
   const instanceCount = reach?.instances ?? (takers.isKnown ? takers.total : undefined);
   const requests = useDraftRequests(states);
+  const isWithholding = hasAborted(states) && !includeAborted;
+  const fleet = { instances: instanceCount, failing: failingAmong(takers), isWithholding };
+  const isCounted = isLoaded && (takers.isKnown || takers.error !== null);
+  const recommendation = useRecommendation(env, drafts, isCounted ? fleet : undefined);
   const changes = drafts.reduce((sum, { count }) => sum + count, 0);
   return (
     <>
@@ -106,8 +93,8 @@ function Composer({
         <RolloutNotes env={env} app={app} namespaces={names} />
         <TrialNotes trials={trials} states={states} />
       </div>
-      <Confirm
-        {...{ env, states, isLoaded, check, includeAborted, instanceCount }}
+      <ReleaseForm
+        {...{ env, states, isLoaded, check, includeAborted, isWithholding, instanceCount, recommendation }}
         readerCount={readers.total}
         isTried={trials.length > 0}
       />
@@ -157,90 +144,5 @@ function Choice({
         ))}
       </div>
     </div>
-  );
-}
-
-/** Opens the progress page of the first released namespace. */
-function useShowReleased(): (outcome: ReleaseOutcome) => Promise<void> {
-  const navigate = useNavigate();
-  return async ({ env, documents: [first] }) => {
-    await queries.invalidateQueries({ queryKey: ['config'] });
-    if (first === undefined) return;
-    const { app, namespace } = first;
-    await navigate({ to: '/$env/$app/$namespace/released', params: { env, app, namespace } });
-  };
-}
-
-interface ConfirmProps {
-  readonly env: string;
-  readonly states: readonly NamespaceState[];
-  /** False while `states` lacks a selected draft, which the release would leave out. */
-  readonly isLoaded: boolean;
-  readonly check: PreflightQuery;
-  readonly includeAborted: boolean;
-  /** The number of instances that the release affects, including those that the user cannot view, if known. */
-  readonly instanceCount: number | undefined;
-  /** The number of instances that use any of the drafts, including those that the release leaves out. */
-  readonly readerCount: number;
-  readonly isTried: boolean;
-}
-
-function Confirm({ env, states, check, includeAborted, readerCount, isLoaded, ...button }: ConfirmProps) {
-  const { say } = useTexts();
-  const [comment, setComment] = useState('');
-  const [isTrying, setIsTrying] = useState(false);
-  const [options, setOptions] = useState<PreflightOptions>({});
-  const preflight = releaseOptions(check, options);
-  const { fields, element: rollbackChoice } = useRollbackChoice(env);
-  const request = { env, comment, documents: documentsOf(states), preflight, includeAborted, ...fields };
-  const releasing = useMutation({
-    mutationFn: (allowMissingKeys: string | undefined) => center().release({ ...request, allowMissingKeys }),
-    onError: (error) => void (isPreflightFailure(error) && check.refetch()),
-    onSuccess: useShowReleased(),
-  });
-  const needs = useNeedsAll('releaser', states);
-  const isWithholding = hasAborted(states) && !includeAborted;
-  // Only the dry run knows what remains without the aborted changes.
-  const hasNothing = isWithholding && (check.data?.documents.length ?? 0) === 0;
-  const isWrong =
-    !isLoaded || states.length === 0 || states.some(({ draft }) => draft?.problem !== undefined);
-  return (
-    <>
-      {states.map((state) => (
-        <DraftWarnings key={state.namespace} state={state} preflight={check.data?.preflight} />
-      ))}
-      <PreflightPanel
-        query={check}
-        hasInstances={readerCount > 0 || button.instanceCount !== 0}
-        {...{ options, setOptions }}
-      />
-      <RolloutAdvice env={env} instances={Math.max(readerCount, button.instanceCount ?? 0)} />
-      {rollbackChoice}
-      <Failure error={releasing.error} />
-      <MissingKeys error={releasing.error} override={releasing.mutate} />
-      <form
-        className="panel row confirm"
-        onSubmit={(event) => {
-          event.preventDefault();
-          releasing.mutate(undefined);
-        }}
-      >
-        <CommentField label={say('comment')} value={comment} set={setComment} />
-        <WriteButton className="button" needs={needs} disabled={isWrong} onClick={() => setIsTrying(true)}>
-          {say('tryOnOne')}
-        </WriteButton>
-        <RolloutButton
-          {...{ env, comment, states, isWithholding }}
-          decision={{ options, setOptions }}
-          disabled={isWrong || (!isWithholding && preflight === undefined)}
-        />
-        <ReleaseButton
-          {...{ env, states, preflight, includeAborted, ...button }}
-          skipRollback={fields?.skipRollback}
-          disabled={releasing.isPending || isWrong || hasNothing || !preflight || !fields}
-        />
-      </form>
-      {isTrying && <TryDialog env={env} documents={documentsOf(states)} onClose={() => setIsTrying(false)} />}
-    </>
   );
 }

@@ -1,11 +1,13 @@
 import {
   hasFailedInUse,
+  hasPassed,
   type Instance,
   instanceName,
   type InstanceNamespace,
   judgeInstance,
   type NamespaceName,
   outcomeOfRelease,
+  pathsAmong,
   type ReaderGroup,
   stateOfRelease,
   urgencyOf,
@@ -56,25 +58,29 @@ export function runningOf(groups: readonly ReaderGroup[], name: NamespaceName): 
     );
 }
 
+export interface ShownRelease {
+  readonly name: NamespaceName;
+  /** Overrides and needed restarts are shown only for these keys. Undefined if any key may have changed. */
+  readonly changed: readonly string[] | undefined;
+  /** A verdict also knows the work of the instances, so it replaces the outcomes that have passed. */
+  readonly hasVerdict: boolean;
+}
+
 /** Instances whose rows would be equal share one. */
 export function Instances({
-  name,
   running,
   omitted,
-  changed,
-}: {
-  readonly name: NamespaceName;
+  ...shown
+}: ShownRelease & {
   readonly running: readonly Running[];
   /** The number of instances that the center has left out. */
   readonly omitted: number;
-  /** The paths whose local overrides are shown. */
-  readonly changed: readonly string[];
 }) {
   const { say } = useTexts();
-  const groups = groupsOf(running, name, changed);
+  const groups = groupsOf(running, shown);
   const more = omitted + countOf(groups.slice(shownMax).flatMap(([, group]) => group));
   return (
-    <div className="sheet stacked">
+    <>
       <table>
         <thead>
           <tr>
@@ -85,20 +91,16 @@ export function Instances({
         </thead>
         <tbody>
           {groups.slice(0, shownMax).map(([key, group]) => (
-            <Line key={key} name={name} group={group} changed={changed} />
+            <Line key={key} {...shown} group={group} />
           ))}
         </tbody>
       </table>
       {more > 0 && <div className="empty">{say('andMore', { count: more })}</div>}
-    </div>
+    </>
   );
 }
 
-function groupsOf(
-  all: readonly Running[],
-  name: NamespaceName,
-  changed: readonly string[],
-): readonly [string, Running[]][] {
+function groupsOf(all: readonly Running[], { name, changed }: ShownRelease): readonly [string, Running[]][] {
   const groups = new Map<string, Running[]>();
   for (const running of all) {
     const { instance, runs, state } = running;
@@ -157,22 +159,17 @@ function Names({
   );
 }
 
-function Line({
-  name,
-  group,
-  changed,
-}: {
-  readonly name: NamespaceName;
-  readonly group: readonly Running[];
-  readonly changed: readonly string[];
-}) {
+function Line({ name, changed, hasVerdict, group }: ShownRelease & { readonly group: readonly Running[] }) {
   const { say } = useTexts();
   const { instance, runs, state, outcome } = group[0]!;
   const own = overriddenOf(runs, changed);
   const below = runs.extends?.find((each) => isSame(each, name));
   const release = isSame(runs, name) ? runs.release : below?.release;
   const { dot, word } = displayOf(state, outcome);
-  const hasFailed = hasFailedInUse(judgeInstance({ state, outcome }));
+  const judged = judgeInstance({ state, outcome });
+  const hasFailed = hasFailedInUse(judged);
+  const { awaitsRestart = [], changedSinceStartup = [], trial = runs.trial } = below ?? runs;
+  const awaited = state === 'applied' ? pathsAmong(awaitsRestart, changed) : [];
   return (
     <tr className={state === 'rejected' || hasFailed ? 'wrong' : ''}>
       <td className="mono" style={{ whiteSpace: 'normal' }}>
@@ -185,8 +182,8 @@ function Line({
             {say(word)}
             {state === 'rejected' && runs.error !== undefined && say('colon') + runs.error}{' '}
             {state === 'rejected' && <Causes running={runs} />}
-            {state === 'applied' && <RestartNote paths={(below ?? runs).awaitsRestart} />}{' '}
-            {state === 'applied' && (below ?? runs).changedSinceStartup !== undefined && (
+            {awaited.length > 0 && <RestartNote paths={awaited} />}{' '}
+            {state === 'applied' && pathsAmong(changedSinceStartup, changed).length > 0 && (
               <span className="chip warn">{say('explainRead_changed')}</span>
             )}{' '}
             {own.length > 0 && (
@@ -194,9 +191,11 @@ function Line({
             )}
           </span>
         </span>
-        <div style={{ marginLeft: 16 }}>
-          <OutcomeNote state={state} outcome={outcome} />
-        </div>
+        {!(hasVerdict && hasPassed(judged)) && (
+          <div style={{ marginLeft: 16 }}>
+            <OutcomeNote state={state} outcome={outcome} />
+          </div>
+        )}
         {stateOf(instance) === 'unhealthy' && !hasFailed && <InstanceStatus instance={instance} />}
         {state === 'rejected' && (
           <div className="small dim" style={{ marginLeft: 16 }}>
@@ -206,7 +205,7 @@ function Line({
       </td>
       <td>
         {release === undefined ? say('notReported') : say('release', { number: release })}{' '}
-        {runs.trial !== undefined && <span className="chip warn">{say(selectionLabel(runs.trial))}</span>}
+        {trial !== undefined && <span className="chip accent">{say(selectionLabel(trial))}</span>}
       </td>
     </tr>
   );

@@ -1,153 +1,143 @@
-import { type NamespaceName, type Progress } from '@conclave/center-api';
+import {
+  changedKeysOf,
+  type CurrentDocument,
+  type NamespaceName,
+  type ReleaseDetail,
+  type Verdict,
+} from '@conclave/center-api';
 import { useQuery } from '@tanstack/react-query';
-import { useParams } from '@tanstack/react-router';
+import { Link, useParams } from '@tanstack/react-router';
+import { type ReactElement } from 'react';
 import { read } from '../center.js';
-import { useReaders } from '../instances/instance-queries.js';
-import { outcomeTones } from '../instances/outcome-note.js';
-import { ReadersFailure } from '../instances/readers-failure.js';
-import { StartupReadNote } from '../instances/restart-note.js';
+import { isSame } from '../instances/taking.js';
 import { aboutReleases, StatusErrors } from '../overview/status-errors.js';
 import { Author } from '../parts/author.js';
 import { Failure, Skeleton } from '../parts/failure.js';
-import { ProgressBar } from '../parts/progress-bar.js';
+import { DocumentDiffs } from '../parts/review.js';
 import { When } from '../parts/when.js';
 import { WriteButton } from '../parts/write-button.js';
+import { ChangesPanel, Report } from '../report/report-panels.js';
 import { useTexts } from '../texts/texts.js';
-import { Instances, runningOf } from './released-instances.js';
+import { ReleaseProgress } from './release-progress.js';
 import { ReleasedWith } from './released-with.js';
 import { useRollback } from './rollback-dialog.js';
-import { RotationPanel } from './rotation-panel.js';
-import { VerdictPanel } from './verdict-panel.js';
+import { useReleaseProgress } from './use-release-progress.js';
+import { VerdictPanels } from './verdict-panels.js';
 
-/** Shows a new release while the instances apply it. */
-export function ReleasedPage() {
+/** The current release of a namespace. After an automatic rollback, it shows the release that has failed. */
+export function ReleasedPage(): ReactElement {
   const { say } = useTexts();
   const { env = '', app = '', namespace = '' } = useParams({ strict: false });
   const name: NamespaceName = { env, app, namespace };
   const state = useQuery(read.namespace(name));
-  const progress = useQuery(read.progress(env, app));
-  const readers = useReaders(env, [name]);
-  const running = progress.data?.find((each) => each.namespace === namespace);
-  const current = state.data?.current;
-  const { data: detail } = useQuery({
-    ...read.release(name, current?.release ?? ''),
-    enabled: current !== undefined && current !== null && state.data?.isReadOnly !== true,
-  });
-  // Next to a failed verdict, the button would suggest a remedy and restore the failed release.
-  const isAutomatic = useQuery(read.verdict(name)).data?.rollback !== undefined;
-  const changed = (detail?.changes ?? []).map(({ path }) => path);
+  if (state.isPending) return <Skeleton />;
+  if (state.data === undefined) return <Failure error={state.error} retry={() => void state.refetch()} />;
+  const { current } = state.data;
+  if (current === null) return <div className="empty">{say('noHistory')}</div>;
+  return <Released name={name} current={current} />;
+}
+
+interface Props {
+  readonly name: NamespaceName;
+  readonly current: CurrentDocument;
+}
+
+function Released({ name, current }: Props): ReactElement {
+  const { say } = useTexts();
+  const { env, app, namespace } = name;
+  const progress = useReleaseProgress(name);
+  const verdictQuery = useQuery(read.verdict(name));
+  const { number, verdict } = subjectOf(name, current.release, verdictQuery.data ?? undefined);
+  const detail = useQuery(read.release(name, number));
+  const isRolledBack = number !== current.release;
   const back = useRollback(
-    { ...name, seenRelease: current?.release ?? '0' },
+    { ...name, seenRelease: current.release },
     { name: `${app}/${namespace}`, isImmediate: true },
   );
-  if (state.isPending) return <Skeleton />;
-  if (state.data === undefined) {
-    return <Failure error={state.error} retry={() => void state.refetch()} />;
-  }
-  if (current === undefined || current === null) return <div className="empty">{say('noHistory')}</div>;
-  const takers = runningOf(readers.groups, name);
-  // The progress also counts the instances of other teams, which the list leaves out.
-  const counted =
-    running === undefined ? 0 : running.applied + running.pending + running.rejected + (running.unknown ?? 0);
-  const isUnused = readers.isKnown && progress.isSuccess && takers.length + counted === 0;
-  const failure = progress.isError
-    ? { error: progress.error, retry: () => void progress.refetch() }
-    : readers;
+  const shown = isRolledBack ? detail.data : { ...detail.data, ...current };
+  // Without readers, this page cannot show the failure of instances that have died.
+  const hasReaders = progress !== undefined && progress.applied + progress.pending + progress.rejected > 0;
+  const canUndo = number !== '1' && (detail.data?.restores ?? detail.data?.restoredTo) === undefined;
   return (
     <>
       <div className="title">
         <div className="grow">
-          <h1>{say('releasedTitle', { number: current.release, name: namespace })}</h1>
-          <p>
-            <Author by={current.releasedBy} /> · <When at={current.releasedAt} />
-            {current.comment !== '' && ` · ${current.comment}`}
-          </p>
+          <h1>{say('releasedTitle', { number, name: namespace })}</h1>
+          {shown !== undefined && <Origin release={shown} />}
         </div>
-        <WriteButton
-          className="button"
-          needs={{ role: 'releaser', scope: name }}
-          disabled={back.isPending || isAutomatic || current.release === '1'}
-          onClick={back.start}
-        >
-          {say('rollBack')}
-        </WriteButton>
+        {/* Next to a failed verdict, a rollback would look like a remedy, and restore the failed release. */}
+        {isRolledBack ? (
+          <Link className="button" to="/$env/$app/$namespace" params={{ ...name }}>
+            {say('openConfig')}
+          </Link>
+        ) : (
+          <WriteButton
+            className="button"
+            needs={{ role: 'releaser', scope: name }}
+            disabled={back.isPending || number === '1'}
+            onClick={back.start}
+          >
+            {say('rollBack')}
+          </WriteButton>
+        )}
       </div>
       <Failure error={back.error} />
       {back.dialog}
-      <VerdictPanel name={name} failing={running?.rejected} />
-      <StatusErrors env={env} concerns={aboutReleases(app, counted === 0 ? undefined : namespace)} />
-      <ReleasedWith name={name} />
-      <ReadersFailure {...failure} />
-      {isUnused && <div className="panel empty">{say('waitingForInstances')}</div>}
-      {running !== undefined && takers.length + counted > 0 && <HowFar progress={running} />}
-      {running !== undefined && <RotationPanel env={env} progress={running} />}
-      {takers.length > 0 && (
-        <Instances
-          name={name}
-          running={takers}
-          omitted={readers.groups.reduce((rest, { count }) => rest - count, readers.total)}
-          changed={[...changed, ...(running?.overridden?.paths ?? [])]}
+      <Report>
+        <ChangesPanel>
+          {detail.isPending && <Skeleton rows={2} />}
+          <Failure error={detail.error} retry={() => void detail.refetch()} />
+          {detail.data !== undefined && (
+            <DocumentDiffs documents={[detail.data]} effective={detail.data.effective} timedIn={env} />
+          )}
+        </ChangesPanel>
+        <Failure error={verdictQuery.error} retry={() => void verdictQuery.refetch()} />
+        {verdictQuery.data !== undefined && shown !== undefined && (
+          <VerdictPanels
+            {...{ name, verdict }}
+            current={isRolledBack ? undefined : { progress, canUndo }}
+            releasedAt={shown.releasedAt}
+            currentNote={
+              isRolledBack ? say('resultRestored', { number: current.release }) : say('resultCurrent')
+            }
+          />
+        )}
+        <StatusErrors env={env} concerns={aboutReleases(app, hasReaders ? namespace : undefined)} />
+        <ReleasedWith name={name} />
+        <ReleaseProgress
+          {...{ name, progress }}
+          changed={detail.isPending ? [] : detail.data && changedKeysOf(detail.data)}
+          hasVerdict={verdict !== undefined}
         />
-      )}
+      </Report>
     </>
   );
 }
 
-function HowFar({ progress }: { readonly progress: Progress }) {
+/** The verdict and the namespace load separately, so a verdict can belong to a release that is no longer current. */
+function subjectOf(
+  name: NamespaceName,
+  current: string,
+  verdict: Verdict | undefined,
+): { readonly number: string; readonly verdict?: Verdict } {
+  const number = verdict?.documents.find((each) => isSame(each, name))?.release;
+  const rollback = verdict?.rollback?.documents.find((each) => isSame(each, name))?.release;
+  return number !== undefined && (number === current || rollback === current)
+    ? { number, verdict }
+    : { number: current };
+}
+
+function Origin({
+  release: { releasedBy, releasedAt, comment, restores },
+}: {
+  readonly release: Pick<ReleaseDetail, 'releasedBy' | 'releasedAt' | 'comment' | 'restores'>;
+}): ReactElement {
   const { say } = useTexts();
-  const { applied, pending, rejected, unknown, restartNeeded, changedSinceStartup, overridden } = progress;
-  const { failed = 0, notExercised, unconfirmed = 0 } = progress;
-  const untested = notExercised?.instances ?? 0;
-  const outcomes = [
-    ['failed', failed],
-    ['working', applied - untested - unconfirmed],
-    ['not-exercised', untested],
-    ['unconfirmed', unconfirmed],
-  ] as const;
   return (
-    <div className="panel" style={{ marginBottom: 16 }} role="status">
-      <div className="body">
-        <div className="row" style={{ marginBottom: 8, flexWrap: 'wrap' }}>
-          <strong style={{ flex: 'auto', fontSize: 20, lineHeight: '28px' }}>
-            {say('appliedOf', { applied, all: applied + pending + rejected })}
-          </strong>
-          {rejected > failed && (
-            <span className="chip bad">
-              {rejected - failed} {say('refused')}
-            </span>
-          )}
-          {outcomes
-            .filter(([, count]) => count > 0)
-            .map(([state, count]) => (
-              <span key={state} className={`chip ${outcomeTones[state]}`}>
-                {count} {say(`outcome_${state}`)}
-              </span>
-            ))}
-          {restartNeeded !== undefined && (
-            <span className="chip warn">{say('restartOn', { count: restartNeeded.instances })}</span>
-          )}
-          {changedSinceStartup !== undefined && (
-            <span className="chip warn">
-              {say('startupReadOn', { count: changedSinceStartup.instances })}
-            </span>
-          )}
-          {overridden !== undefined && (
-            <span className="chip warn" title={overridden.paths.join(say('listSeparator'))}>
-              {say('explainOverridden', { count: overridden.instances })}
-            </span>
-          )}
-          {pending > 0 && (
-            <span className="chip">
-              {pending} {say('pending')}
-            </span>
-          )}
-          {unknown !== undefined && (
-            <span className="chip">{say('unknownInstances', { count: unknown })}</span>
-          )}
-        </div>
-        <ProgressBar progress={progress} isLarge />
-        <StartupReadNote paths={changedSinceStartup?.paths} />
-      </div>
-    </div>
+    <p>
+      <Author by={releasedBy} /> · <When at={releasedAt} />
+      {restores !== undefined && ` · ${say('backTo', { number: restores })}`}
+      {comment !== '' && ` · ${comment}`}
+    </p>
   );
 }

@@ -24,7 +24,7 @@ export function RotationPanel({
   const shown = sameRotations(rotations.filter((each) => each.release === release || each.open > 0));
   if (shown.length === 0) return null;
   return (
-    <section className="panel" style={{ marginBottom: 16 }} aria-label={say('rotation')}>
+    <section className="panel" aria-label={say('rotation')}>
       <h2>{say('rotation')}</h2>
       <div className="list" aria-live="polite">
         {shown.map(({ paths, rotation }) => (

@@ -2,7 +2,7 @@ import { type VerdictState } from '@conclave/center-api';
 import { type ReactElement } from 'react';
 import { useTexts } from '../texts/texts.js';
 
-export const verdictTones: Readonly<Record<VerdictState, string>> = {
+const verdictTones: Readonly<Record<VerdictState, string>> = {
   pending: '',
   working: 'good',
   untested: 'warn',

@@ -7,7 +7,7 @@ import { RequestedDrafts } from '../approval/draft-requests.js';
 import { center, queries } from '../center.js';
 import { type AppName } from '../home/home-queries.js';
 import { Failure } from '../parts/failure.js';
-import { textOf } from '../parts/values.js';
+import { displayText } from '../parts/value-text.js';
 import { useNeedsAll, WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
 import { clock } from '../texts/time.js';
@@ -102,12 +102,12 @@ function Override({
   return (
     <div className="grow">
       <div className="mono cut">
-        <strong>{path}</strong> {textOf(value)}
+        <strong>{path}</strong> {displayText(value)}
       </div>
       <div className="small dim">
         {namespace} · {say('restoredTo', { time: clock(restoredTo, language) })} ·{' '}
         <span className={isRedundant ? 'redundant' : 'differs'}>
-          {say(effect, { value: textOf(inherited) || '""' })}
+          {say(effect, { value: displayText(inherited) })}
         </span>
       </div>
     </div>

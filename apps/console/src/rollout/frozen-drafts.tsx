@@ -12,7 +12,7 @@ export function FrozenDrafts({ rollout: { env, documents } }: { readonly rollout
     if (frozen === undefined) return null;
     const title = say('rolloutFrozenTitle', { name: `${app} / ${namespace}` });
     return (
-      <section key={`${app}/${namespace}`} className="panel rollout-frozen" aria-label={title}>
+      <section key={`${app}/${namespace}`} className="panel" aria-label={title}>
         <div className="head row">
           <h2 className="grow rollout-wrap">{title}</h2>
           <span className="chip">{frozen.format}</span>

@@ -2,17 +2,19 @@ import './rollout.css';
 import {
   type ApprovalRequest,
   completePlan,
+  defaultSteps,
   type NamespaceState,
   parseLabels,
   type RolloutPlan,
   type RolloutPreview,
+  withoutEmptySteps,
 } from '@conclave/center-api';
 import { keepPreviousData, useMutation, useQuery } from '@tanstack/react-query';
 import { useNavigate } from '@tanstack/react-router';
-import { type KeyboardEvent, type ReactElement, useState } from 'react';
-import { useIsProtected, useRequestRole } from '../approval/approval-queries.js';
+import { type ReactElement, useState } from 'react';
+import { useIsProtected } from '../approval/approval-queries.js';
 import { RequestLink, useMatchingRequest } from '../approval/draft-requests.js';
-import { center, read } from '../center.js';
+import { center } from '../center.js';
 import { Ask } from '../parts/ask.js';
 import { ErrorText } from '../parts/failure.js';
 import { DocumentDiffs } from '../parts/review.js';
@@ -37,11 +39,19 @@ interface Release {
   readonly decision: Decision;
 }
 
-const defaults = { steps: '1, 10%, 100%', minutes: '5', labels: '', manual: false };
+interface PlanFields {
+  /** Undefined until the user edits them. Until then, they are the default steps that add an instance. */
+  readonly steps?: string;
+  readonly minutes: string;
+  readonly labels: string;
+  readonly manual: boolean;
+}
+
+const defaults: PlanFields = { minutes: '5', labels: '', manual: false };
 const namedMax = 5;
 
 /** A Chinese keyboard types full-width commas and percent signs. @throws CenterError for a malformed field. */
-function planOf({ steps, minutes, labels, manual }: typeof defaults): Required<RolloutPlan> {
+function planOf({ steps = defaultSteps.join(), minutes, labels, manual }: PlanFields): Required<RolloutPlan> {
   const items = (text: string): readonly string[] =>
     text
       .split(/[,，]/)
@@ -56,39 +66,14 @@ function planOf({ steps, minutes, labels, manual }: typeof defaults): Required<R
   });
 }
 
-/** A direct release has no other instances to compare its requests with. */
-export function RolloutAdvice({
-  env,
-  instances,
+/** Plans and starts a staged rollout or a gray release. */
+export function RolloutDialog({
+  release,
+  onClose,
 }: {
-  readonly env: string;
-  readonly instances: number;
-}): ReactElement | null {
-  const { say } = useTexts();
-  const isProduction = useQuery(read.envs()).data?.find(({ name }) => name === env)?.isProduction === true;
-  return isProduction && instances > 1 ? <p className="notice">{say('requestsRecommendRollout')}</p> : null;
-}
-
-/** The release page's button for a staged rollout or a gray release. */
-export function RolloutButton({
-  disabled,
-  ...release
-}: Release & { readonly disabled: boolean }): ReactElement {
-  const { say } = useTexts();
-  const [isOpen, setIsOpen] = useState(false);
-  const needs = useNeedsAll(useRequestRole(release.env), release.states);
-  return (
-    <>
-      <WriteButton className="button" needs={needs} disabled={disabled} onClick={() => setIsOpen(true)}>
-        {say('rolloutButton')}
-      </WriteButton>
-      {isOpen && <RolloutDialog release={release} onClose={() => setIsOpen(false)} />}
-    </>
-  );
-}
-
-/** It has no form element, because it is rendered inside the release page's form. */
-function RolloutDialog({ release, onClose }: { readonly release: Release; readonly onClose: () => void }) {
+  readonly release: Release;
+  readonly onClose: () => void;
+}): ReactElement {
   const { say } = useTexts();
   const navigate = useNavigate();
   const [fields, setFields] = useState(defaults);
@@ -103,14 +88,17 @@ function RolloutDialog({ release, onClose }: { readonly release: Release; readon
     queryKey: ['instances', env, 'rollout-preview', documents, fields, acknowledge],
     queryFn: () =>
       center().rollouts.preview({ env, documents, plan: planOf(fields), preflight: { acknowledge } }),
+    select: fields.steps === undefined ? withoutEmptySteps : undefined,
     placeholderData: keepPreviousData,
     gcTime: 0,
   });
+  const steps = fields.steps ?? (preview.data?.steps.map(({ target }) => target) ?? defaultSteps).join(', ');
+  const plan = (): Required<RolloutPlan> => planOf({ ...fields, steps });
   const starting = useMutation({
     // The page's drafts disappear with the start, which unmounts this dialog.
     mutationFn: async (allowMissingKeys: string | undefined) => {
       const request = { env, comment, documents, preflight, allowMissingKeys, expectErrors };
-      const { id } = await center().rollouts.start({ ...request, plan: planOf(fields) });
+      const { id } = await center().rollouts.start({ ...request, plan: plan() });
       await navigate({ to: '/$env/-/rollouts/$id', params: { env, id } });
       await reloadRollouts();
     },
@@ -120,10 +108,10 @@ function RolloutDialog({ release, onClose }: { readonly release: Release; readon
   const error = preview.error ?? starting.error;
   return (
     <Ask title={say('rolloutButton')} onClose={onClose}>
-      <div className="rollout-form" onKeyDown={ignoreEnter}>
+      <div className="rollout-form">
         <p className="dim">{say('rolloutDialogText')}</p>
         {isWithholding && <WholeDrafts check={check} decision={decision} />}
-        <Fields fields={fields} onChange={setFields} />
+        <Fields fields={{ ...fields, steps }} onChange={(change) => setFields({ ...fields, ...change })} />
         <ExpectedErrors reason={reason} onChange={setReason} />
         {preview.data !== undefined && preview.error === null && <Preview preview={preview.data} />}
         {error !== null && (
@@ -139,22 +127,17 @@ function RolloutDialog({ release, onClose }: { readonly release: Release; readon
           <StartButton
             release={release}
             terms={{
-              plan: preview.isSuccess && !preview.isPlaceholderData ? planOf(fields) : undefined,
+              plan: preview.isSuccess && !preview.isPlaceholderData ? plan() : undefined,
               preflight,
               expectErrors,
             }}
-            disabled={starting.isPending || !preview.isSuccess || !isReviewed}
+            disabled={starting.isPending || !preview.isSuccess || preview.isPlaceholderData || !isReviewed}
             onClick={() => starting.mutate(undefined)}
           />
         </div>
       </div>
     </Ask>
   );
-}
-
-/** Enter in a field would submit the surrounding form, which releases to all instances. */
-function ignoreEnter(event: KeyboardEvent): void {
-  if (event.key === 'Enter' && event.target instanceof HTMLInputElement) event.preventDefault();
 }
 
 function ExpectedErrors({
@@ -225,8 +208,8 @@ function Fields({
   fields,
   onChange,
 }: {
-  readonly fields: typeof defaults;
-  readonly onChange: (fields: typeof defaults) => void;
+  readonly fields: Required<PlanFields>;
+  readonly onChange: (change: Partial<PlanFields>) => void;
 }) {
   const { say } = useTexts();
   return (
@@ -239,7 +222,7 @@ function Fields({
               className="field"
               value={fields[name]}
               placeholder={name === 'labels' ? 'zone=a, tier=web' : undefined}
-              onChange={({ target }) => onChange({ ...fields, [name]: target.value })}
+              onChange={({ target }) => onChange({ [name]: target.value })}
             />
           </label>
         ))}
@@ -248,7 +231,7 @@ function Fields({
         <input
           type="checkbox"
           checked={fields.manual}
-          onChange={({ target }) => onChange({ ...fields, manual: target.checked })}
+          onChange={({ target }) => onChange({ manual: target.checked })}
         />
         {say('rolloutField_manual')}
       </label>

@@ -15,14 +15,15 @@ import { Ask } from '../parts/ask.js';
 import { Author } from '../parts/author.js';
 import { ErrorText, Failure, Skeleton } from '../parts/failure.js';
 import { OverrideField } from '../parts/override-field.js';
-import { DocumentDiffs } from '../parts/review.js';
 import { When } from '../parts/when.js';
 import { useNeedsAll, WriteButton } from '../parts/write-button.js';
 import { isPreflightFailure } from '../preflight/use-preflight.js';
+import { Report, ResultPanel } from '../report/report-panels.js';
 import { isMissingKeys } from '../secrets/missing-keys.js';
 import { type Say, useTexts } from '../texts/texts.js';
 import { FrozenDrafts } from './frozen-drafts.js';
-import { RequestsPanel } from './requests-panel.js';
+import { RolloutChanges } from './rollout-changes.js';
+import { RolloutEvidence } from './rollout-evidence.js';
 import { hasFrozenContent, isActive, reloadRollouts, rolloutQuery } from './rollout-queries.js';
 import { namesOf, RolloutState, tones } from './rollout-state.js';
 
@@ -42,8 +43,7 @@ export function RolloutPage() {
   const { data: rollout, error, isPending, refetch } = useQuery(rolloutQuery(env, id));
   if (isPending) return <Skeleton />;
   if (rollout === undefined) return <Failure error={error} retry={() => void refetch()} />;
-  const { by, startedAt, comment, state } = rollout;
-  const hasValues = rollout.documents.every(({ changes }) => changes !== undefined);
+  const { by, startedAt, comment } = rollout;
   return (
     <>
       <div className="title">
@@ -57,36 +57,62 @@ export function RolloutPage() {
       </div>
       <Failure error={error} retry={() => void refetch()} />
       {isActive(rollout) && <DependentRequests env={env} released={rollout.documents} />}
-      <div className="panel">
-        <div className="list">
-          <div role="status">
-            <span className={`dot ${tones[state]}`} />
-            <strong className="grow rollout-wrap">
-              <RolloutState rollout={rollout} />
-            </strong>
-          </div>
-          {state === 'aborted' && <div className="dim">{abortedText(rollout, say)}</div>}
-          {state === 'paused' && isRequestSignal(rollout.reason?.code) && (
-            <div className="dim">{say('requestsDecide', { seconds: rollout.plan.deadlineMs / 1_000 })}</div>
-          )}
-          {isActive(rollout) && <Controls rollout={rollout} />}
+      <Report>
+        <RolloutChanges rollout={rollout} />
+        <Result rollout={rollout} />
+        <FrozenDrafts rollout={rollout} />
+        <RolloutEvidence rollout={rollout} />
+        <div className="rollout-panels">
+          <Steps rollout={rollout} />
+          {isActive(rollout) && <Canaries rollout={rollout} />}
         </div>
-      </div>
-      <FrozenDrafts rollout={rollout} />
-      <RequestsPanel rollout={rollout} />
-      <div className="rollout-panels">
-        <Steps rollout={rollout} />
-        {isActive(rollout) && <Canaries rollout={rollout} />}
-        <UntestedJobs rollout={rollout} />
-        {!hasValues && <Paths rollout={rollout} />}
-      </div>
-      {hasValues && (
-        <section className="panel rollout-changes" aria-label={say('whatChanges')}>
-          <h2>{say('whatChanges')}</h2>
-          <DocumentDiffs documents={rollout.documents} effective={rollout.effective} />
-        </section>
-      )}
+      </Report>
     </>
+  );
+}
+
+function Result({ rollout }: { readonly rollout: Rollout }): ReactElement {
+  const { say } = useTexts();
+  const { state, reason, plan } = rollout;
+  return (
+    <ResultPanel
+      tone={state === 'promoted' ? 'good' : tones[state]}
+      sentence={<RolloutState rollout={rollout} />}
+    >
+      {state === 'aborted' && <p className="dim">{abortedText(rollout, say)}</p>}
+      {isActive(rollout) && <p className="dim">{say('rolloutNotReleased')}</p>}
+      {state === 'paused' && isRequestSignal(reason?.code) && (
+        <p>{say('requestsDecide', { seconds: plan.deadlineMs / 1_000 })}</p>
+      )}
+      {isActive(rollout) ? <Controls rollout={rollout} /> : <ResultLinks rollout={rollout} />}
+    </ResultPanel>
+  );
+}
+
+/** Where the changes are now: in their releases, or back in the drafts. */
+function ResultLinks({ rollout: { env, state, documents } }: { readonly rollout: Rollout }): ReactElement {
+  const { say } = useTexts();
+  const isPromoted = state === 'promoted';
+  // Frozen content has its own link.
+  const linked = documents.filter(
+    ({ paths, frozen, notInDraft }) => frozen === undefined && notInDraft?.length !== paths.length,
+  );
+  return (
+    <div className="row rollout-links">
+      {linked.map(({ app, namespace, release }) => (
+        <Link
+          key={`${app}/${namespace}`}
+          className="button"
+          to="/$env/$app/$namespace"
+          params={{ env, app, namespace }}
+          search={isPromoted ? { view: 'history', release } : {}}
+        >
+          {isPromoted
+            ? say('releasedTitle', { number: release, name: namespace })
+            : say('rolloutOpenDraftOf', { name: namespace })}
+        </Link>
+      ))}
+    </div>
   );
 }
 
@@ -136,7 +162,7 @@ function Controls({ rollout }: { readonly rollout: Rollout }) {
   const entered = typeof control.variables === 'object' ? control.variables : {};
   return (
     <>
-      <div className="rollout-buttons">
+      <div className="row rollout-buttons">
         <span className="grow error" role="alert">
           <ErrorText error={control.error} />
         </span>
@@ -208,7 +234,7 @@ function PromoteAnyway({
   const isKeys = isMissingKeys(error);
   if (!isKeys && !isPreflightFailure(error)) return null;
   return (
-    <div key={String(isKeys)}>
+    <div key={String(isKeys)} className="row">
       <OverrideField
         label={say(isKeys ? 'missingKeysReason' : 'preflightOverride')}
         action={say('rolloutPromoteAnyway')}
@@ -290,43 +316,6 @@ function Canaries({ rollout: { env, canaries, selected, reason, requests } }: { 
         {selected > canaries.length && (
           <div className="dim">{say('rolloutMore', { others: selected - canaries.length })}</div>
         )}
-      </div>
-    </div>
-  );
-}
-
-function UntestedJobs({ rollout: { jobs } }: { readonly rollout: Rollout }): ReactElement | null {
-  const { say } = useTexts();
-  if (jobs === undefined) return null;
-  return (
-    <div className="panel">
-      <h2>{say('rolloutJobs')}</h2>
-      <div className="list">
-        {jobs.map(({ app, name, state }) => (
-          <div key={`${app}/${name}`}>
-            <span className={`dot ${state === 'failed' ? 'bad' : 'warn'}`} />
-            <span className="grow cut mono">{`${app}/${name}`}</span>
-            <span className="small dim">{say(`rolloutJob_${state}`)}</span>
-          </div>
-        ))}
-      </div>
-    </div>
-  );
-}
-
-function Paths({ rollout: { env, documents } }: { readonly rollout: Rollout }) {
-  const { say } = useTexts();
-  return (
-    <div className="panel">
-      <h2>{say('rolloutPaths')}</h2>
-      <div className="list">
-        {documents.map(({ app, namespace, paths }) => (
-          <Link key={`${app}/${namespace}`} to="/$env/$app/$namespace" params={{ env, app, namespace }}>
-            <span className="grow rollout-wrap">
-              {app} / {namespace} <span className="mono dim">{paths.join(', ')}</span>
-            </span>
-          </Link>
-        ))}
       </div>
     </div>
   );

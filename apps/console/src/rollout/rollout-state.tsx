@@ -27,7 +27,7 @@ export function RolloutState({ rollout }: { readonly rollout: Rollout }) {
     return say('rolloutConfirming', { step: step + 1, steps: plan.steps.length });
   if (state === 'running' && selected === 0)
     return say('rolloutEmptyStep', { step: step + 1, steps: plan.steps.length });
-  // The requests' panel shows the comparison, in the page's language.
+  // The evidence shows the comparison, in the page's language.
   const isShown =
     rollout.requests !== undefined && (isRequestSignal(reason?.code) || reason?.code === 'undecided');
   const why =

@@ -7,6 +7,7 @@ import { clusterEn } from './cluster.js';
 import { compareEn } from './compare.js';
 import { coordinationEn } from './coordination.js';
 import { scheduledJobsEn } from './scheduled-jobs.js';
+import { evidenceEn } from './evidence.js';
 import { findingEn } from './finding.js';
 import { homeEn } from './home.js';
 import { appRestoreEn } from './app-restore.js';
@@ -43,6 +44,7 @@ export const en = {
   memberOutOfService: 'Member out of service · use another member',
   offline: 'Editing is disabled until the connection to the config center is restored.',
   pageFailed: 'This page could not be loaded. The config center may be restarting; retry in a moment.',
+  pageIncomplete: 'Part of this page could not be loaded, so its lists may be incomplete:',
   releasedAlso: 'This release also changed other namespaces. Check their instances:',
   tryAgain: 'Retry',
   unknownOutcome:
@@ -56,6 +58,7 @@ export const en = {
   // Punctuation between parts that components join
   colon: ': ',
   comma: ', ',
+  semicolon: '; ',
   sentenceGap: ' ',
   listSeparator: ', ',
   // User name
@@ -207,6 +210,7 @@ export const en = {
   ...declaredEn,
   ...outcomesEn,
   ...verdictsEn,
+  ...evidenceEn,
   ...preflightEn,
   ...clusterEn,
   ...findingEn,

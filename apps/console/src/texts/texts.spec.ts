@@ -6,6 +6,9 @@ import { clusterEn } from './cluster.js';
 import { compareEn } from './compare.js';
 import { coordinationEn } from './coordination.js';
 import { en, type TextKey } from './en.js';
+import { evidenceEn } from './evidence.js';
+import { requestsEn } from './requests.js';
+import { verdictsEn } from './verdicts.js';
 import { findingEn } from './finding.js';
 import { homeEn } from './home.js';
 import { appRestoreEn } from './app-restore.js';
@@ -37,6 +40,9 @@ it('no text takes the place of another one', () => {
     clusterEn,
     compareEn,
     coordinationEn,
+    evidenceEn,
+    requestsEn,
+    verdictsEn,
     findingEn,
     homeEn,
     appRestoreEn,

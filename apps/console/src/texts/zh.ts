@@ -8,6 +8,7 @@ import { compareZh } from './compare.js';
 import { type Texts } from './en.js';
 import { coordinationZh } from './coordination.js';
 import { scheduledJobsZh } from './scheduled-jobs.js';
+import { evidenceZh } from './evidence.js';
 import { findingZh } from './finding.js';
 import { homeZh } from './home.js';
 import { appRestoreZh } from './app-restore.js';
@@ -43,6 +44,7 @@ export const zh: Texts = {
   memberOutOfService: '节点已暂停服务 · 请改用其他节点',
   offline: '与配置中心恢复连接前无法修改。',
   pageFailed: '无法加载此页面。配置中心可能正在重启，请稍后重试。',
+  pageIncomplete: '部分内容加载失败，本页的列表可能不完整：',
   releasedAlso: '本次发布还修改了其他命名空间，请检查它们的实例：',
   tryAgain: '重试',
   unknownOutcome: '上一次操作的响应已丢失，结果未知。重试前请先确认它是否已生效。',
@@ -54,6 +56,7 @@ export const zh: Texts = {
   unverified: '{{name}}（姓名未经验证）',
   colon: '：',
   comma: '，',
+  semicolon: '；',
   sentenceGap: '',
   listSeparator: '、',
   whoTitle: '填写姓名',
@@ -193,6 +196,7 @@ export const zh: Texts = {
   ...declaredZh,
   ...outcomesZh,
   ...verdictsZh,
+  ...evidenceZh,
   ...preflightZh,
   ...clusterZh,
   ...findingZh,

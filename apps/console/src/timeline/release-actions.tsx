@@ -1,4 +1,4 @@
-import { type Progress, type TimelineRelease } from '@conclave/center-api';
+import { type Progress, progressOfChange, type TimelineRelease } from '@conclave/center-api';
 import { formatRef } from '@conclave/config-model';
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { type ReactElement } from 'react';
@@ -46,7 +46,8 @@ export function EnvReleaseActions({
       at >= row.at &&
       effective.some(({ app }) => row.releases.some((each) => each.app === app)),
   );
-  const running = furthestBehind(row, progress ?? []);
+  const changed = changedKeysIn(row);
+  const running = furthestBehind(row, progress?.map((each) => progressOfChange(each, changed)) ?? []);
   return (
     <>
       <div className="rollout">
@@ -71,6 +72,12 @@ function currentNames(rows: readonly TimelineRelease[]): readonly string[] | und
   );
   const names = current.map(formatRef).sort();
   return names.join().length > namesLengthMax ? undefined : names;
+}
+
+/** Undefined when the row has only some of them. */
+function changedKeysIn({ effective, changeCount }: TimelineRelease): readonly string[] | undefined {
+  const paths = effective.flatMap(({ changes }) => changes.map(({ path }) => path));
+  return paths.length < changeCount || effective.some(({ isPartial }) => isPartial) ? undefined : paths;
 }
 
 function canUndo({ releases }: TimelineRelease): boolean {

@@ -7,6 +7,7 @@ import { browserPath, openBrowser } from '../browser.js';
 import { CenterFixture } from '../center-fixture.js';
 import { fillJobs } from './example-jobs.js';
 import { fillLocks } from './example-locks.js';
+import { fillReleases, liveEnv } from './example-releases.js';
 import { fillExample } from './example-store.js';
 import { joinPictures, type Picture } from './joined-picture.js';
 import { pageList, type ShownPage } from './page-list.js';
@@ -67,10 +68,14 @@ async function makeSheets(
   // Closing the browser makes the running steps fail, so that the cleanup below runs.
   process.once('SIGINT', () => void browser.close());
   const pictures: Pictures = new Map(wanted.map((shown) => [shown, []]));
+  const instances = new AbortController();
   try {
     await fillExample(fixture);
     await fillLocks(fixture);
     await fillJobs(fixture);
+    // These examples take a minute.
+    if (wanted.some(({ path }) => path.startsWith(`/${liveEnv}`)))
+      await fillReleases(fixture, instances.signal);
     for (const view of views.filter(({ name }) => states.includes(name))) {
       process.stdout.write(`${view.name} …\n`);
       await takeView(browser, fixture.url, view, pictures);
@@ -83,6 +88,7 @@ async function makeSheets(
       process.stdout.write(`${path}\n`);
     }
   } finally {
+    instances.abort();
     await browser.close();
     await fixture.end();
   }

@@ -2,6 +2,7 @@ import { type Page } from 'playwright-core';
 import { type Answer, emptied } from './answers.js';
 import { degradedCluster, healthyCluster } from './cluster-answers.js';
 import { exampleScope, withLongHeldLock } from './example-locks.js';
+import { liveEnv } from './example-releases.js';
 import { abortedRollout, blockedDraft, serveRollout } from './rollout-answers.js';
 import { withAdministrator, withLogins } from './securing-answers.js';
 import {
@@ -63,6 +64,18 @@ export const pageList: readonly ShownPage[] = [
   { name: 'namespace-settings', path: `${billing}?view=settings` },
   { name: 'release', path: '/prod/shop/-/release' },
   { name: 'released', path: `${billing}/released` },
+  { name: 'released-working', path: `/${liveEnv}/checkout/main/released` },
+  { name: 'released-untested', path: `/${liveEnv}/reports/main/released` },
+  { name: 'released-failed', path: `/${liveEnv}/invoices/main/released` },
+  { name: 'released-rolled-back', path: `/${liveEnv}/orders/main/released` },
+  { name: 'history-rolled-back', path: `/${liveEnv}/orders/main?view=history&release=2` },
+  { name: 'rollout-running', path: `/${liveEnv}/wallet`, prepare: openRollout },
+  { name: 'rollout-aborted', path: `/${liveEnv}/refunds`, prepare: openRollout },
+  { name: 'release-passed', path: `/${liveEnv}/checkout/-/release` },
+  { name: 'release-rejected', path: `/${liveEnv}/reports/-/release` },
+  { name: 'table-timings', path: `/${liveEnv}/reports/main` },
+  { name: 'instances-canary', path: `/${liveEnv}/wallet/-/instances` },
+  { name: 'overview-verdicts', path: `/${liveEnv}` },
   { name: 'unknown-outcome', path: `${billing}/released`, prepare: loseRollback },
   { name: 'instances', path: '/prod/-/instances' },
   { name: 'instance', path: '/prod/-/instances?open=shop/billing-6d5f7c9b8-12' },
@@ -144,6 +157,10 @@ export const pageList: readonly ShownPage[] = [
 /** The view with errors has no such button. */
 async function clickIfShown(page: Page, selector: string): Promise<void> {
   if ((await page.locator(selector).count()) > 0) await page.locator(selector).first().click();
+}
+
+function openRollout(page: Page): Promise<void> {
+  return clickIfShown(page, '.timeline a[href*="/rollouts/"]');
 }
 
 async function scrollToJobs(page: Page): Promise<void> {

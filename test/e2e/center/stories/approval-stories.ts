@@ -11,11 +11,14 @@ export function approvalStories(ui: ProductionConsole): void {
     await shop.editor.editDraft({ env: 'prod', app: 'shop', namespace: 'main' }, { set: { 'retry.max': 7 } });
     await ui.openAs('shop-editor', '/prod/shop/-/release');
     await ui.region('Preflight').getByText('Checked by').first().waitFor();
+    await ui.text('Recommended: roll out gradually.').waitFor();
+    await ui.chooseWay('Direct release');
     await ui.button('Request approval').click();
     expect(await ui.button('Approve').getAttribute('aria-description')).toContain('releaser role');
     await ui.button('Withdraw request').click();
     await ui.text('Withdrawn').waitFor();
     await ui.openAs('shop-releaser', '/prod/shop/-/release');
+    await ui.chooseWay('Direct release');
     await ui.button('Request approval').click();
     expect(await ui.button('Approve').getAttribute('aria-description')).toContain('another releaser');
     await ui.open('/-/environments');

@@ -101,6 +101,12 @@ export class ProductionConsole {
     await dialog.waitFor({ state: 'detached' });
   }
 
+  /** Changes the button of the review page. */
+  async chooseWay(label: 'Direct release' | 'Gradual rollout' | 'Trial'): Promise<void> {
+    await this.text('Recommended:').waitFor();
+    await this.field('Other ways').selectOption({ label });
+  }
+
   async expectAccessible(page = this.page): Promise<void> {
     expect(await obstacles(page)).toEqual([]);
   }

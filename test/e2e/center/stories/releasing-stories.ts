@@ -124,6 +124,7 @@ export function releasingStories(ui: ProductionConsole): void {
     it('runs a draft on one instance, is canceled, and is released to all', async () => {
       await billing.edit({ 'retry.max': 5 });
       await ui.openAs('inbox-releaser', '/dev/inbox/-/release');
+      await ui.chooseWay('Trial');
       await tryOn('pod-1');
       await ui.text('You started a trial on pod-1').waitFor();
       await ui.role('status').getByText('applied').waitFor();
@@ -133,6 +134,7 @@ export function releasingStories(ui: ProductionConsole): void {
       await ui.text('You started a trial on pod-1').waitFor({ state: 'detached' });
       await tryOn('pod-2');
       await ui.text('pod-2 accepted this draft').waitFor();
+      await ui.chooseWay('Direct release');
       await ui.button('Release to all 2 instances').click();
       await ui.text('2 of 2 applied').waitFor();
       expect(running()).toEqual([5, 5]);
@@ -143,6 +145,7 @@ export function releasingStories(ui: ProductionConsole): void {
     it('shows who rejects a draft and why, and another releaser can cancel it', async () => {
       await billing.edit({ 'retry.max': 50 });
       await ui.open('/dev/inbox/-/release');
+      await ui.chooseWay('Trial');
       await tryOn('pod-1');
       await ui.text(/rejected: Retries: must not be greater than 10/).waitFor();
       await ui.openAs('inbox-approver', '/dev/inbox/billing');
@@ -180,16 +183,21 @@ export function releasingStories(ui: ProductionConsole): void {
       .toMatchObject({ eligible: 3, unchecked: 0 });
     await billing.edit({ 'retry.max': harmful });
     await ui.openAs('radio-releaser', '/dev/radio/-/release');
-    await ui.button(/Roll out gradually/).click();
-    // Enter must not submit the release form around the dialog.
+    await ui.chooseWay('Gradual rollout');
+    // Enter does what the button does, and must not release to all instances.
+    await expect.poll(() => ui.button('Roll out gradually').isEnabled()).toBe(true);
+    await ui.field('Release comment').press('Enter');
+    await expect.poll(() => ui.field('Steps').inputValue()).toBe('1, 100%');
     await ui.field('Labels (optional)').fill('zone=b');
-    await ui.page.keyboard.press('Enter');
     await ui.text('1 of 3 instances can be selected').waitFor();
+    expect(await ui.field('Steps').inputValue()).toBe('1');
     await ui.expectAccessible();
     await ui.button('Start rollout').click();
     await ui.text('Aborted: pod-3 failed its health check').waitFor({ timeout: 60_000 });
     await ui.expectAccessible();
     await ui.text('Releases leave these changes out').waitFor();
+    await ui.role('link', 'Open the draft of billing').waitFor();
+    await ui.region('Changes').getByText(`+ ${harmful}`).waitFor();
     await expect.poll(running).toEqual([3, 3, 3]);
     await ui.role('link', 'Overview').click();
     await ui.role('link', /Rollout of radio \/ billing · Aborted/).waitFor();
@@ -202,10 +210,12 @@ export function releasingStories(ui: ProductionConsole): void {
     await billing.edit({ timeout: 20 });
     await ui.region('Changes').getByText('+ 20').waitFor();
     expect(await ui.region('Changes').innerText()).not.toContain('retry.max');
+    await ui.chooseWay('Gradual rollout');
     await ui.button('Roll out gradually').click();
     await ui.dialog.getByText(`+ ${harmful}`).waitFor();
     await ui.expectAccessible();
     await ui.button('Cancel').click();
+    await ui.chooseWay('Direct release');
     await ui.button(/Release to/).click();
     await ui.text('3 of 3 applied').waitFor();
     expect(running()).toEqual([3, 3, 3]);
@@ -237,6 +247,7 @@ export function releasingStories(ui: ProductionConsole): void {
     await effective.waitFor();
     await ui.text('Reaches 1 app.').waitFor();
     expect(await ui.page.getByText('+ db-2').count()).toBe(1);
+    await ui.chooseWay('Gradual rollout');
     await ui.button('Roll out gradually').click();
     await ui.button('Start rollout').click();
     await ui.page.waitForURL(/rollouts/);

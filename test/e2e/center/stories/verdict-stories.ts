@@ -21,7 +21,9 @@ export function verdictStories(ui: ProductionConsole): void {
     const compose = async (max: number): Promise<void> => {
       await edit({ 'retry.max': max });
       await ui.openAs('ledger-releaser', '/dev/ledger/billing');
+      await ui.role('row', /retry\.max.*at once/).waitFor();
       await ui.role('link', 'Release 1 change').click();
+      await ui.region('Changes').getByText('applies at once').waitFor();
       await ui.text('This is the default in dev.').waitFor();
     };
 
@@ -35,13 +37,13 @@ export function verdictStories(ui: ProductionConsole): void {
 
     await compose(7);
     await ui.button(/Release to/).click();
-    const verdict = ui.role('region', 'Verdict');
+    const result = ui.region('Result');
     await expect
-      .poll(() => verdict.innerText())
-      .toMatch(/Release 2 has failed.*rolled back automatically.*pod-1.*RangeError/s);
-    await ui.role('status').getByText('1 working').waitFor();
-    await ui.role('row', /pod-2 ?, pod-3.*not exercised/).waitFor();
-    expect(await ui.button('Roll back').isDisabled()).toBe(true);
+      .poll(() => ui.page.locator('main').innerText())
+      .toMatch(
+        /Release 2 of billing.*- 3\s+\+ 7.*rolled back automatically.*Release 3 is current.*Failed on 1: pod-1.*RangeError.*3 of 3 applied/s,
+      );
+    expect(await ui.button('Roll back').count()).toBe(0);
     await ui.expectAccessible();
     ui.expectErrors(/status of 409/);
     await ui.open('/dev/ledger');
@@ -54,9 +56,10 @@ export function verdictStories(ui: ProductionConsole): void {
     expect(await ui.button(/Release to/).isDisabled()).toBe(true);
     await ui.field('Why must it stay').fill('the schema has changed');
     await ui.button(/Release to/).click();
-    await verdict.getByText('The application has worked with this release').waitFor();
+    await result.getByText('Working: 1 change handler').waitFor();
     await ui.open('/dev/ledger/billing?view=history&release=%222%22');
-    await verdict.getByText('Release 2 has failed').waitFor();
+    await result.getByText('Failed and rolled back').waitFor();
+    await ui.role('link', /^2 retry\.max/).waitFor();
     await ui.button('Roll back to this release').click();
     await ui.dialog.getByText('Release 2 of ledger/billing was rolled back by release 3').waitFor();
     await ui.button('Cancel').click();

@@ -1,0 +1,149 @@
+import {
+  type Evidence,
+  hasFailedWork,
+  isFailedVerdict,
+  type NamespaceName,
+  type Progress,
+  type Verdict,
+} from '@conclave/center-api';
+import { isSame } from '../instances/taking.js';
+import { evidenceText } from '../report/evidence-texts.js';
+import { type Say } from '../texts/texts.js';
+
+export interface ReleaseFacts {
+  readonly name: NamespaceName;
+  /** Undefined for a release without a policy. */
+  readonly verdict: Verdict | undefined;
+  /** Set while the release is current. Only then is there a next step. */
+  readonly current?:
+    | {
+        readonly progress: Progress | undefined;
+        /** False for a first release, and for a rollback, whose undo would bring back what it has replaced. */
+        readonly canUndo: boolean;
+      }
+    | undefined;
+}
+
+export interface ReleaseResult {
+  readonly tone: '' | 'good' | 'warn' | 'bad';
+  readonly sentence: string;
+  /** What has followed from the result. */
+  readonly notes: readonly string[];
+  readonly nextStep?: string | undefined;
+}
+
+/** A failure since the verdict takes precedence over it. */
+export function releaseResult(facts: ReleaseFacts, say: Say): ReleaseResult {
+  const { verdict } = facts;
+  if (verdict?.state === 'pending') return pendingResult(verdict, say);
+  if (verdict?.state === 'superseded') return { tone: '', sentence: say('result_superseded'), notes: [] };
+  if (verdict !== undefined && isFailedVerdict(verdict.state)) return failedResult(verdict, facts, say);
+  const failure = laterFailureText(facts, say);
+  if (failure !== undefined) {
+    const notes = verdict === undefined ? [] : [say('resultFailedSince')];
+    return { tone: 'bad', sentence: failure, notes, nextStep: remedyOf(facts, say) };
+  }
+  return verdict === undefined
+    ? { tone: '', sentence: say('resultNoPolicy'), notes: [], nextStep: restartStep(facts, say) }
+    : passedResult(verdict, facts, say);
+}
+
+function pendingResult(verdict: Verdict, say: Say): ReleaseResult {
+  const { bake, policy } = verdict;
+  const notes = policy.rollBack === 'never' ? [] : [say('verdictWillRollBack')];
+  if (bake === undefined) return { tone: '', sentence: say('resultApplying'), notes };
+  const evidence = evidenceOf(verdict, say) || say('resultNothingYet');
+  return { tone: '', sentence: say('resultBaking', { ...secondsOf(bake), evidence }), notes };
+}
+
+function passedResult(verdict: Verdict, facts: ReleaseFacts, say: Say): ReleaseResult {
+  const {
+    state,
+    bake,
+    work,
+    policy: { percentage = 100 },
+  } = verdict;
+  const evidence = evidenceOf(verdict, say);
+  const notes = [
+    ...(bake !== undefined && bake.bakedMs < bake.ms ? [say('resultBakeCutShort', secondsOf(bake))] : []),
+    ...(percentage < 100 ? [say('verdictNeeds', { percentage })] : []),
+  ];
+  const result = (tone: ReleaseResult['tone'], sentence: string, step: string): ReleaseResult => ({
+    tone,
+    sentence,
+    notes,
+    nextStep: facts.current && step,
+  });
+  const restart = restartStep(facts, say);
+  if (state === 'working')
+    return result(
+      'good',
+      say('resultWorking', { evidence: evidence || say('resultNoDetails') }),
+      restart ?? say('nextNothing'),
+    );
+  if ((work?.findings ?? []).length > 0)
+    return result('warn', say('resultWarnings', { evidence }), say('nextWarnings'));
+  const sentence = evidence === '' ? say('resultUntested') : say('resultBarelyTested', { evidence });
+  return result('warn', sentence, restart ?? say('nextCheck'));
+}
+
+function failedResult(verdict: Verdict, facts: ReleaseFacts, say: Say): ReleaseResult {
+  const { state, rollback, recovery, notRolledBack } = verdict;
+  const cause =
+    (hasFailedWork(verdict) && evidenceText(verdict.work?.apps ?? [], [], say)) ||
+    say(state === 'failed' ? 'resultCauseInstances' : 'resultCauseTimeout');
+  if (rollback === undefined) {
+    // The other reasons name their own remedy.
+    const hasRemedy = notRolledBack !== undefined && notRolledBack !== 'not-caused';
+    return {
+      tone: 'bad',
+      sentence: say(state === 'failed' ? 'resultFailed' : 'resultTimedOut', { cause }),
+      notes: [say(notRolledBack === undefined ? 'verdictNoPolicy' : `verdictKept_${notRolledBack}`)],
+      nextStep: hasRemedy ? undefined : remedyOf(facts, say),
+    };
+  }
+  return {
+    tone: 'bad',
+    sentence: say('resultRolledBack', { cause }),
+    notes: [
+      ...(recovery === undefined ? [] : [say(`recovery_${recovery}`)]),
+      ...(rollback.isUnproven === true ? [say('verdictRolledBackUnproven')] : []),
+    ],
+    nextStep: say(recovery === 'continues' ? 'nextDependencies' : 'nextCorrect'),
+  };
+}
+
+function laterFailureText({ name, verdict, current }: ReleaseFacts, say: Say): string | undefined {
+  const { failedStarts, hasFailedLater, rejected = 0 } = current?.progress ?? {};
+  if (failedStarts !== undefined) return say('resultFailedStarts', { count: failedStarts });
+  if (verdict?.laterFailure !== undefined || hasFailedLater === true) return say('resultFailedLater');
+  const evidence = verdict?.documents.find((each) => isSame(each, name))?.evidence ?? [];
+  return rejected > knownFailures(evidence) ? say('resultFailing', { count: rejected }) : undefined;
+}
+
+function knownFailures(evidence: readonly Evidence[]): number {
+  return evidence.reduce(
+    (sum, { state, count }) => sum + (state === 'failed' || state === 'ignored' ? count : 0),
+    0,
+  );
+}
+
+function remedyOf({ current }: ReleaseFacts, say: Say): string | undefined {
+  return current && say(current.canUndo ? 'nextRollBack' : 'nextReplace');
+}
+
+function restartStep({ current }: ReleaseFacts, say: Say): string | undefined {
+  const needed = current?.progress?.restartNeeded;
+  return (
+    needed && say('nextRestart', { count: needed.instances, paths: needed.paths.join(say('listSeparator')) })
+  );
+}
+
+function evidenceOf({ documents, work }: Verdict, say: Say): string {
+  const checks = documents.flatMap(({ evidence }) => evidence.map((each) => each.checks));
+  return evidenceText(work?.apps ?? [], checks, say);
+}
+
+function secondsOf({ ms, bakedMs }: NonNullable<Verdict['bake']>): Record<'baked' | 'total', number> {
+  return { baked: Math.floor(bakedMs / 1_000), total: Math.floor(ms / 1_000) };
+}

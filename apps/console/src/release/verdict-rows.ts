@@ -1,0 +1,72 @@
+import {
+  type Evidence,
+  hasFailedWork,
+  isToleratedDeath,
+  type Verdict,
+  type WorkFinding,
+} from '@conclave/center-api';
+import { firstNames } from '../home/fleet-lines.js';
+import { evidenceText, findingText, worstRows } from '../report/evidence-texts.js';
+import { type EvidenceRow } from '../report/report-panels.js';
+import { type Say } from '../texts/texts.js';
+
+/** The evidence of a verdict: later failures, the worst work by name, and what has run on which instances. */
+export function verdictRows(verdict: Verdict, say: Say): readonly EvidenceRow[] {
+  const { documents, work: { apps = [], findings = [] } = {}, laterFailure, expectErrors } = verdict;
+  const allFindings = [...(laterFailure?.findings ?? []), ...findings];
+  const ownApp = documents[0]?.app;
+  const rowOf = (evidence: Evidence, namespace?: string): EvidenceRow => {
+    const { state, count, instances, app } = evidence;
+    const place = [namespace, app === ownApp ? undefined : (app ?? say('evidenceOtherApps'))];
+    const names = instances.length === 0 ? '' : say('colon') + firstNames(say, instances, count);
+    return {
+      tone: toneOf(evidence, verdict),
+      text: [...place.filter(Boolean), say(`evidence_${state}`, { count }) + names].join(' · '),
+      detail: detailOf(evidence, verdict, say),
+    };
+  };
+  return [
+    ...(laterFailure?.evidence ?? []).map((each) => rowOf(each)),
+    ...allFindings.map((each) => findingRow(each, say)),
+    ...worstRows(apps, allFindings, 'release', say),
+    ...documents.flatMap(({ namespace, evidence }) =>
+      evidence.map((each) => rowOf(each, documents.length > 1 ? namespace : undefined)),
+    ),
+    ...(expectErrors === undefined
+      ? []
+      : [{ tone: 'wait', text: say('requestsExpected', { reason: expectErrors }) } as const]),
+  ];
+}
+
+function findingRow(finding: WorkFinding, say: Say): EvidenceRow {
+  const text = findingText(finding, 'release', say);
+  const { effect } = finding;
+  return effect === 'fails'
+    ? { tone: 'bad', text }
+    : { tone: 'warn', text, detail: say(`workEffect_${effect}`) };
+}
+
+/** The center samples a few instances, so the others are untested even when a release works. */
+function toneOf(evidence: Evidence, verdict: Verdict): EvidenceRow['tone'] {
+  const { state } = evidence;
+  if (state === 'failed') return 'bad';
+  if (isToleratedDeath(evidence) || (state === 'untested' && verdict.state === 'untested')) return 'warn';
+  return state === 'working' && verdict.state === 'working' ? 'good' : 'wait';
+}
+
+function detailOf(evidence: Evidence, verdict: Verdict, say: Say): string | undefined {
+  const { state, cause, reason, checks } = evidence;
+  if (state === 'ignored') return say('evidenceIgnored');
+  if (isToleratedDeath(evidence)) return say('evidenceOneDeath');
+  if (state === 'working') {
+    const passed = evidenceText([], [checks], say);
+    if (passed !== '') return say('evidenceChecks', { checks: passed });
+    return verdict.work && say('evidenceOnlyWork');
+  }
+  // The reason repeats a finding, in English.
+  if (state === 'failed' && cause === undefined && hasFailedWork(verdict)) return undefined;
+  if (reason !== undefined) return cause === 'health-check' ? say('outcomeHealthFailed', { reason }) : reason;
+  // The other texts describe work in progress.
+  const hasText = state !== 'failed' || cause === 'rejected' || cause === 'crashed' || cause === 'missing';
+  return cause !== undefined && hasText ? say(`outcomeCause_${cause}`) : undefined;
+}
