@@ -83,6 +83,7 @@ describe.skipIf(browserPath === undefined)('the layout of the console', () => {
     const preflight = page.getByRole('region', { name: 'Preflight' });
     await preflight.getByText('Rejected').first().waitFor();
     expect(await page.getByRole('region', { name: 'Changes' }).innerText()).toMatch(/- 5\s+\+ "5"/);
+    await page.getByText('Recommended: do not release yet.').waitFor();
     const [panel, form] = [(await preflight.boundingBox())!, (await page.locator('form').boundingBox())!];
     expect(panel.y + panel.height, 'it needs scrolling').toBeGreaterThan(
       page.viewportSize()!.height - form.height,

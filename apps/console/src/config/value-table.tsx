@@ -217,9 +217,9 @@ function Lines({
       <table aria-rowcount={rows.length}>
         <thead>
           <tr>
-            <th style={{ width: '27%' }}>{say('key')}</th>
+            <th style={{ width: '26%' }}>{say('key')}</th>
             <th>{say('value')}</th>
-            <th style={{ width: 108 }}>{say('timingColumn')}</th>
+            <th style={{ width: 100 }}>{say('timingColumn')}</th>
             <th style={{ width: 208 }}>{say('lastChange')}</th>
           </tr>
         </thead>

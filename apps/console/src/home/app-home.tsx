@@ -48,7 +48,10 @@ function FleetChips({ env, app }: AppName): ReactElement {
     <p className="row">
       {data?.total === 0 && <span className="chip">{say('noInstances')}</span>}
       {data?.states.map(({ state, count }) => (
-        <span key={state} className={`chip ${stateTones[state]}`}>
+        <span
+          key={state}
+          className={`chip ${state === 'missing' && count === data.counts.all ? 'bad' : stateTones[state]}`}
+        >
           {say(`fleet_${state}`, { number: count })}
         </span>
       ))}

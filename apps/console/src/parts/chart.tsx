@@ -65,8 +65,7 @@ export function Chart<Field extends string>({
           );
         })}
       </div>
-      <div className="small faint markers">
-        {format(scale.max, language)}
+      <div className="small markers">
         {marked.map(({ position, label }, index) => (
           // The labels of close markers point away from each other, unless that leaves the chart.
           <span
@@ -77,6 +76,7 @@ export function Chart<Field extends string>({
           </span>
         ))}
       </div>
+      <div className="small faint">{format(scale.max, language)}</div>
       <svg
         viewBox="0 0 100 100"
         preserveAspectRatio="none"
@@ -86,7 +86,7 @@ export function Chart<Field extends string>({
       >
         <path className="grid" d="M0 0H100M0 50H100M0 100H100" />
         {marked.map(({ position, label }) => (
-          <path key={label} className="cursor" d={`M${position} -16V100`} />
+          <path key={label} className="cursor" d={`M${position} -38V100`} />
         ))}
         {pointed !== undefined && <path className="cursor" d={`M${positionOf(pointed.at, scale)} 0V100`} />}
         {series.map(({ field }, index) => {

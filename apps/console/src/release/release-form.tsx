@@ -92,7 +92,7 @@ export function ReleaseForm(props: Props): ReactElement {
       <MissingKeys error={releasing.error} override={releasing.mutate} />
       {/* It floats only over a preflight that has passed. */}
       <form className={`panel row confirm ${hasPassed ? 'floating' : ''}`} onSubmit={submit}>
-        <RecommendationLine recommendation={recommendation} />
+        <RecommendationLine recommendation={recommendation} isBlocked={preflight === undefined} />
         <CommentField label={say('comment')} value={comment} set={setComment} />
         <OtherWays way={way ?? 'release'} choose={choose} />
         {isDirect && (

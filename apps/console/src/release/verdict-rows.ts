@@ -39,11 +39,17 @@ export function verdictRows(verdict: Verdict, say: Say): readonly EvidenceRow[] 
 }
 
 function findingRow(finding: WorkFinding, say: Say): EvidenceRow {
-  const text = findingText(finding, 'release', say);
-  const { effect } = finding;
-  return effect === 'fails'
-    ? { tone: 'bad', text }
-    : { tone: 'warn', text, detail: say(`workEffect_${effect}`) };
+  const { effect, comparison } = finding;
+  // The totals cover all sampled instances, so their numbers differ from those of one.
+  const details = [
+    comparison?.instance && say('evidenceMeasuredOn', { instance: comparison.instance }),
+    effect !== 'fails' && say(`workEffect_${effect}`),
+  ];
+  return {
+    tone: effect === 'fails' ? 'bad' : 'warn',
+    text: findingText(finding, 'release', say),
+    detail: details.filter(Boolean).join(say('sentenceGap')),
+  };
 }
 
 /** The center samples a few instances, so the others are untested even when a release works. */

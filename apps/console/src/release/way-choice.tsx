@@ -50,18 +50,20 @@ export function useWay(
   return [chosen ?? first?.way, choose];
 }
 
-export function RecommendationLine({
-  recommendation,
-}: {
+interface LineProps {
   readonly recommendation: Recommendation | undefined;
-}): ReactElement {
+  /** True while preflight blocks every way to all instances. */
+  readonly isBlocked: boolean;
+}
+
+export function RecommendationLine({ recommendation, isBlocked }: LineProps): ReactElement {
   const { say } = useTexts();
   if (recommendation === undefined) return <p className="dim">{say('loading')}</p>;
   return (
     <p>
-      <strong>{say(`recommended_${recommendation.way}`)}</strong>
+      <strong>{say(`recommended_${isBlocked ? 'blocked' : recommendation.way}`)}</strong>
       {say('sentenceGap')}
-      <span className="dim">{say(`recommendation_${recommendation.reason}`)}</span>
+      <span className="dim">{say(`recommendation_${isBlocked ? 'blocked' : recommendation.reason}`)}</span>
     </p>
   );
 }

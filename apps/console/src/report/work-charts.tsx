@@ -3,7 +3,7 @@ import { type ReactElement } from 'react';
 import { Chart } from '../parts/chart.js';
 import { useTexts } from '../texts/texts.js';
 import { type Place } from './evidence-texts.js';
-import { workSamples } from './work-samples.js';
+import { type ChangeTimes, workSamples } from './work-samples.js';
 
 /** The SDK does not distinguish longer times. */
 const highestBoundMs = 3_000;
@@ -27,11 +27,9 @@ const charts = [
   { name: 'latency', valueOf: ({ p95Ms }: RequestSummary) => p95Ms, format: formatLatency },
 ] as const;
 
-interface Props {
+interface Props extends ChangeTimes {
   readonly apps: readonly AppRequests[];
   readonly place: Place;
-  readonly changedAt: number;
-  readonly rolledBackAt?: number | undefined;
 }
 
 /** The work of each app, from before a change to its latest count. A chart of other failures needs some. */
@@ -55,7 +53,7 @@ export function WorkCharts({ apps, place, changedAt, rolledBackAt = Infinity }: 
             <Chart
               key={name}
               title={say(`requestsChart_${name}`, { app: work.app })}
-              metrics={workSamples(work, changedAt, valueOf)}
+              metrics={workSamples(work, { changedAt, rolledBackAt }, valueOf)}
               startLabel={say(work.before === undefined ? 'chartNoPast' : 'chartPast')}
               {...{ series, format, markers }}
             />

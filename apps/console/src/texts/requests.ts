@@ -25,7 +25,7 @@ export const requestsEn = {
   requestsExpected: 'Expects errors, so failed work only causes warnings: {{reason}}',
   requestsNotExercised: 'That is too little work to test the change.',
   requestsOnCanaries: 'Canaries of {{app}}: {{summary}}',
-  requestsOnOthers: 'Other instances in the same time: {{serverErrors}} of {{requests}} failed.',
+  requestsOnOthers: 'Other instances in the same period: {{serverErrors}} of {{requests}} failed.',
   requestsWorse: 'Worse requests',
   requestsNoOthers: 'Other instances had no work to compare with.',
   requestsChart_serverErrors: 'Failures of {{app}}',

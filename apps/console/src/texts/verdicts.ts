@@ -54,6 +54,7 @@ export const verdictsEn = {
     '{{count, number}} starts with release {{number}} of {{name}} have failed, and none has succeeded',
   'releaseFailure_after-verdict':
     'Release {{number}} of {{name}} has failed after its verdict, and is still current',
+  evidenceMeasuredOn: 'Measured on {{instance}}.',
   evidenceChecks: 'Checks: {{checks}}.',
   evidenceOnlyWork: 'Only its work has tested the release; no check has run.',
   evidenceOneDeath: 'It died. One death does not fail a release that other instances survive. Check its log.',
@@ -154,6 +155,7 @@ export const verdictsZh: Readonly<Record<keyof typeof verdictsEn, string>> = {
   releaseFailure_starts_one: '使用 {{name}} 版本 {{number}} 的 {{count, number}} 次启动全部失败',
   releaseFailure_starts_other: '使用 {{name}} 版本 {{number}} 的 {{count, number}} 次启动全部失败',
   'releaseFailure_after-verdict': '{{name}} 的版本 {{number}} 在得出结论后出现故障，目前仍是当前版本',
+  evidenceMeasuredOn: '数据来自 {{instance}}。',
   evidenceChecks: '通过的检查：{{checks}}。',
   evidenceOnlyWork: '仅由实际请求验证，没有运行任何检查。',
   evidenceOneDeath: '实例异常退出。其他实例仍在运行时，单次退出不会判定发布失败。请检查其日志。',

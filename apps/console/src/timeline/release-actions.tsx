@@ -48,10 +48,12 @@ export function EnvReleaseActions({
   );
   const changed = changedKeysIn(row);
   const running = furthestBehind(row, progress?.map((each) => progressOfChange(each, changed)) ?? []);
+  // Failed work is in no instance's report, so the bar would be green.
+  const isMisleading = row.verdict === 'failed' && running?.rejected === 0;
   return (
     <>
       <div className="rollout">
-        {progress && (running || !isPlaceholderData) && <ProgressBar progress={running} />}
+        {progress && (running || !isPlaceholderData) && !isMisleading && <ProgressBar progress={running} />}
         {others.length > 0 && running !== undefined && (
           <div className="small dim cut" title={`${running.app} / ${running.namespace}`}>
             {running.namespace}

@@ -1,5 +1,5 @@
 import { type ChildProcess, fork } from 'node:child_process';
-import { once } from 'node:events';
+import { once, setMaxListeners } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
 import { CenterClient, type ReleasePolicy } from '@conclave/center-api';
 import { type ConfigValue } from '@conclave/config-model';
@@ -42,6 +42,7 @@ const examples: Readonly<Record<string, Example>> = {
 
 /** Releases each example to instances that serve requests, and waits for the results. They run until `signal` aborts. */
 export async function fillReleases(fixture: CenterFixture, signal: AbortSignal): Promise<void> {
+  setMaxListeners(instancesPerApp * Object.keys(examples).length, signal);
   const center = new CenterClient({ url: fixture.url, author: { kind: 'person', name: 'Li' } });
   await center.createEnv({ name: liveEnv, isProduction: true });
   for (const app of Object.keys(examples)) {

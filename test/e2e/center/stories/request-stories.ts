@@ -51,7 +51,7 @@ export function requestStories(ui: ProductionConsole): void {
       /rolled back automatically: ([\d,]+) requests, \1 failed \(0 of [\d,]+ before\)/,
     );
     expect(await ui.region('Evidence').innerText()).toMatch(
-      /POST \/pay: .* failed with the release.*Rollback\s+Before/s,
+      /POST \/pay: .* failed with the release.*Rollback.*Before/s,
     );
     await ui.expectAccessible();
   });
