@@ -55,7 +55,7 @@ describe.each(quickTargets)('rollout commands on %s', (kind) => {
     // Of the default steps, 10% adds no instance.
     const output = await run('release shop/billing --rollout --bake 1s --wait');
     expect(output).toMatch(
-      /step 2 \(100%\): 3 instances, adds pod-2, pod-3\npromoted\nrequests of shop: not exercised.*\nreleased .* as release 2/,
+      /step 2 \(100%\): 3 instances, adds pod-2, pod-3\npromoted\nrequests of shop: not exercised.*\n.*1 health check\nreleased .* as release 2/,
     );
     expect(output).toContain('preflight: passed');
 
