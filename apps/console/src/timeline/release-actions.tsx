@@ -1,4 +1,4 @@
-import { type Progress, type TimelineRelease } from '@conclave/center-api';
+import { type Progress, progressOfChange, type TimelineRelease } from '@conclave/center-api';
 import { formatRef } from '@conclave/config-model';
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { type ReactElement } from 'react';
@@ -46,11 +46,14 @@ export function EnvReleaseActions({
       at >= row.at &&
       effective.some(({ app }) => row.releases.some((each) => each.app === app)),
   );
-  const running = furthestBehind(row, progress ?? []);
+  const changed = changedKeysIn(row);
+  const running = furthestBehind(row, progress?.map((each) => progressOfChange(each, changed)) ?? []);
+  // Failed work is in no instance's report, so the bar would be green.
+  const isMisleading = row.verdict === 'failed' && running?.rejected === 0;
   return (
     <>
       <div className="rollout">
-        {progress && (running || !isPlaceholderData) && <ProgressBar progress={running} />}
+        {progress && (running || !isPlaceholderData) && !isMisleading && <ProgressBar progress={running} />}
         {others.length > 0 && running !== undefined && (
           <div className="small dim cut" title={`${running.app} / ${running.namespace}`}>
             {running.namespace}
@@ -71,6 +74,12 @@ function currentNames(rows: readonly TimelineRelease[]): readonly string[] | und
   );
   const names = current.map(formatRef).sort();
   return names.join().length > namesLengthMax ? undefined : names;
+}
+
+/** Undefined when the row has only some of them. */
+function changedKeysIn({ effective, changeCount }: TimelineRelease): readonly string[] | undefined {
+  const paths = effective.flatMap(({ changes }) => changes.map(({ path }) => path));
+  return paths.length < changeCount || effective.some(({ isPartial }) => isPartial) ? undefined : paths;
 }
 
 function canUndo({ releases }: TimelineRelease): boolean {
