@@ -203,8 +203,8 @@ export interface Progress {
   readonly failed?: number;
   /** The processes that have died while they started with the release. Absent once a start with it has succeeded. */
   readonly failedStarts?: number;
-  /** Set when instances have died or failed their work in the release's first minute, but after its verdict. */
-  readonly hasFailedLater?: true;
+  /** Set when work has failed with the release, or instances have died in its first minute but after its verdict. */
+  readonly hasObservedFailure?: true;
   /** The pending instances that are starting or restarting their application. */
   readonly restarting?: number;
   /** The applied instances on which nothing has tested the release, and the causes of {@link InstanceOutcome}. */

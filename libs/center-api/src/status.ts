@@ -34,9 +34,9 @@ export interface ReleaseIssue extends NumberedRelease {
   readonly state: 'failed' | 'rejected' | 'pending' | 'restart-needed';
   /**
    * For a failure that no running instance reports. `starts`: all first starts with the release have failed, and `count` is their
-   * number. `after-verdict`: instances died or failed their work in its first minute, and `count` is the number that run it.
+   * number. `observed`: work has failed or instances have died with it, and `count` is the number that run it.
    */
-  readonly cause?: 'starts' | 'after-verdict';
+  readonly cause?: 'starts' | 'observed';
   readonly count: number;
 }
 

@@ -39,7 +39,9 @@ it('counts a hotfix that a center which overlooks the outage rolls back', async 
       wrap(center.app.get(RequestProbes), 'pasts', async (pasts, ...args) =>
         (await pasts(...args)).map((past) => ({
           ...past,
-          routes: past.routes.map(([name, counts]) => [name, counts.map((_, at) => (at === 0 ? 500 : 0))]),
+          routes: past.routes.map(
+            ([name, counts]) => [name, counts.map((_, at) => (at === 0 ? 500 : 0))] as const,
+          ),
           latest: undefined,
           isFailing: undefined,
         })),

@@ -93,7 +93,7 @@ it('advises a rollback only while the release is current, and an undo would help
 
 it.each<[string, Partial<Progress>]>([
   ['Failing: 2 starts with this release have failed', { failedStarts: 2 }],
-  ['Failed after its verdict', { hasFailedLater: true }],
+  ['Failed after its verdict', { hasObservedFailure: true }],
   ['Failing: 1 instance fails', { rejected: 1 }],
 ])('replaces a verdict that has passed with "%s"', (sentence, progress) => {
   expect(textOf(verdictOf({}, checked), progress)).toContain(`bad | ${sentence}`);

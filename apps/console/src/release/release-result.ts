@@ -114,9 +114,9 @@ function failedResult(verdict: Verdict, facts: ReleaseFacts, say: Say): ReleaseR
 }
 
 function laterFailureText({ name, verdict, current }: ReleaseFacts, say: Say): string | undefined {
-  const { failedStarts, hasFailedLater, rejected = 0 } = current?.progress ?? {};
+  const { failedStarts, hasObservedFailure, rejected = 0 } = current?.progress ?? {};
   if (failedStarts !== undefined) return say('resultFailedStarts', { count: failedStarts });
-  if (verdict?.laterFailure !== undefined || hasFailedLater === true) return say('resultFailedLater');
+  if (verdict?.laterFailure !== undefined || hasObservedFailure === true) return say('resultFailedLater');
   const evidence = verdict?.documents.find((each) => isSame(each, name))?.evidence ?? [];
   return rejected > knownFailures(evidence) ? say('resultFailing', { count: rejected }) : undefined;
 }

@@ -52,8 +52,7 @@ export const verdictsEn = {
     '{{count, number}} start with release {{number}} of {{name}} has failed, and none has succeeded',
   releaseFailure_starts_other:
     '{{count, number}} starts with release {{number}} of {{name}} have failed, and none has succeeded',
-  'releaseFailure_after-verdict':
-    'Release {{number}} of {{name}} has failed after its verdict, and is still current',
+  releaseFailure_observed: 'Release {{number}} of {{name}} has failed, and is still current',
   evidenceMeasuredOn: 'Measured on {{instance}}.',
   evidenceChecks: 'Checks: {{checks}}.',
   evidenceOnlyWork: 'Only its work has tested the release; no check has run.',
@@ -154,7 +153,7 @@ export const verdictsZh: Readonly<Record<keyof typeof verdictsEn, string>> = {
   releaseInstances: '版本 {{number}} 的实例',
   releaseFailure_starts_one: '使用 {{name}} 版本 {{number}} 的 {{count, number}} 次启动全部失败',
   releaseFailure_starts_other: '使用 {{name}} 版本 {{number}} 的 {{count, number}} 次启动全部失败',
-  'releaseFailure_after-verdict': '{{name}} 的版本 {{number}} 在得出结论后出现故障，目前仍是当前版本',
+  releaseFailure_observed: '{{name}} 的版本 {{number}} 已出现故障，目前仍是当前版本',
   evidenceMeasuredOn: '数据来自 {{instance}}。',
   evidenceChecks: '通过的检查：{{checks}}。',
   evidenceOnlyWork: '仅由实际请求验证，没有运行任何检查。',

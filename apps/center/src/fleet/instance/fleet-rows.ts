@@ -28,7 +28,7 @@ export type FleetRow =
       readonly starts: readonly FailedStarts[];
     }
   | {
-      readonly kind: 'later-failure';
+      readonly kind: 'observed-failure';
       readonly id: NamespaceId;
       readonly release: string;
       readonly at: number;
@@ -50,8 +50,8 @@ export function missingKey(id: InstanceId): string {
   return `${fleetRoot}${appPath(id)}_missing/${encodeSegment(id.instance, 'instance')}`;
 }
 
-export function laterFailureKey(id: NamespaceId): string {
-  return `${fleetRoot}${appPath(id)}${encodeSegment(id.namespace, 'namespace')}/failed-later`;
+export function observedFailureKey(id: NamespaceId): string {
+  return `${fleetRoot}${appPath(id)}${encodeSegment(id.namespace, 'namespace')}/observed-failure`;
 }
 
 /** The missing instances and the state that `fleet/journal` has recorded. Its job keeps them in memory. */
@@ -88,13 +88,13 @@ export class FleetRows {
     );
   }
 
-  /** The releases that have failed after their verdict, by `app/namespace`. They are listed as long as a missing instance. */
-  async laterFailures(env: string): Promise<ReadonlyMap<string, string>> {
+  /** The releases that have failed in a way that no report shows, by `app/namespace`. They are listed as long as a missing instance. */
+  async observedFailures(env: string): Promise<ReadonlyMap<string, string>> {
     const { entries } = await this.view();
     const oldest = this.clock.wall() - missingForMs;
     const failures = new Map<string, string>();
     for (const { value } of entries.values())
-      if (value.kind === 'later-failure' && value.id.env === env && value.at > oldest)
+      if (value.kind === 'observed-failure' && value.id.env === env && value.at > oldest)
         failures.set(formatRef(value.id), value.release);
     return failures;
   }
@@ -113,9 +113,9 @@ function rowOf(key: string, text: string): FleetRow {
   const [env = '', app = '', namespace = '', instance = ''] = key.slice(fleetRoot.length).split('/');
   const id = { env: decodeSegment(env), app: decodeSegment(app) };
   if (key === stateKey(id)) return { kind: 'state', id, text, starts: failedStartsIn(text) };
-  if (!namespace.startsWith('_') && instance === 'failed-later') {
+  if (!namespace.startsWith('_') && instance === 'observed-failure') {
     const { release, at } = JSON.parse(text) as { release: string; at: number };
-    return { kind: 'later-failure', id: { ...id, namespace: decodeSegment(namespace) }, release, at };
+    return { kind: 'observed-failure', id: { ...id, namespace: decodeSegment(namespace) }, release, at };
   }
   const instanceId = { ...id, instance: decodeSegment(instance) };
   if (key !== missingKey(instanceId)) throw new Error(`${key} is not a fleet row`);

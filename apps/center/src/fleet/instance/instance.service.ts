@@ -86,9 +86,9 @@ export class InstanceService {
     const [deleted] = (await this.tombstones.read()).around(id);
     if (deleted !== undefined) throw deletedError(deleted.object, deleted.row);
     const scope = await this.scopeOf(principal, id.env);
-    const progress = withLaterFailure(
+    const progress = withObservedFailure(
       await this.instances.progress(id, scope),
-      await this.fleet.laterFailures(id.env),
+      await this.fleet.observedFailures(id.env),
     );
     const missing = await this.instances.missingReaders(id, scope);
     return missing.length === 0 ? progress : { ...progress, missing };
@@ -98,8 +98,8 @@ export class InstanceService {
   async troubledProgress(principal: Principal, env: string): Promise<readonly Progress[]> {
     principal.checkAnyRole();
     const troubled = await this.instances.troubledNames(env);
-    const failedLater = await this.fleet.laterFailures(env);
-    return this.allProgress(principal, env, undefined, new Set([...troubled, ...failedLater.keys()]));
+    const observed = await this.fleet.observedFailures(env);
+    return this.allProgress(principal, env, undefined, new Set([...troubled, ...observed.keys()]));
   }
 
   /**
@@ -140,8 +140,8 @@ export class InstanceService {
       principal.may('viewer', { env, ...ref }) &&
       !deletions.hides({ env, ...ref });
     const all = await this.instances.allProgress(env, isListed, await this.scopeOf(principal, env), names);
-    const failedLater = await this.fleet.laterFailures(env);
-    return all.map((progress) => withLaterFailure(progress, failedLater));
+    const observed = await this.fleet.observedFailures(env);
+    return all.map((progress) => withObservedFailure(progress, observed));
   }
 
   private async select(
@@ -174,9 +174,9 @@ export class InstanceService {
   }
 }
 
-function withLaterFailure(progress: Progress, failures: ReadonlyMap<string, string>): Progress {
+function withObservedFailure(progress: Progress, failures: ReadonlyMap<string, string>): Progress {
   return failures.get(formatRef(progress)) === progress.release
-    ? { ...progress, hasFailedLater: true }
+    ? { ...progress, hasObservedFailure: true }
     : progress;
 }
 

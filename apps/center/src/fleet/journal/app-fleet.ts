@@ -94,7 +94,7 @@ export class AppFleets {
     this.recorded = view;
     return changes.map(({ value, modRevision, isDeleted }) => {
       const fleet = this.of(value.id);
-      if (value.kind === 'later-failure') return fleet.id;
+      if (value.kind === 'observed-failure') return fleet.id;
       if (value.kind === 'state') fleet.stored = isDeleted ? undefined : { text: value.text, modRevision };
       else if (isDeleted) fleet.missing.delete(value.id.instance);
       else fleet.missing.set(value.id.instance, value);

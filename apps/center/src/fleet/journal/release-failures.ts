@@ -8,7 +8,7 @@ import { notDeleted } from '../../platform/namespace/deleted.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { type LiveRow, LiveRows, ofKind } from '../../platform/store/live-rows.js';
 import { StoreWriter, type Write } from '../../platform/store/store-writer.js';
-import { appPath, fleetRoot, laterFailureKey } from '../instance/fleet-rows.js';
+import { appPath, fleetRoot, observedFailureKey } from '../instance/fleet-rows.js';
 import { Instances } from '../instance/instances.js';
 import { failedNames } from '../instance/troubles.js';
 import { RecentEnds } from '../verdict/recent-ends.js';
@@ -64,8 +64,8 @@ interface Writes {
   readonly operations: readonly Write[];
 }
 
-/** Records harm after a release's verdict. No report shows it, so the progress needs a row. */
-export async function laterFailureWrites(
+/** Records failed work, or deaths after a release's verdict. No report shows them, so the progress needs a row. */
+export async function observedFailureWrites(
   client: StoreClient,
   id: NamespaceId,
   release: string,
@@ -74,7 +74,7 @@ export async function laterFailureWrites(
   const { conditions, operations } = await auditOnce(client, id, release);
   return {
     conditions,
-    operations: [...operations, op.put(laterFailureKey(id), JSON.stringify({ release, at }))],
+    operations: [...operations, op.put(observedFailureKey(id), JSON.stringify({ release, at }))],
   };
 }
 

@@ -123,10 +123,10 @@ function instancesIssue(
 
 /** Failed starts, deaths and failed work are in no running instance's report. */
 function unreportedFailures(progress: Progress): readonly StatusIssue[] {
-  const { app, namespace, release, applied, failedStarts, hasFailedLater } = progress;
+  const { app, namespace, release, applied, failedStarts, hasObservedFailure } = progress;
   const issue = { kind: 'release', app, namespace, release, severity: 'error', state: 'failed' } as const;
   if (failedStarts !== undefined) return [{ ...issue, cause: 'starts', count: failedStarts }];
-  return hasFailedLater === true ? [{ ...issue, cause: 'after-verdict', count: applied }] : [];
+  return hasObservedFailure === true ? [{ ...issue, cause: 'observed', count: applied }] : [];
 }
 
 function releaseIssues(progress: Progress, reportedAsUnhealthy: number): readonly StatusIssue[] {

@@ -213,7 +213,7 @@ it('names a release whose first starts all fail, or that has failed after its ve
   expect(fleetIssues([], [{ ...progress, failedStarts: 2 }])).toEqual([
     { ...issue, cause: 'starts', count: 2 },
   ]);
-  expect(fleetIssues([], [{ ...progress, hasFailedLater: true }])).toEqual([
-    { ...issue, cause: 'after-verdict', count: 3 },
+  expect(fleetIssues([], [{ ...progress, hasObservedFailure: true }])).toEqual([
+    { ...issue, cause: 'observed', count: 3 },
   ]);
 });

@@ -76,6 +76,15 @@ describe('a bake', () => {
     expect(await world.verdictAfter(30)).toMatchObject({ recovery: 'continues' });
   });
 
+  it('waits for the past of an only instance that is busy for three seconds', async () => {
+    const [{ clock } = expect.unreachable()] = await fleet({}, ['a']);
+    clock.suspend();
+    world.base.conclave.clock.setTimer(3_000, () => clock.resume());
+    await world.release('/pay');
+    await world.verdictAfter(30);
+    expect(await world.history()).toEqual(['3 restores 1', '2 failed', '1']);
+  });
+
   it('ignores a burst of six seconds', async () => {
     await fleet();
     await world.release('good');
@@ -206,11 +215,13 @@ describe('the early end of a bake', () => {
 });
 
 describe('a verdict without a rollback', () => {
-  it('waits for work that looks worse', async () => {
+  it('waits for work that looks worse, and lists the release while it is current', async () => {
     await fleet();
     await world.release('/pay', { policy: {} });
     await world.verdictAfter(20);
     expect(await world.history()).toEqual(['2 failed', '1']);
+    const troubled = await world.base.any.center.app.get(InstanceService).troubledProgress(ann, 'prod');
+    expect(troubled).toMatchObject([{ release: '2', hasObservedFailure: true }]);
   });
 
   it.each([
@@ -224,7 +235,7 @@ describe('a verdict without a rollback', () => {
     await harm(pods);
     expect(await world.verdictAfter(20)).toMatchObject({ state: 'working', laterFailure });
     const troubled = await world.base.any.center.app.get(InstanceService).troubledProgress(ann, 'prod');
-    expect(troubled).toMatchObject([{ release: '2', hasFailedLater: true }]);
+    expect(troubled).toMatchObject([{ release: '2', hasObservedFailure: true }]);
     expect((await activity()).filter((action) => action === 'release-failed')).toHaveLength(1);
     expect([await world.history(), await openRows()]).toEqual([['2 working', '1'], []]);
   });

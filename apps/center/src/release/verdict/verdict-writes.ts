@@ -9,7 +9,7 @@ import {
 } from '@conclave/config-model';
 import { Inject, Injectable } from '@nestjs/common';
 import { readRestores } from '../../activity/history/restores.js';
-import { laterFailureWrites } from '../../fleet/journal/release-failures.js';
+import { observedFailureWrites } from '../../fleet/journal/release-failures.js';
 import {
   decodeVerdictRow,
   encodeFollowUp,
@@ -103,7 +103,7 @@ export class VerdictWrites {
 
   /** Adds to a concluded verdict what has been seen since. @returns false (resolves) when another write came first. */
   async endFollowUp(stored: StoredVerdict, addition: Addition, fence: Fence): Promise<boolean> {
-    const { env, documents } = stored.row;
+    const { env } = stored.row;
     const { laterFailure, recovery } = addition;
     const key = verdictRoot + verdictPath(env, numbersOf(stored.row));
     const parts: CommitPart[] = [
@@ -116,19 +116,31 @@ export class VerdictWrites {
         conditions: [compare.modRevision(key).equals(entry.modRevision)],
         operations: [op.put(key, encodeVerdictRow({ ...concluded, ...addition }))],
       });
-      for (const { app, namespace, release } of documents)
-        if (laterFailure?.namespaces.includes(formatRef({ app, namespace })) === true)
-          parts.push(
-            await laterFailureWrites(this.client, { env, app, namespace }, release, laterFailure.at),
-          );
+      const isHarmful = (each: StoredDocument): boolean =>
+        laterFailure?.namespaces.includes(formatRef(each)) === true;
+      parts.push(...(await this.failureMarks(stored.row, isHarmful)));
     }
-    const conditions = parts.flatMap((part) => part.conditions);
-    return (
-      (await this.writer.commit(
-        conditions,
-        parts.flatMap((part) => part.operations),
-      )) !== undefined
+    return this.commit(parts);
+  }
+
+  private failureMarks(
+    { env, documents }: VerdictRow,
+    isHarmful: (document: StoredDocument) => boolean,
+  ): Promise<readonly CommitPart[]> {
+    const at = Math.floor(this.clock.wall());
+    return Promise.all(
+      documents
+        .filter(isHarmful)
+        .map(({ app, namespace, release }) =>
+          observedFailureWrites(this.client, { env, app, namespace }, release, at),
+        ),
     );
+  }
+
+  private async commit(parts: readonly CommitPart[]): Promise<boolean> {
+    const conditions = parts.flatMap((part) => part.conditions);
+    const operations = parts.flatMap((part) => part.operations);
+    return (await this.writer.commit(conditions, operations)) !== undefined;
   }
 
   private async rollBack(
@@ -188,8 +200,12 @@ export class VerdictWrites {
     fence: Fence,
     isFollowed = false,
   ): Promise<boolean> {
-    const { conditions, operations } = this.closing(stored, row, fence, isFollowed);
-    return (await this.writer.commit(conditions, operations)) !== undefined;
+    const hasFailedWork = row.state === 'failed' && failedWork(row).length > 0;
+    const marks = await this.failureMarks(
+      row,
+      ({ evidence }) => hasFailedWork && evidence.some(({ state }) => state === 'failed'),
+    );
+    return this.commit([this.closing(stored, row, fence, isFollowed), ...marks]);
   }
 
   private closing(stored: StoredVerdict, row: VerdictRow, fence: Fence, isFollowed: boolean): CommitPart {

@@ -86,7 +86,7 @@ export function storeIssueText(issue: StoreIssue): string {
 
 function releaseText({ state, cause, count }: ReleaseIssue): string {
   if (cause === 'starts') return `has failed ${counted(count, 'start')}, and none has succeeded`;
-  if (cause === 'after-verdict') return 'has failed after its verdict, and is still current';
+  if (cause === 'observed') return 'has failed, and is still current';
   return `${releaseStates[state]} ${counted(count, 'instance')}`;
 }
 

@@ -43,7 +43,7 @@ const obstacles: Readonly<Record<NoRollbackReason, string>> = {
 const tolerances: Readonly<Record<Exclude<WorkFinding['effect'], 'fails'>, string>> = {
   warns: 'this can be intended, so it does not fail the release',
   expected: 'the release expects errors',
-  'no-past': 'there is no earlier work to compare with',
+  'no-past': 'there is too little earlier work to compare with',
   'already-failing': 'the instances were failing before the release',
 };
 
@@ -73,6 +73,8 @@ export function verdictLines(verdict: Verdict, progress: readonly Progress[] = [
   const hidden = documents
     .flatMap(({ evidence }) => evidence)
     .reduce((sum, each) => sum + (each.state === 'failed' && each.app === undefined ? each.count : 0), 0);
+  // These are printed with their instances.
+  const reasons = new Set(documents.flatMap(({ evidence }) => evidence.map((each) => each.reason)));
   return [
     ...ignored.map(
       ({ count, instances }) =>
@@ -85,7 +87,7 @@ export function verdictLines(verdict: Verdict, progress: readonly Progress[] = [
         (each) =>
           `  warning: ${deathText(each)}; one death does not fail a release that other instances survive; check its log`,
       ),
-    ...(verdict.work?.findings ?? []).map(findingLine),
+    ...(verdict.work?.findings ?? []).map(findingLine).filter((line) => !reasons.has(line.trim())),
     `verdict: ${verdictWord(state)}: ${meaningOf(verdict, progress)}`,
     ...(reason === undefined ? [] : [`not rolled back: ${obstacleText(reason, verdict)}`]),
   ];

@@ -243,6 +243,11 @@ describe('a signal that can be intended', () => {
     expect(rollout).toMatchObject({ state: 'paused', reason: { code: 'slow' } });
   });
 
+  it('does not take the instant rejections of an outage for the usual latency', async () => {
+    await open(3, ({ isChanged }) => (isChanged ? [200, 400] : [429, 1]));
+    expect(await (await rollOut()).after('35s')).toMatchObject({ state: 'promoted' });
+  });
+
   it('pauses for rejected requests without a route, although more get a 404 everywhere', async () => {
     await open(3, ({ template, isChanged }) => [
       template === '/pay' ? (isChanged ? 413 : 200) : template === '/cart' ? 200 : 404,

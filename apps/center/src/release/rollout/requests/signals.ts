@@ -37,13 +37,17 @@ function outcome(signal: RequestSignal, minEffect: number, count: Measure['onCan
   return { signal, onCanary: count, onBaseline: count, minEffect, ignoredMs: burstMs };
 }
 
-/** A baseline is read two buckets lower, at about a third, so a small shift across a bound is no signal. */
+/**
+ * A baseline is read two buckets lower, at about a third, so a small shift across a bound is no signal. Its rejected and
+ * failed requests count as slow, because they do not show how long the work takes.
+ */
 function slowerThan(bucket: number): Measure {
   return {
     signal: 'slow',
     onCanary: (counts) => sumBetween(counts, firstLatencyBucket + bucket),
     onBaseline: (counts) =>
-      sumBetween(counts, firstLatencyBucket + bucket - 2) + counts[requestOutcomes.overdue]!,
+      sumBetween(counts, firstLatencyBucket + bucket - 2) +
+      (totalOf(counts) - counts[requestOutcomes.ok]! - counts[requestOutcomes.notFound]!),
     minEffect: 0.2,
     ignoredMs: warmUpMs,
     slowerThanMs: latencyBoundsMs[bucket]!,
