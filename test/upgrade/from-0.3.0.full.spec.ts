@@ -15,7 +15,6 @@ import {
   startCenter,
   startInstance,
   startStore,
-  untilApplied,
 } from '../e2e/cluster/shop-fixture.js';
 import { centerOf } from '../e2e/cluster/upgrade-center.js';
 import { conclaveProgram, type MemberProcess } from '../members/member-process.js';
@@ -23,31 +22,13 @@ import { releasedProgram, releases } from '../members/released-program.js';
 import { checkNotes } from './chapters/check-notes.js';
 import { damagedRow } from './chapters/damaged-row.js';
 import { handOffs } from './chapters/hand-offs.js';
+import { expectOneRollback, wait, waitAndRollBack } from './chapters/one-rollback.js';
 import { productionCluster } from './chapters/production-cluster.js';
 import { releaseRules } from './chapters/release-rules.js';
 import { rollingUpgrade } from './chapters/rolling-upgrade.js';
 import { story, switchWithCenter } from './story.js';
 
 const commit = releases['0.3.0'];
-const wait = 'release shop/billing --wait 100%';
-const waitAndRollBack = `${wait} --rollback-on-failure`;
-
-/** Releases a failing value, and returns its number once the instance runs the only rollback. */
-async function expectOneRollback(
-  program: string,
-  server: { readonly url: string },
-  line: string,
-): Promise<string> {
-  const center = centerOf(server);
-  const before = await historyOf(center);
-  const last = before.length;
-  await untilApplied(center, last);
-  await center.editDraft(billing, { set: { mode: `bad-${last}` } });
-  expect(await expectExit(4, program, server, line)).toContain('resize threw RangeError');
-  await untilApplied(center, last + 2);
-  expect(await historyOf(center)).toEqual([...before, `${last + 1}`, `${last + 2} restores ${last}`]);
-  return String(last + 1);
-}
 
 async function startOlderMember(): Promise<MemberProcess> {
   const member = await startStore('conclave', releasedProgram(commit));

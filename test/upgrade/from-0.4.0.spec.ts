@@ -7,12 +7,14 @@ import { centerOf } from '../e2e/cluster/upgrade-center.js';
 import { runCommand } from '../e2e/server/command.js';
 import { conclaveProgram } from '../members/member-process.js';
 import { loadReleasedSdk, releasedProgram, releases } from '../members/released-program.js';
+import { bakes } from './chapters/bakes.js';
 import { checkNotes } from './chapters/check-notes.js';
 import { handOffs } from './chapters/hand-offs.js';
 import { productionCluster } from './chapters/production-cluster.js';
 import { releaseRules } from './chapters/release-rules.js';
 import { rollingUpgrade } from './chapters/rolling-upgrade.js';
 import { secondVoter } from './chapters/second-voter.js';
+import { unfinishedChanges } from './chapters/unfinished-changes.js';
 import { story } from './story.js';
 
 const commit = releases['0.4.0'];
@@ -21,6 +23,8 @@ story(commit, () => {
   rollingUpgrade(commit);
   productionCluster(commit);
   releaseRules(commit);
+  bakes(commit);
+  unfinishedChanges(commit);
   handOffs(commit);
   checkNotes(commit);
   secondVoter(commit);

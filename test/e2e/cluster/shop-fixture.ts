@@ -13,12 +13,6 @@ export const documents = [{ app: 'shop', namespace: 'billing' }] as const;
 export const billing = { env, ...documents[0] } as const;
 export const patience = { timeout: 90_000, interval: 100 } as const;
 
-const Settings = currentSdk.configClass<{ readonly mode: string }>({
-  name: 'Settings',
-  namespace: 'billing',
-  validate: ({ mode }) => ({ value: { mode: String(mode) } }),
-});
-
 export async function startStore(kind: MemberKind, program = conclaveProgram): Promise<MemberProcess> {
   const member = await MemberProcess.create(kind, { flags: ['--bcrypt-cost=4'] });
   onTestFinished(() => member.remove());
@@ -77,15 +71,32 @@ export async function releaseFirst(
   await center.release({ env, documents });
 }
 
-/** Starts an instance whose change handler fails for every mode but `good`, once `delay` has resolved. */
-export async function startInstance(member: MemberProcess, delay?: Promise<void>): Promise<void> {
-  const client = connect(member, currentSdk, instanceOf('pod'));
+interface InstanceOptions {
+  readonly sdk?: typeof currentSdk;
+  readonly config?: Partial<InternalConfigOptions>;
+  /** The change handler waits for it. */
+  readonly delay?: Promise<void>;
+}
+
+/** Starts an instance whose change handler fails for every mode but `good`. */
+export async function startInstance(
+  member: MemberProcess,
+  { sdk = currentSdk, config, delay }: InstanceOptions = {},
+): Promise<currentSdk.ConclaveClient> {
+  const client = connect(member, sdk, instanceOf('pod', config));
   const handle = async (mode: string): Promise<void> => {
     await delay;
     if (mode !== 'good') throw new RangeError('unusable mode');
   };
-  const ref = await client.config.ref(Settings);
+  const ref = await client.config.ref(
+    sdk.configClass<{ readonly mode: string }>({
+      name: 'Settings',
+      namespace: 'billing',
+      validate: ({ mode }) => ({ value: { mode: String(mode) } }),
+    }),
+  );
   client.config.onChange(ref, ({ current }) => handle(current.mode), { name: 'resize', timeout: '10m' });
+  return client;
 }
 
 export async function untilApplied(center: CenterClient, release: number): Promise<void> {

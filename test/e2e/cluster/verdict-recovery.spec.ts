@@ -24,7 +24,7 @@ import { centerOf } from './upgrade-center.js';
 async function releasePending(member: MemberProcess, center: CenterClient): Promise<() => void> {
   let fail!: () => void;
   await releaseFirst(center);
-  await startInstance(member, new Promise((resolve) => (fail = resolve)));
+  await startInstance(member, { delay: new Promise((resolve) => (fail = resolve)) });
   await untilApplied(center, 1);
   await center.editDraft(billing, { set: { mode: 'bad' } });
   await center.release({ env, documents, policy: { rollBack: true, timeoutMs: 600_000 } });

@@ -1,7 +1,8 @@
 import { type CenterClient } from '@conclave/center-api';
 import { centerOf, fillCenter, password } from '../../e2e/cluster/upgrade-center.js';
 import { type MemberProcess } from '../../members/member-process.js';
-import { releases, type Version } from '../../members/released-program.js';
+import { loadReleasedSdk, releases, type Version } from '../../members/released-program.js';
+import { until } from '../../production/until.js';
 
 /** What a release reported about its own data. */
 export interface CenterRecord {
@@ -12,6 +13,7 @@ export interface CenterRecord {
 
 const env = 'prod';
 const billing = { env, app: 'shop', namespace: 'billing' } as const;
+const limits = { env, app: 'shop', namespace: 'limits' } as const;
 export const versions = Object.keys(releases) as Version[];
 
 export function isAtLeast(version: Version, first: Version): boolean {
@@ -22,6 +24,7 @@ export function isAtLeast(version: Version, first: Version): boolean {
 export async function recordCenter(member: MemberProcess, version: Version): Promise<CenterRecord> {
   const anonymous = centerOf(member);
   await fillCenter(anonymous);
+  if (isAtLeast(version, '0.4.0')) await recordVerdicts(member, version);
   await anonymous.createAdministrator({ password });
   const { token } = await anonymous.createAppToken({ app: 'shop', env, rights: [] });
   await anonymous.enableAuthentication({ mayShutOut: 10 });
@@ -40,7 +43,41 @@ export async function recordCenter(member: MemberProcess, version: Version): Pro
   return { token, appKey, views: await readCenter(root, version) };
 }
 
-/** The catalogue, documents, drafts, release history and access rules that this version has. */
+/** Leaves an untested release, a working one, and one that was rolled back. */
+async function recordVerdicts(member: MemberProcess, version: Version): Promise<void> {
+  const center = centerOf(member);
+  const release = async (max: number): Promise<void> => {
+    await center.editDraft(limits, { set: { max } });
+    const documents = [{ app: limits.app, namespace: limits.namespace }];
+    await center.release({ env, documents, policy: { rollBack: true } });
+    await until('the verdict', async () => (await center.verdict(limits))?.state !== 'pending');
+  };
+  await center.createNamespace(limits.app, { name: limits.namespace });
+  await release(1);
+
+  const sdk = loadReleasedSdk(releases[version]);
+  const config = { app: limits.app, env, instanceId: 'golden', cache: false, environment: {} } as const;
+  const client = sdk.createClient({ endpoints: [member.address], config });
+  try {
+    const ref = await client.config.ref(
+      sdk.configClass<{ max: number }>({
+        name: 'Limits',
+        namespace: limits.namespace,
+        validate: ({ max }) => ({ value: { max: Number(max) } }),
+      }),
+    );
+    client.config.onChange(ref, ({ current }) => {
+      if (current.max < 0) throw new RangeError('negative limit');
+    });
+    await until('the instance', async () => (await center.progress(limits)).applied === 1);
+    await release(2);
+    await release(-1);
+  } finally {
+    await client.close();
+  }
+}
+
+/** The catalogue, documents, drafts, release history, verdicts and access rules that this version has. */
 export async function readCenter(center: CenterClient, version: Version): Promise<object> {
   const namespaces = await center.namespaces(env);
   const names = namespaces.map(({ app, namespace }) => ({ env, app, namespace }));
@@ -55,6 +92,9 @@ export async function readCenter(center: CenterClient, version: Version): Promis
       users: await center.users.list(),
       approvals: await center.approvals.list('protected'),
     }),
-    ...(isAtLeast(version, '0.4.0') && { policy: await center.envPolicy('protected') }),
+    ...(isAtLeast(version, '0.4.0') && {
+      policy: await center.envPolicy('protected'),
+      verdicts: await Promise.all(['1', '2', '3'].map((release) => center.verdict(limits, release))),
+    }),
   };
 }

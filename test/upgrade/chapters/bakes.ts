@@ -1,0 +1,131 @@
+import { type CenterClient } from '@conclave/center-api';
+import * as currentSdk from '@conclave/client';
+import { expect, it } from 'vitest';
+import { servingRequests } from '../../e2e/center/served-requests.js';
+import {
+  billing,
+  connect,
+  documents,
+  env,
+  expectExit,
+  historyOf,
+  instanceOf,
+  patience,
+  releaseFirst,
+  startCenter,
+  startInstance,
+  startStore,
+  untilApplied,
+} from '../../e2e/cluster/shop-fixture.js';
+import { centerOf } from '../../e2e/cluster/upgrade-center.js';
+import { conclaveProgram, type MemberProcess } from '../../members/member-process.js';
+import { loadReleasedSdk, releasedProgram } from '../../members/released-program.js';
+import { switchWithCenter } from '../story.js';
+import { expectOneRollback, wait, waitAndRollBack } from './one-rollback.js';
+
+/** The number of verdicts that centers have written. */
+async function conclusions(center: CenterClient): Promise<number> {
+  const { entries } = await center.audit({ env });
+  return entries.filter(({ action }) => action === 'release-concluded').length;
+}
+
+async function startWithFirstRelease(): Promise<{ member: MemberProcess; center: CenterClient }> {
+  const member = await startStore('conclave');
+  await releaseFirst(centerOf(member));
+  return { member, center: centerOf(member) };
+}
+
+/** For releases whose center reaches verdicts, but does not bake. */
+export function bakes(commit: string): void {
+  it('rolls back once for its SDK, with either CLI, and with its center next to a new one', async () => {
+    const { member, center } = await startWithFirstRelease();
+    const previous = releasedProgram(commit);
+    await startInstance(member, { sdk: loadReleasedSdk(commit) });
+    await expectOneRollback(conclaveProgram, member, waitAndRollBack);
+    await expectOneRollback(previous, member, waitAndRollBack);
+
+    const older = await startCenter(member, previous);
+    await center.changeEnvPolicy(env, { rollbackOnFailure: true });
+    await expectOneRollback(conclaveProgram, older, wait);
+    await expectOneRollback(previous, member, wait);
+    await expect.poll(() => conclusions(center), patience).toBe(4);
+  });
+
+  it('concludes a baking release at once after a downgrade', async () => {
+    const { member, center } = await startWithFirstRelease();
+    const { config } = await startInstance(member, { config: servingRequests(() => 200) });
+    config.document$('billing').subscribe();
+    await untilApplied(center, 1);
+    await center.editDraft(billing, { set: { size: 2 } });
+    await center.release({ env, documents, policy: { rollBack: true, bakeMs: 600_000 } });
+    await expect
+      .poll(() => center.verdict(billing), patience)
+      .toMatchObject({ state: 'pending', bake: { ms: 600_000 }, work: { apps: [{ app: 'shop' }] } });
+
+    await switchWithCenter(releasedProgram(commit), [member]);
+    await expect.poll(() => center.verdict(billing), patience).toMatchObject({ state: 'untested' });
+    expect(await historyOf(center)).toEqual(['1', '2']);
+  });
+
+  it('does not conclude a release again that a new center watches after its rollback', async () => {
+    const { member, center } = await startWithFirstRelease();
+    let isFailing = false;
+    // The failures outlast the rollback, so the new center would watch them for 30 s.
+    const client = await startInstance(member, { config: servingRequests(() => (isFailing ? 500 : 200)) });
+    client.config.document$('billing').subscribe(({ tree }) => (isFailing ||= tree['hosts'] === 0));
+    await untilApplied(center, 1);
+    await center.editDraft(billing, { set: { hosts: 0 } });
+    await center.release({ env, documents, policy: { rollBack: true } });
+    const failed = { state: 'failed', rollback: { documents: [{ release: '3' }] } };
+    await expect
+      .poll(() => center.verdict(billing, '2'), patience)
+      .toMatchObject({ ...failed, recovery: 'pending' });
+
+    await switchWithCenter(releasedProgram(commit), [member]);
+    expect((await client.kv.range('/conclave/open-verdicts/', { prefix: true })).entries).toHaveLength(1);
+    // This verdict shows that the older center has read the open rows.
+    await expectOneRollback(conclaveProgram, member, waitAndRollBack);
+    expect(await center.verdict(billing, '2')).toMatchObject(failed);
+    expect(await historyOf(center)).toEqual(['1', '2', '3 restores 1', '4', '5 restores 3']);
+    await expect.poll(() => conclusions(center), patience).toBe(2);
+  });
+
+  it('does not advise revoking with its CLI while a secret is untested or baking', async () => {
+    const { member, center } = await startWithFirstRelease();
+    const draft = (path: string, value: string) => center.secrets.set(billing, [{ path, value }]);
+    for (const path of ['lazy', 'verified']) await draft(path, `first-${path}`);
+    const flags = { app: 'shop', namespace: 'flags' };
+    await center.createNamespace('shop', { name: 'flags' });
+    await center.editDraft({ env, ...flags }, { set: { beta: false } });
+    await center.release({ env, documents: [...documents, flags] });
+    const appKey = (await center.secrets.revealAppKey(billing)).value;
+    const { config } = connect(member, currentSdk, instanceOf('pod', { appKey }));
+    config.document$('flags').subscribe();
+    for (const [name, verify] of Object.entries({ lazy: undefined, verified: () => undefined })) {
+      const login = currentSdk.configClass<{ password: string }>({
+        name,
+        namespace: 'billing',
+        properties: { password: { path: name } },
+        validate: ({ password }) => ({ value: { password: String(password) } }),
+      });
+      const hooks = { create: () => ({}), verify, dispose: () => undefined };
+      await config.resource(await config.ref(login), { name, ...hooks });
+    }
+    await untilApplied(center, 2);
+    const advice = () => expectExit(0, releasedProgram(commit), member, 'verdict shop/billing');
+    const rotate = async (path: string): Promise<void> => {
+      await draft(path, `second-${path}`);
+      await center.release({ env, documents, policy: { rollBack: true, bakeMs: 100 } });
+    };
+
+    await rotate('lazy');
+    expect(await advice()).toMatch(/not confirmed: 1 instance .* of lazy .*\n +pod: untested/);
+    await rotate('verified');
+    expect(await advice()).toMatch(/of verified .*; you can revoke it/);
+
+    // That CLI waits for the secret's own bake, but not for that of another namespace.
+    await center.editDraft({ env, ...flags }, { set: { beta: true } });
+    await center.release({ env, documents: [flags], policy: { rollBack: true, bakeMs: 600_000 } });
+    expect(await advice()).toMatch(/not confirmed: 1 instance .* of verified .*\n +pod: baking/);
+  });
+}
