@@ -5,14 +5,15 @@ import { parseArgs } from 'node:util';
 import { repositoryRoot } from '../members/member-process.js';
 import { hasRelease, packedRelease } from '../members/released-program.js';
 import { type StepKind, stepKinds } from './plan.js';
-import { rolloutKinds } from './rollout-values.js';
+import { directKinds, rolloutKinds } from './rollout-values.js';
 
 export const usage = `Usage: npm run drill -- [options]
 
   --seed=N           chooses the steps (default: 1)
   --steps=N          number of steps (default: one of each kind)
   --only=KINDS       comma-separated kinds of steps (default: ${stepKinds.join(', ')});
-                     also rollouts, for all of these: ${rolloutKinds.join(', ')}
+                     also rollouts, for all of these: ${rolloutKinds.join(', ')};
+                     and releases, for the same with the prefix direct-
   --commit=COMMIT    build and use the packages of this commit
   --packages=FOLDER  use this output of \`npm run pack\` (default: dist/packages)
   --help             print this help`;
@@ -41,9 +42,7 @@ export function parseCommandLine(args: string[]): CommandLine {
   });
   const { commit, packages } = values;
   if (commit !== undefined && packages !== undefined) throw new Error('pass either --commit or --packages');
-  const kinds = values.only
-    .split(',')
-    .flatMap((text) => (text === 'rollouts' ? rolloutKinds : parseKind(text)));
+  const kinds = values.only.split(',').flatMap(parseKinds);
   return {
     seed: parseInteger('--seed', values.seed, 2 ** 32 - 1),
     steps: parseInteger('--steps', values.steps ?? String(kinds.length), 1_000),
@@ -59,10 +58,12 @@ function parseInteger(flag: string, text: string, max: number): number {
   return Number(text);
 }
 
-function parseKind(text: string): StepKind {
-  const kind = [...stepKinds, ...rolloutKinds].find((each) => each === text);
+function parseKinds(text: string): readonly StepKind[] {
+  if (text === 'rollouts') return rolloutKinds;
+  if (text === 'releases') return directKinds;
+  const kind = [...stepKinds, ...rolloutKinds, ...directKinds].find((each) => each === text);
   if (kind === undefined) throw new Error(`--only: unknown kind of step '${text}'`);
-  return kind;
+  return [kind];
 }
 
 function packagesIn(path = join(repositoryRoot, 'dist/packages')): () => string {

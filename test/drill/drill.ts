@@ -5,8 +5,7 @@ import { checkHistory } from './checks/check-history.js';
 import { type Finding } from './checks/finding.js';
 import { type History } from './history.js';
 import { describeStep, firstLauncher, planSteps, type StepKind } from './plan.js';
-import { describeRollout } from './rollout-step.js';
-import { isRolloutKind } from './rollout-values.js';
+import { isValueKind } from './rollout-values.js';
 import { act, initialPods, settle } from './steps.js';
 import { startTraffic } from './world/traffic.js';
 import { startWorld, type World } from './world/world.js';
@@ -74,14 +73,14 @@ async function exercise(
     await stage(`starting the pods (${launcher})`, () =>
       Promise.all(initialPods.map((spec) => fleet.add({ ...spec, launcher }))),
     );
-    stopTraffic = await startTraffic(world.proxyUrl, history.exchanges, kinds.some(isRolloutKind));
+    stopTraffic = await startTraffic(world.proxyUrl, history.exchanges, kinds.some(isValueKind));
     await stage('starting the traffic', () => settle(world));
-    for (const step of planSteps(seed, steps, kinds)) {
-      await stage(`step ${step.number} of ${steps}: ${describeStep(step)}`, () =>
-        act(world, step).then(() => settle(world)),
-      );
-      if (isRolloutKind(step.kind)) options.onProgress?.(describeRollout(history, history.rollouts.at(-1)!));
-    }
+    for (const step of planSteps(seed, steps, kinds))
+      await stage(`step ${step.number} of ${steps}: ${describeStep(step)}`, async () => {
+        const result = await act(world, step);
+        if (result !== undefined) options.onProgress?.(result);
+        await settle(world);
+      });
     await stopTraffic();
     await stage('stopping the pods', () => Promise.all(fleet.desired.map((pod) => pod.stop())));
     return [];

@@ -1,5 +1,5 @@
 // What the drill observes. Times are milliseconds of the machine's clock, and a process is named `POD/PID`.
-import { type Rollout } from '@conclave/center-api';
+import { type Rollout, type Verdict } from '@conclave/center-api';
 import { type RolloutValue } from './rollout-values.js';
 
 /** A `web` pod only serves HTTP. */
@@ -81,19 +81,28 @@ export interface Release extends Change {
   readonly readings: Readonly<Record<string, Readings>>;
 }
 
-/** One `conclave config release --rollout`. The drill aborts a paused rollout, as its operator would. */
-export interface RolloutAttempt extends RolloutValue {
+/** A change of one of the reference application's own variables. */
+export interface ValueChange extends RolloutValue {
   readonly isHarmless: boolean;
   readonly previous: string;
   readonly startedAt: number;
-  /** When the drill saw that it no longer ran. */
+  /** When the center's result was known. */
   readonly endedAt: number;
-  /** When every pod had responded with the current release again. */
+  /** When every pod had responded with a harmless release again. */
   readonly settledAt: number;
+  /** The key's value after the center's result. */
+  readonly current: string;
+}
+
+/** One `conclave config release --rollout`. The drill aborts a paused rollout, as its operator would. */
+export interface RolloutAttempt extends ValueChange {
   /** What the center reported at `endedAt`. The checks trust only its state. */
   readonly reported: Rollout;
-  /** The key's value after the rollout. */
-  readonly current: string;
+}
+
+/** One `conclave config release --rollback-on-failure` of such a value. The drill rolls back a wrong one that stays. */
+export interface DirectRelease extends ValueChange, Pick<Release, 'status' | 'output'> {
+  readonly reported: Verdict;
 }
 
 export interface Outage {
@@ -112,6 +121,7 @@ export interface History {
   readonly exits: Exit[];
   readonly releases: Release[];
   readonly rollouts: RolloutAttempt[];
+  readonly directReleases: DirectRelease[];
   /** From a release that crashes the processes until every pod serves again. */
   readonly outages: Outage[];
   readonly databaseOutages: Outage[];
@@ -126,6 +136,7 @@ export function emptyHistory(): History {
     exits: [],
     releases: [],
     rollouts: [],
+    directReleases: [],
     outages: [],
     databaseOutages: [],
   };

@@ -1,10 +1,10 @@
 import { type Draw, Fate } from '../simulator/world/fate.js';
-import { isRolloutKind, type RolloutKind } from './rollout-values.js';
+import { isValueKind, type ValueKind } from './rollout-values.js';
 
 /** `run` is `conclave run --restart` with the preload, and `preload` is the preload alone. */
 export type Launcher = 'run' | 'preload';
 
-/** The kinds of a default run. Rollouts need much more traffic, so they run only on request. */
+/** The kinds of a default run. The application's own values need much more traffic, so they run only on request. */
 export const stepKinds = [
   'deploy',
   'scale',
@@ -18,7 +18,7 @@ export const stepKinds = [
   'hanging-address',
 ] as const;
 
-export type StepKind = (typeof stepKinds)[number] | RolloutKind;
+export type StepKind = (typeof stepKinds)[number] | ValueKind;
 
 export interface Step {
   readonly number: number;
@@ -52,7 +52,7 @@ export function planSteps(seed: number, count: number, kinds: readonly StepKind[
       launcher,
       target: draw.below(3),
       releaseAt: draw.chance(0.7) ? 'stop' : 'start',
-      isCancelled: kind !== 'kill' && !isRolloutKind(kind) && draw.chance(0.4),
+      isCancelled: kind !== 'kill' && !isValueKind(kind) && draw.chance(0.4),
       crash: draw.chance(0.5) ? 'exception' : 'sigkill',
     };
   });
@@ -62,9 +62,9 @@ export function firstLauncher(seed: number, kinds: readonly StepKind[]): Launche
   return needsRestarts(planSteps(seed, kinds.length, kinds).map(({ kind }) => kind)) ? 'run' : 'preload';
 }
 
-/** True if an address or a rollout comes before the next deployment. Only `conclave run` restarts a pod for it. */
+/** True if an address or one of the application's own values comes before the next deployment. Only `conclave run` restarts a pod for it. */
 function needsRestarts(upcoming: readonly StepKind[]): boolean {
-  const next = upcoming.find((kind) => kind === 'deploy' || kind.endsWith('-address') || isRolloutKind(kind));
+  const next = upcoming.find((kind) => kind === 'deploy' || kind.endsWith('-address') || isValueKind(kind));
   return next !== undefined && next !== 'deploy';
 }
 

@@ -20,7 +20,9 @@ export function report({ seed, history, findings, stages, logFolder }: DrillResu
 }
 
 /** Includes the losses that the checks excuse. */
-function totals({ exchanges, rows, releases, kills }: History): string {
+function totals(history: History): string {
+  const { exchanges, rows, kills } = history;
+  const releases = [...history.releases, ...history.directReleases];
   const times = [
     ...new Set(rows.flatMap(({ kind, subject }) => (kind === 'run-began' ? Number(subject) : []))),
   ];

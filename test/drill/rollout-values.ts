@@ -7,7 +7,7 @@ export interface RolloutValue {
   readonly key: RolloutVariable;
   /** For `TRANSLATOR_URL`, only the path, because the translator's port changes with each run. */
   readonly value: string;
-  readonly during?: Disturbance;
+  readonly during?: Disturbance | undefined;
 }
 
 /** Each wrong value passes the application's validation and its health check. */
@@ -36,10 +36,22 @@ const values = {
 } as const;
 
 export type RolloutKind = keyof typeof values;
+/** Gives the same value to all pods at once. */
+export type DirectKind = `direct-${RolloutKind}`;
+export type ValueKind = RolloutKind | DirectKind;
 
 export const rolloutValues: Readonly<Record<RolloutKind, RolloutValue>> = values;
 export const rolloutKinds = Object.keys(values) as readonly RolloutKind[];
+export const directKinds = rolloutKinds.map((kind): DirectKind => `direct-${kind}`);
 
 export function isRolloutKind(kind: string): kind is RolloutKind {
   return Object.hasOwn(values, kind);
+}
+
+export function isValueKind(kind: string): kind is ValueKind {
+  return isRolloutKind(kind) || directKinds.some((each) => each === kind);
+}
+
+export function rolloutKindOf(kind: ValueKind): RolloutKind {
+  return kind.replace(/^direct-/, '') as RolloutKind;
 }

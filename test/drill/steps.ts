@@ -2,8 +2,9 @@ import { isDeepStrictEqual } from 'node:util';
 import { until } from '../production/until.js';
 import { type Change, type Readings } from './history.js';
 import { type Step, type StepKind } from './plan.js';
-import { rollOut } from './rollout-step.js';
-import { isRolloutKind, type RolloutKind } from './rollout-values.js';
+import { isRolloutKind, isValueKind, rolloutKindOf, type ValueKind } from './rollout-values.js';
+import { describeDirectRelease, describeRollout } from './value-report.js';
+import { releaseDirectly, rollOut } from './value-steps.js';
 import { type ReleaseOptions } from './world/operator.js';
 import { type Pod, type PodSpec } from './world/pod.js';
 import { type World } from './world/world.js';
@@ -14,23 +15,26 @@ export const initialPods: readonly Omit<PodSpec, 'launcher'>[] = [
   { role: 'web', warmsUp: false },
 ];
 
-const actions: Readonly<Record<Exclude<StepKind, RolloutKind>, (world: World, step: Step) => Promise<void>>> =
-  {
-    deploy,
-    scale,
-    kill,
-    'good-topic': (world, step) => release(world, topic('good', step), step),
-    'wrong-topic': (world, step) => release(world, topic('wrong', step), step),
-    'hanging-topic': (world, step) => releaseHanging(world, topic('wrong', step), step),
-    'crashing-topic': releaseCrashing,
-    'good-address': (world, step) => release(world, address(world, 'good', step), step),
-    'wrong-address': releaseWrongAddress,
-    'hanging-address': (world, step) => releaseHanging(world, address(world, 'wrong', step), step),
-  };
+const actions: Readonly<Record<Exclude<StepKind, ValueKind>, (world: World, step: Step) => Promise<void>>> = {
+  deploy,
+  scale,
+  kill,
+  'good-topic': (world, step) => release(world, topic('good', step), step),
+  'wrong-topic': (world, step) => release(world, topic('wrong', step), step),
+  'hanging-topic': (world, step) => releaseHanging(world, topic('wrong', step), step),
+  'crashing-topic': releaseCrashing,
+  'good-address': (world, step) => release(world, address(world, 'good', step), step),
+  'wrong-address': releaseWrongAddress,
+  'hanging-address': (world, step) => releaseHanging(world, address(world, 'wrong', step), step),
+};
 
-export function act(world: World, step: Step): Promise<void> {
+/** @returns (resolves) a description of the result, for one of the application's own values. */
+export async function act(world: World, step: Step): Promise<string | void> {
   const { kind, launcher } = step;
-  return isRolloutKind(kind) ? rollOut(world, kind, launcher) : actions[kind](world, step);
+  if (!isValueKind(kind)) return actions[kind](world, step);
+  return isRolloutKind(kind)
+    ? describeRollout(world.history, await rollOut(world, kind, launcher))
+    : describeDirectRelease(world.history, await releaseDirectly(world, rolloutKindOf(kind), launcher));
 }
 
 /** For conditions that send requests. */

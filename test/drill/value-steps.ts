@@ -1,19 +1,21 @@
 import { type Rollout } from '@conclave/center-api';
 import { until } from '../production/until.js';
 import { type RolloutVariable } from './app/variables.js';
-import { exposureOf, sightingsOf } from './checks/rollouts.js';
-import { type History, type RolloutAttempt } from './history.js';
+import { baselineMs, sightingsOf } from './checks/exposure.js';
+import { type DirectRelease, type RolloutAttempt, type ValueChange } from './history.js';
 import { type Launcher } from './plan.js';
 import { type RolloutKind, type RolloutValue, rolloutValues } from './rollout-values.js';
 import { type World } from './world/world.js';
 
+type BegunChange = Omit<ValueChange, 'endedAt' | 'settledAt' | 'current'>;
+
+/** Enough for the signal `slow`, which ignores 16 s. Wrong and harmless values get the same bake. */
+const directBakeSeconds = 30;
+
 /** Rolls a value out, and leaves the fleet on a harmless release and the draft empty, whatever the result. */
-export async function rollOut(world: World, kind: RolloutKind, launcher: Launcher): Promise<void> {
-  const { operator, history } = world;
-  const isHarmless = kind.startsWith('good');
-  const previous = await servedValue(world, rolloutValues[kind].key);
-  const change = changeOf(world, rolloutValues[kind], previous);
-  const startedAt = Date.now();
+export async function rollOut(world: World, kind: RolloutKind, launcher: Launcher): Promise<RolloutAttempt> {
+  const { operator } = world;
+  const change = await begin(world, kind);
   const id = await operator.startRollout(change.key, change.value);
   if (change.during === 'deployment') await replacePods(world, launcher);
   const reported = await (change.during === 'database outage'
@@ -22,12 +24,67 @@ export async function rollOut(world: World, kind: RolloutKind, launcher: Launche
   const endedAt = Date.now();
 
   if (reported.state !== 'promoted') await operator.withdrawRollout(reported);
-  const current = await operator.current(change.key);
+  const attempt = { ...(await finish(world, change)), endedAt, reported };
+  world.history.rollouts.push(attempt);
+  return attempt;
+}
+
+/**
+ * Releases a value to all pods, and leaves them on a harmless release. Every harmless value meets a deployment. None
+ * meets a database outage, which a direct release cannot distinguish from harm.
+ */
+export async function releaseDirectly(
+  world: World,
+  kind: RolloutKind,
+  launcher: Launcher,
+): Promise<DirectRelease> {
+  const { operator, history } = world;
+  await untilSound(world);
+  const begun = await begin(world, kind);
+  const change = { ...begun, during: begun.isHarmless ? ('deployment' as const) : undefined };
+  const [{ status, output }] = await Promise.all([
+    operator.release({ [change.key]: change.value }, { isCancelled: false, bakeSeconds: directBakeSeconds }),
+    change.isHarmless && replacePods(world, launcher),
+  ]);
+  const reported = await operator.verdict();
+
+  const release = {
+    ...(await finish(world, change)),
+    endedAt: reported.concludedAt!,
+    status,
+    output,
+    reported,
+  };
+  history.directReleases.push(release);
+  return release;
+}
+
+/** Pods whose requests have only just recovered were not sound, and roll nothing back. */
+function untilSound({ history }: World): Promise<void> {
+  const { exchanges, rollouts, directReleases, databaseOutages } = history;
+  const wrong = [...rollouts, ...directReleases].filter(({ isHarmless }) => !isHarmless);
+  const recoveredAt = Math.max(
+    exchanges[0].startedAt,
+    ...wrong.map(({ settledAt }) => settledAt),
+    ...databaseOutages.map(({ to }) => to),
+  );
+  return until('undisturbed traffic', () => exchanges.at(-1)!.startedAt > recoveredAt + baselineMs);
+}
+
+async function begin(world: World, kind: RolloutKind): Promise<BegunChange> {
+  const previous = await servedValue(world, rolloutValues[kind].key);
+  const change = changeOf(world, rolloutValues[kind], previous);
+  return { ...change, previous, isHarmless: kind.startsWith('good'), startedAt: Date.now() };
+}
+
+/** Rolls back a wrong value that is still current, and waits until every pod serves the current one. */
+async function finish(world: World, change: BegunChange): Promise<Omit<ValueChange, 'endedAt'>> {
+  const { key, previous, isHarmless } = change;
+  const current = await world.operator.current(key);
   const mustRepair = !isHarmless && current !== previous;
-  if (mustRepair) await operator.rollBack();
-  await untilServed(world, { key: change.key, value: mustRepair ? previous : current });
-  const times = { startedAt, endedAt, settledAt: Date.now() };
-  history.rollouts.push({ ...change, ...times, isHarmless, previous, reported, current });
+  if (mustRepair) await world.operator.rollBack();
+  await untilServed(world, { key, value: mustRepair ? previous : current });
+  return { ...change, current, settledAt: Date.now() };
 }
 
 /** Between steps, all pods run the current release. */
@@ -71,17 +128,4 @@ function untilServed({ fleet, history }: World, { key, value }: RolloutValue): P
     const sightings = sightingsOf(history.exchanges.slice(earlier), key);
     return fleet.desired.every(({ name }) => sightings.findLast(({ pod }) => pod === name)?.value === value);
   });
-}
-
-/** The time begins with the canary's first response with the value. */
-export function describeRollout(history: History, rollout: RolloutAttempt): string {
-  const { key, value, during, isHarmless, endedAt, reported } = rollout;
-  const { pods, from, harm = 'no harm' } = exposureOf(history, rollout);
-  const { state, reason } = reported;
-  return [
-    `${key}=${value}${during === undefined ? '' : ` during a ${during}`}`,
-    pods.length === 0 ? state : `${state} after ${Math.round((endedAt - from) / 1_000)} s`,
-    ...(reason === undefined ? [] : [`${reason.code} (${reason.detail ?? 'no detail'})`]),
-    ...(isHarmless ? [] : [`served by ${pods.join(', ') || 'no pod'}`, harm]),
-  ].join('; ');
 }

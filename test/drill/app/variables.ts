@@ -11,7 +11,7 @@ export const liveVariables = [
   'TRANSLATOR_URL',
 ] as const;
 
-/** The variables that rollouts change. Those that are not live need a restart. */
+/** The variables that rollouts and direct releases change. Those that are not live need a restart. */
 export const rolloutVariables = [...liveVariables, 'BODY_LIMIT', 'DB_POOL_SIZE'] as const;
 
 export type RolloutVariable = (typeof rolloutVariables)[number];

@@ -1,4 +1,4 @@
-import { type Rollout } from '@conclave/center-api';
+import { type Rollout, type Verdict, type WorkFinding } from '@conclave/center-api';
 import { describe, expect, it } from 'vitest';
 import { variablesPath } from '../app/variables.js';
 import {
@@ -197,21 +197,22 @@ describe('releases', () => {
   ]);
 });
 
+const request = (pod: string, status: number, startedAt = 150, durationMs = 10): Exchange => ({
+  method: 'GET',
+  path: '/notes',
+  process: `${pod}/1`,
+  status,
+  body: '',
+  startedAt,
+  endedAt: startedAt + durationMs,
+});
+const sighting = (pod: string, JWT_AUDIENCE = 'new'): Exchange => ({
+  ...request(pod, 200, 110),
+  path: variablesPath,
+  body: JSON.stringify({ JWT_AUDIENCE }),
+});
+
 describe('rollouts', () => {
-  const request = (pod: string, status: number, startedAt = 150, durationMs = 10): Exchange => ({
-    method: 'GET',
-    path: '/notes',
-    process: `${pod}/1`,
-    status,
-    body: '',
-    startedAt,
-    endedAt: startedAt + durationMs,
-  });
-  const sighting = (pod: string, JWT_AUDIENCE = 'new'): Exchange => ({
-    ...request(pod, 200, 110),
-    path: variablesPath,
-    body: JSON.stringify({ JWT_AUDIENCE }),
-  });
   /** The pod `a` is the canary. */
   const rollout =
     (isHarmless: boolean, state: Rollout['state'], current: string) =>
@@ -262,6 +263,79 @@ describe('rollouts', () => {
     ['a database outage on one pod', inOutage(), 'a database outage was not shared'],
     ['a 401 during a database outage', inOutage(request('b', 500), denied), failed],
     ['a 500 after a database outage', inOutage(request('b', 500), request('b', 500, 201)), failed],
+  ]);
+});
+
+describe('direct releases', () => {
+  /** The pods `a` and `b` get the value. */
+  const release =
+    (
+      isHarmless: boolean,
+      status: number,
+      current: string,
+      state: Verdict['state'],
+      effect?: WorkFinding['effect'],
+    ) =>
+    (...exchanges: Exchange[]): Partial<History> => ({
+      exchanges: [request('a', 200, 50), sighting('a'), sighting('b'), ...exchanges],
+      directReleases: [
+        {
+          key: 'JWT_AUDIENCE',
+          value: 'new',
+          previous: 'old',
+          startedAt: 100,
+          endedAt: 200,
+          settledAt: 300,
+          output: '',
+          reported: { state, work: effect && { findings: [{ effect }] } } as unknown as Verdict,
+          isHarmless,
+          status,
+          current,
+        },
+      ],
+    });
+  const rolledBack = release(false, 4, 'old', 'failed', 'fails');
+  const warned = release(false, 0, 'new', 'untested', 'warns');
+  const harmless = release(true, 0, 'new', 'working');
+  const [serverError, denied] = [request('b', 500), request('b', 401)];
+  const failed = 'a request failed';
+  const unwarned = 'a wrong value got no warning';
+  check([
+    ['server errors that are rolled back', rolledBack(serverError, request('a', 500, 295))],
+    ['server errors with only a warning', warned(serverError), 'a bad release exited with 0'],
+    [
+      'server errors without a rollback',
+      release(false, 4, 'new', 'failed', 'fails')(serverError),
+      'a bad release was not rejected and rolled back',
+    ],
+    [
+      'server errors with a rollback for another reason',
+      release(false, 4, 'old', 'failed')(serverError),
+      'a verdict missed server errors',
+    ],
+    ['a server error after the recovery', rolledBack(serverError, request('a', 500, 301)), failed],
+    ['a server error on a pod without the value', rolledBack(serverError, request('c', 500)), failed],
+    ['client errors with a warning', warned(denied)],
+    ['slower requests with a warning', warned(request('b', 200, 150, 31))],
+    [
+      'a wrong value without an effect',
+      warned(request('b', 200, 150, 30)),
+      'a wrong value was not tested, because it harmed no request',
+    ],
+    ['client errors without a warning', release(false, 0, 'new', 'untested')(denied), unwarned],
+    ['client errors in a working release', release(false, 0, 'new', 'working', 'warns')(denied), unwarned],
+    [
+      'client errors that are rolled back',
+      rolledBack(denied),
+      'a value without server errors failed or was rolled back',
+    ],
+    ['a harmless value that stays', harmless()],
+    ['a failure with a harmless value', harmless(denied), failed],
+    [
+      'a harmless value that is rolled back',
+      release(true, 4, 'old', 'failed', 'fails')(),
+      'a harmless release failed or was rolled back',
+    ],
   ]);
 });
 

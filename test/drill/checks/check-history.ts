@@ -1,4 +1,5 @@
 import { type History } from '../history.js';
+import { checkDirectReleases } from './direct-releases.js';
 import { checkExclusion } from './exclusion.js';
 import { checkExits } from './exits.js';
 import { type Finding } from './finding.js';
@@ -11,6 +12,7 @@ const checks = [
   checkRequests,
   checkReleases,
   checkRollouts,
+  checkDirectReleases,
   checkDatabaseOutages,
   checkExits,
   checkExclusion,

@@ -25,7 +25,13 @@ export function* checkReleases({ releases }: History): Iterable<Finding> {
   }
 }
 
-function problemOf({ isHarmless, status, value, previous, current }: Release): string | undefined {
+export function problemOf({
+  isHarmless,
+  status,
+  value,
+  previous,
+  current,
+}: Pick<Release, 'isHarmless' | 'status' | 'value' | 'previous' | 'current'>): string | undefined {
   if (isHarmless)
     return status === 0 && current === value ? undefined : 'a harmless release failed or was rolled back';
   if (status === 0) return 'a bad release exited with 0';

@@ -1,11 +1,11 @@
 import { type History } from '../history.js';
+import { plannedFailures } from './exposure.js';
 import { type Finding } from './finding.js';
 import { crashedPods, lifetimesOf } from './lifetimes.js';
-import { plannedFailures } from './rollouts.js';
 
 /**
  * Every request succeeds, unless a kill closed its connection, a crashing topic left no process to accept it, or it
- * met a wrong value's canary or a database outage.
+ * met a wrong value or a database outage.
  */
 export function* checkRequests(history: History): Iterable<Finding> {
   const { stopping, killed } = lifetimesOf(history);

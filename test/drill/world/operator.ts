@@ -1,4 +1,4 @@
-import { CenterClient, CenterError, type Instance, type Rollout } from '@conclave/center-api';
+import { CenterClient, CenterError, type Instance, type Rollout, type Verdict } from '@conclave/center-api';
 import { execFile } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -18,20 +18,26 @@ export interface CliResult {
 export interface ReleaseOptions {
   readonly isCancelled: boolean;
   readonly timeoutSeconds?: number;
+  readonly bakeSeconds?: number;
 }
 
 const namespace = { env: 'dev', app: 'shop', namespace: 'env' } as const;
 const author = { kind: 'program', name: 'drill' } as const;
 /** It only detects hangs. */
 const releaseTimeoutSeconds = 300;
+/** Enough for a release that fails a handler or a start, or crashes a process at once. */
+const shortBakeSeconds = 3;
 /** Wrong and harmless values get the same plan. */
 const rolloutPlan = '--rollout 1,100% --bake 10s';
+const usageError = 2;
 const attachHint = /run: conclave (config verdict .*)\n/;
 
 /** Administers the application's configuration. Everything that is checked goes through the packed CLI. */
 export class Operator {
   private readonly center: CenterClient;
   private readonly closed = new AbortController();
+  /** False for the packages of 0.4.0 and earlier, whose CLI accepts `--bake` only for a rollout. */
+  private canBake = true;
 
   constructor(
     private readonly member: MemberProcess,
@@ -51,22 +57,31 @@ export class Operator {
     writeFileSync(join(this.folder, '.env'), entries.map(([name, value]) => `${name}=${value}\n`).join(''));
     await this.succeed('config import .env --app shop --create --secret DB_PASSWORD JWT_SECRET');
     rmSync(join(this.folder, '.env'));
-    await this.succeed('config release shop/env');
+    this.canBake = (await this.cli('config release shop/env --bake 1s')).status !== usageError;
+    if (!this.canBake) await this.succeed('config release shop/env');
     return this.succeed('tokens create shop --url');
   }
 
   /** After a cancellation, the result is that of the command that the CLI has suggested. Earlier CLIs suggest none. */
   async release(
-    settings: Settings,
-    { isCancelled, timeoutSeconds = releaseTimeoutSeconds }: ReleaseOptions,
+    values: Readonly<Record<string, string>>,
+    { isCancelled, timeoutSeconds = releaseTimeoutSeconds, bakeSeconds = shortBakeSeconds }: ReleaseOptions,
   ): Promise<CliResult> {
-    await this.center.editDraft(namespace, { set: settings });
+    await this.center.editDraft(namespace, { set: values });
+    const bake = this.canBake ? ` --bake ${bakeSeconds}s` : '';
     const result = await this.cli(
-      `config release shop/env --wait 100% --rollback-on-failure --timeout ${timeoutSeconds}s`,
+      `config release shop/env --wait 100% --rollback-on-failure --timeout ${timeoutSeconds}s${bake}`,
       isCancelled ? attachHint : undefined,
     );
     const attach = attachHint.exec(result.output)?.[1];
     return isCancelled && attach !== undefined ? this.cli(attach) : result;
+  }
+
+  /** That of the current release, or of the one that it has rolled back automatically. */
+  async verdict(): Promise<Verdict> {
+    const verdict = await this.center.verdict(namespace);
+    if (verdict === undefined) throw new Error('the release has no verdict');
+    return verdict;
   }
 
   /** Uses the policy of a production environment, and returns the rollout's ID. */

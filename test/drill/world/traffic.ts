@@ -23,19 +23,19 @@ const note =
  * Starts three clients that pay and one that reads notes, and returns a function that stops them. Each waits for
  * its response, so a slow machine builds up no queue.
  *
- * @param hasRollouts adds users of the other routes, and a client that records the values of each pod.
+ * @param hasValues adds users of the other routes, and a client that records the values of each pod.
  */
 export async function startTraffic(
   url: string,
   exchanges: Exchange[],
-  hasRollouts: boolean,
+  hasValues: boolean,
 ): Promise<() => Promise<void>> {
   const { token } = JSON.parse((await send(`${url}/tokens`, { method: 'POST' }))!.body) as { token: string };
   const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' };
   let payments = 0;
   const payer = { method: 'POST', nextPath: () => `/payments/${++payments}`, intervalMs: paymentIntervalMs };
   const reader = { headers, nextPath: () => '/notes', intervalMs: 400 };
-  const clients = [payer, payer, payer, reader, ...(hasRollouts ? await rolloutClients(url, headers) : [])];
+  const clients = [payer, payer, payer, reader, ...(hasValues ? await valueClients(url, headers) : [])];
 
   let isRunning = true;
   const running = clients.map(async (client: Client) => {
@@ -53,7 +53,7 @@ export async function startTraffic(
 }
 
 /** First adds a note for each user to translate. */
-async function rolloutClients(url: string, headers: SendOptions['headers']): Promise<Client[]> {
+async function valueClients(url: string, headers: SendOptions['headers']): Promise<Client[]> {
   const addition = { method: 'POST', headers, body: JSON.stringify({ text: note }) };
   const clients: Client[] = [];
   for (let id = 1; id <= users; id++) {

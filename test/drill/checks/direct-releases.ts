@@ -1,0 +1,30 @@
+import { type DirectRelease, type History } from '../history.js';
+import { type Exposure, exposureOf } from './exposure.js';
+import { type Finding } from './finding.js';
+import { problemOf } from './releases.js';
+
+export function* checkDirectReleases(history: History): Iterable<Finding> {
+  for (const release of history.directReleases) {
+    const { key, value, status, current, output, endedAt: at } = release;
+    const exposure = exposureOf(history, release);
+    const problem = release.isHarmless ? problemOf(release) : problemOfWrongValue(release, exposure);
+    const evidence = `${key}=${value}: ${exposure.harm ?? 'no harm'}, exit code ${status}, current value ${current}`;
+    if (problem !== undefined) yield { problem, at, evidence: `${evidence}\n${output.trim()}` };
+  }
+}
+
+/** What the clients have seen decides whether it must be rolled back. Its requests must be the verdict's reason. */
+function problemOfWrongValue(
+  release: DirectRelease,
+  { harm, hasServerErrors }: Exposure,
+): string | undefined {
+  const { status, value, current, reported } = release;
+  const effects = (reported.work?.findings ?? []).map(({ effect }) => effect);
+  if (harm === undefined) return 'a wrong value was not tested, because it harmed no request';
+  if (hasServerErrors)
+    return problemOf(release) ?? (effects.includes('fails') ? undefined : 'a verdict missed server errors');
+  if (status !== 0 || current !== value) return 'a value without server errors failed or was rolled back';
+  return reported.state === 'untested' && effects.includes('warns')
+    ? undefined
+    : 'a wrong value got no warning';
+}
