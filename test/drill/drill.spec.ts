@@ -1,12 +1,19 @@
 // @slow
+import { execFileSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
 import { postgresPrograms } from '../e2e/sdk/postgres-server.js';
-import { hasProgram } from '../members/member-process.js';
+import { hasProgram, repositoryRoot } from '../members/member-process.js';
 import { runDrill } from './drill.js';
 import { stepKinds } from './plan.js';
 import { report } from './report.js';
 
 const hasServers = postgresPrograms !== undefined && hasProgram('redis-server');
+
+// Vitest resolves imports from the sources of `apps`, which the compiled drill cannot.
+it('loads as `npm run drill` does', () => {
+  const options = { cwd: repositoryRoot, encoding: 'utf8' } as const;
+  expect(execFileSync(process.execPath, ['test/dist/drill/main.js', '--help'], options)).toContain('--only');
+});
 
 describe.runIf(hasServers)('the deployment drill (install postgresql and redis-server)', () => {
   it('finds nothing in a deployment with a release, a kill, a crash loop and a wrong address', async ({

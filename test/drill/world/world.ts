@@ -5,7 +5,6 @@ import { parse } from 'dotenv';
 import { Client } from 'pg';
 import { RedisServers } from '../../benchmark/latency/redis-servers.js';
 import { PackedPackages } from '../../e2e/packages/packed-packages.js';
-import { databasePassword } from '../../e2e/packages/reference-app.js';
 import { PostgresServer } from '../../e2e/sdk/postgres-server.js';
 import { freePorts, MemberProcess } from '../../members/member-process.js';
 import { emptyHistory, type History, type Row, type Settings } from '../history.js';
@@ -38,6 +37,8 @@ export interface World {
 type Defer = (cleanup: () => unknown) => void;
 
 type Variables = Readonly<Record<string, string>>;
+
+const databasePassword = 'the-password-of-the-drill';
 
 /** Starts everything except the pods. */
 export async function startWorld(logFolder: string, defer: Defer): Promise<World> {
