@@ -164,7 +164,7 @@ describe.runIf(hasServers && hasMariaDb)(
       const release = (flags: string) => app.conclave(`config release shop/env ${flags}`);
       for (let round = 1; round <= rotations; round += 1) {
         await logins.add(`user${round}`);
-        const { stdout } = await release('--wait 100% --rollback-on-failure').exits(0);
+        const { stdout } = await release('--wait 100% --rollback-on-failure --bake 3s').exits(0);
         expect(stdout).toMatch(
           /on 3 instances, no resource uses the value of DB_PASSWORD, DB_USER, LEDGER_URL, REDIS_URL .*revoke it$/m,
         );

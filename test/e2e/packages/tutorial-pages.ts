@@ -53,6 +53,7 @@ export function replacementsOf(diff: string): (readonly [from: string, to: strin
 const masks: readonly (readonly [RegExp, string])[] = [
   [/\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d(\.\d+)?)?Z?/g, 'TIME'],
   [/\b\d+(\.\d+)? ?m?s\b/g, 'DURATION'],
+  [/\b[1-9]\d*(?= (of \d+ failed|failed|requests|before))/g, 'COUNT'],
   [/\bbuild [\da-f]{12}\b/g, 'BUILD'],
   [/\b[\w.-]+-\d{2,7}\b/g, 'INSTANCE'],
   [/[ \t]+/g, ' '],

@@ -39,6 +39,8 @@ export class TutorialReader {
     for (const step of await stepsOf(page)) {
       const { lang, label, code, introduction } = step;
       if (runsElsewhere.test(code)) continue;
+      const [, stopped] = /Ctrl\+C in terminal (\d)/.exec(introduction) ?? [];
+      if (stopped !== undefined) await this.interrupt(`Terminal ${stopped}`);
       if (lang === 'sql') this.app.postgresLogins.execute(code);
       else if (label === undefined) await this.run(step);
       else if (label.startsWith('Terminal ')) await this.start(step);
@@ -55,13 +57,12 @@ export class TutorialReader {
     const attempt = async (): Promise<void> => {
       const command = this.app.shell(script, this.variables());
       expect(await command.ended, `${code}\n${command.output}`).toBe(status);
-      const real = this.withPagePorts(command.output);
-      if (output !== undefined && !isShownAs(real, output)) expect(real, code).toBe(output);
+      if (output !== undefined) this.expectOutput(command, output, code);
     };
     await (repeatable.test(code) ? vi.waitFor(attempt, { ...patiently, interval: 2_000 }) : attempt());
   }
 
-  /** Runs a block in its own terminal, in place of the previous one, and waits until it serves. */
+  /** Runs a block in its own terminal, in place of the previous one, and waits for the output that the page shows. */
   private async start(step: Step): Promise<void> {
     const name = step.label!;
     await this.interrupt(name);
@@ -69,10 +70,14 @@ export class TutorialReader {
     const command = this.app.shell(this.localized(step.code), this.variables());
     this.terminals.set(name, { step, command });
     if (instanceTerminals.includes(name)) await command.url();
-    else await expect.poll(() => command.output, { timeout: 120_000 }).toContain('ready to serve');
     if (step.output === undefined) return;
-    const isShown = (): boolean => isShownAs(this.withPagePorts(command.output), `…\n${step.output}\n…`);
-    await expect.poll(isShown, { message: `${step.output} in:\n${command.output}` }).toBe(true);
+    const shown = `…\n${step.output}\n…`;
+    await vi.waitFor(() => this.expectOutput(command, shown, step.code), patiently);
+  }
+
+  private expectOutput(command: Command, shown: string, code: string): void {
+    const real = this.withPagePorts(command.output);
+    if (!isShownAs(real, shown)) expect(real, code).toBe(shown);
   }
 
   /** Ctrl+C, which a terminal sends to the whole process group. */

@@ -21,6 +21,14 @@ it.each([
   );
 });
 
+it.each([
+  [true, '41 of 41 failed with the release, 0 of 28 before'],
+  [false, '0 of 41 failed with the release, 0 of 28 before'],
+  [false, '41 of 41 failed with the release, 3 of 28 before'],
+])('ignores the number of requests, but not whether any have failed: %s for %j', (matches, shown) => {
+  expect(isShownAs('52 of 53 failed with the release, 0 of 9 before', shown)).toBe(matches);
+});
+
 // Each step needs those before it. The tutorial starts its own servers, and the others use a member with authentication.
 describe.runIf(hasServers)('the application of the tutorial (install postgresql and redis-server)', () => {
   let app: ReferenceApp;
