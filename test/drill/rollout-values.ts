@@ -7,6 +7,8 @@ export interface RolloutValue {
   readonly key: RolloutVariable;
   /** For `TRANSLATOR_URL`, only the path, because the translator's port changes with each run. */
   readonly value: string;
+  /** Set when every request to some route gets a 500. Other wrong values reject or slow requests. */
+  readonly causesServerErrors?: true;
   readonly during?: Disturbance | undefined;
 }
 
@@ -14,13 +16,13 @@ export interface RolloutValue {
 const values = {
   'wrong-audience': { key: 'JWT_AUDIENCE', value: 'shop-staging' },
   'wrong-body-limit': { key: 'BODY_LIMIT', value: '100' },
-  'wrong-upstream': { key: 'TRANSLATOR_URL', value: '/v1' },
+  'wrong-upstream': { key: 'TRANSLATOR_URL', value: '/v1', causesServerErrors: true },
   'wrong-pool-size': { key: 'DB_POOL_SIZE', value: '1' },
   'wrong-pattern': { key: 'SPAM_PATTERN', value: String.raw`casino|lottery|(\w+\s?)+\.biz` },
-  'wrong-timeout': { key: 'TRANSLATOR_TIMEOUT_MS', value: '10' },
+  'wrong-timeout': { key: 'TRANSLATOR_TIMEOUT_MS', value: '10', causesServerErrors: true },
   'wrong-rate-limit': { key: 'RATE_LIMIT_PER_MINUTE', value: '100' },
-  'wrong-language': { key: 'SEARCH_LANGUAGE', value: 'en' },
-  'wrong-page-size': { key: 'NOTES_PAGE_SIZE', value: '-1' },
+  'wrong-language': { key: 'SEARCH_LANGUAGE', value: 'en', causesServerErrors: true },
+  'wrong-page-size': { key: 'NOTES_PAGE_SIZE', value: '-1', causesServerErrors: true },
   'wrong-maintenance': { key: 'MAINTENANCE', value: 'true' },
 
   'good-body-limit': { key: 'BODY_LIMIT', value: '1mb' },

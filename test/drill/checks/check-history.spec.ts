@@ -270,7 +270,7 @@ describe('direct releases', () => {
   /** The pods `a` and `b` get the value. */
   const release =
     (
-      isHarmless: boolean,
+      kind: 'harmless' | 'failing' | 'rejecting',
       status: number,
       current: string,
       state: Verdict['state'],
@@ -288,33 +288,43 @@ describe('direct releases', () => {
           settledAt: 300,
           output: '',
           reported: { state, work: effect && { findings: [{ effect }] } } as unknown as Verdict,
-          isHarmless,
+          isHarmless: kind === 'harmless',
+          ...(kind === 'failing' && { causesServerErrors: true }),
           status,
           current,
         },
       ],
     });
-  const rolledBack = release(false, 4, 'old', 'failed', 'fails');
-  const warned = release(false, 0, 'new', 'untested', 'warns');
-  const harmless = release(true, 0, 'new', 'working');
+  const rolledBack = release('failing', 4, 'old', 'failed', 'fails');
+  const warned = release('rejecting', 0, 'new', 'untested', 'warns');
+  const harmless = release('harmless', 0, 'new', 'working');
   const [serverError, denied] = [request('b', 500), request('b', 401)];
   const failed = 'a request failed';
   const unwarned = 'a wrong value got no warning';
   check([
     ['server errors that are rolled back', rolledBack(serverError, request('a', 500, 295))],
-    ['server errors with only a warning', warned(serverError), 'a bad release exited with 0'],
+    [
+      'server errors with only a warning',
+      release('failing', 0, 'new', 'untested', 'warns')(serverError),
+      'a bad release exited with 0',
+    ],
     [
       'server errors without a rollback',
-      release(false, 4, 'new', 'failed', 'fails')(serverError),
+      release('failing', 4, 'new', 'failed', 'fails')(serverError),
       'a bad release was not rejected and rolled back',
     ],
     [
       'server errors with a rollback for another reason',
-      release(false, 4, 'old', 'failed')(serverError),
+      release('failing', 4, 'old', 'failed')(serverError),
       'a verdict missed server errors',
     ],
     ['a server error after the recovery', rolledBack(serverError, request('a', 500, 301)), failed],
     ['a server error on a pod without the value', rolledBack(serverError, request('c', 500)), failed],
+    [
+      'a rollback without server errors',
+      rolledBack(denied),
+      'a wrong value was not tested, because it caused no server error',
+    ],
     ['client errors with a warning', warned(denied)],
     ['slower requests with a warning', warned(request('b', 200, 150, 31))],
     [
@@ -322,18 +332,22 @@ describe('direct releases', () => {
       warned(request('b', 200, 150, 30)),
       'a wrong value was not tested, because it harmed no request',
     ],
-    ['client errors without a warning', release(false, 0, 'new', 'untested')(denied), unwarned],
-    ['client errors in a working release', release(false, 0, 'new', 'working', 'warns')(denied), unwarned],
+    ['client errors without a warning', release('rejecting', 0, 'new', 'untested')(denied), unwarned],
+    [
+      'client errors in a working release',
+      release('rejecting', 0, 'new', 'working', 'warns')(denied),
+      unwarned,
+    ],
     [
       'client errors that are rolled back',
-      rolledBack(denied),
+      release('rejecting', 4, 'old', 'failed', 'fails')(denied),
       'a value without server errors failed or was rolled back',
     ],
     ['a harmless value that stays', harmless()],
     ['a failure with a harmless value', harmless(denied), failed],
     [
       'a harmless value that is rolled back',
-      release(true, 4, 'old', 'failed', 'fails')(),
+      release('harmless', 4, 'old', 'failed', 'fails')(),
       'a harmless release failed or was rolled back',
     ],
   ]);

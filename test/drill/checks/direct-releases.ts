@@ -13,15 +13,17 @@ export function* checkDirectReleases(history: History): Iterable<Finding> {
   }
 }
 
-/** What the clients have seen decides whether it must be rolled back. Its requests must be the verdict's reason. */
+/** The clients must have seen its harm, and their requests must be the verdict's reason. */
 function problemOfWrongValue(
   release: DirectRelease,
   { harm, hasServerErrors }: Exposure,
 ): string | undefined {
-  const { status, value, current, reported } = release;
+  const { causesServerErrors = false, status, value, current, reported } = release;
   const effects = (reported.work?.findings ?? []).map(({ effect }) => effect);
   if (harm === undefined) return 'a wrong value was not tested, because it harmed no request';
-  if (hasServerErrors)
+  if (causesServerErrors && !hasServerErrors)
+    return 'a wrong value was not tested, because it caused no server error';
+  if (causesServerErrors)
     return problemOf(release) ?? (effects.includes('fails') ? undefined : 'a verdict missed server errors');
   if (status !== 0 || current !== value) return 'a value without server errors failed or was rolled back';
   return reported.state === 'untested' && effects.includes('warns')
