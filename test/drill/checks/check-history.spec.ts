@@ -328,6 +328,13 @@ describe('direct releases', () => {
     ['client errors with a warning', warned(denied)],
     ['slower requests with a warning', warned(request('b', 200, 150, 31))],
     [
+      'slower requests while another pod awaits its restart',
+      warned(request('b', 200, 150, 31), request('c', 200), request('c', 200), {
+        ...sighting('c'),
+        endedAt: 190,
+      }),
+    ],
+    [
       'a wrong value without an effect',
       warned(request('b', 200, 150, 30)),
       'a wrong value was not tested, because it harmed no request',

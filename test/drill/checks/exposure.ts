@@ -31,7 +31,9 @@ export function exposureOf({ exchanges }: History, change: ValueChange): Exposur
   const pods = [...new Set(sightings.map(({ pod }) => pod))];
   const from = sightings.at(0)?.at ?? Infinity;
   const since = during.filter((each) => from <= each.startedAt && each.startedAt <= endedAt);
-  const exposed = since.filter((each) => pods.includes(podOf(each)));
+  // Pods that need a restart get the value in turns.
+  const fromByPod = new Map(sightings.toReversed().map(({ pod, at }) => [pod, at]));
+  const exposed = since.filter((each) => each.startedAt >= (fromByPod.get(podOf(each)) ?? Infinity));
   const others = since.filter((each) => !pods.includes(podOf(each)));
   const earlier = exchanges.filter((each) => overlaps(each, startedAt - baselineMs, startedAt));
   return {
