@@ -146,7 +146,7 @@ export const accessZh: Readonly<Record<keyof typeof accessEn, string>> = {
   access: '访问控制',
   accessHit: '访问控制：身份认证、应用令牌',
   wholeStore: '集群',
-  open: '未启用',
+  open: '未认证',
   storeIsOpen: '身份认证未启用。',
   secureIt: '设置身份认证',
   secureTitle: '设置身份认证',

@@ -42,7 +42,7 @@ export const evidenceEn = {
   'workEffect_already-failing': 'Only a warning, because the instances were failing before the release.',
   chartPast: 'Before (average)',
   chartNoPast: 'No earlier counts',
-  chartLatest: 'Last count',
+  chartLatest: 'Latest',
   chartChange_release: 'Release',
   chartChange_canary: 'Start',
   chartRollback: 'Rollback',

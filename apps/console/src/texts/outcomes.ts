@@ -17,7 +17,7 @@ export const outcomesEn = {
   failedElection_yielded: 'The leader of {{name}} failed, and has yielded to a standby',
   outcomeCause_restart: 'The application is restarting.',
   'outcomeCause_health-check': 'Waiting for a health check.',
-  'outcomeCause_restart-needed': 'Keys that have changed since its start apply only at a restart.',
+  'outcomeCause_restart-needed': 'Keys that have changed since the instance started apply only at a restart.',
   outcomeCause_unused: 'The application does not read the changed keys.',
   outcomeCause_unchecked: 'No change handler, resource, job, restart or health check has tested it.',
   outcomeCause_unhealthy: 'The application was already unhealthy.',

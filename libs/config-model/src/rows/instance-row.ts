@@ -8,6 +8,7 @@ import { type Coordination, coordinationField, coordinationOf } from './coordina
 import { healthOf, type InstanceHealth } from './instance-health.js';
 import { type InstanceOutcome, outcomeOf } from './instance-outcome.js';
 import { isShortString, type LocalSource, localSourcesOf, sourceLimits } from './local-sources.js';
+import { finishedWorkOf, type RouteCounts } from './request-counts.js';
 import { type RotatedPath, rotatedOf } from './rotated-path.js';
 import { RowReader, rowVersion } from './row-reader.js';
 
@@ -136,6 +137,8 @@ export interface InstanceRow {
   readonly stopping?: true | undefined;
   /** Set with `stopping` when no signal has asked the process to stop, as for a task that has done its work. */
   readonly finished?: true | undefined;
+  /** Set with `finished`: its work other than requests, which is the past of its build's next tasks. */
+  readonly finishedWork?: readonly RouteCounts[] | undefined;
   /** Set just before a client that has failed deletes its row. Other unannounced rows end up to a TTL after their process. */
   readonly crashed?: true | undefined;
   /** Scope, lock leases and declared names. Absent for older SDKs, and for instances that use none. */
@@ -180,6 +183,7 @@ export function encodeInstance(row: InstanceRow): string {
     starting: row.starting,
     stopping: row.stopping,
     finished: row.finished,
+    finishedWork: row.finishedWork,
     crashed: row.crashed,
     sharedId,
     capabilities: row.capabilities,
@@ -230,6 +234,7 @@ export function decodeInstance(text: string): InstanceRow {
     ...(row.raw('starting') === true ? { starting: true } : {}),
     ...(row.raw('stopping') === true ? { stopping: true } : {}),
     ...(row.raw('finished') === true ? { finished: true } : {}),
+    ...finishedWorkOf(row.raw('finishedWork')),
     ...(row.raw('crashed') === true ? { crashed: true } : {}),
     ...(row.has('sharedId') ? sharedIdOf(row.object('sharedId')) : {}),
     ...(coordination === undefined ? {} : { coordination }),

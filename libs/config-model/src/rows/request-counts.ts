@@ -41,6 +41,7 @@ export const requestLimits = {
   routeLength: 120,
   samples: 64,
   namesPerKind: 50,
+  finishedNames: 20,
   errorCodes: 5,
   errorCodeLength: 48,
 } as const;
@@ -104,6 +105,16 @@ export function requestSamplesOf(list: ConfigValue | undefined): readonly Reques
       }),
     };
   });
+}
+
+/** Like {@link requestSamplesOf}, for the work in a task's last report. */
+export function finishedWorkOf(list: ConfigValue | undefined): {
+  readonly finishedWork?: readonly RouteCounts[];
+} {
+  if (!isList(list)) return {};
+  return {
+    finishedWork: list.slice(0, requestLimits.finishedNames).flatMap(routeCountsOf).filter(isKnownWork),
+  };
 }
 
 /** A kind from a later version must not count as a request. */

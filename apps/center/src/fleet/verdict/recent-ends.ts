@@ -9,6 +9,7 @@ import { type Report } from '../instance/taken-releases.js';
 /** Longer than Kubernetes waits before it restarts a container. */
 const rememberedMs = 6 * 60_000;
 const deathsPerApp = 50;
+const tasksPerBuild = 20;
 
 export interface End extends Report {
   /** When this center saw it. A killed process has died up to a lease's TTL earlier. */
@@ -28,8 +29,8 @@ export function identityOf({ id, row }: Report): string {
 export class RecentEnds {
   private readonly reports = new Map<string, Report>();
   private readonly byApp = new Map<string, readonly End[]>();
-  /** The last one of each app and build, oldest first. */
-  private readonly finished = new Map<string, End>();
+  /** By app and build, the longest idle first. */
+  private readonly finished = new Map<string, readonly End[]>();
 
   constructor(private readonly clock: CenterClock) {}
 
@@ -38,8 +39,10 @@ export class RecentEnds {
     return [...this.byApp.values()].flat().filter(({ id }) => id.env === env);
   }
 
+  /** Those of each build are oldest first. */
   tasksIn(env: string): readonly End[] {
-    return [...this.finished.values()].filter(({ id }) => id.env === env);
+    const oldest = this.clock.wall() - rememberedMs;
+    return [...this.finished.values()].flat().filter(({ id, at }) => id.env === env && at > oldest);
   }
 
   /** @param isFirst true when earlier views may have been missed, and with them the announcements of stops. */
@@ -75,10 +78,12 @@ export class RecentEnds {
   /** A task can close its client and then exit with an error. */
   private noteTask(report: Report): void {
     const [key, at] = [JSON.stringify([appPath(report.id), report.row.build]), this.clock.wall()];
+    const others = (this.finished.get(key) ?? []).filter((end) => identityOf(end) !== identityOf(report));
+    const ends = report.row.crashed === true ? others : [...others, { ...report, at }];
     this.finished.delete(key);
-    if (report.row.crashed !== true) this.finished.set(key, { ...report, at });
-    for (const [oldest, end] of this.finished) {
-      if (at - end.at < rememberedMs) break;
+    if (ends.length > 0) this.finished.set(key, ends.slice(-tasksPerBuild));
+    for (const [oldest, each] of this.finished) {
+      if (at - each.at(-1)!.at < rememberedMs) break;
       this.finished.delete(oldest);
     }
   }

@@ -25,6 +25,7 @@ export interface StoredDocument extends VerdictDocument {
   readonly evidence: readonly StoredEvidence[];
   /** The release that it has replaced; "0" for none. */
   readonly previous: Int64;
+  readonly previousAt?: number | undefined;
   /** Only centers of 0.4.0 read it. */
   readonly hadInstances: boolean;
 }
@@ -51,6 +52,8 @@ export interface EarlierDeath {
   /** The time until the release. */
   readonly ageMs: number;
   readonly wasUp: boolean;
+  readonly build?: string | undefined;
+  readonly startedAt?: number | undefined;
 }
 
 export interface StoredLaterFailure {

@@ -85,6 +85,7 @@ export class ReleasePolicies {
       namespace: id.namespace,
       release: String(numbers.get(formatRef(id))),
       previous: String(current?.row.release ?? 0n),
+      previousAt: current?.release?.createdAt,
       hadInstances: readers[at]!.some(({ row }) => row.stopping !== true),
       evidence: [],
     }));

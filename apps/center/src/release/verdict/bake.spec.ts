@@ -140,6 +140,24 @@ describe('a bake', () => {
     expect(await world.verdictAfter(65)).toMatchObject({ state, work: { findings: [{ effect }] } });
   });
 
+  it.each([
+    ['succeeded', ['3 restores 1', '2 failed', '1']],
+    ['failed', ['2 untested', '1']],
+  ])('compares a task with the last runs of its build, whose jobs %s', async (before, history) => {
+    const work: Work = (mode, counter, now) => jobs(before === 'failed' ? '/pay' : mode, counter, now);
+    const run = async (name: string) => {
+      const { client, clock } = await world.start(name, { work });
+      await world.verdictAfter(9);
+      await client.close();
+      clock.suspend();
+    };
+    for (const name of ['a', 'b', 'c', 'd']) await run(name);
+    await world.release('/pay');
+    for (const name of ['e', 'f', 'g', 'h', 'i', 'j', 'k']) await run(name);
+    await world.verdictAfter(35);
+    expect(await world.history()).toEqual(history);
+  });
+
   it('reports failures that a short past cannot prove, and does not call them working', async () => {
     let count = 0;
     await world.start('a', {

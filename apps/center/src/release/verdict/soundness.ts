@@ -15,12 +15,28 @@ export function withSoundness(
   document: StoredDocument,
   pasts: Pasts,
 ): readonly ProcessResult[] {
-  const deaths = [
+  const tasks = (row.taskBuilds ?? []).filter(({ app }) => app === results[0]?.app);
+  const earlier = [
     ...(row.earlierDeaths ?? []).filter(({ app }) => app === results[0]?.app),
     ...results
       .filter(({ presence }) => presence === 'dead')
-      .map(({ app, instance, isStarting }) => ({ app, instance, ageMs: 0, wasUp: !isStarting })),
+      .map(({ app, instance, isStarting, build, process }) => ({
+        app,
+        instance,
+        ageMs: 0,
+        wasUp: !isStarting,
+        build,
+        startedAt: process.last.row.startedAt,
+      })),
   ];
+  const wasSurvivable = ({ build, startedAt = Infinity, ageMs, wasUp }: EarlierDeath): boolean => {
+    const lastedMs = row.releasedAt - ageMs - Math.max(startedAt, document.previousAt ?? Infinity);
+    return (
+      (wasUp && lastedMs > defaultVerdictBakeMs + deathDelayMs) || tasks.some((task) => task.build === build)
+    );
+  };
+  // As with this release, one death is a coincidence if the previous release has outlasted a bake or a task.
+  const deaths = earlier.length === 1 && earlier.every(wasSurvivable) ? [] : earlier;
   const isCrashing = isCrashingApp(deaths);
   const originals = results.flatMap((result): ProcessResult | [] => {
     const { first } = result.process;
@@ -32,7 +48,6 @@ export function withSoundness(
   });
   const byName = new Map(originals.map(({ instance, before }) => [instance, before]));
   const sound = originals.filter(({ before }) => before === 'sound');
-  const tasks = (row.taskBuilds ?? []).filter(({ app }) => app === results[0]?.app);
   const soundBuilds = new Set([...sound, ...tasks].map(({ build }) => build));
   const hasVacancy =
     originals.length === 0 ? tasks.length > 0 : sound.some(({ presence }) => presence !== 'running');

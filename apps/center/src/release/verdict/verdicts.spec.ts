@@ -163,6 +163,17 @@ describe('a changing fleet', () => {
     expect(await world.verdictAfter(70)).toMatchObject({ state: 'failed', notRolledBack: 'not-caused' });
   });
 
+  it('rolls back for the successor of an instance that had long run the previous release', async () => {
+    const first = await world.start('a');
+    await stateAfter(90);
+    await crash(first);
+    const successor = await world.start('a');
+    await world.release('good');
+    await stateAfter(5);
+    await crash(successor);
+    expect((await world.verdictAfter(1))?.rollback).toBeDefined();
+  });
+
   it('keeps a hotfix for a crash loop whose process was up at the release', async () => {
     await crash(await world.start('a'));
     const doomed = await world.start('a');

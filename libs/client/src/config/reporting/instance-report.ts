@@ -47,6 +47,7 @@ export interface ReportDependencies extends PlacementDependencies {
   /** Undefined without the permission to watch checks, so that the center does not wait for this instance. */
   readonly responder: () => ReportPeer['respond'];
   readonly countsRequests: () => boolean;
+  readonly finishedWork: () => InstanceRow['finishedWork'];
   readonly jobs: () => InstanceRow['jobs'];
   readonly build: () => string;
   readonly declarations: Declarations;
@@ -363,6 +364,7 @@ export class InstanceReport implements ReportPeer {
     const { instanceId, alias, labels, address } = settings.traits;
     const shared = alias === undefined ? {} : { sharedId: { instanceId, alias } };
     const stopping = this.isStopping;
+    const finished = stopping && !end.isSignalled;
     return {
       ...state,
       sdk: sdkVersion,
@@ -374,7 +376,8 @@ export class InstanceReport implements ReportPeer {
         (!stopping && this.context.phase.current === 'starting' && !this.context.phase.isUninitialized) ||
         undefined,
       stopping: stopping || undefined,
-      finished: (stopping && !end.isSignalled) || undefined,
+      finished: finished || undefined,
+      finishedWork: finished ? this.context.finishedWork() : undefined,
       keyIds: settings.secretKeys.ids,
       build,
       ...shared,

@@ -1,4 +1,10 @@
-import { type Coordination, type InstanceHealth, plainPath } from '@conclave/config-model';
+import {
+  type Coordination,
+  type InstanceHealth,
+  plainPath,
+  requestLimits,
+  type RouteCounts,
+} from '@conclave/config-model';
 import { filter, Subscription, take } from 'rxjs';
 import { type OnConfigWarning } from '../../base/config-warning.js';
 import { type ProcessEnd } from '../../base/exit/last-report.js';
@@ -24,6 +30,7 @@ import { type Rotations } from '../resources/rotations.js';
 import { type JobOutcomes } from '../serving/job-outcomes.js';
 import { type Outcomes, presumedStartMs } from '../serving/outcomes.js';
 import { changedPaths } from '../serving/view-changes.js';
+import { redactedSample } from './redacted-sample.js';
 import { rolloutPresence } from './rollout-presence.js';
 import { RunningReleases } from './running-releases.js';
 import { type SourceReport, sourceReport } from './source-report.js';
@@ -155,6 +162,14 @@ export class InstanceReporter {
     this.context.phase.on('stopping', () => this.subscriptions.add(requests.pauseProbes()));
   }
 
+  /** A part of the names would be a wrong past for the others. */
+  private finishedWork(): readonly RouteCounts[] | undefined {
+    if (this.requests === undefined) return undefined;
+    const redact = (name: string): string => redactRoute(name, this.parts.secrets.all);
+    const { work = [] } = redactedSample(this.requests.sample('totals'), redact);
+    return work.length === 0 || work.length > requestLimits.finishedNames ? undefined : work;
+  }
+
   private onOutcome(reader: ConfigReader): void {
     if (this.parts.outcomes.awaitsHealth) this.healthChecks.valuesChanged();
     reader.lastRun?.update();
@@ -258,6 +273,7 @@ export class InstanceReporter {
       build: () => build.current(),
       responder: () => (this.responder?.isWatching === true ? this.responder.respondAsMember : undefined),
       countsRequests: () => this.requests !== undefined || settings.wiring.members?.hasCounters === true,
+      finishedWork: () => this.finishedWork(),
       collect: () => this.running.collect(),
       delayMs: () => pacing.delayMs(context.random),
       jobs: () => this.parts.jobs.onCanary(),

@@ -50,10 +50,11 @@ function failedProbes(name: string, periods: readonly Period[], past: Past | und
 
 /** The instance gets almost none of the work that it had, while the others get at least as much. */
 function lostWork(name: string, periods: readonly Period[], past: Past | undefined): Match | undefined {
-  if (past?.ms === undefined) return undefined;
+  const own = past?.own;
+  if (own?.ms === undefined) return undefined;
   const perMs = Math.min(
-    failuresIn(past.tally.get(name)).total / past.ms,
-    (past.latest.get(name)?.total ?? 0) / latestWorkMs,
+    failuresIn(new Map(own.routes).get(name)).total / own.ms,
+    (new Map(own.latest).get(name)?.total ?? 0) / latestWorkMs,
   );
   if (perMs === 0) return undefined;
   const lastingMs = Math.max(lostTraffic.lastingMs, lostTraffic.expectedMin / perMs);

@@ -118,10 +118,11 @@ function matchesOn(
 function hasOnlyAddedNotFound(cells: readonly Cell[], route: string, past: Past | undefined): boolean {
   const foundIn = (counts = noCounts): number => totalOf(counts) - counts[requestOutcomes.notFound]!;
   const { affected: found, total } = ratioOf(cells, 'canary', foundIn);
-  if (past?.ms === undefined || found === total) return false;
-  const earlier = foundIn(past.tally.get(route));
+  const own = past?.own;
+  if (own?.ms === undefined || found === total) return false;
+  const earlier = foundIn(new Map(own.routes).get(route));
   if (found === 0 && earlier + ratioOf(cells, 'others', foundIn).affected > 0) return false;
-  const scale = durationOf(cells) / past.ms;
+  const scale = durationOf(cells) / own.ms;
   const noise = confidence.canary * Math.sqrt(earlier * scale * (1 + scale));
   return earlier * scale - found <= Math.max((total - found) / 2, noise);
 }

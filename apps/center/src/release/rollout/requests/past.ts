@@ -31,8 +31,8 @@ const failuresMin = 3;
 export interface Past {
   readonly tally: Tally;
   readonly latest: ReadonlyMap<string, RequestRatio>;
-  /** Only for one instance's own past, because it predicts the amount of work. */
-  readonly ms?: number | undefined;
+  /** Only for one instance: its own past, which predicts the amount of its work. */
+  readonly own?: StoredPast | undefined;
   readonly isFailing: boolean;
 }
 
@@ -131,11 +131,10 @@ export class Pasts {
     const latest = new Map<string, RequestRatio>();
     for (const [name, ratio] of pasts.flatMap((past) => past.latest ?? []))
       latest.set(name, sumOfRatios([latest.get(name), ratio]));
-    const isOwn = pasts.length === 1 && instances.every((each) => nameOf(each) === nameOf(pasts[0]!));
     return {
       tally: tallyOfPasts(pasts),
       latest,
-      ms: isOwn ? pasts[0]!.ms : undefined,
+      own: instances.length === 1 ? pasts.find((past) => nameOf(past) === nameOf(instances[0]!)) : undefined,
       isFailing: instances.some((each) => each.wasFailing === true || this.wasFailing(each)),
     };
   }
@@ -144,12 +143,13 @@ export class Pasts {
     return tallyOfPasts(this.stored.filter((past) => past.app === app));
   }
 
-  /** A new or idle process takes the past of its build. An older one that was not sampled may have been failing alone. */
+  /** A new or quiet process takes the past of its build. An older one that was not sampled may have been failing alone. */
   private sourcesOf(instance: Counted): readonly StoredPast[] {
     const own = this.byName.get(nameOf(instance));
     if (own === undefined) return instance.isNew === true ? this.ofBuild(instance) : [];
-    const isSameBuild = own.build === undefined || buildOf(own) === buildOf(instance);
-    return isSameBuild && workIn(own) >= pastMin ? [own] : this.ofBuild(instance);
+    const isSameBuild = buildOf(own) === buildOf(instance);
+    const isEnough = instance.isNew !== true && workIn(own) >= longPast;
+    return own.build === undefined || (isSameBuild && isEnough) ? [own] : this.ofBuild(instance);
   }
 
   private ofBuild(instance: Pick<Counted, 'app' | 'build'>): readonly StoredPast[] {
