@@ -7,7 +7,7 @@ export interface RolloutValue {
   readonly key: RolloutVariable;
   /** For `TRANSLATOR_URL`, only the path, because the translator's port changes with each run. */
   readonly value: string;
-  /** Set when every request to some route gets a 500. Other wrong values reject or slow requests. */
+  /** Set when every request to some route gets a 5xx response other than 503. Other wrong values reject or slow requests. */
   readonly causesServerErrors?: true;
   readonly during?: Disturbance | undefined;
 }

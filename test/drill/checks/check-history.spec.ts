@@ -322,9 +322,10 @@ describe('direct releases', () => {
     ['a server error on a pod without the value', rolledBack(serverError, request('c', 500)), failed],
     [
       'a rollback without server errors',
-      rolledBack(denied),
+      rolledBack(denied, request('b', 503)),
       'a wrong value was not tested, because it caused no server error',
     ],
+    ['a bad gateway that is rolled back', rolledBack(request('b', 502))],
     ['client errors with a warning', warned(denied)],
     ['slower requests with a warning', warned(request('b', 200, 150, 31))],
     [

@@ -40,7 +40,7 @@ export function exposureOf({ exchanges }: History, change: ValueChange): Exposur
     pods,
     from,
     harm: failuresOf(exposed) ?? slowdownOf(exposed, others.length > 0 ? others : earlier),
-    hasServerErrors: exposed.some(({ status }) => status === 500),
+    hasServerErrors: exposed.some(({ status }) => status >= 500 && status !== 503),
   };
 }
 
