@@ -1,11 +1,13 @@
 import { internalsOf } from '@conclave/client/internal';
 import { Instances } from '../../apps/center/src/fleet/instance/instances.js';
 import { RotationHolds } from '../../apps/center/src/fleet/instance/rotation-holds.js';
+import { type VerdictRow } from '../../apps/center/src/fleet/verdict/verdict-row.js';
 import { type Decision } from '../../apps/center/src/release/verdict/decision.js';
 import { VerdictWrites } from '../../apps/center/src/release/verdict/verdict-writes.js';
 import { type TestCenter } from '../../apps/center/src/testing/test-center.js';
 import { type RestartGate } from '../../apps/cli/src/run/restart-gate.js';
 import { type PlantedBug } from './planted-bug.js';
+import { type World } from './world/world.js';
 import { wrap } from './wrap-method.js';
 
 /** Replaces each decision for which `change` returns another. */
@@ -14,6 +16,19 @@ function decides(change: (decision: Decision) => Decision | false): (center: Tes
     wrap(app.get(VerdictWrites), 'conclude', (conclude, stored, decision, ...rest) =>
       conclude(stored, change(decision) || decision, ...rest),
     );
+}
+
+/** Concludes a pending verdict with a rollback policy at a checkpoint, if `decide` returns a decision. */
+function concludesEarly(
+  decide: (row: VerdictRow, world: World) => Decision | false,
+): (center: TestCenter, world: World) => void {
+  return ({ app }, world) => {
+    const writes = app.get(VerdictWrites);
+    wrap(writes, 'checkpoint', async (checkpoint, stored, row, fence) => {
+      const decision = row.policy.rollBack !== 'never' && decide(row, world);
+      await (decision ? writes.conclude(stored, decision, fence) : checkpoint(stored, row, fence));
+    });
+  };
 }
 
 function countRejectionsAsClosed({ app }: TestCenter): void {
@@ -135,16 +150,22 @@ export const outcomeBugs: readonly PlantedBug[] = [
     signature: 'verdicts/false-failure',
     seed: 18,
     operations: 5,
-    center: ({ app }) => {
-      const writes = app.get(VerdictWrites);
-      wrap(writes, 'checkpoint', async (checkpoint, stored, row, fence) => {
-        const toRollBack = row.documents.filter(({ evidence }) =>
-          evidence.some(({ cause }) => cause === 'replacement'),
-        );
-        if (toRollBack.length === 0 || row.policy.rollBack === 'never') return checkpoint(stored, row, fence);
-        await writes.conclude(stored, { row: { ...row, state: 'failed' }, toRollBack }, fence);
-      });
-    },
+    center: concludesEarly(
+      (row, { replicas, time }) =>
+        replicas.some(({ stoppedAt }) => stoppedAt <= time.now) && {
+          row: { ...row, state: 'failed' },
+          toRollBack: row.documents,
+        },
+    ),
+  },
+  {
+    name: 'bake-skipped',
+    signature: 'verdicts/early-success',
+    seed: 1,
+    operations: 5,
+    center: concludesEarly(
+      (row) => row.bake !== undefined && { row: { ...row, state: 'working' }, toRollBack: [] },
+    ),
   },
   {
     name: 'rollback-ignores-policy',

@@ -115,7 +115,7 @@ it.each([9, 17, 43, 76103])('the restarts of seed %i violate no invariant', asyn
 });
 
 // 1035: the default rolled a release back for a handler that was already hanging.
-it.each([1, 2, 3, 1035])('the verdicts of seed %i are true', async (seed) => {
+it.each([1, 2, 6, 15, 1035])('the verdicts of seed %i are true', async (seed) => {
   const { violations } = await run({ seed, operations: verdictPlanOf(seed, 24) });
   expect(violations, `npm run sim:product -- --seed=${seed} --operations=0 --shrink`).toEqual([]);
 });

@@ -6,6 +6,8 @@ const reportMs = 3_000;
 const crashMs = 6_000 + reportMs;
 /** A crashed instance stays listed for at most this long. */
 const missingMs = 45_000;
+/** A process that has followed a crash may be in a crash loop until it has run for this long. */
+const provenMs = 60_000;
 
 /** What has really happened to one app's instances between a release and now. It reads no report. */
 export class FleetTruth {
@@ -31,6 +33,26 @@ export class FleetTruth {
   /** True when an instance has crashed or has had a harmful value, whichever release has caused that. */
   get hasFailure(): boolean {
     return this.all.some((each) => this.hasFailed(each));
+  }
+
+  /** True when an instance that was fine has crashed since. */
+  get hasLostSound(): boolean {
+    return this.wasSound && this.members.some(({ crashedAt }) => crashedAt < this.now - missingMs);
+  }
+
+  /** True when a running instance has been in a harmful handler call since the release. */
+  get hasTrouble(): boolean {
+    return this.members.some(
+      ({ isAlive, troubles }) =>
+        isAlive &&
+        troubles.some(
+          ({ from, until }) => from >= this.releasedAt && from < this.reported(this.now) && until > this.now,
+        ),
+    );
+  }
+
+  get hasBusyHandler(): boolean {
+    return this.replicas.some(({ busyUntil }) => busyUntil >= this.reported(this.now));
   }
 
   /** True when all failures are those of crash loops that began well before the release. */
@@ -60,7 +82,13 @@ export class FleetTruth {
     const before = this.all.filter(
       ({ startedAt, endedAt }) => startedAt <= this.releasedAt && endedAt >= this.releasedAt - missingMs,
     );
-    return before.length > 0 && before.every((each) => each.endedAt > this.releasedAt && this.wasFine(each));
+    const hasCrashed = this.all.some(({ crashedAt }) => crashedAt <= this.releasedAt);
+    const isProven = ({ startedAt }: Replica): boolean =>
+      !hasCrashed || startedAt < this.releasedAt - provenMs;
+    return (
+      before.length > 0 &&
+      before.every((each) => each.endedAt > this.releasedAt && this.wasFine(each) && isProven(each))
+    );
   }
 
   /** True when no instance can have seemed to run the previous release without a problem. */

@@ -18,6 +18,7 @@ interface Release {
   /** The time since the release before it. */
   readonly quietMs: number;
   readonly user: string;
+  readonly isUndo: boolean;
   readonly policy: ReleasePolicy | undefined;
   readonly rollBack: 'requested' | 'default' | 'never';
   /** The time since then in which no center ran. */
@@ -26,8 +27,9 @@ interface Release {
 }
 
 const defaultTimeoutMs = 60_000;
-/** The default deadline with all its extensions. */
-const verdictMaxMs = 780_000;
+const bakeMs = 60_000;
+/** The default deadline with all its extensions, and a bake with its own. */
+const verdictMaxMs = 780_000 + 3 * bakeMs;
 
 const isFailure = (state: string | undefined): boolean => state === 'failed' || state === 'timed-out';
 const numberOf = (state: Published, { env, name }: Place): string => state.document(env, name)!.release;
@@ -36,7 +38,7 @@ const modeOf = (state: Published, { env, name }: Place): unknown =>
 
 /**
  * A release with a policy gets exactly one verdict. It is working only if an instance that is up has worked with it.
- * It is rolled back only under its own policy, for a failure or a missed deadline, and while it is current.
+ * It is rolled back only under its own policy, while it is current, and because sound instances have failed with it.
  */
 export class VerdictsAreTrue extends Checker {
   private readonly releases: Release[] = [];
@@ -85,7 +87,8 @@ export class VerdictsAreTrue extends Checker {
     const byDefault = isCovered && skipRollback === undefined ? 'default' : 'never';
     const rollBack = policy?.rollBack === true ? 'requested' : byDefault;
     const at = this.world.time.now;
-    this.releases.push({ commit, at, quietMs: at - this.changedAt, user, policy, rollBack, outageMs: 0 });
+    const [quietMs, isUndo] = [at - this.changedAt, route !== 'POST /releases'];
+    this.releases.push({ commit, at, quietMs, user, isUndo, policy, rollBack, outageMs: 0 });
     this.request = undefined;
     if (isCovered && rollBack === 'never' && entryOf(commit, 'rollback-skipped') === undefined)
       this.fail('bypass-not-audited', this.releases.at(-1)!, 'its bypass has no audit entry');
@@ -101,6 +104,10 @@ export class VerdictsAreTrue extends Checker {
     );
     if (release === undefined)
       return this.report('verdict-without-release', `no user has released ${nameOf(first)} ${first.release}`);
+    // The center adds to a concluded verdict what has happened since, such as a recovery.
+    const isAddition =
+      commit.audit.every(({ action }) => action !== 'release-concluded') && commit.released.length === 0;
+    if (isAddition && release.state === verdict.state) return;
     if (release.state !== undefined) this.fail('second-verdict', release, `becomes ${verdict.state}`);
     release.state = verdict.state;
     const slackMs = faultedAt > release.at - settleMs ? settleMs : 0;
@@ -118,13 +125,17 @@ export class VerdictsAreTrue extends Checker {
   }
 
   private checkSuccess(release: Release, truth: FleetTruth, current: readonly Place[]): void {
-    const { commit, policy, state } = release;
-    if (current.length === 0) this.fail('false-success', release, 'it is no longer current');
+    const { commit, policy, state, rollBack, at } = release;
+    if (this.successorsOf(release).some(({ isUndo }) => isUndo))
+      this.fail('false-success', release, 'a user has rolled it back');
+    const isCutShort = current.length === 0 || policy?.timeoutMs !== undefined;
+    if (state === 'working' && rollBack !== 'never' && !isCutShort && this.world.time.now - at < bakeMs)
+      this.fail('early-success', release, 'it has not baked');
     // A single process of another app may be a script that has finished.
-    if (truth.isDown && commit.released[0].name !== common)
+    if (truth.isDown && (state === 'working' || truth.hasLostSound) && commit.released[0].name !== common)
       this.fail('false-success', release, 'none of its instances is up');
     // The first releases have no such value, and a rollback can return to them.
-    for (const value of current.flatMap((place) => modeOf(commit.after, place) ?? [])) {
+    for (const value of commit.released.flatMap((place) => modeOf(commit.after, place) ?? [])) {
       if (state === 'working' && !truth.hasWorkedWith(value))
         this.fail('false-success', release, 'no instance has worked with it');
       if (truth.percentageWith(value) < (policy?.percentage ?? 100))
@@ -152,10 +163,11 @@ export class VerdictsAreTrue extends Checker {
     if (!isFailure(state)) fail('without a failure');
     if (rollBack === 'never') fail('without such a policy');
     if (entryOf(rollback, 'rolled-back')?.by.name !== user) fail("in another user's name");
-    if (rollBack === 'default' && (truth.wasBroken || this.followsFailure(release, rollback.released)))
+    if (!truth.hasFailure && !truth.hasBusyHandler) fail('for missing evidence');
+    if (truth.wasBroken) fail('although no instance was sound');
+    if (rollBack === 'default' && this.followsFailure(release, rollback.released))
       fail('by default, although it is a hotfix');
-    if (rollBack === 'default' && state === 'failed' && truth.hasOnlyOldFailures)
-      fail('by default, for an older crash loop');
+    if (state === 'failed' && truth.hasOnlyOldFailures) fail('for an older crash loop');
     for (const place of rollback.released) {
       if (numberOf(rollback.before, place) !== numberOf(commit.after, place)) fail('after a newer release');
       if (modeOf(rollback.after, place) !== modeOf(commit.before, place)) fail('to other values');
@@ -164,10 +176,20 @@ export class VerdictsAreTrue extends Checker {
   }
 
   private mustRollBack(release: Release, truth: FleetTruth): boolean {
-    const { rollBack, commit, quietMs } = release;
-    if (rollBack !== 'default') return rollBack === 'requested';
-    const isOwn = commit.released[0].name !== common;
-    return isOwn && quietMs > settleMs && truth.wasSound && !this.followsFailure(release, commit.released);
+    const { rollBack, commit, quietMs, state } = release;
+    const isCaused = quietMs > settleMs && truth.wasSound && (state === 'failed' || truth.hasTrouble);
+    if (rollBack !== 'default') return rollBack === 'requested' && isCaused;
+    return isCaused && commit.released[0].name !== common && !this.followsFailure(release, commit.released);
+  }
+
+  private successorsOf({ commit }: Release): readonly Release[] {
+    return this.releases.filter((each) =>
+      each.commit.released.some(
+        (place) =>
+          commit.released.some(({ name }) => name === place.name) &&
+          numberOf(each.commit.before, place) === numberOf(commit.after, place),
+      ),
+    );
   }
 
   private followsFailure({ commit }: Release, places: readonly Place[]): boolean {

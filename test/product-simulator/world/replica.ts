@@ -1,4 +1,5 @@
 import { configClass, type ConclaveClient, type ConfigRef } from '@conclave/client';
+import { stepsOf } from '@conclave/client/internal';
 import { flatten } from '../model/values.js';
 import { type Harm, harmsOf } from './builds.js';
 import { ownNamespaces } from './cast.js';
@@ -70,6 +71,7 @@ export class Replica {
   stop(): void {
     if (!this.isAlive) return;
     this.stoppedAt = this.note('stops');
+    stepsOf(this.client)!.signal();
     this.client.stopAcquiring();
     void this.pause(this.options.stopMs)
       .then(() => this.client.close())

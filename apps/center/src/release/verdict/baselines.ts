@@ -3,6 +3,7 @@ import { formatRef, requestsCapability } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { reportedDocuments } from '../../fleet/instance/reported-releases.js';
 import { type Report } from '../../fleet/instance/taken-releases.js';
+import { failedNames } from '../../fleet/instance/troubles.js';
 import { type End, RecentEnds } from '../../fleet/verdict/recent-ends.js';
 import { type EarlierDeath, type StoredDocument, type VerdictRow } from '../../fleet/verdict/verdict-row.js';
 import { CenterClock } from '../../platform/runtime/runtime.js';
@@ -49,7 +50,9 @@ export class Baselines {
         .sort((a, b) => Number(isOwn(b)) - Number(isOwn(a)) || b.at - a.at)
         .slice(0, endsMax)
         .map((death) => earlierDeathOf(death, now)),
-      taskBuilds: buildsOf(tasks.filter(({ at }) => now - at < defaultVerdictBakeMs)),
+      taskBuilds: buildsOf(
+        tasks.filter(({ at, row }) => now - at < defaultVerdictBakeMs && failedNames(row).length === 0),
+      ),
       silent: sampled.map(nameOf).filter((name) => !responded.has(name)),
     };
   }

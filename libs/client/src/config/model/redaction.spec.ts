@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { type DocumentView } from './document-view.js';
-import { maskedValue, redactMessages } from './redaction.js';
+import { DescribedError, errorKind, maskedValue, redactMessages } from './redaction.js';
 import { derivesFrom } from './variable-secrets.js';
 
 const secrets = [{ path: 'db.password', text: 'hunter-base' }];
@@ -49,4 +49,12 @@ it('keeps only the scheme in a placeholder', () => {
 it("does not take a value that equals a URL's scheme for a part of the secret", () => {
   const url = [{ path: 'url', text: 'mysql://shop:k7Qw@db' }];
   expect(['mysql', 'mysql://s', 'k7Qw'].map((value) => derivesFrom(value, url))).toEqual([false, true, true]);
+});
+
+it("hides a driver's code that shares a word with a secret, but only whole secrets in the SDK's own", () => {
+  const secrets = ['a-strong-access-token', 'invoices'].map((text) => ({ path: 'key', text }));
+  const code = 'lacks any access to table invoices';
+  expect(
+    [Error, DescribedError].map((Type) => errorKind(Object.assign(new Type(), { code }), secrets)),
+  ).toEqual(['Error ([secret])', 'Error (lacks any access to table [secret])']);
 });

@@ -155,10 +155,16 @@ export function redactRoute(route: string, secrets: readonly Secret[]): string {
     );
 }
 
+/** An error of the SDK whose code has its own words and declared names, and so cannot quote a part of a secret. */
+export class DescribedError extends Error {}
+
 /** The name and code of an error. Its message is never reported, because it can contain a connection string. */
 export function errorKind(error: unknown, secrets: readonly Secret[]): string {
   const { name, code } = (error ?? {}) as { readonly name?: unknown; readonly code?: unknown };
-  const shown = (text: string): string => redactText(text, secrets, () => placeholder);
+  const shown = (text: string): string =>
+    error instanceof DescribedError
+      ? piecesOf(text, secrets).join(placeholder)
+      : redactText(text, secrets, () => placeholder);
   const hasCode = typeof code === 'string' || typeof code === 'number';
   return `${typeof name === 'string' ? shown(name) : 'an error'}${hasCode ? ` (${shown(String(code))})` : ''}`;
 }
@@ -169,13 +175,17 @@ function redactText(
   secrets: readonly Secret[],
   substitute: (paths: readonly string[]) => string,
 ): string {
-  // Longest first, because one secret can contain another.
-  const pieces = [...secrets]
-    .sort((a, b) => b.text.length - a.text.length)
-    .reduce((all, { text }) => all.flatMap((piece) => piece.split(text)), [message]);
+  const pieces = piecesOf(message, secrets);
   const quoted = secrets.filter(({ text }) => pieces.some((piece) => quotes(piece, text)));
   if (quoted.length === 0) return pieces.join(placeholder);
   return substitute([...new Set(quoted.map(({ path }) => path))]);
+}
+
+/** The parts of a message between whole secrets. The longest is removed first, because one secret can contain another. */
+function piecesOf(message: string, secrets: readonly Secret[]): readonly string[] {
+  return [...secrets]
+    .sort((a, b) => b.text.length - a.text.length)
+    .reduce((all, { text }) => all.flatMap((piece) => piece.split(text)), [message]);
 }
 
 /** A driver quotes the password of a URL alone and decoded, and it may be shorter than a fragment. */

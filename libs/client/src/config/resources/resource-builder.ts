@@ -1,5 +1,6 @@
 import { abortable, settledWithin } from '../../base/cancellation.js';
 import { type Clock } from '../../base/runtime.js';
+import { DescribedError } from '../model/redaction.js';
 import { Generation } from './generation.js';
 import { type BuildContext, type ResourceOptions } from './resource.js';
 import { writableCopy } from '../values/writable-copy.js';
@@ -36,7 +37,7 @@ export interface OpenObject<C> {
 const unclosedMax = 10;
 
 /** `verify` has returned false. */
-export class VerificationError extends Error {
+export class VerificationError extends DescribedError {
   override readonly name: string = 'VerificationError';
 }
 
