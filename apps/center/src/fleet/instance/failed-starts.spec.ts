@@ -1,3 +1,4 @@
+import { instanceKey } from '@conclave/config-model';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { ann, billing, limits, RolloutWorld } from '../../testing/rollout-world.js';
 
@@ -34,6 +35,23 @@ it('counts each death under one ID once, until a start with the release succeeds
   await start('other', 'error');
   await world.conclave.advance('30s');
   expect(await failedStarts()).toBeUndefined();
+});
+
+it('counts a start that removes its row as a stop, and reports its death at the exit', async () => {
+  await world.startInstance('new', { start: { up: 'manual' } });
+  await world.conclave.advance('2s');
+  world.instances.get('new')!.clock.suspend();
+  const { kv } = world.store;
+  const key = instanceKey({ ...billing, instance: 'new' });
+  const row = JSON.parse((await kv.get(key))!.text);
+  const counts = [];
+  for (const mark of [{ stopping: true }, { crashed: true }]) {
+    await kv.put(key, JSON.stringify({ ...row, ...mark }));
+    await kv.delete(key);
+    await world.conclave.advance('4s');
+    counts.push(await failedStarts());
+  }
+  expect(counts).toEqual([undefined, 1]);
 });
 
 it('shows them in the overview of another center, hours later and without any instance', async () => {

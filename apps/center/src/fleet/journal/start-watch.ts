@@ -33,8 +33,8 @@ export class StartWatch {
   /** The last release of each namespace with which a start has succeeded. */
   readonly proven = new Map<string, string>();
   private readonly starts = new Map<string, Start>();
-  /** The latest processes that have left their row after a start, because they can report again. */
-  private readonly departed = new Set<string>();
+  /** The latest processes that have left their row, because they can report again. Each has any start that a stop has ended. */
+  private readonly departed = new Map<string, Start | undefined>();
 
   get dueAt(): number {
     return [...this.starts.values()].reduce((at, { succeedsAt }) => Math.min(at, succeedsAt), Infinity);
@@ -61,7 +61,8 @@ export class StartWatch {
     const isNew = previous !== process && !this.starts.has(process) && !this.departed.has(process);
     if (isNew && row.capabilities?.includes(stopCapability) === true)
       this.starts.set(process, { row, releases: new Map(), succeedsAt: now + presumedStartMs });
-    const start = this.starts.get(process);
+    // A failed start can close its client, and report its death only at the exit.
+    const start = this.starts.get(process) ?? (row.crashed === true ? this.departed.get(process) : undefined);
     if (start !== undefined) this.advance(process, start, row, now);
     // It was displaced by a client with the same ID, or its lease had expired.
     else if (previous !== process && row.crashed !== true) this.revive(process, row, now);
@@ -88,9 +89,9 @@ export class StartWatch {
   }
 
   private vacate(process: string): void {
-    this.departed.add(process);
-    if (this.departed.size > trackedMax) this.departed.delete(this.departed.values().next().value!);
     const start = this.starts.get(process);
+    this.departed.set(process, start?.row.stopping === true ? start : undefined);
+    if (this.departed.size > trackedMax) this.departed.delete(this.departed.keys().next().value!);
     if (start === undefined || start.row.finished === true) return;
     if (start.row.stopping === true) this.starts.delete(process);
     else this.conclude('failed', process, start);
