@@ -44,7 +44,8 @@ const release = (value: number, policy?: object) => [
 export const verdicts = [
   example('POST /apps/{app}/namespaces', (t) => ({ body: { name: checked(t).namespace } })),
   ...release(1),
-  ...release(2, { percentage: 100 }),
+  // A bake ends at a tick of the driver, and the ticks begin with the first open verdict of any team.
+  ...release(2, { percentage: 100, bakeMs: 0 }),
   idle,
   idle,
 ];
