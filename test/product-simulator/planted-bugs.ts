@@ -73,8 +73,8 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'abort-leaves-a-namespace',
     signature: 'values/gray-outlives-rollout',
-    seed: 3710,
-    operations: 11,
+    seed: 3914,
+    operations: 8,
     center: ({ app }) =>
       wrap(app.get(RolloutEndings), 'abort', (abort, stored, ...rest) =>
         abort({ ...stored, row: { ...stored.row, documents: stored.row.documents.slice(0, 1) } }, ...rest),
