@@ -9,11 +9,15 @@ import { isShownError, subscribeToShownErrors } from './shown-errors.js';
 
 /** Reports the failed requests whose error no component displays. Their lists would otherwise look empty. */
 export function LoadFailures(): ReactElement | null {
-  const { say, language } = useTexts();
-  const { isLost } = useConnection();
   const error = useSyncExternalStore(subscribe, firstUnreportedError);
+  return error === undefined ? null : <Notice error={error} />;
+}
+
+/** It is separate because the connection's state takes a request, which is denied to a user without roles. */
+function Notice({ error }: { readonly error: Error }): ReactElement | null {
+  const { say, language } = useTexts();
   // The top bar reports a lost connection.
-  if (error === undefined || isLost) return null;
+  if (useConnection().isLost) return null;
   return (
     <div className="notice bad row" role="alert">
       <span className="grow">

@@ -323,8 +323,8 @@ export function administrationStories(ui: ProductionConsole): void {
       await pay.admin.createNamespace('pay', { name: 'unused' });
       await root.createEnv({ name: 'staging' });
       await root.users.grantRole('pay-admin', 'config:admin:staging/*/*');
-      // A live event can make the open page reload the namespace before the console navigates away.
-      ui.expectErrors(/status of 404 .*\/namespaces\/unused/);
+      // A live event can make the open page reload what was deleted, before the console removes it.
+      ui.expectErrors(/status of 404 .*\/(namespaces\/unused|envs\/staging\/policy)/);
       await ui.openAs('pay-admin', '/dev/pay/unused?view=settings');
       await ui.button('Delete namespace').click();
       await confirmDeletion('pay/unused', '/apps/pay/namespaces/unused');
