@@ -1,5 +1,5 @@
 import { CenterClient } from '@conclave/center-api';
-import { type Locator, type Page } from 'playwright-core';
+import { type Locator, type Page, type Route } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { browserPath, obstacles } from './browser.js';
 import { CenterFixture } from './center-fixture.js';
@@ -101,8 +101,13 @@ describe.skipIf(browserPath === undefined)('the layout of the console', () => {
     await page.getByRole('button', { name: 'Roll back' }).click();
     await expect.poll(current).toContain('max: 4');
 
+    const detail = new Promise<Route>((resolve) => void page.route('**/releases/1', resolve, { times: 1 }));
     await page.goto(`${fixture.url}/console/dev/shop/billing?view=history&release=1`);
     const restore = page.getByRole('button', { name: 'Roll back to this release' });
+    const loading = await detail;
+    await expectOnFirstScreen(restore);
+    await loading.continue();
+    await page.getByText('+ 3').waitFor();
     await expectOnFirstScreen(restore);
     await restore.click();
     await expect.poll(current).toContain('max: 3');

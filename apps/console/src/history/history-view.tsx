@@ -35,17 +35,15 @@ export default function HistoryView({ name }: { readonly name: NamespaceName }) 
   const found = releases.data ?? [];
   const listed = found.find(({ release }) => release === chosen);
   // A link may name a release that is older than those in the list.
-  const older = useQuery({
-    ...read.release(name, chosen ?? ''),
-    enabled: chosen !== undefined && releases.isSuccess && listed === undefined,
-  });
+  const isOlder = chosen !== undefined && releases.isSuccess && listed === undefined;
+  const older = useQuery({ ...read.release(name, chosen ?? ''), enabled: isOlder });
   const selected = listed ?? (chosen === undefined ? found[0] : older.data);
   return (
     <>
       <InheritanceNote name={name} />
       <FindChange filter={filter} />
-      <Failure error={releases.error ?? older.error} />
-      {(releases.isPending || older.isLoading) && <Skeleton />}
+      <Failure error={releases.error ?? (isOlder ? older.error : null)} />
+      {(releases.isPending || (isOlder && older.isLoading)) && <Skeleton />}
       {releases.isSuccess && found.length === 0 && selected === undefined && (
         <div className="sheet empty">{say(filter === '' ? 'noHistory' : 'noMatch')}</div>
       )}
