@@ -9,6 +9,7 @@ import {
 import { GrpcStatus } from '@conclave/protocol';
 import { inNextTurn } from '../base/runtime.js';
 import { withoutContext } from '../base/async-context.js';
+import { keepTicksFast } from '../base/fast-ticks.js';
 import {
   type PausableStream,
   type StreamOptions,
@@ -35,7 +36,10 @@ export function grpcTransportOver(runtime: GrpcRuntime): TransportFactory {
 /** All requests share a connection, so its events keep the context of none. Writes do not wait for fake timers. */
 export const clientRuntime: GrpcRuntime = {
   ...nodeRuntime,
-  connect: (target) => withoutContext(() => nodeRuntime.connect(target)),
+  connect: (target) => {
+    keepTicksFast();
+    return withoutContext(() => nodeRuntime.connect(target));
+  },
   after: (delayMs, callback) => withoutContext(() => nodeRuntime.after(delayMs, callback)),
   defer: (callback) => void withoutContext(() => inNextTurn(callback)),
 };
