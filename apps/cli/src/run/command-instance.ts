@@ -61,7 +61,7 @@ export class CommandInstance {
     this.installation = installation;
     this.internals = internalsOf(client.config)!;
     this.turns = new RestartGate({
-      record: new RestartRecord(client, plan),
+      record: new RestartRecord(client, plan, host.now),
       turns: new RestartTurns({ ...host, mutex, staggerMs: plan.staggerMs }),
       ...{ awaitsConfirmation: plan.awaitsConfirmation, log, wait: host.wait },
     });

@@ -20,9 +20,14 @@ const wait = (ms: number, signal: AbortSignal) =>
   });
 
 /** An instance that wants to restart for a release. It keeps its turn until `end`. */
-async function instance(name: string, { awaitsConfirmation = true, isDenied = false } = {}) {
+async function instance(
+  name: string,
+  { awaitsConfirmation = true, isDenied = false, uptimeMs = 600_000 } = {},
+) {
   const client = conclave.client();
-  const record = new RestartRecord(client, { env: 'prod', app: 'shop' });
+  let elapsedMs = 0;
+  const record = new RestartRecord(client, { env: 'prod', app: 'shop' }, () => now() + elapsedMs);
+  elapsedMs = uptimeMs;
   if (isDenied) record.state$ = () => throwError(() => new Error('permission denied'));
   const turns = new RestartTurns({
     mutex: client.locks.mutex('run'),
@@ -86,6 +91,19 @@ describe('restarts for one release', () => {
     await second.gate.report('release', 'started');
     await conclave.advance('1s');
     expect(restarted).toEqual(['a', 'b']);
+  });
+
+  it('pass to one instance that has started since the first one began, as in a rollout', async () => {
+    const [first] = [await instance('a'), await instance('b')];
+    await conclave.advance('20s');
+    await first.end();
+    const [replacement] = [
+      await instance('c', { uptimeMs: 5_000 }),
+      await instance('d', { uptimeMs: 5_000 }),
+    ];
+    await replacement.end();
+    await conclave.advance('10m');
+    expect(restarted).toEqual(['a', 'c']);
   });
 
   it.each([{ awaitsConfirmation: false }, { isDenied: true }])(

@@ -3,7 +3,10 @@ import { type RestartRecord, type RestartState } from './restart-record.js';
 import { type RestartTurns, type Turn } from './restart-turns.js';
 
 export interface GateContext {
-  readonly record: Pick<RestartRecord, 'state$' | 'tryFirst' | 'takeOver' | 'report' | 'reportStart'>;
+  readonly record: Pick<
+    RestartRecord,
+    'state$' | 'tryFirst' | 'takeOver' | 'takeOverEarlier' | 'report' | 'reportStart'
+  >;
   readonly turns: Pick<RestartTurns, 'take' | 'reset'>;
   /** False with an explicit `--stagger`, which is the longest wait whatever the other instances do. */
   readonly awaitsConfirmation: boolean;
@@ -117,6 +120,8 @@ export class RestartGate {
       await (held ? record.takeOver(release) : record.tryFirst(release)).catch(
         (error: Error) => void (isTemporary(error) || deny(error)),
       );
+    // After an error, this instance waits like an older one.
+    else if (state === 'other') await record.takeOverEarlier(release).catch(() => undefined);
     if (state === 'unknown') await this.warnOfSilence(signal);
     await wait(claims ? retryMs : 3_600_000, signal).catch(() => undefined);
     return undefined;

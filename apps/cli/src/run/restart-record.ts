@@ -13,11 +13,14 @@ const ttl = '1h';
 export class RestartRecord {
   private readonly claim = `trying ${randomUUID()}`;
   private readonly prefix: string;
+  private readonly startedAt: number;
 
   constructor(
     private readonly client: Pick<ConclaveClient, 'kv' | 'leases' | 'watch'>,
     scope: { readonly env: string; readonly app: string },
+    private readonly now: () => number,
   ) {
+    this.startedAt = now();
     this.prefix = `${scopePrefix({ kind: 'app', env: scope.env, app: scope.app })}restarts/`;
   }
 
@@ -42,6 +45,21 @@ export class RestartRecord {
     const entry = await this.client.kv.get(key);
     if (entry?.text === 'confirmed' || entry?.text === 'failed') return;
     await this.put(key, this.claim, compare.modRevision(key).equals(entry?.modRevision ?? 0n));
+  }
+
+  /**
+   * Replaces a claim that is older than this instance, which may be the replacement of its owner. It would have started
+   * with a direct release, but a rollout reaches it only after its start.
+   */
+  async takeOverEarlier(release: string): Promise<void> {
+    const key = this.keyOf(release);
+    const entry = await this.client.kv.get(key);
+    if (entry === null || this.stateOf(entry.value) !== 'other') return;
+    // The lease gives the claim's age without comparing two clocks. Its remaining time is rounded down.
+    const { grantedSeconds, remainingSeconds } = await this.client.leases.timeToLive(entry.lease);
+    const ageMs = 1_000 * Number(grantedSeconds - remainingSeconds - 1n);
+    if (ageMs > this.now() - this.startedAt)
+      await this.put(key, this.claim, compare.modRevision(key).equals(entry.modRevision));
   }
 
   /** A failure is final, so a later success does not replace it. */
