@@ -68,6 +68,18 @@ describe('a bake', () => {
     expect([await world.history(), await openRows()]).toEqual([['3 restores 1', '2 failed', '1'], []]);
   });
 
+  it.each([
+    ['/pay', 'untested'],
+    ['good', 'working'],
+  ])('keeps %s, with which a successor must pass a probe, and calls it %s', async (mode, state) => {
+    const [old = expect.unreachable()] = await fleet({ work: probes }, ['a']);
+    await terminate(old);
+    await world.release(mode);
+    (await world.start('b', { work: probes, isStarting: true })).client.markUp();
+    expect(await world.verdictAfter(70)).toMatchObject({ state });
+    expect(await world.history()).toHaveLength(2);
+  });
+
   it('says when the failures continue after its rollback', async () => {
     await fleet();
     await world.release('good');

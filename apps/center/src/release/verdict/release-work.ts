@@ -3,8 +3,8 @@ import { requestOutcomes, requestsCapability } from '@conclave/config-model';
 import { type StoredFinding } from '../../fleet/verdict/stored-requests.js';
 import { type VerdictRow } from '../../fleet/verdict/verdict-row.js';
 import { buildOf, nameOf, processOf } from '../rollout/cohort.js';
-import { Pasts } from '../rollout/requests/past.js';
-import { failuresOf } from '../rollout/requests/periods.js';
+import { Pasts, probesMin } from '../rollout/requests/past.js';
+import { durationOf, failuresOf, type Period } from '../rollout/requests/periods.js';
 import { rateOf } from '../rollout/requests/rates.js';
 import { type RequestWatch } from '../rollout/requests/request-watch.js';
 import { exercisedFrom } from '../rollout/requests/requests-view.js';
@@ -93,14 +93,24 @@ export function withWork(
     successesOf(row, instance.app) >= exercisedFrom &&
     watch.periodsOf(instance).some(({ canary }) => servedIn(canary)[requestOutcomes.ok]! > 0);
   const serving = new Set(sample.filter(hasServed).map(nameOf));
+  const pasts = new Pasts(row.requests?.pasts);
+  const unready = new Set(
+    sample.filter((each) => hasMissedProbes(watch.periodsOf(each), pasts.probesPerMs(each))).map(nameOf),
+  );
   const others = findings
     .filter((each) => failedNames.size === 0 || !failedNames.has(nameOf(each)))
-    .map((each): Finding =>
-      each.cause === 'unchecked' && serving.has(nameOf(each))
-        ? { ...each, state: 'working', cause: undefined }
-        : each,
-    );
+    .map((each): Finding => {
+      if (serving.has(nameOf(each)))
+        return each.cause === 'unchecked' ? { ...each, state: 'working', cause: undefined } : each;
+      const isUnready = each.state === 'working' && unready.has(nameOf(each));
+      return isUnready ? { ...each, state: 'untested', cause: 'start', checks: undefined } : each;
+    });
   return [...failed, ...others];
+}
+
+/** A process counts its probes from their first pass, so one that never becomes ready has none at all. */
+function hasMissedProbes(periods: readonly Period[], probesPerMs: number): boolean {
+  return probesPerMs * durationOf(periods) >= probesMin && failuresOf(periods, 'canary', 'probe').total === 0;
 }
 
 /** The first finding decides, so it also stands for the instances that have the same failures. */

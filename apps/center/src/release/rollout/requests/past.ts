@@ -26,6 +26,8 @@ export const longPast = 100;
 /** Below this rate, failures that an instance always has do not exempt it from the comparison. */
 const failingRate = 0.25;
 const failuresMin = 3;
+/** Fewer probes may be the requests of a user. */
+export const probesMin = 3;
 
 /** The baseline of one instance, or of several together. */
 export interface Past {
@@ -137,6 +139,15 @@ export class Pasts {
       own: instances.length === 1 ? pasts.find((past) => nameOf(past) === nameOf(instances[0]!)) : undefined,
       isFailing: instances.some((each) => each.wasFailing === true || this.wasFailing(each)),
     };
+  }
+
+  /** How often its probes passed, by the lowest rate among its pasts. 0 without regular probes. */
+  probesPerMs(instance: Counted): number {
+    const rates = this.sourcesOf(instance).map(({ routes, ms = Infinity }) => {
+      const { affected, total } = failuresIn(new Map(routes).get('probe'));
+      return total - affected < probesMin ? 0 : (total - affected) / ms;
+    });
+    return rates.length === 0 ? 0 : Math.min(...rates);
   }
 
   ofApp(app: string): Tally {
