@@ -21,6 +21,8 @@ export interface Observation {
   readonly stopped: Pick<ReadonlySet<string>, 'has'>;
   /** The processes that have reported their death, also after a stop. */
   readonly crashed: Pick<ReadonlySet<string>, 'has'>;
+  /** The processes of the rollout's apps that have died lately. Their supervisors may restart them. */
+  readonly recentDeaths: () => readonly Reader[];
   readonly tasks: Tasks;
   /** The time, and the start of the current step, in milliseconds since the Unix epoch. */
   readonly now: number;

@@ -340,10 +340,8 @@ function advanced(
 ): Decision {
   const { elapsedMs, stepBeganAt, now } = observation;
   const readers = ableToTest(observation.readers, before);
-  const needsRestart =
-    before.restartApps !== undefined && !readers.some(isEligible) && observation.readers.some(isEligible);
   // A canary that has left may be about to be replaced.
-  if (needsRestart && before.cohort.length === 0 && before.replacements === 0)
+  if (before.cohort.length === 0 && before.replacements === 0 && needsRestart(before, observation))
     return { kind: 'continue', progress: { ...before, pause: { code: 'restart-needed' } }, memory };
   const step = plan.steps[before.step]!;
   // The content may have stopped the canary, so it must not go to an instance that was running well.
@@ -388,6 +386,13 @@ function advanced(
   if (!isReplacing && canaries.length > 0) return { kind: 'continue', progress, memory: stalled };
   if (!isReplacing) return { kind: 'abort', reason: { code: 'empty' } };
   return { kind: 'continue', progress: { ...progress, pause: { code: 'no-replacement' } }, memory: stalled };
+}
+
+/** True when only a restart can test the change. A failing or dead process that could test it may still return. */
+function needsRestart(progress: RolloutProgress, { readers, recentDeaths }: Observation): boolean {
+  if (progress.restartApps === undefined || !readers.some(isEligible)) return false;
+  const mayTest = (reader: Reader): boolean => isEligible(reader) || (reader.isOwnApp && reader.isTargeted);
+  return !ableToTest([...readers, ...recentDeaths()], progress).some(mayTest);
 }
 
 function runningTasks(

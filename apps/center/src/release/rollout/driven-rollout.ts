@@ -2,6 +2,7 @@ import { type StateView } from '@conclave/client';
 import { currentKey } from '@conclave/config-model';
 import { type Instances } from '../../fleet/instance/instances.js';
 import { type Report } from '../../fleet/instance/taken-releases.js';
+import { type RecentEnds } from '../../fleet/verdict/recent-ends.js';
 import { type Promotion } from '../../pipeline/publishing/candidate.js';
 import { type Term } from '../../platform/jobs/job.js';
 import { type CenterClock } from '../../platform/runtime/runtime.js';
@@ -31,6 +32,7 @@ import { surroundingsOf } from './surroundings.js';
 export interface DrivingContext {
   readonly fleet: FleetWatch;
   readonly finished: FinishedProcesses;
+  readonly ends: RecentEnds;
   readonly steps: RolloutSteps;
   readonly instances: Instances;
   readonly readership: Readership;
@@ -171,8 +173,8 @@ export class DrivenRollout {
     seen: Pick<Observation, 'now' | 'readers' | 'surroundings' | 'isConfirmed'>,
     others: ReadonlySet<string>,
   ): Decision {
-    const { plan, progress, startedAt } = row;
-    const { fleet } = this.context;
+    const { env, plan, progress, startedAt } = row;
+    const { fleet, ends } = this.context;
     const gapMs = seen.now - this.decidedAt;
     const isContinuous = gapMs >= 0 && gapMs <= gapMaxMs;
     return decide(plan, progress, this.memory, {
@@ -183,6 +185,7 @@ export class DrivenRollout {
       outstanding: this.requests.outstanding(changeOfRollout(row, progress, seen.readers)),
       stepBeganAt: progress.stepBeganAt ?? startedAt,
       crashed: fleet.crashed,
+      recentDeaths: () => this.readers.ofDead(ends.deathsIn(env)),
       tasks: this.context.finished.tasksOf(row, this.readers),
       stopped: { has: (process) => fleet.stopped.has(process) || others.has(process) },
     });

@@ -106,6 +106,13 @@ export class Readers {
     return this.read({ ...report, shared: [...this.documents.keys()] });
   }
 
+  /** Interprets the last reports of dead processes as if they were running. Other apps' access is not checked, so they are left out. */
+  ofDead(reports: readonly Report[]): readonly Reader[] {
+    return reports
+      .flatMap(({ id, row }) => this.ofCanary({ id, row: { ...row, crashed: undefined } }) ?? [])
+      .filter(({ isOwnApp }) => isOwnApp);
+  }
+
   /** Undefined for an instance that cannot be a canary: its app may not read the content, or is known to reject it. */
   private read({ id: { app, instance }, row, shared }: ReaderReport): Reader | undefined {
     const { plan, documents, overrides } = this.subject;

@@ -91,6 +91,28 @@ describe('a rollout of a restart-only key', () => {
     expect(await after('70s', await start())).toMatchObject({ state: 'promoted', selected: 1 });
   });
 
+  it('waits for a worker that has crashed, instead of blaming the key that its primary keeps', async () => {
+    await startInstance('primary', { ...keeping, build: '2' });
+    await startInstance('worker', {});
+    await world.exit('worker', 1);
+    await world.conclave.advance('60s');
+    const rollout = await start();
+    expect(await after('100s', rollout)).toMatchObject({ state: 'running', selected: 0 });
+    await startInstance('restarted', {});
+    expect(await after('70s', rollout)).toMatchObject({ state: 'promoted', selected: 1 });
+  });
+
+  it('waits for a worker that is unhealthy', async () => {
+    world.isHealthy = ({ name }) => name === 'primary';
+    await startInstance('primary', { ...keeping, build: '2' });
+    await startInstance('worker', {});
+    await world.conclave.advance('100s');
+    const rollout = await start();
+    expect(await after('10s', rollout)).toMatchObject({ state: 'running', selected: 0 });
+    world.isHealthy = () => true;
+    expect(await after('110s', rollout)).toMatchObject({ state: 'promoted', selected: 1 });
+  });
+
   it("is not held up by another app's restart-only key", async () => {
     await startInstance('own', {});
     await startInstance('foreign', { ...keeping, app: 'blog' });

@@ -1,6 +1,7 @@
 import { Injectable, type OnModuleInit } from '@nestjs/common';
 import { audit, combineLatest, map, merge, type Observable } from 'rxjs';
 import { Instances } from '../../fleet/instance/instances.js';
+import { RecentEnds } from '../../fleet/verdict/recent-ends.js';
 import { type Term } from '../../platform/jobs/job.js';
 import { Jobs } from '../../platform/jobs/jobs.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
@@ -41,6 +42,7 @@ export class RolloutDriver implements OnModuleInit {
     private readonly probes: RequestProbes,
     private readonly clock: CenterClock,
     private readonly cohorts: CohortWrites,
+    private readonly ends: RecentEnds,
   ) {}
 
   onModuleInit(): void {
@@ -70,9 +72,9 @@ export class RolloutDriver implements OnModuleInit {
 
   /** Every rollout is due once a second, and after each change of the rollouts, the releases or the reports. */
   private decisions$(term: Term): Observable<readonly Task[]> {
-    const { clock, finished, steps, instances, readership, signs, probes } = this;
+    const { clock, finished, ends, steps, instances, readership, signs, probes } = this;
     const fleet = new FleetWatch(this.client, clock);
-    const context = { fleet, finished, steps, instances, readership, signs, probes, clock, term };
+    const context = { fleet, finished, ends, steps, instances, readership, signs, probes, clock, term };
     const driven = new Map<string, DrivenRollout>();
     return combineLatest([
       this.rollouts.active$,
