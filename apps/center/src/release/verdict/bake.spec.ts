@@ -73,8 +73,8 @@ describe('a bake', () => {
     ['good', 'working'],
   ])('keeps %s, with which a successor must pass a probe, and calls it %s', async (mode, state) => {
     const [old = expect.unreachable()] = await fleet({ work: probes }, ['a']);
-    await terminate(old);
     await world.release(mode);
+    await terminate(old);
     (await world.start('b', { work: probes, isStarting: true })).client.markUp();
     expect(await world.verdictAfter(70)).toMatchObject({ state });
     expect(await world.history()).toHaveLength(2);
