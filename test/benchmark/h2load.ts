@@ -51,9 +51,9 @@ export async function h2load(load: Load): Promise<LoadResult> {
 }
 
 /** Sends GET requests over HTTP/1. */
-export async function h1load(url: string, connections: number, seconds: number): Promise<LoadResult> {
-  const flags = ['--h1', `-c${connections}`, `-D${Math.round(seconds * 1000)}ms`, url];
-  return parse(await run('h2load', flags, { warmUpSeconds: 0, seconds }));
+export async function h1load(url: string, connections: number, requests: number): Promise<LoadResult> {
+  const flags = ['--h1', `-c${connections}`, `-n${requests}`, url];
+  return parse(await run('h2load', flags, { warmUpSeconds: 0, seconds: 0 }));
 }
 
 function flagsOf(load: Load, body: string): string[] {

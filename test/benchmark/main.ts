@@ -215,7 +215,7 @@ async function capacityFigures(parts: readonly string[]): Promise<void> {
     );
   }
   if (parts.includes('counting'))
-    process.stdout.write(`${await measureCounting(effortOf({ rounds: 9, seconds: 3 }))}\n\n`);
+    process.stdout.write(`${await measureCounting(effortOf({ rounds: 21, seconds: 3 }))}\n\n`);
   if (parts.includes('soak'))
     process.stdout.write(`${limitTable(await measureSoak(values.quick ? 100 : 5_000), 'with churn')}\n\n`);
   if (parts.includes('token-restart')) {

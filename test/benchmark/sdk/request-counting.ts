@@ -11,8 +11,9 @@ interface Usage {
 }
 
 const connections = 32;
+const requestsPerTurn = 2_000;
 /** A time would not do, because on a busy machine the compiler's work would reach into the measurement. */
-const warmUpRequests = 50_000;
+const warmUpTurns = 25;
 
 /** Compares the CPU time per request of a Nest application with and without Conclave. */
 export async function measureCounting(effort: {
@@ -31,6 +32,10 @@ export async function measureCounting(effort: {
         effort.seconds,
       );
       for (const [at, side] of sides.entries()) side.figures.push(costs[at]);
+      const ratio = dividend.figures[round] / divisor.figures[round];
+      process.stderr.write(
+        `  CPU time per request, round ${round + 1}/${effort.rounds}: ${ratio.toFixed(2)}\n`,
+      );
       sides.reverse();
     }
     return ratioRowTable([
@@ -42,18 +47,24 @@ export async function measureCounting(effort: {
 }
 
 /**
- * Each round has new processes, because two of the same program can differ by several percent. They run at the same
- * time, so that a drift of the machine affects both.
+ * Each round has new processes, because two of the same program can differ by several percent. They take short turns, so
+ * that a drift of the machine affects both, and neither competes with the other for a core.
  */
 async function costsOf(sides: readonly (readonly string[])[], seconds: number): Promise<readonly number[]> {
   const servers = sides.map((args) => fork(join(import.meta.dirname, 'counted-server.js'), args));
   try {
     const urls = await Promise.all(servers.map(nextMessage<string>));
-    const load = (duration: number): Promise<Usage[]> =>
-      Promise.all(servers.map((server, at) => usageAfterLoad(server, urls[at], duration)));
-    let before = await load(1);
-    while (before.some(({ requests }) => requests < warmUpRequests)) before = await load(1);
-    const after = await load(seconds);
+    const turn = (at: number): Promise<Usage> => usageAfterTurn(servers[at], urls[at]);
+    const before = await Promise.all(
+      servers.map(async (_, at) => {
+        for (let count = 1; count < warmUpTurns; count++) await turn(at);
+        return turn(at);
+      }),
+    );
+    const after = [...before];
+    const order = [...servers.keys()];
+    for (; after[0].cpuMicros - before[0].cpuMicros < seconds * 1e6; order.reverse())
+      for (const at of order) after[at] = await turn(at);
     return after.map(
       ({ cpuMicros, requests }, at) => (cpuMicros - before[at].cpuMicros) / (requests - before[at].requests),
     );
@@ -62,8 +73,8 @@ async function costsOf(sides: readonly (readonly string[])[], seconds: number): 
   }
 }
 
-async function usageAfterLoad(server: ChildProcess, url: string, seconds: number): Promise<Usage> {
-  const { failed } = await h1load(`${url}/orders/1`, connections, seconds);
+async function usageAfterTurn(server: ChildProcess, url: string): Promise<Usage> {
+  const { failed } = await h1load(`${url}/orders/1`, connections, requestsPerTurn);
   if (failed > 0) throw new Error(`${failed} requests failed`);
   server.send('usage');
   return nextMessage<Usage>(server);
