@@ -158,7 +158,7 @@ export const plantedFlaws: readonly PlantedFlaw[] = [
   },
   {
     name: 'a joint configuration decides with its incoming half alone',
-    seed: 325,
+    seed: 396,
     plant: () => decideWith(({ voters }) => ({ incoming: voters, outgoing: [] })),
   },
   {
@@ -201,7 +201,7 @@ export const plantedFlaws: readonly PlantedFlaw[] = [
   },
   {
     name: 'a transfer is never given up',
-    seed: 591,
+    seed: 862,
     plant: () => replace(Transfer.prototype, 'tick', () => false),
   },
 ];
