@@ -53,6 +53,8 @@ export interface DriverMemory {
   readonly leavers: readonly Canary[];
   /** The step in which a task has last finished with the change. */
   readonly taskStep?: number | undefined;
+  /** The step in which a canary has last ended like a task. It may have been a young server that the change has ended. */
+  readonly finishStep?: number | undefined;
   readonly bakedMs: number;
   /** True when the cohort was healthy at the last decision. Only time between two such decisions is bake time. */
   readonly wasHealthy: boolean;
@@ -287,6 +289,7 @@ function withoutTasks(
       ...memory,
       leavers: [...memory.leavers, ...left].slice(-leaversMax),
       taskStep: isTested ? progress.step : memory.taskStep,
+      finishStep: finished.size > 0 ? progress.step : memory.finishStep,
     },
   };
   return { decision, canaries };
@@ -353,7 +356,10 @@ function advanced(
   const isServer = (process: Canary | Reader): boolean => !tasks.has(processOf(process));
   // Tasks test a change only for a fleet of tasks. They never take the place of a server.
   const hasOnlyTasks = !isReplacing && !readers.some((reader) => isEligible(reader) && isServer(reader));
-  const isTested = before.cohort.some(isServer) || (hasOnlyTasks && memory.taskStep === before.step);
+  const hasFinished = memory.finishStep === before.step;
+  const isTested =
+    before.cohort.some(isServer) ||
+    (hasOnlyTasks && memory.taskStep === before.step && !hasOlderOutsider(before, readers, stepBeganAt));
   // The end of a bake waits for all canaries, so new tasks would postpone it for ever.
   const isEnding = isTested && memory.bakedMs >= plan.bakeMs;
   const takesTasks = !isEnding && !isReplacing && (isTested || hasOnlyTasks);
@@ -364,7 +370,11 @@ function advanced(
         ...each,
         isReplacement: true as const,
       }))
-    : additions(step, before.cohort, readers, { withLeaders, isDeferred });
+    : additions(step, before.cohort, readers, {
+        withLeaders,
+        isDeferred,
+        ...(hasFinished && { startedAfter: stepBeganAt }),
+      });
   const progress = {
     ...before,
     cohort: [...before.cohort, ...added],
@@ -384,8 +394,25 @@ function advanced(
   if (lagging !== undefined) return { kind: 'abort', reason: reasonOf('not-applied', lagging) };
   // A task that has run the change since before the deadline will finish, or turn out to be a server.
   if (!isReplacing && canaries.length > 0) return { kind: 'continue', progress, memory: stalled };
-  if (!isReplacing) return { kind: 'abort', reason: { code: 'empty' } };
-  return { kind: 'continue', progress: { ...progress, pause: { code: 'no-replacement' } }, memory: stalled };
+  if (!isReplacing && !hasFinished) return { kind: 'abort', reason: { code: 'empty' } };
+  return {
+    kind: 'continue',
+    progress: { ...progress, pause: { code: 'no-replacement' } },
+    // Resuming allows any instance.
+    memory: { ...stalled, finishStep: undefined },
+  };
+}
+
+/** A process that has run without the change since before the step shows whether the fleet has only tasks: it must finish too. */
+function hasOlderOutsider(
+  { cohort }: RolloutProgress,
+  readers: readonly Reader[],
+  stepBeganAt: number,
+): boolean {
+  const selected = new Set(cohort.map(nameOf));
+  return readers.some(
+    (reader) => isEligible(reader) && (reader.startedAt ?? 0) <= stepBeganAt && !selected.has(nameOf(reader)),
+  );
 }
 
 /** True when only a restart can test the change. A failing or dead process that could test it may still return. */

@@ -59,6 +59,24 @@ describe('finished tasks', () => {
     expect(await stateOf(rollout)).toMatchObject({ state: 'paused', step: 0 });
     expect(world.running(2)).toEqual([]);
   });
+
+  it('do not excuse the exit of a server that is as young as they were, while its peer runs on', async () => {
+    world = await RolloutWorld.open(0);
+    await world.startInstance('migration');
+    await world.conclave.advance('20s');
+    await world.exit('migration', 0);
+    for (const name of ['pod-1', 'pod-2']) await world.startInstance(name);
+    await world.conclave.advance('2s');
+    const rollout = await world.rollOut({ steps: ['1', '100%'], bakeMs: 15_000, deadlineMs: 60_000 });
+    await world.conclave.advance('12s');
+    await world.exit('pod-1', 0);
+    await world.conclave.advance('70s');
+    expect(await stateOf(rollout)).toMatchObject({ state: 'paused', reason: { code: 'no-replacement' } });
+    expect(world.running(2)).toEqual([]);
+    await world.any.rollouts.resume(ann, rollout);
+    await world.conclave.advance('3s');
+    expect(world.running(2)).toEqual(['pod-2']);
+  });
 });
 
 it('aborts a change with which young servers exit with 0 before they report it', async () => {
