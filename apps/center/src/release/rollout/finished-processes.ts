@@ -1,4 +1,5 @@
 import { type StateView } from '@conclave/client';
+import { Injectable } from '@nestjs/common';
 import { reportedDocuments } from '../../fleet/instance/reported-releases.js';
 import { type Report } from '../../fleet/instance/taken-releases.js';
 import { type LiveRow, ofKind } from '../../platform/store/live-rows.js';
@@ -19,6 +20,7 @@ interface Run {
 }
 
 /** The processes that have stopped cleanly. Those that have finished without a rollout's change show which builds run tasks. */
+@Injectable()
 export class FinishedProcesses {
   private readonly recent = new Map<string, Run & { readonly report: Report }>();
   /** By environment and build. */

@@ -28,8 +28,6 @@ interface Task {
 /** Advances all rollouts while this center is elected. A slow promotion does not delay another rollout's abort. */
 @Injectable()
 export class RolloutDriver implements OnModuleInit {
-  private readonly finished = new FinishedProcesses();
-
   constructor(
     private readonly client: StoreClient,
     private readonly jobs: Jobs,
@@ -43,6 +41,7 @@ export class RolloutDriver implements OnModuleInit {
     private readonly clock: CenterClock,
     private readonly cohorts: CohortWrites,
     private readonly ends: RecentEnds,
+    private readonly finished: FinishedProcesses,
   ) {}
 
   onModuleInit(): void {

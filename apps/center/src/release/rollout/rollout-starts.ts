@@ -35,6 +35,7 @@ import { StoreWriter } from '../../platform/store/store-writer.js';
 import { ableToTest, additions, candidatesToProbe, withRestartNeeded } from './cohort.js';
 import { unaffectedBuilds } from './unaffected-builds.js';
 import { CohortWrites } from './cohort-writes.js';
+import { FinishedProcesses } from './finished-processes.js';
 import { fitsTransaction, rowsOf, transactionBytesMax } from './gray-rows.js';
 import { type Reader, Readers } from './readers.js';
 import { RequestProbes } from './requests/request-probes.js';
@@ -47,6 +48,7 @@ import {
   type RolloutRow,
 } from './rollout-row.js';
 import { SignsOfLife } from './signs-of-life.js';
+import { serversFirst } from './tasks.js';
 
 const pathsMax = 50;
 
@@ -78,6 +80,7 @@ export class RolloutStarts {
     private readonly signs: SignsOfLife,
     private readonly use: DeclaredUse,
     private readonly probes: RequestProbes,
+    private readonly finished: FinishedProcesses,
   ) {}
 
   /** @throws CenterError `conflict` (rejects) when one of the namespaces is in a rollout. */
@@ -161,12 +164,12 @@ export class RolloutStarts {
   }
 
   /** A crashed process would abort the rollout, so its report has to expire before the selection. */
-  private async withFirstCohort(
-    { env, documents, plan, progress }: RolloutRow,
-    readers: Readers,
-  ): Promise<RolloutProgress> {
-    const current = async (): Promise<readonly Reader[]> =>
-      ableToTest(readers.of(await this.instances.readers(env, documents)), progress);
+  private async withFirstCohort(row: RolloutRow, readers: Readers): Promise<RolloutProgress> {
+    const { env, documents, plan, progress } = row;
+    const current = async (): Promise<readonly Reader[]> => {
+      const able = ableToTest(readers.of(await this.instances.readers(env, documents)), progress);
+      return serversFirst(able, this.finished.tasksOf(row, readers), progress, this.clock.wall());
+    };
     const [step, withLeaders] = [plan.steps[0]!, plan.steps.length === 1];
     await this.signs.outwaitCrashed(env, candidatesToProbe(step, [], await current(), withLeaders));
     const alive = await current();

@@ -8,6 +8,7 @@ import { StoreModule } from '../../platform/store/store.module.js';
 import { PipelineModule } from '../direct/pipeline.module.js';
 import { CohortWrites } from './cohort-writes.js';
 import { DraftRestorer } from './draft-restorer.js';
+import { FinishedProcesses } from './finished-processes.js';
 import { FrozenDrafts } from './frozen-drafts.js';
 import { RequestProbes } from './requests/request-probes.js';
 import { RolloutDriver } from './rollout-driver.js';
@@ -34,6 +35,7 @@ import { SignsOfLife } from './signs-of-life.js';
   providers: [
     CohortWrites,
     DraftRestorer,
+    FinishedProcesses,
     FrozenDrafts,
     RequestProbes,
     RolloutDriver,

@@ -34,6 +34,16 @@ describe('finished tasks', () => {
     expect(await stateOf(rollout)).toMatchObject({ state: 'promoted' });
   });
 
+  it('are not the first canary of a fleet with servers', async () => {
+    world = await RolloutWorld.open(2);
+    await runTasks(2);
+    await world.startInstance('job-running');
+    await world.conclave.advance('3s');
+    await world.rollOut({ steps: ['1', '100%'], bakeMs: 25_000 });
+    await world.conclave.advance('1s');
+    expect(world.running(2)).toEqual(['pod-1']);
+  });
+
   it.each([0, 2])('that first run during a rollout let it finish, next to %i servers', async (servers) => {
     world = await RolloutWorld.open(servers);
     const rollout = await world.rollOut({ steps: ['100%'], bakeMs: 25_000 });

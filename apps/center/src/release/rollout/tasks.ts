@@ -1,7 +1,7 @@
 // Distinguishes a task from a server that the change has ended with exit code 0. A process counts as a task only while
 // it is about as young as others of its build that have finished without the change.
 import { isFailing } from '@conclave/config-model';
-import { buildOf } from './cohort.js';
+import { buildOf, isEligible } from './cohort.js';
 import { type Reader } from './readers.js';
 import { type RolloutProgress, type UnexplainedExits } from './rollout-row.js';
 
@@ -35,6 +35,19 @@ export function lifetimeOf(reader: Reader, now: number): Lifetime {
 /** False for every process of a build whose server may have exited, because its replacements die young. */
 export function isTask(process: Lifetime, tasks: Tasks, progress: RolloutProgress): boolean {
   return unexplainedOf(process, progress) === undefined && isUsual(process, tasks);
+}
+
+/** Excludes the tasks, unless no server can be a canary. */
+export function serversFirst(
+  readers: readonly Reader[],
+  tasks: Tasks,
+  progress: RolloutProgress,
+  now: number,
+): readonly Reader[] {
+  const servers = readers.map((reader) =>
+    isTask(lifetimeOf(reader, now), tasks, progress) ? { ...reader, isTargeted: false } : reader,
+  );
+  return servers.some(isEligible) ? servers : readers;
 }
 
 export function hasFailed({ last }: Exit): boolean {
