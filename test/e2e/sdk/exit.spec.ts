@@ -1,9 +1,10 @@
-import { spawn } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { promisify } from 'node:util';
 import { type ClientOptions, type ConclaveClient } from '@conclave/client';
 import { buildSync } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
@@ -168,19 +169,29 @@ describe('a leader that exits', () => {
     expect(outcome).toEqual({ isReleased: true, code: 7, errors: 'held true\naborted\n' });
   });
 
+  // A worker of Vitest can still have the listener from an earlier spec's client, so this needs a process of its own.
   it('has one exit listener for all clients, and only while it is needed', async () => {
-    const fixture = await sharedMember('conclave');
-    const before = process.listenerCount('exit');
-    await fixture.client().locks.mutex('m').acquire();
-    expect(process.listenerCount('exit')).toBe(before);
-    const leaderships = await Promise.all(
-      ['a', 'b'].map((name) => fixture.client().elections.election(name).campaign()),
-    );
-    for (const leadership of leaderships) {
-      expect(process.listenerCount('exit')).toBe(before + 1);
-      await leadership.resign();
-    }
-    expect(process.listenerCount('exit')).toBe(before);
+    const { member } = await sharedMember('conclave');
+    const program = `
+      const { createClient } = require('./sdk.cjs');
+      const client = () => createClient({ endpoints: [${JSON.stringify(member.url)}] });
+      const before = process.listenerCount('exit');
+      const counts = [];
+      const count = () => counts.push(process.listenerCount('exit') - before);
+      async function main() {
+        await client().locks.mutex('m').acquire();
+        count();
+        const leaderships = await Promise.all(['a', 'b'].map((name) => client().elections.election(name).campaign()));
+        for (const leadership of leaderships) {
+          count();
+          await leadership.resign();
+        }
+        count();
+        process.stdout.write(counts.join(), () => process.exit());
+      }
+      main();`;
+    const { stdout } = await promisify(execFile)(process.execPath, ['-e', program], { cwd: folder });
+    expect(stdout).toBe('0,1,1,0');
   });
 
   it.each([
