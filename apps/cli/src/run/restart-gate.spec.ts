@@ -1,6 +1,7 @@
+import { UnavailableError } from '@conclave/client';
 import { fakeConclave, type FakeConclave } from '@conclave/client/testing';
 import { throwError } from 'rxjs';
-import { beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { RestartGate } from './restart-gate.js';
 import { RestartRecord } from './restart-record.js';
 import { RestartTurns } from './restart-turns.js';
@@ -8,7 +9,8 @@ import { type StartSigns, untilUp } from './start-watch.js';
 
 let conclave: FakeConclave;
 let restarted: string[];
-beforeEach(() => void ([conclave, restarted] = [fakeConclave(), []]));
+let logged: string[];
+beforeEach(() => void ([conclave, restarted, logged] = [fakeConclave(), [], []]));
 
 const now = () => conclave.clock.monotonic();
 const wait = (ms: number, signal: AbortSignal) =>
@@ -36,7 +38,8 @@ async function instance(
     now,
     wait,
   });
-  const gate = new RestartGate({ record, turns, awaitsConfirmation, log: () => undefined, wait });
+  const log = (line: string) => void logged.push(line);
+  const gate = new RestartGate({ record, turns, awaitsConfirmation, log, wait });
   const turn = gate.take('release', new AbortController().signal).then((taken) => {
     if (taken) restarted.push(name);
     return taken;
@@ -104,6 +107,21 @@ describe('restarts for one release', () => {
     await replacement.end();
     await conclave.advance('10m');
     expect(restarted).toEqual(['a', 'c']);
+  });
+
+  it.each([
+    ['is retried after an outage', new UnavailableError('no leader'), ['a', 'b'], 0],
+    ['warns of a permanent error', new Error('permission denied'), ['a'], 1],
+  ])('have a takeover that %s', async (_, error, expected, warnings) => {
+    const first = await instance('a');
+    await conclave.advance('20s');
+    await first.end();
+    const failing = vi.spyOn(RestartRecord.prototype, 'takeOverEarlier').mockRejectedValueOnce(error);
+    onTestFinished(() => failing.mockRestore());
+    await instance('b', { uptimeMs: 5_000 });
+    await conclave.advance('2m');
+    expect(restarted).toEqual(expected);
+    expect(logged.filter((line) => line.includes(error.message))).toHaveLength(warnings);
   });
 
   it.each([{ awaitsConfirmation: false }, { isDenied: true }])(

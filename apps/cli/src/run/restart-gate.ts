@@ -120,11 +120,25 @@ export class RestartGate {
       await (held ? record.takeOver(release) : record.tryFirst(release)).catch(
         (error: Error) => void (isTemporary(error) || deny(error)),
       );
-    // After an error, this instance waits like an older one.
-    else if (state === 'other') await record.takeOverEarlier(release).catch(() => undefined);
+    const retries = claims || (state === 'other' && (await this.takeOverEarlier(release)) === 'retry');
     if (state === 'unknown') await this.warnOfSilence(signal);
-    await wait(claims ? retryMs : 3_600_000, signal).catch(() => undefined);
+    await wait(retries ? retryMs : 3_600_000, signal).catch(() => undefined);
     return undefined;
+  }
+
+  /** After a permanent error, this instance waits like an older one. */
+  private async takeOverEarlier(release: string): Promise<'done' | 'retry'> {
+    const { record, log } = this.context;
+    try {
+      await record.takeOverEarlier(release);
+    } catch (error) {
+      if (isTemporary(error)) return 'retry';
+      const reason = error instanceof Error ? error.message : String(error);
+      log(
+        `warning: cannot replace the instance that restarts first (${reason}); if that one has stopped, start the rollout again`,
+      );
+    }
+    return 'done';
   }
 
   private warnOfSilence(signal: AbortSignal): Promise<void> {
