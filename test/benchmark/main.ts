@@ -9,7 +9,6 @@ import { measureLockNames } from './capacity/lock-names.js';
 import { measureSoak } from './capacity/soak.js';
 import { measureSustained } from './capacity/sustained.js';
 import { measureTokenRestart } from './capacity/token-restart.js';
-import { ceilingTable } from './ceiling/ceiling.js';
 import { type ClusterEffort, type ClusterFigures, measureCluster } from './cluster/cluster.js';
 import { printCosts } from './costs/costs.js';
 import { etcdVersion } from './etcd-version.js';
@@ -47,7 +46,6 @@ const usage = `npm run bench -- [options]
                                crowd, many watches and leases of one client behind nginx;
                                users, requests of a user with 20 permissions; engine, the CPU time of the mix
                                in the engine alone, and where it goes; start, the time until a member answers;
-                               ceiling, what this machine allows a server without a store;
                                backup, put latency during a scheduled backup;
                                restore, the time from a snapshot to the first read;
                                preload, its CPU time against an import of the SDK
@@ -227,10 +225,6 @@ async function capacityFigures(parts: readonly string[]): Promise<void> {
   }
 }
 
-async function ceilingFigures(effort: ClusterEffort): Promise<void> {
-  process.stdout.write(`${await withTargets((targets) => ceilingTable(targets, effort))}\n\n`);
-}
-
 async function main(): Promise<void> {
   if (!hasProgram('h2load')) throw new Error('install h2load first (Debian: nghttp2-client)');
   etcdProgram.path = values.etcd;
@@ -262,7 +256,6 @@ async function main(): Promise<void> {
   if (parts.includes('crowd')) await crowdFigures();
   await capacityFigures(parts);
   if (parts.includes('users')) await userFigures(effort);
-  if (parts.includes('ceiling')) await ceilingFigures(effort);
   if (parts.includes('engine')) await engineFigures();
   if (parts.includes('start')) await startFigures();
   if (parts.includes('backup'))

@@ -22,9 +22,6 @@ export type Version = keyof typeof releases;
 /** The only release that CI builds. */
 export const latestRelease = releases['0.4.0'];
 
-/** Version 0.2.0, the last one without job records, outcomes and sign-in restrictions. */
-export const release020 = releases['0.2.0'];
-
 /** For installs from a registry. The manifests of earlier releases do not opt out of telemetry, so the environment must. */
 export const releaseEnvironment = {
   SCARF_ANALYTICS: 'false',

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import * as currentSdk from '@conclave/client';
+import { type ClientOptions, type ConclaveClient, createClient } from '@conclave/client';
 import { type Figures } from '../sdk/task.js';
 
 export const fleetNamespace = { env: 'prod', app: 'shop', namespace: 'billing' } as const;
@@ -18,11 +18,7 @@ export interface FleetTask {
   readonly warmUps: number;
   /** The number of releases after which the fleet ends. */
   readonly releases: number;
-  /** The URL of another build of the SDK. */
-  readonly sdk?: string;
-  readonly connection?: Pick<currentSdk.ClientOptions, 'auth' | 'tls'>;
-  /** Adds figures for each round of this many releases: `p99Ms0`, `medianMs0`, `p99Ms1` and so on. */
-  readonly releasesPerRound?: number;
+  readonly connection?: Pick<ClientOptions, 'auth' | 'tls'>;
 }
 
 /**
@@ -34,7 +30,6 @@ export interface FleetTask {
 export async function followReleases(address: string, task: FleetTask): Promise<Figures> {
   const { first, size, warmUps, releases } = task;
   const endpoints = address.split(',');
-  const sdk = task.sdk === undefined ? currentSdk : ((await import(task.sdk)) as typeof currentSdk);
   const delays: number[] = [];
   let missing = size * releases;
   let isOver: () => void = () => undefined;
@@ -43,10 +38,10 @@ export async function followReleases(address: string, task: FleetTask): Promise<
     if (missing <= size * (releases - warmUps)) delays.push(Date.now() - Number(sentAt));
     if (--missing === 0) isOver();
   };
-  const clients: currentSdk.ConclaveClient[] = [];
+  const clients: ConclaveClient[] = [];
   while (clients.length < size) {
     const wave = Array.from({ length: Math.min(waveSize, size - clients.length) }, (_, at) =>
-      startInstance(sdk, endpoints, first + clients.length + at, arrived, task),
+      startInstance(endpoints, first + clients.length + at, arrived, task),
     );
     clients.push(...wave);
     await Promise.all(wave.map((client) => client.ready()));
@@ -54,34 +49,19 @@ export async function followReleases(address: string, task: FleetTask): Promise<
   await over;
   await sleep(lingerMs);
   await Promise.all(clients.map((client) => client.close()));
-  const figures = percentiles(delays, '');
-  const perRound = size * (task.releasesPerRound ?? Infinity);
-  for (let round = 0; (round + 1) * perRound <= delays.length; round++)
-    Object.assign(
-      figures,
-      percentiles(delays.slice(round * perRound, (round + 1) * perRound), String(round)),
-    );
-  return figures;
-}
-
-function percentiles(delays: readonly number[], suffix: string): Figures {
-  const sorted = [...delays].sort((a, b) => a - b);
-  return {
-    [`p99Ms${suffix}`]: sorted[Math.floor(sorted.length * 0.99)],
-    [`medianMs${suffix}`]: sorted[sorted.length >> 1],
-  };
+  delays.sort((a, b) => a - b);
+  return { p99Ms: delays[Math.floor(delays.length * 0.99)], medianMs: delays[delays.length >> 1] };
 }
 
 function startInstance(
-  sdk: typeof currentSdk,
   endpoints: readonly string[],
   number: number,
   arrived: (sentAt: unknown) => void,
   { connection }: FleetTask,
-): currentSdk.ConclaveClient {
+): ConclaveClient {
   const at = number % endpoints.length;
   const { app, env, namespace } = fleetNamespace;
-  const client = sdk.createClient({
+  const client = createClient({
     ...connection,
     endpoints: [...endpoints.slice(at), ...endpoints.slice(0, at)],
     config: {

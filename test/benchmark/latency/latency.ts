@@ -1,5 +1,3 @@
-import type * as sdk from '@conclave/client';
-import { release020, releasedSdk } from '../../members/released-program.js';
 import { type Effort } from '../requests.js';
 import { alternate } from '../rounds.js';
 import {
@@ -8,14 +6,12 @@ import {
   contendedRates,
   distinctLockRate,
   lockRate,
-  relayRate,
   sdkLock,
-  twoPutsRate,
 } from './lock-loads.js';
 import { putRate, type PutTarget, steadyPutP99, steadyRate } from './put-loads.js';
 import { releaseDelays } from './release-delays.js';
 import { type RatioRow, ratioRowTable, type Series } from '../ratio-row.js';
-import { previousRelease, type Role, type Security, Stage } from './stage.js';
+import { type Role, type Security, Stage } from './stage.js';
 
 /** Runs one side of a row for some seconds, and returns its figure. */
 type Side = (seconds: number) => Promise<number>;
@@ -25,7 +21,6 @@ type Sides = Record<string, Side | ProfiledSide>;
 type LatencyEffort = Effort & { readonly instances: number };
 type Measurement = (stage: Stage, effort: LatencyEffort) => Promise<RatioRow[]>;
 
-const storelessCeiling = 'Its ceiling: servers without a store, TLS or authentication';
 /** V8 optimizes by the number of calls, so a warm-up by time alone would leave the slower side colder. */
 const callsPerWarmUpSecond = 1_500;
 
@@ -37,7 +32,6 @@ const measurements: Readonly<Record<string, Measurement>> = {
   names: distinctLocks,
   leader: (stage, effort) => putThroughput(stage, effort, 'leader'),
   follower: (stage, effort) => putThroughput(stage, effort, 'follower'),
-  single: singleConnection,
   release: releases,
 };
 
@@ -106,7 +100,6 @@ async function uncontendedLock(stage: Stage, effort: Effort): Promise<RatioRow[]
   const sides: Sides = {
     Conclave: [conclave, (seconds) => lockRate(sdkLock(ours), seconds)],
     etcd: [etcd, (seconds) => lockRate(sdkLock(theirs), seconds)],
-    'two puts': [conclave, (seconds) => twoPutsRate(ours, seconds)],
   };
   const redis = await stage.redis();
   for (const [name, servers] of redis) {
@@ -116,20 +109,12 @@ async function uncontendedLock(stage: Stage, effort: Effort): Promise<RatioRow[]
   const series = await measure(stage, 'lock', sides, effort);
   return [
     rateRow('Uncontended lock and release, over etcd', series['Conclave'], series['etcd'], 1.3),
-    rateRow(
-      'Its ceiling: two sequential puts on Conclave, over the lock on etcd',
-      series['two puts'],
-      series['etcd'],
-    ),
     ...redis.map(([name]) => redlockRow('Uncontended lock and release', series['Conclave'], series[name])),
   ];
 }
 
 async function distinctLocks(stage: Stage, effort: Effort): Promise<RatioRow[]> {
   const [conclave, etcd] = [await stage.cluster('conclave', 'leader'), await stage.cluster('etcd', 'leader')];
-  const released = await stage.temporary(3, release020);
-  await released.connectTo('leader');
-  const { createClient } = (await import(releasedSdk(release020))) as typeof sdk;
   const load =
     (acquire: Acquire): Side =>
     (seconds) =>
@@ -137,7 +122,6 @@ async function distinctLocks(stage: Stage, effort: Effort): Promise<RatioRow[]> 
   const sides: Sides = {
     Conclave: [conclave, load(sdkLock(stage.client(conclave)))],
     etcd: [etcd, load(sdkLock(stage.client(etcd)))],
-    [release020]: [released, load(sdkLock(stage.client(released, createClient)))],
   };
   const redis = await stage.redis();
   for (const [name, servers] of redis) sides[name] = load(servers.client());
@@ -148,7 +132,6 @@ async function distinctLocks(stage: Stage, effort: Effort): Promise<RatioRow[]> 
   const what = 'Lock cycles on distinct names, 100 callers';
   return [
     rateRow(`${what}, over etcd`, series['Conclave'], series['etcd'], 1.5),
-    rateRow(`${what}, over ${release020}`, series['Conclave'], series[release020], 1.5),
     ...redis.map(([name]) => redlockRow(what, series['Conclave'], series[name])),
   ];
 }
@@ -166,11 +149,9 @@ async function handOffs(stage: Stage, effort: Effort): Promise<RatioRow[]> {
       return rates.handOffs;
     };
   };
-  const ring = Array.from({ length: competitors }, () => stage.client(target));
   const sides: Sides = {
     puts: [target, (seconds) => putRate(target, 1, seconds)],
     Conclave: [target, competing('Conclave', () => sdkLock(stage.client(target)))],
-    ring: [target, (seconds) => relayRate(ring, seconds)],
   };
   for (const [name, servers] of redis) sides[name] = competing(name, () => servers.client());
   const acquired = (name: string): Series => ({ name, figures: acquisitions[name].slice(-effort.rounds) });
@@ -178,7 +159,6 @@ async function handOffs(stage: Stage, effort: Effort): Promise<RatioRow[]> {
   const ours = series['Conclave'];
   return [
     rateRow('Hand-offs of one lock among ten clients, over sequential puts', ours, series['puts'], 0.45),
-    rateRow('Its ceiling: a fixed ring of clients with open watches', series['ring'], series['puts']),
     ...redis.flatMap(([name]) => [
       redlockRow('Hand-offs', ours, series[name]),
       redlockRow('Acquisitions by any of the ten', acquired('Conclave'), acquired(name)),
@@ -204,7 +184,6 @@ async function clusters(stage: Stage, role: Role): Promise<Record<string, PutTar
   return {
     Conclave: await stage.cluster('conclave', role),
     etcd: await stage.cluster('etcd', role),
-    storeless: await stage.storeless(3, role),
   };
 }
 
@@ -213,42 +192,19 @@ async function steadyPuts(stage: Stage, effort: Effort): Promise<RatioRow[]> {
   // A percentile needs more samples than a rate.
   const longer = { ...effort, seconds: 2 * effort.seconds };
   const series = await measure(stage, 'p99', sides, longer, () => steadyRate);
-  const row = { unit: ' ms', dividend: series['etcd'] };
   const name = "Put p99 at a steady 1,000 a second, etcd's over ours";
-  return [
-    { ...row, name, divisor: series['Conclave'], atLeast: 2 },
-    { ...row, name: storelessCeiling, divisor: series['storeless'] },
-  ];
+  return [{ name, unit: ' ms', dividend: series['etcd'], divisor: series['Conclave'], atLeast: 2 }];
 }
 
 async function putThroughput(stage: Stage, effort: Effort, role: Role): Promise<RatioRow[]> {
   const sides = putSides(await clusters(stage, role), (target, seconds) => putRate(target, 100, seconds));
   const series = await measure(stage, role, sides, effort);
   const name = `Puts at 100 connections through ${role === 'leader' ? 'the leader' : 'a follower'}, over etcd`;
-  return [
-    rateRow(name, series['Conclave'], series['etcd'], 2.2),
-    rateRow(storelessCeiling, series['storeless'], series['etcd']),
-  ];
-}
-
-async function singleConnection(stage: Stage, effort: Effort): Promise<RatioRow[]> {
-  const release = previousRelease;
-  const targets = {
-    Conclave: await stage.temporary(1),
-    [release]: await stage.temporary(1, release),
-    storeless: await stage.storeless(1, 'leader'),
-  };
-  const sides = putSides(targets, (target, seconds) => putRate(target, 1, seconds));
-  const series = await measure(stage, 'single', sides, effort);
-  const name = `Puts on one connection and one member, over ${release}`;
-  return [
-    rateRow(name, series['Conclave'], series[release], 1),
-    rateRow(storelessCeiling, series['storeless'], series[release]),
-  ];
+  return [rateRow(name, series['Conclave'], series['etcd'], 2.2)];
 }
 
 async function releases(stage: Stage, { rounds, instances }: LatencyEffort): Promise<RatioRow[]> {
-  // Idle members still send heartbeats, and this row starts six of its own.
+  // Idle members still send heartbeats, and this row starts three of its own.
   await stage.remove();
   return releaseDelays(stage, rounds, instances);
 }

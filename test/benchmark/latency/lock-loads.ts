@@ -1,7 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { type ConclaveClient } from '@conclave/client';
-import { filter, firstValueFrom, merge, mergeMap } from 'rxjs';
 import { perSecond } from '../sdk/loads.js';
 
 /** Waits for the named lock on behalf of one client. Resolves with the function that releases it. */
@@ -25,38 +24,6 @@ export function lockRate(acquire: Acquire, seconds: number): Promise<number> {
 /** Cycles per second of 100 concurrent callers. Each name is used once, like that of an invoice. */
 export function distinctLockRate(acquire: Acquire, seconds: number): Promise<number> {
   return perSecond(async () => (await acquire(`invoice/${randomUUID()}`))(), 100, seconds);
-}
-
-/** Pairs of sequential puts per second. A lock cycle needs two durable writes, so this is its ceiling. */
-export function twoPutsRate(client: ConclaveClient, seconds: number): Promise<number> {
-  return perSecond(() => client.kv.put('ceiling', 'a').then(() => client.kv.put('ceiling', 'b')), 1, seconds);
-}
-
-/**
- * The ceiling of hand-offs. The clients form a fixed ring, and each keeps one watch open. Like a hand-off, a turn is
- * a write that wakes the next client and a write that queues again, but it opens no watch and reads nothing.
- */
-export async function relayRate(clients: readonly ConclaveClient[], seconds: number): Promise<number> {
-  const keyOf = (at: number): string => `relay/${at % clients.length}`;
-  const fromRevision = (await clients[0].kv.put(keyOf(0), '')).revision;
-  const started = performance.now();
-  let turns = 0;
-  const writes: Promise<unknown>[] = [];
-  const turns$ = clients.map(({ kv, watch }, at) =>
-    watch.events(keyOf(at), { fromRevision, trackKeys: false }).pipe(
-      mergeMap(async () => {
-        if (performance.now() - started >= seconds * 1000) return true;
-        turns++;
-        await nextTurn();
-        writes[at] = kv.put(keyOf(at + 1), '').then(() => kv.put(`relay-queue/${at}`, ''));
-        await writes[at];
-        return false;
-      }),
-    ),
-  );
-  await firstValueFrom(merge(...turns$).pipe(filter((isOver) => isOver)));
-  await Promise.all(writes);
-  return turns / seconds;
 }
 
 /**

@@ -5,7 +5,7 @@ import { type MixTarget } from '../mix/mix-target.js';
 import { putLoad } from '../requests.js';
 import { openLoop } from './open-loop.js';
 
-/** A cluster of Conclave, of etcd or of storeless servers. */
+/** A cluster of Conclave or of etcd. */
 export type PutTarget = Pick<MixTarget, 'url' | 'token' | 'tls' | 'pids' | 'call' | 'header'> & {
   readonly name: string;
 };

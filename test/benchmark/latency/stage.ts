@@ -1,7 +1,6 @@
 import { type ConclaveClient, createClient } from '@conclave/client';
 import { hasProgram } from '../../members/member-process.js';
 import { releasedProgram } from '../../members/released-program.js';
-import { StorelessCluster } from '../ceiling/storeless-cluster.js';
 import { type MixSetting, MixTarget } from '../mix/mix-target.js';
 import { type TargetName } from '../target.js';
 import { putRate } from './put-loads.js';
@@ -10,8 +9,6 @@ import { WriteCosts } from './write-costs.js';
 
 export type Role = 'leader' | 'follower';
 export type Security = Pick<MixSetting, 'tls' | 'asUser'>;
-
-export const previousRelease = '63fc425';
 
 /** The servers and clients of a run. A cluster starts when a row first needs it, and later rows reuse it. */
 export class Stage {
@@ -42,14 +39,6 @@ export class Stage {
     const target = await MixTarget.start('conclave', { ...this.security, ...program, members });
     this.afterRow(() => target.remove());
     await this.prepare(target);
-    return target;
-  }
-
-  /** Servers without a store, for the current row. They get the same warm-up as the others. */
-  async storeless(members: 1 | 3, role: Role): Promise<StorelessCluster> {
-    const target = await StorelessCluster.start(members, role);
-    this.afterRow(() => target.remove());
-    await putRate(target, 20, 2);
     return target;
   }
 
