@@ -1,6 +1,6 @@
 import { Chance } from '../../compat/chance.js';
 import { type MemberKind, type MemberProcess } from '../../members/member-process.js';
-import { type History } from '../history/operation.js';
+import { type History, type Operation } from '../history/operation.js';
 import { delay, within } from '../traffic/within.js';
 import { agree } from './agreement.js';
 import { ClusterTraffic } from './cluster-traffic.js';
@@ -45,6 +45,14 @@ export interface CampaignReport {
  * three seconds.
  */
 const slowMs = Number(process.env['CONCLAVE_SLOW_MS'] ?? 8_000);
+
+/** Counts failed calls by reason, to tell a cluster that rejects calls from clients that have made few. */
+function failuresOf(operations: readonly Operation[]): string[] {
+  const counts = new Map<string, number>();
+  for (const { outcome } of operations)
+    if (outcome.kind !== 'done') counts.set(outcome.reason, (counts.get(outcome.reason) ?? 0) + 1);
+  return [...counts].map(([reason, count]) => `${count} of ${operations.length} calls: ${reason}`);
+}
 
 /**
  * Runs round after round: traffic, a fault, healing, and a check of the whole history so far. Ends with the
@@ -100,7 +108,7 @@ export class ClusterCampaign {
     } catch (error) {
       const text = error instanceof Error ? error.message : String(error);
       violations = [...this.cluster.unexpectedEnds, `${name}: ${text}`];
-      words = this.lastWords();
+      words = [...failuresOf(recorder.operations.slice(before)), ...this.lastWords()];
     }
     const operations = recorder.operations.slice(before);
     const count = (kind: string): number => operations.filter(({ outcome }) => outcome.kind === kind).length;

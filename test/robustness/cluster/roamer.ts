@@ -17,12 +17,19 @@ export interface Roaming {
   readonly isOver: () => boolean;
 }
 
+/**
+ * On a member that is cut off, every write waits for its timeout. Without this limit, all writers can be on such a
+ * member for minutes, and nobody tries the majority.
+ */
+const stayMsMax = 2 * impatient.callMs;
+
 /** Writes through one member after another, with a random number of operations each. */
 export async function roamWriting(writer: Writer, { chance, members, isOver }: Roaming): Promise<void> {
   while (!isOver()) {
     const client = new MemberClient(chance.pick(members()), impatient);
     let steps = 1 + chance.below(80);
-    await writer.write(client, () => isOver() || steps-- === 0);
+    const leavesAt = performance.now() + stayMsMax;
+    await writer.write(client, () => isOver() || steps-- === 0 || performance.now() > leavesAt);
     await client.close();
     await delay(chance.below(30));
   }
