@@ -128,7 +128,7 @@ export function remoteNetwork(
   });
   connection.state$.subscribe(({ kind }) => {
     const link = connection.current();
-    if (kind === 'connected' && link !== undefined) void tokens.introduce(link);
+    if (kind === 'connected' && link !== undefined) void connection.introduce(link);
   });
   const caller = new Caller(connection, {
     runtime,

@@ -203,7 +203,9 @@ export class Tokens {
     try {
       const bytes = await link.unary(authenticatePath, request, { metadata, timeoutMs }, true);
       this.loginRequest = request;
-      return pb.AuthenticateResponse.decode(bytes).token;
+      const { header, token } = pb.AuthenticateResponse.decode(bytes);
+      link.noteHeader(header);
+      return token;
     } catch (error) {
       if (!(error instanceof TransportError)) throw error;
       if (password !== secret.text && protocolErrorNamed(error.message) === 'AuthFailed')

@@ -151,6 +151,17 @@ export class ClusterConnection {
       });
   }
 
+  /**
+   * Logs in over a new link, and finds out which member it leads to. The failover check needs that, and a member
+   * rejects the first probe of a client without a token. Never rejects.
+   */
+  async introduce(link: Link): Promise<void> {
+    const { tokens } = this.options;
+    await tokens.introduce(link);
+    if (link === this.link && link.header === undefined && tokens.now()?.token)
+      await this.dialer.probe(link).catch(() => undefined);
+  }
+
   /** Gives up the link and looks for another member. Unary calls that run on the link may finish. */
   drop(link: Link, error: Error): void {
     if (link !== this.link) return;

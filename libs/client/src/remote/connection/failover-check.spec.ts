@@ -9,10 +9,11 @@ import { outcomeOf } from '../../testing/outcome.js';
 import { VirtualClock } from '../../testing/virtual-clock.js';
 
 /** A client that is connected to `a`, the leader of term 3. */
-async function world(options: Partial<ClientOptions> = {}) {
+async function world(options: Partial<ClientOptions> = {}, all: Partial<FakeMember> = {}) {
   const clock = new VirtualClock();
   const network = new FakeNetwork((ms, callback) => clock.setTimer(ms, callback));
   const [a, b, c] = [network.add('a'), network.add('b', { id: 2n }), network.add('c', { id: 3n })];
+  for (const member of [a, b, c]) Object.assign(member, all);
   const dialled: TransportOptions[] = [];
   const client = createClient({
     endpoints: ['a', 'b', 'c'],
@@ -168,6 +169,37 @@ describe('a frozen follower', () => {
     dialled[0]?.onOverdue?.();
     await clock.advance(1_600);
     expect(states).toEqual(['a', 'suspended', 'b']);
+  });
+});
+
+describe.each([
+  ['a password', { username: 'u', password: 'p' }],
+  ['a token', { token: () => Promise.resolve('issued') }],
+])('a client that has logged in with %s, and made no call yet', (_name, auth) => {
+  const { code, message } = protocolErrors.UserEmpty;
+  const secured: Partial<FakeMember> = {
+    beforeResponse: (path, { metadata }) =>
+      path.endsWith('/Authenticate') || metadata['token'] === 'issued'
+        ? Promise.resolve()
+        : Promise.reject(new TransportError(code, message, true)),
+    answer(this: FakeMember, path) {
+      const header = { cluster_id: 1n, member_id: this.id, revision: 10n, raft_term: this.term };
+      const token = path.endsWith('/Authenticate') ? 'issued' : '';
+      return Promise.resolve(pb.AuthenticateResponse.encode({ header, token }).finish());
+    },
+  };
+
+  it.each([
+    ['leader', 4n],
+    ['follower', 3n],
+  ])('leaves a frozen %s as fast as any other', async (_role, term) => {
+    const { clock, a, states, elect, read } = await world({ auth }, secured);
+    elect({ term });
+    a.mode = 'silent';
+    const range = read();
+    await clock.advance(3_000);
+    expect(states).toEqual(['a', 'suspended', 'b']);
+    expect(range.value).toBeDefined();
   });
 });
 
