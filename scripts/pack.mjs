@@ -7,10 +7,12 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { stageClient } from './pack-client.mjs';
 import { stageServer } from './pack-server.mjs';
+import { removeStaleTarballs } from './stale-tarballs.mjs';
 
 process.chdir(dirname(dirname(fileURLToPath(import.meta.url))));
+const defaultOut = 'dist/packages';
 const { values, positionals: named } = parseArgs({
-  options: { out: { type: 'string', default: 'dist/packages' }, repository: { type: 'string' } },
+  options: { out: { type: 'string', default: defaultOut }, repository: { type: 'string' } },
   allowPositionals: true,
 });
 const out = resolve(values.out);
@@ -28,6 +30,7 @@ function pack(folder) {
   console.log(
     `${join(out, filename)}: ${entryCount} files, ${kilobytes(size)}, ${kilobytes(unpackedSize)} unpacked`,
   );
+  return filename;
 }
 
 const stages = { client: stageClient, server: stageServer };
@@ -41,5 +44,7 @@ for (const [name, stage] of Object.entries(stages)) {
   if (named.length > 0 && !named.includes(name)) continue;
   const folder = join(out, name);
   await stage(folder, values.repository);
-  pack(folder);
+  const tarball = pack(folder);
+  // In a folder of the user, a lock file may still refer to an earlier version.
+  if (out === resolve(defaultOut)) removeStaleTarballs(out, name, tarball);
 }
