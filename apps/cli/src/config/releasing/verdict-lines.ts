@@ -34,7 +34,7 @@ const obstacles: Readonly<Record<NoRollbackReason, string>> = {
   'previous-failed':
     'the previous release has failed too; release corrected values, or pick one with `rollback --to`',
   'previous-unproven':
-    'no instance was running the previous release without a problem; check `conclave config instances`',
+    'no instance is known to have worked with the previous release, as after crashes in the minute before; to undo this one, run `conclave config rollback`',
   'not-caused': 'no instance that was healthy before the release is known to have failed with it',
   'history-lost': 'the store was restored or compacted meanwhile; check `conclave config instances`',
   rejected: 'a check rejected the rollback; `conclave config rollback --dry-run` shows why',
