@@ -66,7 +66,7 @@ export const verdictsEn = {
   'verdictKept_previous-failed':
     'Not rolled back: the previous release has failed too. Release corrected values, or pick a release in the history.',
   'verdictKept_previous-unproven':
-    'Not rolled back: no instance is known to have worked with the previous release, as after crashes in the minute before. To undo this one, roll back by hand.',
+    'Not rolled back: the previous release may be faulty too, because instances were failing or starting, or had just crashed. To roll back anyway, select it in the history.',
   'verdictKept_not-caused':
     'Not rolled back: no instance that was healthy before is known to have failed with it. The environment’s default also ignores other apps.',
   'verdictKept_history-lost':
@@ -166,7 +166,7 @@ export const verdictsZh: Readonly<Record<keyof typeof verdictsEn, string>> = {
   'verdictKept_first-release': '未回滚：没有更早的版本。请发布修正后的值。',
   'verdictKept_previous-failed': '未回滚：上一个版本也已失败。请发布修正后的值，或在历史中选择一个版本。',
   'verdictKept_previous-unproven':
-    '未回滚：无法确认有实例曾正常运行上一个版本，例如实例在发布前一分钟内崩溃过。如需撤销，请手动回滚。',
+    '未回滚：实例此前已出现故障、正在启动或刚刚崩溃，因此上一个版本也可能有问题。如仍要回滚，请在历史中选择该版本。',
   'verdictKept_not-caused':
     '未回滚：此前正常的实例中，没有确认因此版本而失败的。环境的默认设置还会忽略其他应用。',
   'verdictKept_history-lost': '未回滚：存储在此期间被恢复或压缩。请检查实例。',

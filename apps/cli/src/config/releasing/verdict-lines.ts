@@ -34,10 +34,10 @@ const obstacles: Readonly<Record<NoRollbackReason, string>> = {
   'previous-failed':
     'the previous release has failed too; release corrected values, or pick one with `rollback --to`',
   'previous-unproven':
-    'no instance is known to have worked with the previous release, as after crashes in the minute before; to undo this one, run `conclave config rollback`',
+    'the previous release may be faulty too, because instances were failing or starting, or had just crashed',
   'not-caused': 'no instance that was healthy before the release is known to have failed with it',
   'history-lost': 'the store was restored or compacted meanwhile; check `conclave config instances`',
-  rejected: 'a check rejected the rollback; `conclave config rollback --dry-run` shows why',
+  rejected: 'a check rejected the rollback',
 };
 
 const tolerances: Readonly<Record<Exclude<WorkFinding['effect'], 'fails'>, string>> = {
@@ -113,9 +113,14 @@ export function recoveryLines({ recovery }: Verdict): readonly string[] {
   return recovery !== undefined && Object.hasOwn(recoveries, recovery) ? [recoveries[recovery]] : [];
 }
 
-function obstacleText(reason: NoRollbackReason, { policy }: Verdict): string {
-  const isLimited = reason === 'not-caused' && policy.rollBack === 'default';
-  return obstacles[reason] + (isLimited ? " (the environment's default ignores other apps)" : '');
+function obstacleText(reason: NoRollbackReason, { policy, env, documents: [document] }: Verdict): string {
+  const text = obstacles[reason];
+  if (reason === 'not-caused' && policy.rollBack === 'default')
+    return `${text} (the environment's default ignores other apps)`;
+  if (document === undefined) return text;
+  const rollback = commandLine(['config', 'rollback', refText(document), '--env', env]);
+  if (reason === 'previous-unproven') return `${text}; to roll back anyway, run: ${rollback}`;
+  return reason === 'rejected' ? `${text}; to see why, run: ${rollback} --dry-run` : text;
 }
 
 function findingLine({ effect, ...finding }: WorkFinding): string {
