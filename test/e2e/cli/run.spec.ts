@@ -355,7 +355,8 @@ describe.concurrent('a file', () => {
   it('writes every --file, and requires every --check and --health to pass', async (test) => {
     const namespace = await fixture.namespace('repeated', 'mode: one');
     const folder = join(fixture.folder, 'repeated');
-    const contents = () => readdirSync(folder).map((name) => readFileSync(join(folder, name), 'utf8'));
+    const names = ['a.json', 'b.yaml'];
+    const contents = () => names.map((name) => readFileSync(join(folder, name), 'utf8'));
     const files = [`--file=${folder}/a.json`, `--file=${folder}/b.yaml`];
     const checks = [1, 2].map((number) => `--check=! grep -H bad "$CONCLAVE_CONFIG_FILE_${number}"`);
     const health = ['--health=! grep sick "$CONCLAVE_CONFIG_FILE_1"', '--health=true'];
@@ -367,6 +368,8 @@ describe.concurrent('a file', () => {
     await run.prints(`--check 1 of 2 exited with 1: ${folder}/a.json: "mode": "bad"`);
     await run.prints(`--check 2 of 2 exited with 1: ${folder}/b.yaml:`);
     test.expect(contents()).toEqual(Array(2).fill(test.expect.stringContaining('one')));
+    // The checked copies are deleted just after the failure is printed.
+    await test.expect.poll(() => readdirSync(folder)).toEqual(names);
     await namespace.release('mode: sick');
     await test.expect
       .poll(async () => JSON.stringify(await fixture.center.instances('dev')))
