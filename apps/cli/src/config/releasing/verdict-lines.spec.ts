@@ -5,7 +5,7 @@ import { verdictLines } from './verdict-lines.js';
 it.each<[NoRollbackReason, string]>([
   [
     'previous-unproven',
-    'had just crashed; to roll back anyway, run: conclave config rollback shop/env --env prod',
+    'crashed; if this release is still current, roll it back with: conclave config rollback shop/env --env prod',
   ],
   ['rejected', 'to see why, run: conclave config rollback shop/env --env prod --dry-run'],
 ])('prints a complete command for a release that was not rolled back (%s)', (notRolledBack, ending) => {

@@ -119,7 +119,8 @@ function obstacleText(reason: NoRollbackReason, { policy, env, documents: [docum
     return `${text} (the environment's default ignores other apps)`;
   if (document === undefined) return text;
   const rollback = commandLine(['config', 'rollback', refText(document), '--env', env]);
-  if (reason === 'previous-unproven') return `${text}; to roll back anyway, run: ${rollback}`;
+  if (reason === 'previous-unproven')
+    return `${text}; if this release is still current, roll it back with: ${rollback}`;
   return reason === 'rejected' ? `${text}; to see why, run: ${rollback} --dry-run` : text;
 }
 
