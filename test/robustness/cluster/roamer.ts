@@ -19,7 +19,7 @@ export interface Roaming {
 
 /**
  * On a member that is cut off, every write waits for its timeout. Without this limit, all writers can be on such a
- * member for minutes, and nobody tries the majority.
+ * member for minutes, and none tries the majority.
  */
 const stayMsMax = 2 * impatient.callMs;
 

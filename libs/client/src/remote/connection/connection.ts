@@ -153,7 +153,8 @@ export class ClusterConnection {
 
   /**
    * Logs in over a new link, and finds out which member it leads to. The failover check needs that, and a member
-   * rejects the first probe of a client without a token. Never rejects.
+   * rejects the first probe of a client without a token. Never rejects: if this probe fails, the next response names
+   * the member.
    */
   async introduce(link: Link): Promise<void> {
     const { tokens } = this.options;
