@@ -54,10 +54,13 @@ it('runs every tier, however long the run has taken', () => {
   expect([status, lines.at(-1)]).toEqual([0, `${tiers.length} passed, 0 failed`]);
 });
 
-it.each(['quick', 'simulation'])('fails if the %s tier fails, and still runs the others', (tier) => {
-  const { status, lines } = runCi(tier);
-  expect([status, lines.at(-1)]).toEqual([1, `${tiers.length - 1} passed, 1 failed`]);
-});
+it.each(['quick', 'upgrade', 'simulation'])(
+  'fails if the %s tier fails, and still runs the others',
+  (tier) => {
+    const { status, lines } = runCi(tier);
+    expect([status, lines.at(-1)]).toEqual([1, `${tiers.length - 1} passed, 1 failed`]);
+  },
+);
 
 it.each(['build', 'types', 'lint', 'format', 'patches'])('ends before the tiers if %s fails', (stage) => {
   const { status, lines } = runCi(stage);

@@ -1,5 +1,5 @@
 // Assigns every spec to one tier by its suffix or folder. The tiers are the projects of vitest.config.ts.
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 
 export const tiers = /** @type {const} */ (['quick', 'system', 'faults', 'upgrade', 'simulation', 'mutants']);
@@ -53,23 +53,4 @@ export function findSpecs(root, folder = '') {
     if (path === 'examples') return [];
     return /^(\..*|node_modules|dist|.*\.etcd)$/.test(entry.name) ? [] : findSpecs(root, `${path}/`);
   });
-}
-
-const clusterFixtures =
-  /\b(ClusterFixture|(Member|Tested|Loaded)Cluster|Production(Cluster|Console|Fixture)|Local(Compose|Helm)|initialCluster)\b/;
-
-/**
- * Separates the specs that name a cluster fixture, so that fewer of them run at once.
- *
- * @param {string} root
- * @param {readonly string[]} specs
- * @returns {{ clusters: string[], others: string[] }}
- */
-export function groupByLoad(root, specs) {
-  const clusters = specs.filter(
-    (spec) =>
-      spec.startsWith('test/production/') ||
-      (spec.startsWith('test/') && clusterFixtures.test(readFileSync(join(root, spec), 'utf8'))),
-  );
-  return { clusters, others: specs.filter((spec) => !clusters.includes(spec)) };
 }

@@ -5,7 +5,7 @@ import { join, resolve } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { expectedSkips } from './expected-skips.mjs';
 import { linkBaseTools, missingPackages, systemTools } from './system-tools.mjs';
-import { findSpecs, groupByLoad, specsOf, tierOf, tiers } from './test-tiers.mjs';
+import { findSpecs, specsOf, tierOf, tiers } from './test-tiers.mjs';
 
 const root = resolve(import.meta.dirname, '..');
 const specs = findSpecs(root);
@@ -45,11 +45,6 @@ describe('tiers', () => {
   ])('keep all of %s in npm test', (folder) => {
     const core = specs.filter((spec) => spec.includes(`/${folder}/`));
     expect(new Set(core.map(tierOf))).toEqual(new Set(['quick']));
-  });
-
-  it('separate the specs that start clusters', () => {
-    const [cluster, other] = ['test/e2e/cluster/first-start.spec.ts', 'test/compat/errors.spec.ts'];
-    expect(groupByLoad(root, [cluster, other])).toEqual({ clusters: [cluster], others: [other] });
   });
 
   it('expect skips only in specs that exist', () => {

@@ -5,10 +5,10 @@ import { chmodSync, existsSync, mkdirSync, mkdtempSync, rmSync, statfsSync } fro
 import { join, resolve } from 'node:path';
 import { expectedSkips } from './expected-skips.mjs';
 import { slowestFiles } from './file-times.mjs';
-import { linkBaseTools, missingPackages, systemTools } from './system-tools.mjs';
+import { linkBaseTools, missingPackages, node24, systemTools } from './system-tools.mjs';
 import { TestSummary } from './test-summary.mjs';
-import { groupByLoad, specsOf, tiers } from './test-tiers.mjs';
-import { economicalFlags } from './v8-flags.mjs';
+import { tiers } from './test-tiers.mjs';
+import { economicalFlags, heapFlags } from './v8-flags.mjs';
 
 /** @import { Run } from './test-summary.mjs' */
 /** @import { Tier } from './test-tiers.mjs' */
@@ -43,13 +43,16 @@ mkdirSync('dist', { recursive: true });
 const folder = mkdtempSync(resolve('dist', 'test-run-'));
 const fileTimes = join(folder, 'file-times');
 
+/** `node` is the executable that runs Vitest, followed by its flags. */
+const defaultLoad = { workers: 2, niceness: 0, node: [process.execPath, ...economicalFlags] };
+
 /**
  * @param {readonly string[]} selection
  * @param {NodeJS.ProcessEnv} environment
- * @param {{ workers: number, niceness: number }} load
+ * @param {typeof defaultLoad} load
  * @returns {Run}
  */
-function spawnVitest(selection, environment, { workers, niceness }) {
+function spawnVitest(selection, environment, { workers, niceness, node }) {
   const report = join(folder, 'report.json');
   rmSync(report, { force: true });
   const reporters = ['default', './scripts/test-report.mjs', './scripts/file-times.mjs'].map(
@@ -57,21 +60,18 @@ function spawnVitest(selection, environment, { workers, niceness }) {
   );
   const options = [...reporters, ...vitestOptions];
   if (!forwarded.some((arg) => arg.startsWith('--maxWorkers'))) options.push(`--maxWorkers=${workers}`);
-  const vitest = [...economicalFlags, 'node_modules/vitest/vitest.mjs', 'run', ...selection, ...options];
-  const { status } = spawnSync(
-    niceness === 0 ? process.execPath : 'nice',
-    niceness === 0 ? vitest : ['-n', String(niceness), process.execPath, ...vitest],
-    {
-      stdio: 'inherit',
-      env: {
-        ...process.env,
-        ...(isFull ? { CONCLAVE_FULL: '1' } : {}),
-        CONCLAVE_FILE_TIMES: fileTimes,
-        CONCLAVE_TEST_REPORT: report,
-        ...environment,
-      },
+  const nice = niceness === 0 ? [] : ['nice', '-n', String(niceness)];
+  const [command = '', ...words] = [...nice, ...node, 'node_modules/vitest/vitest.mjs', 'run'];
+  const { status } = spawnSync(command, [...words, ...selection, ...options], {
+    stdio: 'inherit',
+    env: {
+      ...process.env,
+      ...(isFull ? { CONCLAVE_FULL: '1' } : {}),
+      CONCLAVE_FILE_TIMES: fileTimes,
+      CONCLAVE_TEST_REPORT: report,
+      ...environment,
     },
-  );
+  });
   return [report, status];
 }
 
@@ -79,7 +79,7 @@ function spawnVitest(selection, environment, { workers, niceness }) {
  * @param {readonly string[]} selection
  * @param {NodeJS.ProcessEnv} environment
  */
-function runVitest(selection, environment = {}, load = { workers: 2, niceness: 0 }) {
+function runVitest(selection, environment = {}, load = defaultLoad) {
   summary.addRun(...spawnVitest(selection, environment, load), (spec) => {
     console.log(`Running ${spec} again, alone, because it timed out.`);
     return spawnVitest([spec], environment, load);
@@ -121,22 +121,19 @@ function packed() {
 }
 
 /**
- * These specs mostly wait for other processes, so three workers fit on two cores. A member's config center lowers
+ * These specs mostly wait for other processes, so four workers fit on two cores. A member's config center lowers
  * its own priority to this niceness, and would starve next to other processes with a higher one.
  */
-const crowded = { workers: 3, niceness: 10 };
-/** A cluster adds three members and their centers. */
-const clustered = { ...crowded, workers: 2 };
+const crowded = { ...defaultLoad, workers: 4, niceness: 10 };
 /** Upgrades mostly wait for elections, leases and restarts. Above a niceness of 5, members of 0.2.0 start only as root. */
-const upgrading = isRoot ? crowded : { ...crowded, niceness: 5 };
+const upgrading = { ...defaultLoad, workers: 3, niceness: isRoot ? crowded.niceness : 5 };
+/** Simulations take half the CPU time on Node.js 24. */
+const simulating = existsSync(node24) ? { ...defaultLoad, node: [node24, ...heapFlags] } : defaultLoad;
 
 function runSystemTier() {
   const missing = missingPackages();
   for (const name of missing) summary.addMissingPackage(name);
-  const { clusters, others } = groupByLoad(root, specsOf(root, 'system', isFull));
-  const environment = { ...packed(), ...offline, ...cheapMembers };
-  runVitest(['--project=system', ...others], environment, crowded);
-  runVitest(['--project=system', ...clusters], environment, clustered);
+  runVitest(['--project=system'], { ...packed(), ...offline, ...cheapMembers }, crowded);
   if (missing.includes(systemTools.nginx)) return;
   const proxied = isFull ? ['test/e2e/sdk'] : ['test/e2e/sdk/failures/loss.spec.ts'];
   runVitest(proxied, { ...packed(), ...offline, CONCLAVE_THROUGH: 'nginx' });
@@ -148,8 +145,8 @@ const runners = {
   system: runSystemTier,
   faults: () => runVitest(['--project=faults'], { ...packed(), ...offline }),
   upgrade: () => runVitest(['--project=upgrade'], { ...packed(), ...offline, ...cheapMembers }, upgrading),
-  simulation: () => runVitest(['--project=simulation'], offline),
-  mutants: () => runVitest(['--project=mutants'], offline),
+  simulation: () => runVitest(['--project=simulation'], offline, simulating),
+  mutants: () => runVitest(['--project=mutants'], offline, simulating),
 };
 
 try {
