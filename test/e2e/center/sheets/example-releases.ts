@@ -3,6 +3,7 @@ import { once, setMaxListeners } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
 import { CenterClient, type ReleasePolicy } from '@conclave/center-api';
 import { type ConfigValue } from '@conclave/config-model';
+import { until } from '../../../production/until.js';
 import { type CenterFixture } from '../center-fixture.js';
 
 /** The environment of these examples. */
@@ -20,7 +21,6 @@ interface Example {
 const instancesPerApp = 2;
 const pastMs = 15_000;
 const bakeMs = 15_000;
-const patienceMs = 90_000;
 const first: Values = {
   'payments.url': 'https://pay.example.com/v1',
   'payments.timeoutMs': 1_000,
@@ -88,22 +88,18 @@ async function release(center: CenterClient, app: string, { set, comment, policy
       ...request,
       plan: { steps: ['1', '100%'], bakeMs: 1_800_000 },
     });
-    return until(app, async () => {
+    return untilConcluded(app, async () => {
       const { endedAt, bakedMs } = await center.rollouts.get(rollout);
       return endedAt !== undefined || bakedMs >= bakeMs;
     });
   }
   await center.release({ ...request, policy });
-  return until(app, async () => {
+  return untilConcluded(app, async () => {
     const verdict = await center.verdict({ env: liveEnv, app, namespace: 'main' });
     return verdict?.state !== 'pending' && verdict?.recovery !== 'pending';
   });
 }
 
-async function until(app: string, hasResult: () => Promise<boolean>): Promise<void> {
-  const deadline = Date.now() + patienceMs;
-  while (!(await hasResult())) {
-    if (Date.now() > deadline) throw new Error(`the example of ${app} has no result`);
-    await delay(1_000);
-  }
+function untilConcluded(app: string, hasResult: () => Promise<boolean>): Promise<void> {
+  return until(`the result of the example of ${app}`, hasResult, { intervalMs: 1_000 });
 }
