@@ -5,6 +5,8 @@ import { LoadedCluster, untilWarned } from './loaded-cluster.js';
 
 /** More bytes than the entries that are sent at once, but fewer than the snapshot has. */
 const afterBytes = 700_000;
+/** A transfer resumes after its last intact chunk, so only damage to the first chunk of each connection stops it. */
+const withinFirstChunk = 200_000;
 
 let loaded: LoadedCluster | undefined;
 afterEach(async () => {
@@ -36,10 +38,10 @@ function setWaysTo({ cluster }: LoadedCluster, member: MemberProcess, condition:
  * flips bits of small snapshots in every run.
  */
 describe('a snapshot that a member needs', () => {
-  it('is refused while it arrives damaged, and installed when it arrives intact', async () => {
+  it('is rejected while it arrives damaged, and installed when it arrives intact', async () => {
     const { loaded, behind } = await withOneBehind(21);
     const leader = await loaded.cluster.leader();
-    setWaysTo(loaded, behind, { kind: 'damaged', afterBytes });
+    setWaysTo(loaded, behind, { kind: 'damaged', afterBytes: withinFirstChunk });
     const starting = loaded.cluster.start(behind);
     await untilWarned(
       leader,
