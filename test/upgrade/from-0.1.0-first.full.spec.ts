@@ -32,7 +32,8 @@ story(commit, () => {
     await switchTo(conclaveProgram, [...founders, old]);
     expect(await traffic.end()).toEqual([]);
 
-    expect(await etcdctl(one, 'role', 'add', 'app')).toBe('Role app created');
+    // The first role is rejected until all members are connected.
+    await expect.poll(() => etcdctl(one, 'role', 'add', 'app'), { interval: 500 }).toBe('Role app created');
     await two.stop();
     two.program = first;
     expect(await two.startExpectingEnd()).not.toBe(0);

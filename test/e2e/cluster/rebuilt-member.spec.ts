@@ -59,8 +59,9 @@ beforeAll(async () => {
   const place = { name, clientPort, peerPort, initialCluster: `${name}=${peerUrl}`, state: 'new' as const };
   alone = await MemberProcess.create('conclave', { flags, peerScheme: 'https', place });
   await cluster.start();
-  for (const line of ['user add root:pw', 'user grant-role root root', 'auth enable'])
-    await new Operator(a.url).run(line);
+  // The first user is rejected until all members are connected.
+  await vi.waitFor(() => new Operator(a.url).run('user add root:pw'));
+  for (const line of ['user grant-role root root', 'auth enable']) await new Operator(a.url).run(line);
   await cliAt(a).run(`snapshot save ${backup}`);
   await cliAt(a).run('endpoint health --cluster');
   await c.stop();

@@ -62,7 +62,9 @@ describe.skipIf(!hasProgram('etcdctl'))('a store that is secured while its apps 
     await cluster.start();
     const auth = { username: 'root', password: 'root' };
     publisher = createClient({ endpoints: cluster.urls, auth, onWarning: () => undefined });
-    await etcdctl('user add root:root', 'user grant-role root root', 'role add shop');
+    // The first user is rejected until all members are connected.
+    await vi.waitFor(() => etcdctl('user add root:root'));
+    await etcdctl('user grant-role root root', 'role add shop');
     await etcdctl('user add shop:secret', 'user grant-role shop shop');
     await release(publisher, 1n, { 'shop/billing': { content: 'max: 1' } });
   });

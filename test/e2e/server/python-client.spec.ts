@@ -1,7 +1,7 @@
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { MemberCluster } from '../../members/member-cluster.js';
 import { hasProgram, repositoryRoot } from '../../members/member-process.js';
 import { TestAuthority } from '../grpc-interop/certificates.js';
@@ -26,7 +26,6 @@ describe.skipIf(!hasPackage || !hasProgram('etcdctl')).each([1, 3])(
       cluster = await MemberCluster.create('conclave', size, { clientScheme: 'https', flags });
       await cluster.start();
       const commands = [
-        `user add root:${password}`,
         'user grant-role root root',
         'role add app',
         'role grant-permission app readwrite --prefix=true app/',
@@ -35,7 +34,7 @@ describe.skipIf(!hasPackage || !hasProgram('etcdctl')).each([1, 3])(
         'user grant-role app app',
         'auth enable',
       ];
-      for (const command of commands) {
+      const run = async (command: string) => {
         const { clientPort } = cluster.members[0]!;
         const place = [
           `--endpoints=https://localhost:${clientPort}`,
@@ -46,7 +45,10 @@ describe.skipIf(!hasPackage || !hasProgram('etcdctl')).each([1, 3])(
           environment,
         });
         expect(code, `${command}: ${stderr}`).toBe(0);
-      }
+      };
+      // The first user is rejected until all members are connected.
+      await vi.waitFor(() => run(`user add root:${password}`));
+      for (const command of commands) await run(command);
     });
 
     afterAll(async () => {

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { type ClientOptions, ConclaveError, createClient } from '@conclave/client';
 import { clientspb, etcdserverpb as pb } from '@conclave/protocol';
 import { lastValueFrom } from 'rxjs';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { RpcClient } from '../../compat/rpc-client.js';
 import { MemberCluster } from '../../members/member-cluster.js';
 import { hasProgram, type MemberProcess } from '../../members/member-process.js';
@@ -23,7 +23,11 @@ describe.skipIf(!hasProgram('etcdctl')).each([1, 3])('users and roles on %i memb
   beforeAll(async () => {
     cluster = await MemberCluster.create('conclave', size, { flags });
     await cluster.start();
-    await asNobody(`user add root:${root}`, 'user grant-role root root');
+    // The first user is rejected until all members are connected.
+    await vi.waitFor(async () =>
+      expect(await etcdctl(cluster.members[0]!, `user add root:${root}`)).toContain('created'),
+    );
+    await asNobody('user grant-role root root');
     await asNobody('role add app', 'role grant-permission app readwrite --prefix=true app/');
     await asNobody(`user add app:${app}`, 'user grant-role app app', 'auth enable');
   });

@@ -10,7 +10,10 @@ export function rollingUpgrade(commit: string): void {
     const fixture = await startCluster(commit);
     const founders = [...fixture.members];
     const [one, two, three] = founders;
-    expect(await etcdctl(one, 'role', 'add', 'before')).toBe('Role before created');
+    // The first role is rejected until all members are connected.
+    await expect
+      .poll(() => etcdctl(one, 'role', 'add', 'before'), { interval: 500 })
+      .toBe('Role before created');
     const traffic = new Traffic(fixture.client(founders));
 
     // Each release sends a snapshot to a member of the other one.
