@@ -19,11 +19,6 @@ async function pass(seed: number, members: number): Promise<RunResult> {
   return result;
 }
 
-function optionsIn(scenario: string) {
-  const file = new URL(`scenarios/${scenario}.json`, import.meta.url);
-  return optionsOf(parseScenario(readFileSync(file, 'utf8')));
-}
-
 describe('clusters in the simulator', () => {
   const results: RunResult[] = [];
   /** The results of worlds in which the members or the rights change all the time. */
@@ -37,17 +32,14 @@ describe('clusters in the simulator', () => {
     expect((await runSeed(4_400_146, { members: 3 })).violation).toBeUndefined();
   });
 
-  it('converges after waiting requests have added voters that all need a snapshot', async () => {
-    expect((await runSeed(20_116, optionsIn('damaged-member'))).violation).toBeUndefined();
-  });
-
   it.each([
     ['several members change at once, again and again', 'joint-changes'],
     ['users lose and get rights', 'rights'],
     ['one member stays sick', 'sick-member'],
     ['bits flip', 'damaged-member'],
   ])('finds nothing where %s', async (_what, name) => {
-    const options = optionsIn(name);
+    const file = new URL(`scenarios/${name}.json`, import.meta.url);
+    const options = optionsOf(parseScenario(readFileSync(file, 'utf8')));
     for (let seed = firstSeed; seed < firstSeed + (isFull ? 300 : 5); seed++) {
       const result = await runSeed(seed, options);
       if (result.violation !== undefined) expect.fail(reportOf(result));

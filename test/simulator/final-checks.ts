@@ -40,9 +40,6 @@ const startBoundMs = 10_000;
  * part of a run.
  */
 export class FinalChecks {
-  /** The voters at the last check that members serve. */
-  private served = new Set<bigint>();
-
   constructor(private readonly parts: FinalParts) {}
 
   async run(): Promise<void> {
@@ -53,8 +50,6 @@ export class FinalChecks {
     if (holds !== undefined)
       await this.within('M5', 'every caller has had its turn', 60_000, () => holds.areOver);
     await this.within('R11', 'no client waits for an answer', 12_000, () => !this.parts.isWaiting());
-    // A request that was waiting may have added voters. They get the same time to serve as the others.
-    if ([...log.configuration.voters].some((id) => !this.served.has(id))) await this.serving();
     const isRoomy = (): boolean => !log.model.isOutOfSpace;
     await this.within('R11', 'the alarm is disarmed', 20_000, isRoomy);
     await this.parts.jobs?.end((ms) => this.pause(ms));
@@ -97,7 +92,6 @@ export class FinalChecks {
     await this.within('R11', 'healthy members serve', startBoundMs, areUp);
     const isLeft = (): boolean => !this.parts.log.configuration.isJoint;
     await this.within('R11', 'the joint configuration was left', startBoundMs, isLeft);
-    this.served = new Set(this.parts.log.configuration.voters);
     if (this.parts.members.length === 1) return;
     const end = this.parts.schedule.now + startBoundMs;
     for (const member of this.voters) await this.answers(member, end);
