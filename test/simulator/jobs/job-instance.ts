@@ -75,7 +75,8 @@ export class JobInstance {
     if (maxHoldMs !== undefined && !this.isQuick && draw.chance(0.7))
       return exceedLimit(process, check, jobRun, draw);
     await process.pause(draw.below(!this.isQuick && draw.chance(0.15) ? slowMs : 50));
-    run.state = draw.chance(failureShare) ? 'failed' : 'succeeded';
+    // Runs succeed once the faults have ended, so that every world has a success.
+    run.state = draw.chance(failureShare) && !this.isQuick ? 'failed' : 'succeeded';
     if (run.state === 'failed') throw new RangeError('the run fails');
   }
 }

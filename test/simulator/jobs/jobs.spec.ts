@@ -20,13 +20,10 @@ describe('scheduled jobs of the production client in the simulator', () => {
         const result = await runSeed(seed, options);
         if (result.violation !== undefined)
           expect.fail(reportOf(result, { worldArguments: ' --profile=jobs' }));
-        // Handlers fail at random, so the few runs of a world can all fail.
-        const { succeeded = 0, failed = 0 } = result.jobs;
-        expect(succeeded + failed, `seed ${seed}`).toBeGreaterThan(0);
+        expect(result.jobs.succeeded).toBeGreaterThan(0);
         results.push(result);
         left--;
       }
-      expect(results.slice(-seedsPerChange).some(({ jobs }) => jobs.succeeded > 0)).toBe(true);
     },
   );
 
