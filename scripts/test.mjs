@@ -127,7 +127,7 @@ function packed() {
 const crowded = { ...defaultLoad, workers: 4, niceness: 10 };
 /** Upgrades mostly wait for elections, leases and restarts. Above a niceness of 5, members of 0.2.0 start only as root. */
 const upgrading = { ...defaultLoad, workers: 3, niceness: isRoot ? crowded.niceness : 5 };
-/** Simulations take half the CPU time on Node.js 24. */
+/** The product simulator takes about half the CPU time on Node.js 24. */
 const simulating = existsSync(node24) ? { ...defaultLoad, node: [node24, ...heapFlags] } : defaultLoad;
 
 function runSystemTier() {

@@ -48,7 +48,7 @@ export async function switchWithCenter(
 }
 
 export async function etcdctl(at: MemberProcess, ...args: string[]): Promise<string> {
-  const { stdout, stderr } = await runEtcdctl(at.address, ['--command-timeout=30s', ...args]);
+  const { stdout, stderr } = await runEtcdctl(at.address, args);
   return `${stdout.toString('utf8')}${stderr}`.trim();
 }
 

@@ -101,5 +101,5 @@ async function release(center: CenterClient, app: string, { set, comment, policy
 }
 
 function untilConcluded(app: string, hasResult: () => Promise<boolean>): Promise<void> {
-  return until(`the result of the example of ${app}`, hasResult, { intervalMs: 1_000 });
+  return until(`the result of the example of ${app}`, hasResult, { timeoutMs: 90_000, intervalMs: 1_000 });
 }
