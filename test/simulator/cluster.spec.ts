@@ -19,6 +19,11 @@ async function pass(seed: number, members: number): Promise<RunResult> {
   return result;
 }
 
+function optionsFrom(scenario: string) {
+  const file = new URL(`scenarios/${scenario}.json`, import.meta.url);
+  return optionsOf(parseScenario(readFileSync(file, 'utf8')));
+}
+
 describe('clusters in the simulator', () => {
   const results: RunResult[] = [];
   /** The results of worlds in which the members or the rights change all the time. */
@@ -32,14 +37,18 @@ describe('clusters in the simulator', () => {
     expect((await runSeed(4_400_146, { members: 3 })).violation).toBeUndefined();
   });
 
+  it('resumes writes in time when the quorum needs voters that all wait for a snapshot', async () => {
+    const { violation } = await runSeed(20_116, optionsFrom('damaged-member'));
+    expect(violation?.message).toBeUndefined();
+  });
+
   it.each([
     ['several members change at once, again and again', 'joint-changes'],
     ['users lose and get rights', 'rights'],
     ['one member stays sick', 'sick-member'],
     ['bits flip', 'damaged-member'],
   ])('finds nothing where %s', async (_what, name) => {
-    const file = new URL(`scenarios/${name}.json`, import.meta.url);
-    const options = optionsOf(parseScenario(readFileSync(file, 'utf8')));
+    const options = optionsFrom(name);
     for (let seed = firstSeed; seed < firstSeed + (isFull ? 300 : 5); seed++) {
       const result = await runSeed(seed, options);
       if (result.violation !== undefined) expect.fail(reportOf(result));

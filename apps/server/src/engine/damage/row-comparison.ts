@@ -57,17 +57,10 @@ export class RowComparison {
 
   /** Compares the current state. Without a quorum the last verdict stays. @param lagging is not waited for. */
   async refresh(lagging?: MemberId): Promise<void> {
-    const { replica, clock, publish } = this.parts;
+    const { replica } = this.parts;
     if (this.otherVoters.length === 0) return this.reset();
     if (replica.leader === 0n) return;
-    await new Promise<void>((resolve) => {
-      const timer = clock.after(waitMs, resolve);
-      const done = (): void => {
-        timer.cancel();
-        resolve();
-      };
-      publish(() => this.computing?.push(done) ?? done());
-    });
+    if (!this.quorumNeedsSnapshot) await this.mark();
     await this.poll(lagging);
   }
 
@@ -81,6 +74,32 @@ export class RowComparison {
   private get otherVoters(): MemberId[] {
     const { id, confState } = this.parts.replica.status;
     return confState.voters.filter((voter) => voter !== id);
+  }
+
+  /** True if no entry can commit before a snapshot has arrived. To wait for one would only delay that snapshot. */
+  private get quorumNeedsSnapshot(): boolean {
+    const { voters } = this.parts.replica.status.confState;
+    return 2 * voters.filter((voter) => !this.awaitsSnapshot(voter)).length <= voters.length;
+  }
+
+  /** Only a leader knows this. */
+  private awaitsSnapshot(voter: MemberId): boolean {
+    return this.parts.replica.status.progress.some(
+      ({ member, state }) => member === voter && state === 'snapshot',
+    );
+  }
+
+  /** Proposes the entry that makes every member compute a digest, and waits for this member's. */
+  private mark(): Promise<void> {
+    const { clock, publish } = this.parts;
+    return new Promise((resolve) => {
+      const timer = clock.after(waitMs, resolve);
+      const done = (): void => {
+        timer.cancel();
+        resolve();
+      };
+      publish(() => this.computing?.push(done) ?? done());
+    });
   }
 
   private *compute(index: number): Generator<void, void> {
@@ -110,7 +129,8 @@ export class RowComparison {
     const hasMajority = (digest: RowDigest): boolean => 2 * support(digest) > confState.voters.length;
     return new Promise((resolve) => {
       const requests = this.otherVoters.map(async (voter) => {
-        const digest = await this.request(voter, own, voter === lagging ? 0 : waitMs);
+        const isBehind = voter === lagging || this.awaitsSnapshot(voter);
+        const digest = await this.request(voter, own, isBehind ? 0 : waitMs);
         if (digest !== undefined) votes.push(digest);
         if (hasMajority(own)) resolve('agreed');
         else if (votes.some(hasMajority)) resolve('outvoted');
