@@ -152,3 +152,25 @@ describe('an abort', () => {
     expect(await world.any.rollouts.get(ann, rollout)).toMatchObject({ state: 'aborted' });
   });
 });
+
+describe('a rollout whose progress the store rejects', () => {
+  it('keeps its job failing without a gap, and is promoted later', async () => {
+    world = await RolloutWorld.open(2);
+    const rollout = await world.rollOut({ steps: ['1', '100%'], bakeMs: 5_000 });
+    await world.conclave.advance('2s');
+    const { app } = world.any.center;
+    let isFull = true;
+    const full = new ConclaveError('resource-exhausted', 'no space', false, { reason: 'NoSpace' });
+    interceptWrites(app.get(StoreClient), (send) => (isFull ? Promise.reject(full) : send()));
+    await world.conclave.advance('10s');
+    const states = new Set<string>();
+    for (let second = 0; second < 90; second++) {
+      await world.conclave.advance('1s');
+      for (const { name, state } of app.get(Jobs).statuses()) if (name === 'rollouts') states.add(state);
+    }
+    expect([...states]).toEqual(['failing']);
+    isFull = false;
+    await world.conclave.advance('60s');
+    expect(await world.any.rollouts.get(ann, rollout)).toMatchObject({ state: 'promoted' });
+  });
+});

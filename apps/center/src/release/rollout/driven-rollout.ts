@@ -8,6 +8,7 @@ import { type Term } from '../../platform/jobs/job.js';
 import { type CenterClock } from '../../platform/runtime/runtime.js';
 import { type LiveRow } from '../../platform/store/live-rows.js';
 import { type Readership } from '../../platform/store/readership.js';
+import { classify } from '../../platform/store/store-errors.js';
 import { type Observation } from './assessment.js';
 import { ableToTest, candidatesToProbe, nameOf, processOf } from './cohort.js';
 import { decide, type Decision, type DriverMemory, initialMemory } from './decision.js';
@@ -28,6 +29,9 @@ import {
 import { type RolloutSteps } from './rollout-steps.js';
 import { type SignsOfLife } from './signs-of-life.js';
 import { surroundingsOf } from './surroundings.js';
+
+/** Longer than the wait for signs of life, during which the driver writes nothing. */
+const rejectionMs = 30_000;
 
 export interface DrivingContext {
   readonly fleet: FleetWatch;
@@ -62,6 +66,8 @@ export class DrivenRollout {
   private confirmation: Confirmation | undefined;
   /** The revision of a row that this driver has replaced. The watch delivers its successor a moment later. */
   private replaced = 0n;
+  /** The permanent error of the last write. */
+  private rejection: { readonly error: unknown; readonly at: number } | undefined;
 
   constructor(
     private readonly context: DrivingContext,
@@ -97,11 +103,14 @@ export class DrivenRollout {
     if (decision.kind === 'continue') {
       // The confirmation lasts until the end of the bake is written, so that a rejected write is repeated at once.
       if (!(isConfirmed && endsBake(row, decision.progress))) this.observe(row, decision.progress, readers);
-      if (this.isStored(progress, decision.progress)) return this.keep(decision.memory, now);
+      if (this.isStored(progress, decision.progress)) {
+        this.keep(decision.memory, now);
+        return this.repeatRejection(now);
+      }
       // A hold applies even if it cannot be written, which is likely during an outage.
       if (decision.memory.hold !== undefined) this.keep(decision.memory, now);
     }
-    if (!(await this.write({ ...stored, row }, decision, readers, revisions))) return;
+    if (!(await this.noteRejection(this.write({ ...stored, row }, decision, readers, revisions)))) return;
     this.replaced = stored.revision;
     if (decision.kind !== 'continue') return;
     this.keep(decision.memory, now);
@@ -130,6 +139,22 @@ export class DrivenRollout {
     const { env, progress: before } = stored.row;
     const progress = await probes.withPasts(env, before.cohort, decision.progress, readers);
     return steps.apply(stored, { ...decision, progress }, term.fence, bakedWith);
+  }
+
+  private async noteRejection(write: Promise<boolean>): Promise<boolean> {
+    this.rejection = undefined;
+    try {
+      return await write;
+    } catch (error) {
+      if (classify(error) === 'permanent') this.rejection = { error, at: this.context.clock.wall() };
+      throw error;
+    }
+  }
+
+  /** Keeps the job failing between two rejected writes, because a decision without a write proves no recovery. */
+  private repeatRejection(now: number): void {
+    const { rejection } = this;
+    if (rejection !== undefined && Math.abs(now - rejection.at) < rejectionMs) throw rejection.error;
   }
 
   private keep(memory: DriverMemory, at: number): void {
