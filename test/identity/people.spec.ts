@@ -1,5 +1,6 @@
 import { type CenterClient, formatGrant, signInPath } from '@conclave/center-api';
-import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
+import { etcdserverpb as pb } from '@conclave/protocol';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { consoleClient } from './console-client.js';
 import { password, SignInStage } from './sign-in-stage.js';
 import { type Claims, encodeClaims, SigningKey } from './signing-key.js';
@@ -66,6 +67,20 @@ for (const kind of ['conclave', 'etcd'] as const)
         expect(await rolesOf(cli)).toEqual([editor]);
         await stage.signIn('b');
         expect(await rolesOf(cli)).toEqual([]);
+      });
+
+      it('come from neither a removed nor an added group after a sign-in to a full store', async () => {
+        const roles = { kept: viewer, removed: editor, added: 'config:admin:dev/pay/*' };
+        for (const [name, role] of Object.entries(roles))
+          await stage.root.users.create({ name: `group:${name}`, roles: [role] });
+        await stage.signIn('full', { groups: ['kept', 'removed'] });
+        const { cluster } = stage.store;
+        const [member] = await cluster.members();
+        const alarm = { alarm: pb.AlarmType.NOSPACE, memberID: member!.id };
+        const { ACTIVATE, DEACTIVATE } = pb.AlarmRequest_AlarmAction;
+        await cluster.call('alarm', { ...alarm, action: ACTIVATE });
+        onTestFinished(async () => void (await cluster.call('alarm', { ...alarm, action: DEACTIVATE })));
+        expect(await rolesOf(await stage.signIn('full', { groups: ['kept', 'added'] }))).toEqual([viewer]);
       });
 
       it('come from the groups in both the ID token and UserInfo', async () => {

@@ -49,8 +49,21 @@ function linesOf({ rows, users }: State, other: State): ReadonlySet<string> {
   const changed = [...rows].filter(
     ([key, { value }]) => other.rows.get(key)?.value !== value && !messages.test(key),
   );
-  const lines = changed.map(([key, { value }]) => `${key} ${value.toString()}`);
+  const lines = changed.map(([key, { value }]) => `${key} ${withSortedFields(value.toString())}`);
   return new Set([...lines, ...(users === other.users ? [] : linesOfUsers(users))]);
+}
+
+/** The order of an object's fields depends on the order in which they were set, and has no meaning. */
+function withSortedFields(text: string): string {
+  const sorted = (_name: string, value: unknown): unknown =>
+    value?.constructor === Object
+      ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => masked(a).localeCompare(masked(b))))
+      : value;
+  try {
+    return JSON.stringify(JSON.parse(text, sorted));
+  } catch {
+    return text;
+  }
 }
 
 function linesOfUsers({ isEnabled, users, roles }: SavedUsers): string[] {

@@ -64,17 +64,23 @@ function isSession(line: string): boolean {
   return line.startsWith('+ /conclave/sessions/');
 }
 
-/** While the store is full, the center keeps a new session in memory, so that users can still log in. */
+function isProfile(line: string): boolean {
+  return /^[+-] \/conclave\/identity\/profiles\//.test(line);
+}
+
+/** Users can still log in while the store is full: the center keeps the session in memory, and the profile as it is. */
 function withLocalSession(control: Result, effect: Effect): Result {
-  if (effect.some(isSession)) return control;
-  return { ...control, effect: control.effect.filter((line) => !isSession(line)) };
+  if (effect.some(isSession) || !control.effect.some(isSession)) return control;
+  const isSkipped = (line: string): boolean =>
+    isSession(line) || (isProfile(line) && !effect.some(isProfile));
+  return { ...control, effect: control.effect.filter((line) => !isSkipped(line)) };
 }
 
 /** The center ends a trial whose start has an unknown outcome, and audits that end once. */
 function repeatedAudit({ response, effect }: Result, control: Result): Effect {
   const extra = surplus(auditOf(effect), auditOf(control.effect));
   const isUnknown = failureOf(response)?.code === 'unknown-outcome';
-  const ending = extra.findIndex((line) => isUnknown && line.includes('"trial-ended","reason":"lost"'));
+  const ending = extra.findIndex((line) => isUnknown && /"trial-ended".*"reason":"lost"/.test(line));
   return extra.filter((_, at) => at !== ending);
 }
 
