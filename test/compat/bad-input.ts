@@ -84,6 +84,8 @@ function randomValue(chance: Chance, field: DescField, depth: number): unknown {
       return chance.chance(0.5);
     case ScalarType.UINT64:
       return chance.chance(0.2) ? 2n ** 64n - 1n : number;
+    case ScalarType.UINT32:
+      return Number(BigInt.asUintN(32, number));
     case ScalarType.INT64:
       return chance.chance(0.3) ? -number - (chance.chance(0.3) ? 1n : 0n) : number;
     default:
