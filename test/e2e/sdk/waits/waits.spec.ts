@@ -23,8 +23,8 @@ const entryPoints = Object.entries(manifest.exports)
  * keeps running has ended by then.
  */
 const attempts = 5;
-/** One of each kind for quick runs: a call, a lock, a watch, a start with configuration. */
-const always = ['Kv.get', 'DistributedMutex.run', 'Watches.events', 'Configs.ref'];
+/** One of each kind for quick runs: a call, a lock, a watch, a start with configuration, a stop. */
+const always = ['Kv.get', 'DistributedMutex.run', 'Watches.events', 'Configs.ref', 'ScheduledJob.stop'];
 const isFull = process.env['CONCLAVE_FULL'] === '1';
 const names = isFull ? Object.keys(waits) : always;
 const some = (table: object): string[] => Object.keys(table).slice(0, isFull ? undefined : 2);

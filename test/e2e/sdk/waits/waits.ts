@@ -1,6 +1,7 @@
 import { compare, configClass, type ConclaveClient, latest, op } from '@conclave/client';
 import { etcdserverpb as pb } from '@conclave/protocol';
 import { CronTime } from 'cron';
+import { setTimeout } from 'node:timers/promises';
 import {
   call,
   expecting,
@@ -132,7 +133,11 @@ const calls: Readonly<Record<string, Wait>> = {
   'ScheduledJob.stop': call(async ({ client, mark }) => {
     let job: { stop(): Promise<void> } | undefined;
     const options = { parser: CronTime, schedule: { expression: '* * * * * *' } };
-    await new Promise((resolve) => (job = client.schedules.job(mark, resolve, options)));
+    await new Promise<void>((resolve) => {
+      // Like the write of a run's record, this timer does not keep the process running.
+      const run = (): Promise<void> => (resolve(), setTimeout(500, undefined, { ref: false }));
+      job = client.schedules.job(mark, run, options);
+    });
     await job?.stop();
   }),
   'Services.register': call(async (world) => (await registered(world)).deregister()),

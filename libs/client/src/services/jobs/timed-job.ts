@@ -1,5 +1,6 @@
 import { type Duration, durationMs } from '../../base/duration.js';
 import { ClosedError, InvalidArgumentError } from '../../base/errors.js';
+import { heldUntil } from '../../base/process-hold.js';
 import { type Timer } from '../../base/runtime.js';
 import { type MigrationOptions } from '../../concurrency/claims/scopes.js';
 import { leaseTimes } from '../../lease/leases.js';
@@ -109,7 +110,8 @@ export class TimedJob implements ScheduledJob {
     this.stopping.abort(new ClosedError(`the job '${this.parts.name}' is stopping`));
     this.timer?.cancel();
     this.ledger.stop();
-    await Promise.all(this.running);
+    // The claims and records of runs are background work, so the process could end before `stop` resolves.
+    await heldUntil(this.parts.context.host, () => Promise.all(this.running));
     this.parts.context.open.delete(this);
   }
 
