@@ -174,7 +174,8 @@ export class StepSource {
   }
 
   private grant(): etcdserverpb.LeaseGrantRequest {
-    const ttl = this.chance.chance(0.05) ? 9_000_000_001n : BigInt(this.chance.below(50) + 500);
+    // No lease may expire during a run, because the servers would delete its keys at different moments.
+    const ttl = this.chance.chance(0.05) ? 9_000_000_001n : BigInt(this.chance.below(50) + 50_000);
     return { TTL: ttl, ID: this.lease() };
   }
 
