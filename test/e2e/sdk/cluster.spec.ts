@@ -56,16 +56,17 @@ it('a stopping member moves its clients, which keep their locks', async () => {
   const cluster = await start('conclave');
   const { leaderId, memberId } = await connect({ endpoints: cluster.urls }).cluster.status(cluster.urls[0]);
   const follower = cluster.members[leaderId === memberId ? 1 : 0];
-  const endpoints = new BehaviorSubject<readonly string[]>([follower.url]);
+  // A proxy does not forward the member's request to leave.
+  const endpoints = new BehaviorSubject<readonly string[]>([follower.ownUrl]);
   const clients = Array.from({ length: 40 }, () => connect({ endpoints }));
   const locks = await Promise.all(clients.map(({ locks }, at) => locks.mutex(`moved/${at}`).acquire()));
-  endpoints.next(cluster.urls);
+  endpoints.next(cluster.members.map(({ ownUrl }) => ownUrl));
   const suspended = new Set<ConclaveClient>();
   for (const client of clients)
     client.connection$.subscribe(({ kind }) => kind === 'suspended' && suspended.add(client));
   await follower.stop();
   expect(suspended.size, 'clients that lost their connection').toBeLessThan(clients.length);
-  expect(await Promise.all(clients.map(connectedTo))).not.toContain(follower.url);
+  expect(await Promise.all(clients.map(connectedTo))).not.toContain(follower.ownUrl);
   expect(locks.filter((lock) => !lock.isHeld())).toEqual([]);
 });
 

@@ -217,7 +217,7 @@ describe.each(targets)('a leader that exits, on %s', (kind) => {
     etcdctl(fixture.address, 'auth', 'enable');
     const options = { auth: { username: 'root', password: 'secret' } };
     const post = (path: string, authorization = ''): Promise<Response> =>
-      fetch(`${fixture.member.url}/v3/auth/${path}`, {
+      fetch(`${fixture.member.ownUrl}/v3/auth/${path}`, {
         method: 'POST',
         headers: authorization === '' ? {} : { authorization },
         body: JSON.stringify({ name: 'root', password: 'secret' }),

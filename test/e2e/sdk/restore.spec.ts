@@ -18,7 +18,7 @@ it('keeps subscriptions and registrations across a restore, ends rollouts, and s
     await member.remove();
   });
   await member.startWithCenter();
-  const center = centerOf(member);
+  const center = centerOf({ url: member.ownUrl });
   await fillCenter(center);
   const billing = { app: 'shop', namespace: 'billing' };
   await center.release({ env: 'prod', documents: [billing], comment: 'Second' });
@@ -82,7 +82,7 @@ it('keeps subscriptions and registrations across a restore, ends rollouts, and s
   await center.release({ env: 'prod', documents: [billing], comment: 'Third' });
   const history = [conclaveProgram, 'config', 'history', 'shop/billing', '--env=prod'];
   const { stdout } = await runCommand(process.execPath, history, {
-    environment: { CONCLAVE_CENTER_URL: member.url },
+    environment: { CONCLAVE_CENTER_URL: member.ownUrl },
   });
   expect(stdout.toString()).toMatch(
     /Third\n- .* store restored from the backup of \d{4}-.* undone\n2 .*Second\n/,

@@ -21,7 +21,7 @@ let apps = 0;
 beforeAll(async () => {
   member = await MemberProcess.create('conclave');
   await member.startWithCenter();
-  center = new CenterClient({ url: member.url, author: { kind: 'program', name: 'test' } });
+  center = new CenterClient({ url: member.ownUrl, author: { kind: 'program', name: 'test' } });
   client = createClient({ endpoints: [member.address] });
   await center.createEnv({ name: env });
 });
