@@ -10,10 +10,8 @@ import { economicalFlags } from './scripts/v8-flags.mjs';
 const conditions = ['conclave-source', 'module', 'node', 'import', 'default'];
 const serverConditions = ['conclave-source', 'node'];
 const isFull = process.env['CONCLAVE_FULL'] === '1';
-/** In a full run, one test does ten times the work or more. */
-const sizeFactor = isFull ? 10 : 1;
 /** In CI, simulations get only the CPU time that other tiers leave. */
-const simulationMs = sizeFactor * 3_600_000;
+const simulationMs = (isFull ? 10 : 1) * 3_600_000;
 
 delete process.env['CONCLAVE_CONTEXT'];
 
@@ -45,7 +43,7 @@ export default defineConfig({
     // Each tier would otherwise transform the same sources again.
     experimental: { fsModuleCache: true },
     // Timeouts only detect hangs. They leave room for a machine that is many times slower under load.
-    testTimeout: sizeFactor * 180_000,
+    testTimeout: 180_000,
     hookTimeout: 180_000,
     expect: { poll: { timeout: 30_000 } },
     // No command that a test starts may find the developer's own contexts and sessions.

@@ -62,7 +62,10 @@ describe('a job under faults of the store', () => {
     expect(failing()).toEqual([]);
   });
 
-  it.for(subjects)('%s (%s) shows its error and completes once', async ([name, , scenario]) => {
+  // A full run starts a center for each of a rollout's 171 faults.
+  const limit = isFull ? { timeout: 900_000 } : {};
+
+  it.for(subjects)('%s (%s) shows its error and completes once', limit, async ([name, , scenario]) => {
     const violations = counted(await checkJob({ member: users.member, name, scenario }, isFull));
     expect(violations.join('\n')).toBe('');
   });
