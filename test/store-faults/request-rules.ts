@@ -64,16 +64,10 @@ function isSession(line: string): boolean {
   return line.startsWith('+ /conclave/sessions/');
 }
 
-function isProfile(line: string): boolean {
-  return /^[+-] \/conclave\/identity\/profiles\//.test(line);
-}
-
-/** Users can still log in while the store is full: the center keeps the session in memory, and the profile as it is. */
+/** While the store is full, the center keeps a new session in memory, so that users can still log in. */
 function withLocalSession(control: Result, effect: Effect): Result {
-  if (effect.some(isSession) || !control.effect.some(isSession)) return control;
-  const isSkipped = (line: string): boolean =>
-    isSession(line) || (isProfile(line) && !effect.some(isProfile));
-  return { ...control, effect: control.effect.filter((line) => !isSkipped(line)) };
+  if (effect.some(isSession)) return control;
+  return { ...control, effect: control.effect.filter((line) => !isSession(line)) };
 }
 
 /** The center ends a trial whose start has an unknown outcome, and audits that end once. */
