@@ -69,18 +69,31 @@ for (const kind of ['conclave', 'etcd'] as const)
         expect(await rolesOf(cli)).toEqual([]);
       });
 
-      it('come from neither a removed nor an added group after a sign-in to a full store', async () => {
-        const roles = { kept: viewer, removed: editor, added: 'config:admin:dev/pay/*' };
-        for (const [name, role] of Object.entries(roles))
+      it('follow a sign-in to a full store, until the next sign-in is stored', async () => {
+        const admin = 'config:admin:dev/pay/*';
+        for (const [name, role] of Object.entries({ kept: viewer, removed: editor, added: admin }))
           await stage.root.users.create({ name: `group:${name}`, roles: [role] });
-        await stage.signIn('full', { groups: ['kept', 'removed'] });
+        const unaffected = await stage.signIn('full', { groups: ['kept'] });
+        const earlier = await stage.signIn('full', { groups: ['kept', 'removed'] });
+        const other = await stage.signIn('other', { groups: ['removed'] });
         const { cluster } = stage.store;
         const [member] = await cluster.members();
         const alarm = { alarm: pb.AlarmType.NOSPACE, memberID: member!.id };
         const { ACTIVATE, DEACTIVATE } = pb.AlarmRequest_AlarmAction;
+        const recover = async () => void (await cluster.call('alarm', { ...alarm, action: DEACTIVATE }));
         await cluster.call('alarm', { ...alarm, action: ACTIVATE });
-        onTestFinished(async () => void (await cluster.call('alarm', { ...alarm, action: DEACTIVATE })));
-        expect(await rolesOf(await stage.signIn('full', { groups: ['kept', 'added'] }))).toEqual([viewer]);
+        onTestFinished(recover);
+
+        const latest = await stage.signIn('full', { groups: ['kept', 'added'] });
+        expect(await rolesOf(latest)).toEqual([admin, viewer]);
+        expect(await userOf(earlier)).toBeUndefined();
+        expect(await rolesOf(unaffected)).toEqual([viewer]);
+        expect(await rolesOf(other)).toEqual([editor]);
+        await expect(stage.signIn('first')).rejects.toMatchObject({ reason: 'store-full' });
+
+        await recover();
+        await stage.signIn('full', { groups: ['kept'] });
+        expect(await rolesOf(latest)).toEqual([viewer]);
       });
 
       it('come from the groups in both the ID token and UserInfo', async () => {

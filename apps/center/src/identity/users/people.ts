@@ -10,6 +10,7 @@ import {
   type Stored,
   subjectId,
 } from '../../platform/access/identity-rows.js';
+import { Profiles } from '../../platform/access/profiles.js';
 import { audited } from '../../platform/audit-log/audit-entry.js';
 import { Accounts } from '../../platform/member/accounts.js';
 import { StoreUsers } from '../../platform/member/store-users.js';
@@ -31,6 +32,7 @@ export interface Identity {
 export class People {
   constructor(
     private readonly rows: IdentityRows,
+    private readonly profiles: Profiles,
     private readonly accounts: Accounts,
     private readonly users: StoreUsers,
     private readonly writer: StoreWriter,
@@ -50,9 +52,7 @@ export class People {
       const message = `${known.name} was removed and cannot sign in; to be unblocked, contact ${contact}`;
       throw new CenterError({ code: 'forbidden', message });
     });
-    const profile = putRow('profiles', person.name, { ...identity.profile, signedInAt: this.clock.wall() });
-    // Users must be able to sign in to see that the store is full.
-    await this.writer.write(profile).catch(tolerate('NoSpace'));
+    await this.profiles.record(person.name, identity.profile);
     return person;
   }
 

@@ -10,6 +10,7 @@ import { IdentityRows } from './identity-rows.js';
 import { LinkedAccounts } from './linked-accounts.js';
 import { OwnPagesGuard } from './own-pages.guard.js';
 import { Principals } from './principals.js';
+import { Profiles } from './profiles.js';
 import { RequestClientInterceptor } from './request-client.interceptor.js';
 import { SessionController } from './session.controller.js';
 import { Sessions } from './sessions.js';
@@ -21,6 +22,7 @@ import { Sessions } from './sessions.js';
     IdentityRows,
     LinkedAccounts,
     Principals,
+    Profiles,
     Sessions,
     {
       provide: Access,
@@ -50,6 +52,6 @@ import { Sessions } from './sessions.js';
     { provide: APP_GUARD, useClass: AccessGuard },
     { provide: APP_INTERCEPTOR, useClass: RequestClientInterceptor },
   ],
-  exports: [Access, IdentityRows, LinkedAccounts, Sessions],
+  exports: [Access, IdentityRows, LinkedAccounts, Profiles, Sessions],
 })
 export class AccessModule {}

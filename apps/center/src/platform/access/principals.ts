@@ -1,8 +1,8 @@
 import { fullGrant, parseGrant, type Profile, rootRole, userKind } from '@conclave/center-api';
 import { Injectable } from '@nestjs/common';
 import { type Account, Accounts } from '../member/accounts.js';
-import { IdentityRows } from './identity-rows.js';
 import { Principal } from './principal.js';
+import { Profiles } from './profiles.js';
 import { type LoggedIn } from './sessions.js';
 
 /** Computes what an authenticated user can do. Roles are read for each request, and never copied into a session. */
@@ -10,7 +10,7 @@ import { type LoggedIn } from './sessions.js';
 export class Principals {
   constructor(
     private readonly accounts: Accounts,
-    private readonly rows: IdentityRows,
+    private readonly profiles: Profiles,
   ) {}
 
   /** Without `terms`, a person has the groups of their last sign-in. */
@@ -44,7 +44,7 @@ export class Principals {
     recorded: readonly string[] | undefined,
     isLatest: boolean,
   ): Promise<Profile> {
-    const last = (await this.rows.get('profiles', user, isLatest))?.row;
+    const last = await this.profiles.of(user, isLatest);
     if (last === undefined) return { groups: [] };
     const { displayName, email, groups, groupsProblem } = last;
     const inSession = new Set(recorded ?? groups);
