@@ -108,6 +108,8 @@ describe.skipIf(!hasProgram('etcdctl'))('a store that is secured while its apps 
     await expect.poll(withLogin, { timeout: 20_000 }).toBe(size);
     await leader.client.kv.put('orders/0', 'own');
     const rights = async (): Promise<string[]> => {
+      // A lost lock needs no right, so its error explains a missing one.
+      expect(fleet.flatMap(({ failures }) => failures)).toEqual([]);
       const texts = (await shops()).flatMap(({ keys }) => keys.map(commandOf));
       return [...new Set(texts)].sort();
     };
