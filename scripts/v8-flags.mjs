@@ -6,6 +6,8 @@ export const heapFlags = [
   '--max-semi-space-size=64',
   '--initial-old-space-size=1000',
   '--single-threaded-gc',
+  '--no-memory-reducer',
+  '--no-flush-bytecode',
 ];
 
 /** Valid for the version that runs this module. */

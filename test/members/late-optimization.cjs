@@ -1,17 +1,20 @@
 // Preloaded into short-lived members and their config centers. V8 then optimizes only code that is hot for long.
 // By default, such a member spends half of its CPU time on compiling code that it hardly runs again.
+// V8 also collects garbage only when it needs space, and not after some idle seconds.
 const { setFlagsFromString } = process.getBuiltinModule('node:v8');
 const { isMainThread } = process.getBuiltinModule('node:worker_threads');
 
 /** After any change of a flag, V8 rejects the code cache of Node's own modules. By now, they are loaded in all threads. */
 const startCpuMicroseconds = 600_000;
 
-// V8 prints an error for an unknown flag, and only that of Node 20 has both.
+// V8 prints an error for an unknown flag, and only that of Node 20 has all.
 if (isMainThread && process.versions.v8.startsWith('11.3.')) {
   const timer = setInterval(() => {
     if (process.cpuUsage().user < startCpuMicroseconds) return;
     clearInterval(timer);
     setFlagsFromString('--ticks-before-optimization=100');
     setFlagsFromString('--max-bytecode-size-for-early-opt=0');
+    setFlagsFromString('--no-incremental-marking');
+    setFlagsFromString('--no-parallel-scavenge');
   }, 100).unref();
 }

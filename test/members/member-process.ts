@@ -78,7 +78,9 @@ const isProxied = process.env['CONCLAVE_THROUGH'] === 'nginx';
 
 /** scripts/test.mjs names a module for members and their config centers. */
 const { MEMBER_PRELOAD: preload, NODE_OPTIONS: nodeOptions = '' } = process.env;
-const preloading = preload ? { NODE_OPTIONS: `${nodeOptions} --require ${JSON.stringify(preload)}` } : {};
+export const preloading = preload
+  ? { NODE_OPTIONS: `${nodeOptions} --require ${JSON.stringify(preload)}` }
+  : {};
 
 /** A member in its own process, on free ports of 127.0.0.1. */
 export class MemberProcess {

@@ -30,7 +30,7 @@ const economical = [
   '--in-process-gpu',
   '--enable-features=NetworkServiceInProcess2',
   '--disable-features=RenderDocument,PaintHolding,AvoidUnnecessaryBeforeUnloadCheckSync',
-  '--js-flags=--no-maglev --no-turbofan --no-flush-bytecode --min-semi-space-size=32 --single-threaded-gc',
+  '--js-flags=--no-maglev --no-turbofan --no-flush-bytecode --min-semi-space-size=32 --single-threaded-gc --no-memory-reducer',
 ];
 
 export function openBrowser(options: LaunchOptions = {}): Promise<Browser> {
