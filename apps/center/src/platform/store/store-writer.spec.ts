@@ -70,6 +70,16 @@ describe.each([
 });
 
 describe('a commit', () => {
+  it.each([
+    ['its response is lost', [loseResponse], 3n],
+    ['every request is lost', [loseRequest, loseRequest, loseRequest, loseRequest], 'unknown-outcome'],
+  ])('of an unchanged value claims only a new revision when %s', async (_, faults, outcome) => {
+    const { writer, other } = open(...faults);
+    const { revision } = await other.kv.put('a', 'same');
+    const commit = writer.commit([compare.modRevision('a').equals(revision)], [op.put('a', 'same')]);
+    expect(await commit.catch((error: { code: string }) => error.code)).toBe(outcome);
+  });
+
   it('without conditions writes its audit entry once', async () => {
     const { writer, other } = open(loseResponse);
     await writer.record(centerActor, event);

@@ -89,7 +89,7 @@ async function resend(
 /** Looks for the audit entry, or else for the result of the first operation. */
 async function appliedAt(
   { kv }: Store,
-  { operations, auditKey }: Transaction,
+  { conditions, operations, auditKey }: Transaction,
 ): Promise<Revision | undefined> {
   if (auditKey !== undefined) return (await kv.get(auditKey))?.modRevision;
   const [first] = operations;
@@ -101,6 +101,10 @@ async function appliedAt(
   const isWritten = [
     compare.value(first.key).equals(first.value),
     compare.lease(first.key).equals(first.options.lease ?? 0n),
+    // A row that still has its former revision proves nothing, even with the same value.
+    ...conditions
+      .filter(({ key, target, relation }) => key === first.key && target === 'mod' && relation === '=')
+      .map((condition) => ({ ...condition, relation: '!=' as const })),
   ];
   const { results } = await kv
     .txn()
