@@ -9,6 +9,7 @@ import { Subject } from './subject.js';
 import { overlappingTxn } from './txn-rules.js';
 
 const seeds = process.env['CONCLAVE_FULL'] === '1' ? 200 : 3;
+const seedsPerTest = Math.min(seeds, 20);
 const txnsPerSeed = 60;
 const everything = { key: Buffer.from([0]), range_end: Buffer.from([0]) };
 const all = { kind: 'range', request: etcdserverpb.RangeRequest.fromPartial(everything) } as const;
@@ -40,15 +41,15 @@ describe.skipIf(!hasProgram('etcd'))('transactions whose keys and ranges overlap
 
   const both = <T>(act: (subject: Subject) => Promise<T>): Promise<T[]> => Promise.all(subjects.map(act));
 
-  it(
-    `are taken, refused and applied as etcd does, seeds 0 to ${seeds - 1}`,
-    { timeout: 300_000 },
-    async () => {
-      for (let seed = 0; seed < seeds; seed++) await compareSeed(seed);
-      expect(outcomes.taken).toBeGreaterThan(seeds * 10);
-      expect(outcomes.refused).toBeGreaterThan(seeds * 10);
-    },
-  );
+  for (let first = 0; first < seeds; first += seedsPerTest) {
+    const last = first + seedsPerTest - 1;
+    it(`are accepted, rejected and applied as on etcd, seeds ${first} to ${last}`, async () => {
+      outcomes.taken = outcomes.refused = 0;
+      for (let seed = first; seed <= last; seed++) await compareSeed(seed);
+      expect(outcomes.taken).toBeGreaterThan(seedsPerTest * 10);
+      expect(outcomes.refused).toBeGreaterThan(seedsPerTest * 10);
+    });
+  }
 
   async function compareSeed(seed: number): Promise<void> {
     const chance = new Chance(seed);

@@ -1,6 +1,6 @@
 import { type DocumentFormat, plainPath, renderDocument, unflatten } from '@conclave/config-model';
 import fc from 'fast-check';
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { IncidentWorld } from '../../testing/incident-world.js';
 
 const names = ['platform/pub', 'shop/base', 'shop/main'];
@@ -56,9 +56,11 @@ async function heldValues(world: IncidentWorld): Promise<Map<string, unknown>> {
   return held;
 }
 
-it('gives instances the values of the restored time, except for the listed paths, and changes no secret', async () => {
+describe('a restore gives instances the values of its time, except for the listed paths, and changes no secret', () => {
   const reasons = new Set<string>();
-  const property = fc.asyncProperty(story, async ({ isFlat, first, steps }) => {
+  const stories = fc.sample(story, { seed: 40, numRuns: process.env['CONCLAVE_FULL'] === '1' ? 300 : 12 });
+
+  it.each(stories)('in story %#', async ({ isFlat, first, steps }) => {
     const world = await IncidentWorld.open();
     try {
       await world.keyOf('shop');
@@ -97,10 +99,8 @@ it('gives instances the values of the restored time, except for the listed paths
       await world.close();
     }
   });
-  await fc.assert(property, {
-    seed: 40,
-    numRuns: process.env['CONCLAVE_FULL'] === '1' ? 300 : 12,
-    endOnFailure: true,
+
+  it('for every reason to list a path, across these stories', () => {
+    expect([...reasons].sort()).toEqual(['cannot-remove', 'inherited-secret', 'override', 'secret']);
   });
-  expect([...reasons].sort()).toEqual(['cannot-remove', 'inherited-secret', 'override', 'secret']);
-}, 900_000);
+});
