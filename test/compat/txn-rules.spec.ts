@@ -26,7 +26,7 @@ async function hashOf(address: string): Promise<string> {
 describe.skipIf(!hasProgram('etcd'))('transactions whose keys and ranges overlap', () => {
   const members: MemberProcess[] = [];
   let subjects: Subject[];
-  const outcomes = { taken: 0, refused: 0 };
+  const outcomes = { accepted: 0, rejected: 0 };
 
   beforeAll(async () => {
     members.push(await MemberProcess.create('etcd'), await MemberProcess.create('conclave'));
@@ -44,10 +44,10 @@ describe.skipIf(!hasProgram('etcd'))('transactions whose keys and ranges overlap
   for (let first = 0; first < seeds; first += seedsPerTest) {
     const last = first + seedsPerTest - 1;
     it(`are accepted, rejected and applied as on etcd, seeds ${first} to ${last}`, async () => {
-      outcomes.taken = outcomes.refused = 0;
+      outcomes.accepted = outcomes.rejected = 0;
       for (let seed = first; seed <= last; seed++) await compareSeed(seed);
-      expect(outcomes.taken).toBeGreaterThan(seedsPerTest * 10);
-      expect(outcomes.refused).toBeGreaterThan(seedsPerTest * 10);
+      expect(outcomes.accepted).toBeGreaterThan(seedsPerTest * 10);
+      expect(outcomes.rejected).toBeGreaterThan(seedsPerTest * 10);
     });
   }
 
@@ -61,8 +61,8 @@ describe.skipIf(!hasProgram('etcd'))('transactions whose keys and ranges overlap
       const where = `seed ${seed}, transaction ${at}: ${textOf(step)}`;
       const [theirs, ours] = await both((subject) => subject.run(step));
       expect(ours, where).toBe(theirs);
-      if (theirs!.startsWith('error')) outcomes.refused++;
-      else outcomes.taken++;
+      if (theirs!.startsWith('error')) outcomes.rejected++;
+      else outcomes.accepted++;
       const back = chance.chance(0.5) ? chance.below(3) : undefined;
       const [left, right] = await both((subject) => subject.run({ ...all, back }));
       expect(right, `what is stored after ${where}`).toBe(left);
