@@ -92,11 +92,27 @@ describe.skipIf(browserPath === undefined)('the console without authentication',
     // An open page would keep polling for what only the fakes had.
     afterEach(() => page.goto('about:blank'));
 
-    it('says in the header that the serving member is out of service', async () => {
-      const message = 'member b is out of service (full): its disk is full; nothing was changed';
-      await intercept(page, '*/api/v1/envs', () => ({ status: 503, json: { code: 'unavailable', message } }));
-      await open('/-/cluster');
-      await page.getByRole('banner').getByText('Member out of service').waitFor();
+    const outOfService = 'member b is out of service (full): its disk is full; nothing was changed';
+    it.each([
+      { path: '/-/cluster', message: outOfService, place: 'banner', warning: 'Member out of service' },
+      { path: '/prod', message: 'no quorum', place: 'banner', warning: 'Config center unreachable' },
+      { path: '/', message: 'no quorum', place: 'alert', warning: 'no quorum' },
+    ] as const)('keeps showing $warning on $path until the center responds', async (outage) => {
+      const failure = { status: 503, json: { code: 'unavailable', message: outage.message } };
+      const requestTimes: number[] = [];
+      let recover!: () => void;
+      const recovery = new Promise<void>((resolve) => (recover = resolve));
+      await intercept(page, '*/api/v1/envs', ({ url }) =>
+        requestTimes.push(performance.now()) <= 3 ? failure : recovery.then(() => ({ forwardTo: url })),
+      );
+      await open(outage.path);
+      await expect.poll(() => requestTimes.length, { timeout: 30_000 }).toBe(4);
+
+      const warning = page.getByRole(outage.place).getByText(outage.warning);
+      expect(await warning.isVisible()).toBe(true);
+      expect(requestTimes[3]! - requestTimes[0]!).toBeGreaterThan(1_000);
+      recover();
+      await warning.waitFor({ state: 'detached' });
     });
 
     it('reports a list that has failed to load, instead of showing it as empty', async () => {

@@ -5,6 +5,7 @@ import { read } from '../center.js';
 import { deletedQuery } from '../lifecycle/lifecycle-queries.js';
 import { lastEnv } from '../frame/last-env.js';
 import { NoAccess } from '../frame/no-access.js';
+import { useConnection } from '../parts/connection.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { useDenial } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
@@ -17,6 +18,7 @@ import { FirstValue } from './first-value.js';
 export function StartPage() {
   const { say } = useTexts();
   const envs = useQuery(read.envs());
+  const connection = useConnection();
   const apps = useQuery(read.apps());
   const deleted = useQuery(deletedQuery());
   const { data: session } = useQuery(read.session());
@@ -26,7 +28,7 @@ export function StartPage() {
   const [isFirstRun, setIsFirstRun] = useState(false);
   if (isFirstRun) return <FirstValue />;
   if (envs.data === undefined || apps.data === undefined) {
-    const error = envs.error ?? apps.error;
+    const error = connection.error ?? apps.error;
     return (
       <main>
         {error === null ? <Skeleton /> : <Failure error={error} retry={() => location.reload()} />}

@@ -23,7 +23,8 @@ export function outageStories(ui: ProductionConsole): void {
 
   it('warns when the config center stops responding', async () => {
     await ui.openAs('shop-viewer', '/prod');
+    await ui.role('heading', 'Recent changes').waitFor();
     await intercept(ui.page, '*/api/v1/envs', () => 'hang');
-    await ui.text(/Disconnected · last updated|Config center unreachable/).waitFor({ timeout: 90_000 });
+    await ui.text(/Disconnected · last updated/).waitFor({ timeout: 90_000 });
   });
 }
