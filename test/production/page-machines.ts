@@ -41,6 +41,11 @@ export function commandsOf(heading: string, page = 'docs/operations/production.m
   );
 }
 
+/** Makes `export NAME=$(command)` fail with its command. A shell would ignore that, and export an empty value. */
+function withExitStatus(line: string): string {
+  return line.replace(/^export (\w+)=(\$\(.*\))$/, '$1=$2; export $1');
+}
+
 /** A workstation and member machines, on which the commands of the production page run. */
 export class PageMachines {
   readonly machines = new Map<string, Machine>();
@@ -95,7 +100,7 @@ export class PageMachines {
       const [sudo, user = 'root'] = /^sudo (?:-u (\w+) )?/.exec(line) ?? [];
       const { code, stdout, stderr } = await (sudo !== undefined
         ? machine.run(line.slice(sudo.length).replace('$USER', 'nobody'), user, password)
-        : machine.run(`. ./variables\n${line}\nexport -p > variables`));
+        : machine.run(`. ./variables\n${withExitStatus(line)}\nexport -p > variables`));
       output = stdout.toString();
       expect(code, `${line}\n${output}${stderr}`).toBe(0);
       if (/systemctl (stop|disable)/.test(line)) await machine.killAll();
