@@ -1,11 +1,5 @@
 import { setTimeout } from 'node:timers/promises';
-import { type Command } from 'commander';
-import { configCommand } from '../../apps/cli/src/config/config-command.js';
-import { coordinationCommand } from '../../apps/cli/src/coordination/center-commands.js';
-import { parseCommandLine } from '../../apps/cli/src/failure-report.js';
-import { addLoginCommands } from '../../apps/cli/src/login/login-program.js';
-import { runOperatorCommand } from '../../apps/cli/src/operator/program.js';
-import { programFor } from '../../apps/cli/src/program.js';
+import { runClientCommand } from '../../apps/cli/src/main.js';
 import { visible } from '../../apps/cli/src/table.js';
 import { type InteractiveTerminal } from '../../apps/cli/src/terminal.js';
 import { type CommandResult } from '../e2e/server/command.js';
@@ -40,7 +34,7 @@ export class CliRun {
   private readonly interruptHandlers: (() => void)[] = [];
 
   constructor(words: readonly string[], options: CliOptions = {}) {
-    this.exitCode = dispatch(words, this.terminal(options));
+    this.exitCode = exitCodeOf(words, this.terminal(options));
   }
 
   /** Both stdout and stderr, in the order of writing. */
@@ -94,23 +88,8 @@ export class CliRun {
   }
 }
 
-/** Follows `runClientCommand`, which is bound to the terminal and the exit code of the process. */
-async function dispatch(words: readonly string[], terminal: InteractiveTerminal): Promise<number> {
-  const [name = ''] = words;
+async function exitCodeOf(words: readonly string[], terminal: InteractiveTerminal): Promise<number> {
   let exitCode = 0;
-  const done = (code: number): void => void (exitCode = code);
-  const parse = async (program: Command): Promise<number> =>
-    (await parseCommandLine(program, words, terminal)) ?? exitCode;
-
-  if (/^(login|logout|context)$/.test(name)) {
-    const program = programFor(`help ${name}`);
-    addLoginCommands(program, terminal, done);
-    return parse(program);
-  }
-  const group = name === 'config' ? configCommand(terminal, done) : coordinationCommand(name, terminal, done);
-  if (group === undefined) return runOperatorCommand(words, terminal);
-  const program = programFor(`${name} help`);
-  const commands = group.commands.flatMap((command) => [command, ...command.commands]);
-  for (const command of [group, ...commands]) command.copyInheritedSettings(program);
-  return parse(program.addCommand(group));
+  await runClientCommand(words, { terminal, done: (code) => void (exitCode = code) });
+  return exitCode;
 }

@@ -1,8 +1,7 @@
 import { Command } from 'commander';
 import { centerCommands } from './config/base/define-command.js';
 import { addGet } from './config/reading/get-command.js';
-import { processTerminal } from './process-terminal.js';
-import { done, runCenterProgram } from './program.js';
+import { processHost, runCenterProgram } from './program.js';
 
 /**
  * Runs `conclave config get` without defining or loading the other commands. Scripts call it once per value.
@@ -11,6 +10,6 @@ import { done, runCenterProgram } from './program.js';
  */
 export function runGetCommand(words: readonly string[]): Promise<void> {
   const config = new Command('config');
-  addGet(centerCommands(config, processTerminal, done));
+  addGet(centerCommands(config, processHost.terminal, processHost.done));
   return runCenterProgram(config, words);
 }

@@ -7,7 +7,7 @@ import { asksForJson, reportFailure } from './failure-report.js';
 import { helpTopic } from './help/topics.js';
 import { newPassword } from './new-password.js';
 import { processTerminal } from './process-terminal.js';
-import { done, programFor, runCenterProgram, runProgram } from './program.js';
+import { type CommandHost, processHost, programFor, runCenterProgram, runProgram } from './program.js';
 import { runTextAsJson, type TextCommand } from './text-as-json.js';
 
 export { runProgram };
@@ -17,12 +17,13 @@ export { runProgram };
  *
  * @param words the command line after `conclave`.
  */
-export async function runClientCommand(words: readonly string[]): Promise<void> {
-  if (words[0] === 'help') return processTerminal.printDocument(helpTopic(words[1] ?? ''));
-  if (/^(login|logout|context)$/.test(words[0] ?? '')) return runLoginCommand(words);
-  if (/^(config|locks|elections|jobs|services|tokens)$/.test(words[0] ?? '')) return runConfigCommand(words);
+export async function runClientCommand(words: readonly string[], host = processHost): Promise<void> {
+  if (words[0] === 'help') return host.terminal.printDocument(helpTopic(words[1] ?? ''));
+  if (/^(login|logout|context)$/.test(words[0] ?? '')) return runLoginCommand(words, host);
+  if (/^(config|locks|elections|jobs|services|tokens)$/.test(words[0] ?? ''))
+    return runConfigCommand(words, host);
   const { runOperatorCommand } = await import('./operator/program.js');
-  process.exitCode = await runOperatorCommand(words, processTerminal);
+  host.done(await runOperatorCommand(words, host.terminal));
 }
 
 /** Completes the flags of `conclave center` from the variables that the other commands read. */
@@ -84,17 +85,18 @@ export function runTextCommand(words: readonly string[], run: TextCommand): Prom
   return asksForJson(words) ? runTextAsJson(processTerminal, run) : run(process);
 }
 
-async function runLoginCommand(words: readonly string[]): Promise<void> {
+async function runLoginCommand(words: readonly string[], host: CommandHost): Promise<void> {
   const { addLoginCommands } = await import('./login/login-program.js');
   const program = programFor(`help ${words[0]}`);
-  addLoginCommands(program, processTerminal, done);
-  await runProgram(program, words);
+  addLoginCommands(program, host.terminal, host.done);
+  await runProgram(program, words, host);
 }
 
-async function runConfigCommand(words: readonly string[]): Promise<void> {
+async function runConfigCommand(words: readonly string[], host: CommandHost): Promise<void> {
   const { configCommand } = await import('./config/config-command.js');
   const { coordinationCommand } = await import('./coordination/center-commands.js');
   const [name = ''] = words;
-  const config = coordinationCommand(name, processTerminal, done) ?? configCommand(processTerminal, done);
-  await runCenterProgram(config, words);
+  const { terminal, done } = host;
+  const config = coordinationCommand(name, terminal, done) ?? configCommand(terminal, done);
+  await runCenterProgram(config, words, host);
 }
