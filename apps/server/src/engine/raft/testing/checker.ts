@@ -83,9 +83,13 @@ export class Checker {
 
   /** The member starts with what its disk kept. */
   started({ id, core, disk }: Observed): void {
-    this.require('R6', core.term >= disk.hardState.term, `member ${id} forgot its term`);
+    this.require('R6', core.term >= disk.hardState.term, () => `member ${id} forgot its term`);
     const isSameTerm = core.term === disk.hardState.term;
-    this.require('R6', !isSameTerm || core.vote === disk.hardState.vote, `member ${id} forgot its vote`);
+    this.require(
+      'R6',
+      !isSameTerm || core.vote === disk.hardState.vote,
+      () => `member ${id} forgot its vote`,
+    );
     const { term, vote, log } = core;
     this.former.set(id, { term, vote, commit: log.commit, leaderTerm: 0, lastIndex: log.lastIndex });
   }
@@ -104,14 +108,18 @@ export class Checker {
       if (known === undefined) this.known.set(key, { entry, previousTerm });
       else {
         const isSame = known.previousTerm === previousTerm && isSameData(known.entry, entry);
-        this.require('R3', isSame, `member ${id} holds another entry ${key}`);
+        this.require('R3', isSame, () => `member ${id} holds another entry ${key}`);
       }
       previousTerm = entry.term;
       if (entry.kind === 'config') {
         const { log } = core;
         const from = Math.max(this.committed.length + 1, log.firstIndex);
         const pending = log.slice(from, log.lastIndex).filter(({ kind }) => kind === 'config');
-        this.require('R9', pending.length <= 1, `member ${id} holds two uncommitted membership changes`);
+        this.require(
+          'R9',
+          pending.length <= 1,
+          () => `member ${id} holds two uncommitted membership changes`,
+        );
       }
     }
   }
@@ -123,24 +131,32 @@ export class Checker {
       term > message.term || (term === message.term && vote === candidate);
     const implied = message.kind === 'pre-vote' ? message.term - 1 : message.term;
     const isHint = message.kind === 'pre-vote-reply' && message.granted;
-    this.require('R7', isHint || term >= implied, `member ${id} speaks in a term that it can lose`);
+    this.require('R7', isHint || term >= implied, () => `member ${id} speaks in a term that it can lose`);
     switch (message.kind) {
       case 'vote':
-        this.require('R7', hasVote(id), `member ${id} campaigns without its vote`);
-        this.require('R7', disk.lastIndex >= message.lastIndex, `member ${id} boasts of a log it can lose`);
+        this.require('R7', hasVote(id), () => `member ${id} campaigns without its vote`);
+        this.require(
+          'R7',
+          disk.lastIndex >= message.lastIndex,
+          () => `member ${id} boasts of a log it can lose`,
+        );
         break;
       case 'vote-reply':
         if (message.granted) {
-          this.require('R7', hasVote(message.to), `member ${id} grants a vote that it can lose`);
+          this.require('R7', hasVote(message.to), () => `member ${id} grants a vote that it can lose`);
           this.vote(id, message.term, message.to);
         }
         break;
       case 'append-reply':
-        this.require('R7', disk.lastIndex >= message.index, `member ${id} acknowledges what it can lose`);
+        this.require(
+          'R7',
+          disk.lastIndex >= message.index,
+          () => `member ${id} acknowledges what it can lose`,
+        );
         break;
       case 'append':
       case 'heartbeat':
-        this.require('R7', hasVote(id), `member ${id} leads a term that it can forget`);
+        this.require('R7', hasVote(id), () => `member ${id} leads a term that it can forget`);
         break;
       default:
         break;
@@ -153,14 +169,18 @@ export class Checker {
       const { index, term } = entry;
       const committed = this.committed[index - 1];
       const isSame = committed !== undefined && isSameEntry(committed, entry);
-      this.require('R5', isSame, `member ${id} applies another entry at ${index}`);
-      this.require('R5', disk.holds(index, term), `member ${id} applies what it can lose`);
+      this.require('R5', isSame, () => `member ${id} applies another entry at ${index}`);
+      this.require('R5', disk.holds(index, term), () => `member ${id} applies what it can lose`);
     }
   }
 
   /** The state machine applied an entry, in order. Checks R5. */
   applied({ id, machine }: Observed, entry: Entry): void {
-    this.require('R5', machine.newest.index === entry.index, `member ${id} skips before ${entry.index}`);
+    this.require(
+      'R5',
+      machine.newest.index === entry.index,
+      () => `member ${id} skips before ${entry.index}`,
+    );
     this.checkState('R5', id, machine.newest);
   }
 
@@ -178,8 +198,8 @@ export class Checker {
       model !== undefined &&
       model.hash === state.hash &&
       model.term === state.term &&
-      formatConfState(model.confState) === formatConfState(state.confState);
-    this.require(property, isSame, `member ${id} is in another state at ${state.index}`);
+      isSameConfState(model.confState, state.confState);
+    this.require(property, isSame, () => `member ${id} is in another state at ${state.index}`);
   }
 
   /** A read was answered. Checks R10. */
@@ -188,7 +208,7 @@ export class Checker {
     this.require(
       'R10',
       index >= committedBefore,
-      `member ${id} reads at ${index}, before ${committedBefore}`,
+      () => `member ${id} reads at ${index}, before ${committedBefore}`,
     );
   }
 
@@ -197,15 +217,15 @@ export class Checker {
     const { id, core } = member;
     const former = this.former.get(id)!;
     const { term, vote, log } = core;
-    this.require('R6', term >= former.term, `member ${id} goes back to term ${term}`);
+    this.require('R6', term >= former.term, () => `member ${id} goes back to term ${term}`);
     const isVoteKept = term > former.term || former.vote === noMember || vote === former.vote;
-    this.require('R6', isVoteKept, `member ${id} votes twice in term ${term}`);
-    this.require('R6', log.commit >= former.commit, `member ${id} takes back commit ${former.commit}`);
+    this.require('R6', isVoteKept, () => `member ${id} votes twice in term ${term}`);
+    this.require('R6', log.commit >= former.commit, () => `member ${id} takes back commit ${former.commit}`);
     this.checkCommit(member, former.commit, members);
     this.checkConfiguration(member);
     const isLeader = core.role.name === 'leader';
     if (isLeader && former.leaderTerm === term) {
-      this.require('R2', log.lastIndex >= former.lastIndex, `leader ${id} shortens its log`);
+      this.require('R2', log.lastIndex >= former.lastIndex, () => `leader ${id} shortens its log`);
     } else if (isLeader) this.claim(member);
     former.leaderTerm = isLeader ? term : 0;
     former.term = term;
@@ -218,19 +238,23 @@ export class Checker {
   private checkCommit({ id, core }: Observed, former: number, members: readonly Observed[]): void {
     const { log, configuration } = core;
     const isKnown = log.firstIndex - 1 <= Math.max(former, this.committed.length);
-    this.require('R5', isKnown, `member ${id} has a state that no one committed`);
+    this.require('R5', isKnown, () => `member ${id} has a state that no one committed`);
     for (const entry of log.slice(Math.max(former + 1, log.firstIndex), log.commit)) {
       const committed = this.committed[entry.index - 1];
       if (committed !== undefined) {
         const isSame = isSameEntry(committed, entry);
-        this.require('R5', isSame, `member ${id} commits another entry at ${entry.index}`);
+        this.require('R5', isSame, () => `member ${id} commits another entry at ${entry.index}`);
         continue;
       }
       const holders = members.filter(({ disk }) => disk.holds(entry.index, entry.term));
       const isDurable = isQuorum(configuration.electorate, (voter) =>
         holders.some((member) => member.id === voter),
       );
-      this.require('R8', isDurable, `${entry.index}@${entry.term} is durable on ${holders.length} only`);
+      this.require(
+        'R8',
+        isDurable,
+        () => `${entry.index}@${entry.term} is durable on ${holders.length} only`,
+      );
       this.checkKept(entry, members);
       this.commit(entry);
     }
@@ -239,7 +263,11 @@ export class Checker {
   private commit(entry: Entry): void {
     this.committed.push(entry);
     const isOverlapping = this.configs.committed(entry);
-    this.require('R9', isOverlapping, `quorums before and after ${entry.index} have no member in common`);
+    this.require(
+      'R9',
+      isOverlapping,
+      () => `quorums before and after ${entry.index} have no member in common`,
+    );
     const former = this.states[this.states.length - 1]!;
     this.states.push(stateAfter(former, entry, this.configs.at(entry.index)));
   }
@@ -248,9 +276,13 @@ export class Checker {
   private checkConfiguration({ id, core }: Observed): void {
     const { log, configuration } = core;
     if (configuration.isEmpty && log.applied === 0) return;
-    const model = formatConfState(this.configs.at(log.applied));
-    const isSame = formatConfState(configuration.confState) === model;
-    this.require('R9', isSame, `member ${id} does not follow ${model} at ${log.applied}`);
+    const model = this.configs.at(log.applied);
+    const isSame = isSameConfState(configuration.confState, model);
+    this.require(
+      'R9',
+      isSame,
+      () => `member ${id} does not follow ${formatConfState(model)} at ${log.applied}`,
+    );
   }
 
   /**
@@ -273,7 +305,7 @@ export class Checker {
       this.require(
         'R4',
         !isVoter || !isElectable,
-        `member ${candidate.id} without committed ${entry.index}@${entry.term} can be elected`,
+        () => `member ${candidate.id} without committed ${entry.index}@${entry.term} can be elected`,
       );
     }
   }
@@ -281,12 +313,12 @@ export class Checker {
   /** Checks R1, and R4 for a new leader. */
   private claim({ id, core }: Observed): void {
     const other = this.leaders.get(core.term);
-    this.require('R1', other === undefined || other === id, `term ${core.term} has two leaders`);
+    this.require('R1', other === undefined || other === id, () => `term ${core.term} has two leaders`);
     this.leaders.set(core.term, id);
     for (const entry of this.committed) {
       if (entry.index < core.log.firstIndex) continue;
       const isHeld = core.log.matches(entry.index, entry.term);
-      this.require('R4', isHeld, `leader ${id} of term ${core.term} lacks committed ${entry.index}`);
+      this.require('R4', isHeld, () => `leader ${id} of term ${core.term} lacks committed ${entry.index}`);
     }
   }
 
@@ -294,13 +326,28 @@ export class Checker {
     const key = `${voter}@${term}`;
     const former = this.votes.get(key);
     const isSame = former === undefined || former === candidate;
-    this.require('R6', isSame, `member ${voter} votes for ${former} and ${candidate} in term ${term}`);
+    this.require('R6', isSame, () => `member ${voter} votes for ${former} and ${candidate} in term ${term}`);
     this.votes.set(key, candidate);
   }
 
-  private require(property: Property, holds: boolean, message: string): void {
-    if (!holds && !this.ignored.has(property)) throw new Violation(property, message);
+  /** The message is built only for a violation, because that takes longer than most checks. */
+  private require(property: Property, holds: boolean, message: () => string): void {
+    if (!holds && !this.ignored.has(property)) throw new Violation(property, message());
   }
+}
+
+function isSameConfState(a: ConfState, b: ConfState): boolean {
+  return (
+    a.autoLeave === b.autoLeave &&
+    isSameList(a.voters, b.voters) &&
+    isSameList(a.outgoing, b.outgoing) &&
+    isSameList(a.learners, b.learners) &&
+    isSameList(a.learnersNext, b.learnersNext)
+  );
+}
+
+function isSameList(a: readonly MemberId[], b: readonly MemberId[]): boolean {
+  return a.length === b.length && a.every((id, at) => id === b[at]);
 }
 
 /** The commit index that a member knows, or that it will know after its next start. */
