@@ -191,6 +191,7 @@ describe('bans', () => {
 
 function bannedIdentifiers(file: SourceFile, banned: readonly string[]): string[] {
   const found = new Set<string>();
+  if (!banned.some((name) => file.text.includes(name))) return [];
   const visit = (node: ts.Node): void => {
     if (ts.isPropertyAccessExpression(node) && banned.includes(node.getText())) found.add(node.getText());
     const isName = ts.isIdentifier(node) && banned.includes(node.text);

@@ -14,11 +14,13 @@ const sdkErrors = /^(?:isConclaveError|\w+Error)$/;
 /** Their random values are never stored in the store or sent to a client. */
 const unseededFiles = /(?:keyring-file|reader-logins)\.ts$/;
 
-function nodesOf(node: ts.Node): ts.Node[] {
-  const found = [node];
-  ts.forEachChild(node, (child) => void found.push(...nodesOf(child)));
+function nodesOf(root: ts.Node): ts.Node[] {
+  const found = [root];
+  for (const node of found) ts.forEachChild(node, (child) => void found.push(child));
   return found;
 }
+
+const parsedFeatures = features.map(({ path, ast }) => ({ path, ast, nodes: nodesOf(ast) }));
 
 const methodOf = (node: ts.Node): string | undefined =>
   ts.isCallExpression(node) && ts.isPropertyAccessExpression(node.expression)
@@ -123,8 +125,8 @@ const rules: Readonly<
 describe.each(Object.entries(rules))('a feature of the config center %s', (_, [isViolation, ...planted]) => {
   it('holds in every file', () => {
     expect(features.length).toBeGreaterThan(100);
-    const violations = features.flatMap(({ path, ast }) =>
-      nodesOf(ast)
+    const violations = parsedFeatures.flatMap(({ path, ast, nodes }) =>
+      nodes
         .filter(isViolation)
         .map((node) => `${path}:${ast.getLineAndCharacterOfPosition(node.getStart()).line + 1}`),
     );

@@ -62,6 +62,7 @@ function isUnpublishedTesting(path: string): boolean {
 
 function importsOf(ast: ts.SourceFile, path: string): string[] {
   const found: string[] = [];
+  const dynamicImports = [...ast.text.matchAll(/\bimport\s*\(/g)].map(({ index }) => index);
   const visit = (node: ts.Node): void => {
     if ((ts.isImportDeclaration(node) || ts.isExportDeclaration(node)) && node.moduleSpecifier) {
       found.push((node.moduleSpecifier as ts.StringLiteral).text);
@@ -70,9 +71,10 @@ function importsOf(ast: ts.SourceFile, path: string): string[] {
       const [argument] = node.arguments;
       if (ts.isStringLiteral(argument)) found.push(argument.text);
     }
-    ts.forEachChild(node, visit);
+    // Only the nodes with a dynamic import are entered, because visiting all takes as long as parsing them.
+    if (dynamicImports.some((at) => node.pos <= at && at < node.end)) ts.forEachChild(node, visit);
   };
-  visit(ast);
+  ast.statements.forEach(visit);
   return found.map((specifier) =>
     specifier.startsWith('.') ? join(dirname(path), specifier).replace(/\.js$/, '.ts') : specifier,
   );
