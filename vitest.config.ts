@@ -42,13 +42,20 @@ export default defineConfig({
     sequence: { sequencer: LongSpecsFirst },
     // Each tier would otherwise transform the same sources again.
     experimental: { fsModuleCache: true },
+    // Packages are imported as in Node.js. Otherwise each use of an import, even of `Buffer`, passes a proxy.
+    deps: { interopDefault: false },
     // Timeouts only detect hangs. They leave room for a machine that is many times slower under load.
     testTimeout: 180_000,
     hookTimeout: 180_000,
     expect: { poll: { timeout: 30_000 } },
     // No command that a test starts may find the developer's own contexts and sessions.
     env: { XDG_CONFIG_HOME: join(import.meta.dirname, 'node_modules/.cache/test-config') },
-    setupFiles: ['test/wait-timeout.ts', 'test/property-seed.ts', 'test/async-storages.ts'],
+    setupFiles: [
+      'test/wait-timeout.ts',
+      'test/property-seed.ts',
+      'test/async-storages.ts',
+      'test/byte-equality.ts',
+    ],
     projects: tiers.map((name) => ({
       extends: true,
       test: {
