@@ -1,12 +1,10 @@
 // Lets `toEqual` compare byte arrays natively. By default it visits each byte twice, as an item and as a property.
-import { Buffer } from 'node:buffer';
+import { isDeepStrictEqual } from 'node:util';
 import { expect } from 'vitest';
 
-/** Leaves all other values, and the differences between a Buffer and a Uint8Array, to Vitest. */
-function haveSameBytes(a: unknown, b: unknown): boolean | undefined {
-  if (!(a instanceof Uint8Array && b instanceof Uint8Array) || a.constructor !== b.constructor)
-    return undefined;
-  return Buffer.compare(a, b) === 0;
+/** Accepts only what Vitest would accept too, and leaves every difference to it. */
+function haveSameBytes(a: unknown, b: unknown): true | undefined {
+  return a instanceof Uint8Array && isDeepStrictEqual(a, b) ? true : undefined;
 }
 
 // This setup file runs again for the next spec of the same worker, which keeps its testers.
