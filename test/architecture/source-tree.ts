@@ -62,7 +62,7 @@ function isUnpublishedTesting(path: string): boolean {
 
 function importsOf(ast: ts.SourceFile, path: string): string[] {
   const found: string[] = [];
-  const dynamicImports = [...ast.text.matchAll(/\bimport\s*\(/g)].map(({ index }) => index);
+  const keywords = [...ast.text.matchAll(/\b(?:import|from)\b/g)].map(({ index }) => index);
   const visit = (node: ts.Node): void => {
     if ((ts.isImportDeclaration(node) || ts.isExportDeclaration(node)) && node.moduleSpecifier) {
       found.push((node.moduleSpecifier as ts.StringLiteral).text);
@@ -71,10 +71,10 @@ function importsOf(ast: ts.SourceFile, path: string): string[] {
       const [argument] = node.arguments;
       if (ts.isStringLiteral(argument)) found.push(argument.text);
     }
-    // Only the nodes with a dynamic import are entered, because visiting all takes as long as parsing them.
-    if (dynamicImports.some((at) => node.pos <= at && at < node.end)) ts.forEachChild(node, visit);
+    // Only the nodes with such a keyword are entered, because visiting all takes as long as parsing them.
+    if (keywords.some((at) => node.pos <= at && at < node.end)) ts.forEachChild(node, visit);
   };
-  ast.statements.forEach(visit);
+  visit(ast);
   return found.map((specifier) =>
     specifier.startsWith('.') ? join(dirname(path), specifier).replace(/\.js$/, '.ts') : specifier,
   );
