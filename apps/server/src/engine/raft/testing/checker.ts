@@ -138,7 +138,7 @@ export class Checker {
         this.require(
           'R7',
           disk.lastIndex >= message.lastIndex,
-          () => `member ${id} boasts of a log it can lose`,
+          () => `member ${id} campaigns with a log that it can lose`,
         );
         break;
       case 'vote-reply':
@@ -220,7 +220,11 @@ export class Checker {
     this.require('R6', term >= former.term, () => `member ${id} goes back to term ${term}`);
     const isVoteKept = term > former.term || former.vote === noMember || vote === former.vote;
     this.require('R6', isVoteKept, () => `member ${id} votes twice in term ${term}`);
-    this.require('R6', log.commit >= former.commit, () => `member ${id} takes back commit ${former.commit}`);
+    this.require(
+      'R6',
+      log.commit >= former.commit,
+      () => `member ${id} lowers its commit index from ${former.commit}`,
+    );
     this.checkCommit(member, former.commit, members);
     this.checkConfiguration(member);
     const isLeader = core.role.name === 'leader';
