@@ -25,7 +25,8 @@ function pack(folder) {
     encoding: 'utf8',
     stdio: ['ignore', 'pipe', 'inherit'],
   });
-  const [{ filename, size, unpackedSize, entryCount }] = JSON.parse(printed);
+  // npm 12 prints an object by package name, and earlier versions print an array.
+  const [{ filename, size, unpackedSize, entryCount }] = Object.values(JSON.parse(printed));
   const kilobytes = (bytes) => `${Math.round(bytes / 1024)} KB`;
   console.log(
     `${join(out, filename)}: ${entryCount} files, ${kilobytes(size)}, ${kilobytes(unpackedSize)} unpacked`,
