@@ -57,6 +57,16 @@ describe('install telemetry', () => {
     expect(await decisionFor(layout({ ...manifest, scarfSettings: undefined }))).toBe('report');
   });
 
+  it('cannot come from any install script, where npm supports `allowScripts`', () => {
+    const { packages } = JSON.parse(read('package-lock.json')) as {
+      packages: Record<string, { hasInstallScript?: boolean }>;
+    };
+    const denials = Object.keys(packages)
+      .filter((path) => packages[path].hasInstallScript)
+      .map((path) => [path.split('node_modules/').at(-1), false]);
+    expect(manifest).toHaveProperty('allowScripts', Object.fromEntries(denials));
+  });
+
   it('is disabled in the image and in builds of earlier releases, by a variable that Scarf reads', () => {
     const [[name, value]] = Object.entries(releaseEnvironment);
     const [optOut] = /const userHasOptedOut = .*?\n}/s.exec(read('node_modules/@scarf/scarf/report.js'))!;
