@@ -39,6 +39,13 @@ export async function codeBlocks(path: string, heading?: string): Promise<Markdo
   return (await parseMarkdown(text)).filter(({ type }) => type === 'code');
 }
 
+/** Returns the first code block of a page that contains the text. */
+export async function codeWith(path: string, text: string): Promise<string> {
+  const code = (await codeBlocks(path)).map(textOf).find((block) => block.includes(text));
+  if (code === undefined) throw new Error(`${path} has no code block with "${text}"`);
+  return code;
+}
+
 function flatten(node: MarkdownNode): MarkdownNode[] {
   return [node, ...(node.children ?? []).flatMap(flatten)];
 }

@@ -1,6 +1,7 @@
 import { CenterClient, type Failure, type FrozenDraft, type JobStatus } from '@conclave/center-api';
 import { type Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { sdkInstallation } from '../../docs/sdk-installation.js';
 import { browserPath, obstacles } from './browser.js';
 import { CenterFixture } from './center-fixture.js';
 import { intercept } from './intercept.js';
@@ -30,6 +31,10 @@ describe.skipIf(browserPath === undefined)('the console without authentication',
     await open('/');
     await page.getByRole('button', { name: 'Release this value' }).click();
     await text('Waiting for shop').waitFor();
+    const install = await page.locator('pre').first().innerText();
+    expect(install.replace(' &&\n', '\n').replace(' reflect-metadata', ''), 'as in the README').toBe(
+      await sdkInstallation(fixture.url),
+    );
     expect(await obstacles(page)).toEqual([]);
     const config = { app: 'shop', env: 'dev', instanceId: 'pod-1', cache: false, environment: {} } as const;
     const retries = await fixture.client({ config }).config.ref(Retries);

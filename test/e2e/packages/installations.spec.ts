@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import ts from 'typescript';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { CenterClient } from '@conclave/center-api';
+import { codeWith } from '../../docs/markdown.js';
+import { sdkInstallation } from '../../docs/sdk-installation.js';
 import { repositoryRoot } from '../../members/member-process.js';
 import { browserPath, openBrowser, openPage } from '../center/browser.js';
 import { buildStage, environmentOf, imageCommand, imageStage, textsOf } from '../docker/dockerfile.js';
@@ -62,13 +64,14 @@ function shell(script: string, cwd: string, env: NodeJS.ProcessEnv = {}): Promis
   return containers.sandbox.run({ command: ['sh', '-ec', script], cwd, env: { ...own, ...env } });
 }
 
-async function installSdkWithNpm(url: string, project: string): Promise<void> {
-  await shell(`npm init -y && npm install ${url} ${nestPackages.join(' ')}`, project);
+async function installSdkWithNpm(origin: string, project: string): Promise<void> {
+  await shell(`npm init -y\n${await sdkInstallation(origin)} ${nestPackages.join(' ')}`, project);
 }
 
-async function installSdkOffline(url: string, project: string): Promise<void> {
+async function installSdkOffline(origin: string, project: string): Promise<void> {
   const tarball = join(project, 'client.tgz');
-  writeFileSync(tarball, Buffer.from(await (await fetch(url)).arrayBuffer()));
+  const response = await fetch(`${origin}/console/sdk/client.tgz`);
+  writeFileSync(tarball, Buffer.from(await response.arrayBuffer()));
   unpack(tarball, join(project, 'node_modules/@conclave/client'));
   copyPackages(nestPackages, project);
 }
@@ -93,7 +96,7 @@ async function expectWorkingProduct(
   await config('release', 'shop/billing');
 
   const project = containers.sandbox.writable('service');
-  await installSdk(`${url}/console/sdk/client.tgz`, project);
+  await installSdk(url, project);
   const compilerOptions = {
     target: ts.ScriptTarget.ES2022,
     experimentalDecorators: true,
@@ -121,10 +124,10 @@ async function expectWorkingProduct(
   expect(errors).toEqual([]);
 }
 
-/** Installs into a new project, which is also where commands run. */
-async function expectWorkingDependency(specifier: string): Promise<void> {
+/** Installs into a new project, which is also where commands run, and then again from its lock file. */
+async function expectWorkingDependency(install: string): Promise<void> {
   const project = containers.sandbox.writable('opt/conclave');
-  await shell(`echo '{}' >package.json && npm install '${specifier}'`, project);
+  await shell(`echo '{}' >package.json\n${install}\nnpm ci`, project);
   const installed = readFileSync(join(project, 'package-lock.json'), 'utf8');
   expect(installed).not.toMatch(/hasInstallScript|node_modules\/@scarf/);
   const conclave = 'node_modules/.bin/conclave';
@@ -148,14 +151,14 @@ describe.skipIf(browserPath === undefined)(
       await expectWorkingProduct(['conclave'], imageCommand('ENTRYPOINT'), installSdkOffline);
     });
 
-    // These download dependencies, and two of them build the packages from scratch.
+    // These download dependencies, and two of them build the packages from scratch. They use the npm on `PATH`.
     describe.runIf(isFull)('with npm', { timeout: 1_200_000 }, () => {
       it('from the tarball', async () => {
         const packed = PackedPackages.create();
         onTestFinished(() => packed.remove());
         const tarball = join(containers.sandbox.root, 'server.tgz');
         cpSync(packed.tarball('server'), tarball);
-        await expectWorkingDependency(tarball);
+        await expectWorkingDependency(`npm install '${tarball}'`);
       });
 
       it('from a Git URL', async () => {
@@ -163,7 +166,8 @@ describe.skipIf(browserPath === undefined)(
         const repository = containers.sandbox.writable('repository');
         const commit = 'git -c user.name=test -c user.email=test@example.com commit -qm test';
         await shell(`git init -q && git add -A && ${commit}`, repository);
-        await expectWorkingDependency(`git+file://${repository}`);
+        const install = await codeWith('docs/getting-started/installation.md', 'git+file:');
+        await expectWorkingDependency(install.replace('/path/to/conclave', repository));
       });
 
       it("from the Dockerfile's steps", async () => {

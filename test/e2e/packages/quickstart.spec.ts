@@ -51,7 +51,7 @@ class Terminals {
 it('runs the quickstart with the packed packages and gets its output', { timeout: 300_000 }, async () => {
   const [, install, ...steps] = await codeBlocks('docs/getting-started/quickstart.md');
   // `npm install` needs a registry, so the test links the packages that it names, and the server's native libraries.
-  const dependencies = textOf(install!).split('.tgz ')[1]!.split(' ');
+  const dependencies = textOf(install!).split('.tgz ').at(-1)!.split(' ');
   const packed = PackedPackages.create();
   onTestFinished(() => packed.remove());
   const folder = packed.projectWith('quickstart', ...dependencies, '@lmdb', 'libsql');

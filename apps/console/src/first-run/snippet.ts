@@ -1,9 +1,16 @@
 import { type ConfigValue, typedValue } from '@conclave/config-model';
+import { shellWord } from '../access/shell-commands.js';
 import { type First } from './first-value.js';
 
-/** The command that installs the SDK for this member, with everything that a Nest service needs. */
+/**
+ * The command that installs the SDK for this member, with everything that a Nest service needs. It saves the tarball
+ * in the project, because npm 12 rejects URLs, and because `npm ci` must work without this member.
+ */
 export function installCommand(origin: string): string {
-  return `npm install ${origin}/console/sdk/client.tgz rxjs reflect-metadata class-validator class-transformer`;
+  const url = shellWord(`${origin}/console/sdk/client.tgz`);
+  const tarball = 'vendor/conclave/client.tgz';
+  return `curl -fsSL --create-dirs -o ${tarball} ${url} &&
+npm install ./${tarball} rxjs reflect-metadata class-validator class-transformer`;
 }
 
 /** The SDK's default port is 2379, so the port that a browser omits has to be written out. */
