@@ -17,7 +17,7 @@ defaults:
     shell: bash
 
 jobs:
-  # This job runs the dependencies' install scripts, so it has no permission to publish.
+  # This job runs the code of dependencies, so it has no permission to publish.
   pack:
     runs-on: ubuntu-latest
     timeout-minutes: 20

@@ -1,4 +1,4 @@
-import { cpSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { compile } from '../e2e/packages/compilers.js';
@@ -32,10 +32,28 @@ export function folderOf(packed: PackedPackages, { nest, format }: Pick<Shape, '
   return packed.emptyFolder(`nest-${nest}/${format}`);
 }
 
+/** Locks the newest Nest packages, also across major versions, and the newest compatible versions of the others. */
+function lockNewestNest(project: string): void {
+  const file = join(project, 'package.json');
+  const manifest = JSON.parse(readFileSync(file, 'utf8')) as { dependencies: Record<string, string> };
+  for (const [name, version] of Object.entries(manifest.dependencies))
+    manifest.dependencies[name] = name.startsWith('@nestjs/') ? 'latest' : `^${version}`;
+  writeFileSync(file, JSON.stringify(manifest));
+  const lockFile = join(project, 'package-lock.json');
+  rmSync(lockFile);
+  npmInstall(project, '--package-lock-only');
+  const { packages } = JSON.parse(readFileSync(lockFile, 'utf8')) as {
+    packages: Record<string, { version: string }>;
+  };
+  console.log(`The newest @nestjs/core is ${packages['node_modules/@nestjs/core'].version}.`);
+}
+
 /** Installs one Nest version with the packed SDK, and compiles the application in each module format. */
 export function install(packed: PackedPackages, nest: Shape['nest']): void {
   const project = packed.emptyFolder(`nest-${nest}`);
   cpSync(join(sources, `packages/nest-${nest}`), project, { recursive: true });
+  if (process.env['CONCLAVE_GUEST_NEWEST'] === '1' && nest === Math.max(...choices.nest))
+    lockNewestNest(project);
   withLinkedPackages(project, () => npmInstall(project, '--omit=optional', '--prefer-offline'));
   const sdk = process.env['CONCLAVE_GUEST_SDK'] ?? packed.tarball('client');
   unpack(sdk, join(project, 'node_modules/@conclave/client'));
