@@ -3,7 +3,7 @@ import { type KeyValue } from './generated/kv.js';
 import { type ResponseHeader } from './generated/rpc.js';
 import { MalformedMessageError, WireReader } from './wire-reader.js';
 
-/** Keys and values that are kept keep at most about so many bytes of their message. */
+/** A key or value that is kept retains about this many bytes, or one block of Node.js's buffer pool if that is larger. */
 const segmentBytes = 16 * 1024;
 const nothing = Buffer.alloc(0);
 

@@ -62,10 +62,12 @@ describe('decodeRangeResponse', () => {
     const encoded = Buffer.from(RangeResponse.encode(RangeResponse.create({ kvs })).finish());
     const read = decodeRangeResponse(encoded);
     encoded.fill(0);
+    // Node.js takes small buffers from a shared pool, which has 64 KiB in version 26.
+    const keptMax = Math.max(17_000, Buffer.poolSize + 1_000);
     for (const [at, { key, value }] of read.kvs.entries()) {
       expect(key.toString()).toBe(`key-${at}`);
       expect(value.equals(kvs[at]!.value)).toBe(true);
-      expect(value.buffer.byteLength).toBeLessThanOrEqual(value.length > 100 ? 41_000 : 17_000);
+      expect(value.buffer.byteLength).toBeLessThanOrEqual(value.length > 100 ? 41_000 : keptMax);
     }
   });
 });

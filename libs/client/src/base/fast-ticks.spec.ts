@@ -3,7 +3,13 @@ import { expect, it } from 'vitest';
 
 const transport = JSON.stringify(new URL('../../dist/remote/grpc-transport.js', import.meta.url).href);
 
-it('keeps the caches that create a tick monomorphic through collections, from the first connection on', () => {
+it('keeps the caches that create a tick monomorphic through collections, from the first connection on', ({
+  skip,
+}) => {
+  skip(
+    String(process.nextTick).includes('new TickObject'),
+    'this Node.js creates ticks without those caches',
+  );
   const source = `
     import { once } from 'node:events';
     import { createServer } from 'node:net';
