@@ -1,7 +1,7 @@
 // Bundles `conclave config get` into one CommonJS file. Loading its modules one by one costs several times its work.
-import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { basename, join } from 'node:path';
 import { getBundle } from '../bin/member-bundle.mjs';
+import { replaceFile } from './replace-file.mjs';
 
 /**
  * Needs the compiled CLI.
@@ -28,9 +28,6 @@ export async function writeGetBundle(root) {
     },
   });
   const file = join(root, getBundle);
-  mkdirSync(dirname(file), { recursive: true });
-  writeFileSync(`${file}.map`, String(output[0].map));
-  // A command that starts meanwhile must not read half of the file.
-  writeFileSync(`${file}.new`, output[0].code);
-  renameSync(`${file}.new`, file);
+  replaceFile(`${file}.map`, String(output[0].map));
+  replaceFile(file, output[0].code);
 }

@@ -1,6 +1,6 @@
 // The files of a member's bundle. A checkout and the published package have the same ones.
-import { writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { replaceFile } from './replace-file.mjs';
 import { threadModules } from './started-modules.mjs';
 
 /** A start needs none of these packages. They stay outside of the bundle. */
@@ -41,7 +41,7 @@ export async function writeMember(dir, fileOf, write) {
   const results = await Promise.all(
     entries.map(([module, output]) => write({ [basename(module)]: fileOf(module) }, { ...all, ...output })),
   );
-  writeFileSync(join(dir, 'package.json'), '{ "type": "commonjs" }\n');
+  replaceFile(join(dir, 'package.json'), '{ "type": "commonjs" }\n');
   return results;
 }
 
