@@ -2,7 +2,6 @@ import { type ConclaveClient } from '@conclave/client';
 import { fakeConclave } from '@conclave/client/testing';
 import { centerPrefixes } from '@conclave/config-model';
 import { WebhookSender } from '../../apps/center/src/activity/webhook/webhook-sender.js';
-import { MasterKeyring } from '../../apps/center/src/pipeline/keys/master-keyring.js';
 import { type Member } from '../../apps/center/src/platform/runtime/runtime.js';
 import { requestProgress } from '../../apps/center/src/platform/store/request-receipts.js';
 import { type FakeWorld } from '../../libs/client/src/testing/fake-client.js';
@@ -61,8 +60,6 @@ export class FaultyWorld {
     for (const method of ['openAt', 'fail']) index[method] = tracking(pending, index[method].bind(index));
     const sender = world.center.app.get(WebhookSender);
     sender.post = tracking(pending, sender.post.bind(sender));
-    const keyring = world.center.app.get(MasterKeyring);
-    keyring.keys = tracking(pending, keyring.keys.bind(keyring));
     trackSignInWork(world.center, pending);
     return new FaultyWorld(world, memory, connection, client, new UserTable(member), pending);
   }

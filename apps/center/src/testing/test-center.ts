@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { parseGrant } from '@conclave/center-api';
 import { nodeRuntime } from '@conclave/client';
 import { ActivityService } from '../activity/audit/activity.service.js';
@@ -15,6 +16,7 @@ import { type CenterOptions } from '../platform/runtime/center-options.js';
 import { type CenterRandom, systemRandom } from '../platform/runtime/random.js';
 import {
   type CenterClock,
+  type KeyringReader,
   type Member,
   type ProviderNetwork,
   type StoreClient,
@@ -64,6 +66,11 @@ export function userWith(name: string, ...roles: readonly string[]): Principal {
   );
 }
 
+/** The result arrives in a microtask, so a virtual clock cannot advance while the disk is busy. */
+const keyringReader: KeyringReader = {
+  readFile: (path) => new Promise((resolve) => resolve(readFileSync(path))),
+};
+
 export async function openTestCenter(
   client: StoreClient,
   testOptions: TestCenterOptions,
@@ -79,7 +86,7 @@ export async function openTestCenter(
     ...options
   } = testOptions;
   const clock: CenterClock = { wall, setTimer: (ms, callback) => timers.setTimer(ms, callback) };
-  const runtime = { client, clock, random, member, providers, defects: { report: onDefect } };
+  const runtime = { client, clock, random, member, providers, keyringReader, defects: { report: onDefect } };
   const { app, openApi } = await createCenterApplication(runtime, { version: '1', ...options });
   if (!hasRoutes) Object.defineProperty(app, 'registerRouter', { value: () => Promise.resolve() });
   await app.init();

@@ -5,6 +5,7 @@ import { dirname } from 'node:path';
 import { CenterError } from '@conclave/center-api';
 import { type NamedKey } from '@conclave/client';
 import { decodeText } from '@conclave/config-model';
+import { type KeyringReader } from '../../platform/runtime/runtime.js';
 
 export const keyBytes = 32;
 
@@ -18,10 +19,13 @@ export function secretsDisabled(problem: string): CenterError {
 }
 
 /** Undefined when the file does not exist. @throws CenterError (rejects) that never quotes the file. */
-export async function readKeyringFile(path: string): Promise<readonly NamedKey[] | undefined> {
+export async function readKeyringFile(
+  path: string,
+  reader: KeyringReader = { readFile },
+): Promise<readonly NamedKey[] | undefined> {
   let text: string;
   try {
-    text = decodeText(await readFile(path));
+    text = decodeText(await reader.readFile(path));
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === 'ENOENT') return undefined;

@@ -3,7 +3,7 @@ import { compare, type Comparison, type NamedKey, op, type Revision } from '@con
 import { decodeMasterRow, encodeMasterRow, type MasterRow, masterRowKey } from '@conclave/config-model';
 import { Inject, Injectable } from '@nestjs/common';
 import { type CenterOptions, centerOptionsToken } from '../../platform/runtime/center-options.js';
-import { StoreClient } from '../../platform/runtime/runtime.js';
+import { KeyringReader, StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { createKeyringFile, readKeyringFile, secretsDisabled } from './keyring-file.js';
 
@@ -24,6 +24,7 @@ export class MasterKeyring {
   constructor(
     private readonly client: StoreClient,
     private readonly writer: StoreWriter,
+    private readonly reader: KeyringReader,
     @Inject(centerOptionsToken) private readonly options: CenterOptions,
   ) {}
 
@@ -66,7 +67,7 @@ export class MasterKeyring {
 
   /** @throws CenterError `no-master-key` (rejects). */
   async keys(row: MasterRow | undefined): Promise<readonly NamedKey[]> {
-    const keys = this.file === undefined ? undefined : await readKeyringFile(this.file);
+    const keys = this.file === undefined ? undefined : await readKeyringFile(this.file, this.reader);
     if (keys !== undefined) return keys;
     const place = this.file === undefined ? 'has no keyring' : `has no keyring at ${this.file}`;
     const source =
@@ -89,7 +90,8 @@ export class MasterKeyring {
   /** Members of a cluster would each generate a different key. */
   async mayGenerate(): Promise<boolean> {
     const { keyring } = this.options;
-    if (keyring?.isDefault !== true || (await readKeyringFile(keyring.file)) !== undefined) return false;
+    if (keyring?.isDefault !== true || (await readKeyringFile(keyring.file, this.reader)) !== undefined)
+      return false;
     return (await this.client.cluster.members()).length === 1;
   }
 }

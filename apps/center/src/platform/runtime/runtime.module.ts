@@ -1,3 +1,4 @@
+import { readFile } from 'node:fs/promises';
 import { type DynamicModule, Module } from '@nestjs/common';
 import { ConfigModule, registerAs } from '@nestjs/config';
 import { Jobs } from '../jobs/jobs.js';
@@ -9,6 +10,7 @@ import {
   CenterClock,
   type CenterRuntime,
   DefectLog,
+  KeyringReader,
   Member,
   ProviderNetwork,
   StoreClient,
@@ -27,6 +29,7 @@ export class RuntimeModule {
       { provide: Member, useValue: runtime.member },
       { provide: OutgoingRequests, useValue: outgoing },
       { provide: ProviderNetwork, useValue: runtime.providers ?? outgoing },
+      { provide: KeyringReader, useValue: runtime.keyringReader ?? { readFile } },
       {
         provide: StoreWriter,
         useValue: new StoreWriter(runtime.client, () => runtime.clock.wall(), runtime.random),

@@ -35,6 +35,12 @@ export abstract class ProviderNetwork {
   abstract fetch(url: string, init: RequestInit): Promise<Response>;
 }
 
+/** Reads the keyring file. */
+export abstract class KeyringReader {
+  /** @throws an error with a `code` such as `ENOENT` (rejects). */
+  abstract readFile(path: string): Promise<Uint8Array>;
+}
+
 /** The store of a standalone center with `--login`. */
 export interface RemoteStore {
   /** The center's own user. */
@@ -61,4 +67,6 @@ export interface CenterRuntime {
   readonly member: Member;
   /** Default: `OutgoingRequests`. */
   readonly providers?: ProviderNetwork | undefined;
+  /** Default: `node:fs/promises`. */
+  readonly keyringReader?: KeyringReader | undefined;
 }
