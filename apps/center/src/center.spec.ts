@@ -3,7 +3,9 @@ import { type ConclaveClient } from '@conclave/client';
 import { type FakeConclave, fakeConclave } from '@conclave/client/testing';
 import {
   type AppliedRelease,
+  auditKeysUntil,
   currentKey,
+  decodeAudit,
   decodeCurrent,
   encodeInstance,
   instanceKey,
@@ -138,6 +140,20 @@ describe('a draft', () => {
 });
 
 describe('a release', () => {
+  it('gets an integer time when the virtual clock is between two milliseconds', async () => {
+    const start = conclave.clock.wall();
+    await center.drafts.save(ann, billing, { content: 'a: 1\n', seen: '0' });
+    // A lease renewal, after a third of the TTL, stops the clock at such a time.
+    await conclave.advance(1.75);
+    await center.releases.release(ann, { env: 'prod', documents: [billing] });
+    const { entries } = await client.kv.range(auditKeysUntil(start + 1), {
+      rangeEnd: auditKeysUntil(start + 2),
+    });
+    expect(entries.map(({ text }) => decodeAudit(text))).toContainEqual(
+      expect.objectContaining({ at: start + 1 }),
+    );
+  });
+
   it('says in a dry run what it will do, and then does that', async () => {
     await released(billing, 'a: 1\nb: 2\n');
     await center.drafts.edit(ann, billing, { set: { a: 5, b: 6 } });

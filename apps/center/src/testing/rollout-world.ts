@@ -28,7 +28,7 @@ export class ProcessClock implements Clock {
     return this.overdue !== undefined;
   }
   wall(): number {
-    return Math.floor(this.clock.wall());
+    return this.clock.wall();
   }
   monotonic(): number {
     return this.clock.monotonic();

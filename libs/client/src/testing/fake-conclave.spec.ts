@@ -16,6 +16,16 @@ describe('fakeConclave', () => {
     expect(await client.kv.get('a')).toBeNull();
   });
 
+  it('has an integer wall time, like Date.now(), in a timer with a fractional delay', async () => {
+    const conclave = fakeConclave();
+    const { clock } = conclave;
+    const start = clock.wall();
+    const seen: number[] = [];
+    clock.setTimer(1.75, () => seen.push(clock.monotonic(), clock.wall() - start));
+    await conclave.advance('2ms');
+    expect(seen).toEqual([1.75, 1]);
+  });
+
   it('both directions cut: nothing is done, and callers know it', async () => {
     const conclave = fakeConclave();
     const [cut, after] = [conclave.client(), conclave.client()];

@@ -21,8 +21,9 @@ export class VirtualClock implements Clock {
     return this.nowMs;
   }
 
+  /** An integer, like `Date.now()`. The monotonic time has fractions, because delays such as a third of a TTL do. */
   wall(): number {
-    return this.nowMs + this.wallOffsetMs;
+    return Math.floor(this.nowMs + this.wallOffsetMs);
   }
 
   setTimer(delayMs: number, callback: () => void): Timer {
