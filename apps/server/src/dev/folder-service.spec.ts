@@ -315,8 +315,10 @@ describe('a served folder', () => {
     conclave.partition();
     lines = [];
     let isOver = false;
+    const range = vi.spyOn(client.kv, 'range');
     void service.look().then(() => (isOver = true));
     // The files are read in real time. The timeout of the store begins only after that.
+    await vi.waitFor(() => expect(range).toHaveBeenCalled());
     while (!isOver) await conclave.advance('1s');
     expect(lines).toEqual([expect.stringMatching(/^error {6}.*no member could be reached; retrying$/)]);
     conclave.heal();

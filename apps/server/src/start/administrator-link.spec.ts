@@ -37,32 +37,38 @@ afterEach(() => {
 const file = (): string => administratorLinkOf(folder);
 const secret = (): string | undefined => readLink(readFileSync(file(), 'utf8'))?.secret;
 
+/** A check sets its next timer only after its file operations have ended. */
+async function checked(): Promise<void> {
+  await vi.waitFor(() => expect(clock.pending).toBe(1));
+}
+
+async function advance(ms: number): Promise<void> {
+  clock.advance(ms);
+  await checked();
+}
+
 it('gives a link for fifteen minutes, and then another one', async () => {
   link.start();
-  await vi.waitFor(() => expect(existsSync(file())).toBe(true));
+  await checked();
   expect(statSync(file()).mode & 0o777).toBe(0o600);
   expect(readFileSync(file(), 'utf8')).toMatch(/^http:\/\/a\/console\/-\/first-administrator#[\w-]{43}\n/);
   expect(told).toEqual([{ file: file() }]);
   const first = secret();
-  await vi.waitFor(() => {
-    clock.advance(60_000);
-    expect(secret()).not.toBe(first);
-  });
-  expect(clock.now()).toBeGreaterThanOrEqual(15 * 60_000);
+  await advance(15 * 60_000 - 1_000);
+  expect(secret()).toBe(first);
+  await advance(1_000);
+  expect(secret()).not.toBe(first);
   expect(told).toHaveLength(1);
 });
 
 it('takes the link away when the store has users, and gives one when it has none again', async () => {
   link.start();
-  await vi.waitFor(() => expect(existsSync(file())).toBe(true));
+  await checked();
+  expect(existsSync(file())).toBe(true);
   isEnabled = true;
-  await vi.waitFor(() => {
-    clock.advance(1_000);
-    expect(existsSync(file())).toBe(false);
-  });
+  await advance(1_000);
+  expect(existsSync(file())).toBe(false);
   isEnabled = false;
-  await vi.waitFor(() => {
-    clock.advance(1_000);
-    expect(existsSync(file())).toBe(true);
-  });
+  await advance(1_000);
+  expect(existsSync(file())).toBe(true);
 });

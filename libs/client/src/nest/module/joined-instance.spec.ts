@@ -11,13 +11,14 @@ import {
 } from '@conclave/config-model';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { createInterface } from 'node:readline';
 import { firstValueFrom } from 'rxjs';
-import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { nextTurn } from '../../base/runtime.js';
+import { nodeCacheFiles } from '../../cache/cache-files.js';
 import { fileCache } from '../../cache/file-cache.js';
 import { type ConclaveClient } from '../../client.js';
 import { identityOf } from '../../config/admitting/wrapper-check.js';
@@ -263,7 +264,11 @@ describe('a release for a joined module', () => {
     await firstValueFrom(earlier.config.document$('env'));
     await earlier.close();
     channel.announce({ rejected: await releaseUndecided() });
+    // The virtual clock must not advance while the disk is busy.
+    const read = vi.spyOn(nodeCacheFiles, 'read');
+    read.mockImplementation((path) => Promise.resolve(readFileSync(path)));
+    onTestFinished(() => read.mockRestore());
     const { member } = await started('env');
-    await expect.poll(() => modeOf(member)).toBe('one');
+    expect(modeOf(member)).toBe('one');
   });
 });
