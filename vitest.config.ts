@@ -55,6 +55,7 @@ export default defineConfig({
       'test/property-seed.ts',
       'test/async-storages.ts',
       'test/byte-equality.ts',
+      'test/real-io/setup.ts',
     ],
     projects: tiers.map((name) => ({
       extends: true,
