@@ -1,5 +1,5 @@
 // Runs test tiers and ends with the line `N passed, M failed`. CONTRIBUTING.md describes the options.
-//   node scripts/test.mjs [--tier=NAME …] [--full] [--strict] [Vitest filters and options …]
+//   node scripts/test.mjs [--tier=NAME …] [--full] [--strict] [--delay-io] [--shift-date] [Vitest filters and options …]
 import { spawnSync } from 'node:child_process';
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, rmSync, statfsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -20,7 +20,7 @@ const args = process.argv.slice(2);
 const isFull = args.includes('--full') || process.env['CONCLAVE_FULL'] === '1';
 const isRoot = process.getuid?.() === 0;
 const named = args.flatMap((arg) => /^--tier=(.*)/.exec(arg)?.slice(1) ?? []);
-const forwarded = args.filter((arg) => !/^--(full$|strict$|tier=)/.test(arg));
+const forwarded = args.filter((arg) => !/^--(full$|strict$|delay-io$|shift-date$|tier=)/.test(arg));
 /** @type {(arg: string, index: number) => boolean} */
 const isOption = (arg, index) => arg.startsWith('-') || forwarded[index - 1] === '-t';
 const vitestOptions = forwarded.filter(isOption);
@@ -37,6 +37,25 @@ const summary = new TestSummary({
   expected: expectedSkips({ isFull, isRoot }),
   isStrict: args.includes('--strict'),
 });
+
+/**
+ * Shifts the date in the C library, so that threads, child processes and the checks of certificates agree on it.
+ *
+ * @returns {Promise<{ readonly environment: NodeJS.ProcessEnv, remove(): void }>}
+ */
+async function createClockOneYearAhead() {
+  const built = new URL('../test/dist/robustness/clocks/shifted-clock.js', import.meta.url);
+  const { canShiftClocks, ShiftedClock } = await import(built.href);
+  if (!canShiftClocks()) {
+    console.error('--shift-date needs Linux and a C compiler (`cc`).');
+    process.exit(2);
+  }
+  const clock = new ShiftedClock();
+  clock.shift(366 * 86_400);
+  return clock;
+}
+
+const shiftedClock = args.includes('--shift-date') ? await createClockOneYearAhead() : undefined;
 
 // Inside the repository, so that the packed server finds LMDB's native library.
 mkdirSync('dist', { recursive: true });
@@ -67,6 +86,8 @@ function spawnVitest(selection, environment, { workers, niceness, node }) {
     env: {
       ...process.env,
       ...(isFull ? { CONCLAVE_FULL: '1' } : {}),
+      ...(args.includes('--delay-io') ? { CONCLAVE_IO_DELAY_MS: '30' } : {}),
+      ...shiftedClock?.environment,
       CONCLAVE_FILE_TIMES: fileTimes,
       CONCLAVE_TEST_REPORT: report,
       ...environment,
@@ -157,6 +178,7 @@ try {
   else for (const tier of chosen) runners[tier]();
   for (const line of slowestFiles(fileTimes)) console.log(line);
 } finally {
+  shiftedClock?.remove();
   for (const path of [folder, cheapMembers.MEMBER_DATA_ROOT])
     if (path !== undefined) rmSync(path, { recursive: true, force: true });
 }
