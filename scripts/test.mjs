@@ -2,6 +2,7 @@
 //   node scripts/test.mjs [--tier=NAME …] [--full] [--strict] [--delay-io] [--shift-date] [Vitest filters and options …]
 import { spawnSync } from 'node:child_process';
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, rmSync, statfsSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
 import { join, resolve } from 'node:path';
 import { expectedSkips } from './expected-skips.mjs';
 import { slowestFiles } from './file-times.mjs';
@@ -65,6 +66,11 @@ const fileTimes = join(folder, 'file-times');
 /** `node` is the executable that runs Vitest, followed by its flags. */
 const defaultLoad = { workers: 2, niceness: 0, node: [process.execPath, ...economicalFlags] };
 
+/** Returns an absolute path, because the `PATH` of the quick tier does not contain `nice`. */
+function findNice() {
+  return spawnSync('sh', ['-c', 'command -v nice'], { encoding: 'utf8' }).stdout.trim() || 'nice';
+}
+
 /**
  * @param {readonly string[]} selection
  * @param {NodeJS.ProcessEnv} environment
@@ -79,7 +85,7 @@ function spawnVitest(selection, environment, { workers, niceness, node }) {
   );
   const options = [...reporters, ...vitestOptions];
   if (!forwarded.some((arg) => arg.startsWith('--maxWorkers'))) options.push(`--maxWorkers=${workers}`);
-  const nice = niceness === 0 ? [] : ['nice', '-n', String(niceness)];
+  const nice = niceness === 0 ? [] : [findNice(), '-n', String(niceness)];
   const [command = '', ...words] = [...nice, ...node, 'node_modules/vitest/vitest.mjs', 'run'];
   const { status } = spawnSync(command, [...words, ...selection, ...options], {
     stdio: 'inherit',
@@ -151,6 +157,13 @@ const upgrading = { ...defaultLoad, workers: 3, niceness: isRoot ? crowded.nicen
 /** The product simulator takes about half the CPU time on Node.js 24. */
 const simulating = existsSync(node24) ? { ...defaultLoad, node: [node24, ...heapFlags] } : defaultLoad;
 
+/** With more workers than cores, the config center of the smoke test would starve as it would in a `crowded` run. */
+function runQuickTier() {
+  const workers = Number(args.find((arg) => arg.startsWith('--maxWorkers='))?.split('=')[1]);
+  const load = workers > availableParallelism() ? crowded : defaultLoad;
+  runVitest(['--project=quick'], { ...offline, PATH: linkBaseTools(join(folder, 'bin')) }, load);
+}
+
 function runSystemTier() {
   const missing = missingPackages();
   for (const name of missing) summary.addMissingPackage(name);
@@ -162,7 +175,7 @@ function runSystemTier() {
 
 /** @type {Record<Tier, () => void>} */
 const runners = {
-  quick: () => runVitest(['--project=quick'], { ...offline, PATH: linkBaseTools(join(folder, 'bin')) }),
+  quick: runQuickTier,
   system: runSystemTier,
   faults: () => runVitest(['--project=faults'], { ...packed(), ...offline }),
   upgrade: () => runVitest(['--project=upgrade'], { ...packed(), ...offline, ...cheapMembers }, upgrading),
