@@ -1,7 +1,8 @@
 // Runs test tiers and ends with the line `N passed, M failed`. CONTRIBUTING.md describes the options.
-//   node scripts/test.mjs [--tier=NAME …] [--full] [--strict] [Vitest filters and options …]
+//   node scripts/test.mjs [--tier=NAME …] [--full] [--strict] [--delay-io] [--shift-date] [Vitest filters and options …]
 import { spawnSync } from 'node:child_process';
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, rmSync, statfsSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
 import { join, resolve } from 'node:path';
 import { expectedSkips } from './expected-skips.mjs';
 import { slowestFiles } from './file-times.mjs';
@@ -20,7 +21,7 @@ const args = process.argv.slice(2);
 const isFull = args.includes('--full') || process.env['CONCLAVE_FULL'] === '1';
 const isRoot = process.getuid?.() === 0;
 const named = args.flatMap((arg) => /^--tier=(.*)/.exec(arg)?.slice(1) ?? []);
-const forwarded = args.filter((arg) => !/^--(full$|strict$|tier=)/.test(arg));
+const forwarded = args.filter((arg) => !/^--(full$|strict$|delay-io$|shift-date$|tier=)/.test(arg));
 /** @type {(arg: string, index: number) => boolean} */
 const isOption = (arg, index) => arg.startsWith('-') || forwarded[index - 1] === '-t';
 const vitestOptions = forwarded.filter(isOption);
@@ -38,6 +39,25 @@ const summary = new TestSummary({
   isStrict: args.includes('--strict'),
 });
 
+/**
+ * Shifts the date in the C library, so that threads, child processes and the checks of certificates agree on it.
+ *
+ * @returns {Promise<{ readonly environment: NodeJS.ProcessEnv, remove(): void }>}
+ */
+async function createClockOneYearAhead() {
+  const built = new URL('../test/dist/robustness/clocks/shifted-clock.js', import.meta.url);
+  const { canShiftClocks, ShiftedClock } = await import(built.href);
+  if (!canShiftClocks()) {
+    console.error('--shift-date needs Linux and a C compiler (`cc`).');
+    process.exit(2);
+  }
+  const clock = new ShiftedClock();
+  clock.shift(366 * 86_400);
+  return clock;
+}
+
+const shiftedClock = args.includes('--shift-date') ? await createClockOneYearAhead() : undefined;
+
 // Inside the repository, so that the packed server finds LMDB's native library.
 mkdirSync('dist', { recursive: true });
 const folder = mkdtempSync(resolve('dist', 'test-run-'));
@@ -45,6 +65,11 @@ const fileTimes = join(folder, 'file-times');
 
 /** `node` is the executable that runs Vitest, followed by its flags. */
 const defaultLoad = { workers: 2, niceness: 0, node: [process.execPath, ...economicalFlags] };
+
+/** Returns an absolute path, because the `PATH` of the quick tier does not contain `nice`. */
+function findNice() {
+  return spawnSync('sh', ['-c', 'command -v nice'], { encoding: 'utf8' }).stdout.trim() || 'nice';
+}
 
 /**
  * @param {readonly string[]} selection
@@ -60,13 +85,15 @@ function spawnVitest(selection, environment, { workers, niceness, node }) {
   );
   const options = [...reporters, ...vitestOptions];
   if (!forwarded.some((arg) => arg.startsWith('--maxWorkers'))) options.push(`--maxWorkers=${workers}`);
-  const nice = niceness === 0 ? [] : ['nice', '-n', String(niceness)];
+  const nice = niceness === 0 ? [] : [findNice(), '-n', String(niceness)];
   const [command = '', ...words] = [...nice, ...node, 'node_modules/vitest/vitest.mjs', 'run'];
   const { status } = spawnSync(command, [...words, ...selection, ...options], {
     stdio: 'inherit',
     env: {
       ...process.env,
       ...(isFull ? { CONCLAVE_FULL: '1' } : {}),
+      ...(args.includes('--delay-io') ? { CONCLAVE_IO_DELAY_MS: '30' } : {}),
+      ...shiftedClock?.environment,
       CONCLAVE_FILE_TIMES: fileTimes,
       CONCLAVE_TEST_REPORT: report,
       ...environment,
@@ -130,6 +157,13 @@ const upgrading = { ...defaultLoad, workers: 3, niceness: isRoot ? crowded.nicen
 /** The product simulator takes about half the CPU time on Node.js 24. */
 const simulating = existsSync(node24) ? { ...defaultLoad, node: [node24, ...heapFlags] } : defaultLoad;
 
+/** With more workers than cores, the config center of the smoke test would starve as it would in a `crowded` run. */
+function runQuickTier() {
+  const workers = Number(args.find((arg) => arg.startsWith('--maxWorkers='))?.split('=')[1]);
+  const load = workers > availableParallelism() ? crowded : defaultLoad;
+  runVitest(['--project=quick'], { ...offline, PATH: linkBaseTools(join(folder, 'bin')) }, load);
+}
+
 function runSystemTier() {
   const missing = missingPackages();
   for (const name of missing) summary.addMissingPackage(name);
@@ -141,7 +175,7 @@ function runSystemTier() {
 
 /** @type {Record<Tier, () => void>} */
 const runners = {
-  quick: () => runVitest(['--project=quick'], { ...offline, PATH: linkBaseTools(join(folder, 'bin')) }),
+  quick: runQuickTier,
   system: runSystemTier,
   faults: () => runVitest(['--project=faults'], { ...packed(), ...offline }),
   upgrade: () => runVitest(['--project=upgrade'], { ...packed(), ...offline, ...cheapMembers }, upgrading),
@@ -157,6 +191,7 @@ try {
   else for (const tier of chosen) runners[tier]();
   for (const line of slowestFiles(fileTimes)) console.log(line);
 } finally {
+  shiftedClock?.remove();
   for (const path of [folder, cheapMembers.MEMBER_DATA_ROOT])
     if (path !== undefined) rmSync(path, { recursive: true, force: true });
 }
