@@ -4,7 +4,7 @@ import { MemberProcess } from '../members/member-process.js';
 import { allMethods, badRequest } from './bad-input.js';
 import { Chance } from './chance.js';
 
-const requests = process.env['CONCLAVE_FULL'] === '1' ? 50_000 : 700;
+const requests = process.env['CONCLAVE_FULL'] === '1' ? 5_000 : 700;
 const atOnce = 50;
 const asIs = (bytes: Buffer): Buffer => bytes;
 

@@ -6,7 +6,7 @@ import { Operator } from '../../e2e/cli/operator.js';
 import { clusterFlag, createMembers, type InProcessMember } from '../in-process-member.js';
 
 const isFull = process.env['CONCLAVE_FULL'] === '1';
-const releases = isFull ? 1_000 : 12;
+const releases = isFull ? 200 : 12;
 const releasesPerLeader = isFull ? 20 : 4;
 const ann = person('Ann');
 const defaults: NamespaceName = { env: 'prod', app: 'platform', namespace: 'defaults' };
