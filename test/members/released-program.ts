@@ -15,12 +15,13 @@ export const releases = {
   '0.2.0': '26d3cb7',
   '0.3.0': '0c23fc1',
   '0.4.0': '69ad2667',
+  '0.5.0': 'f48bb70a',
 } as const;
 
 export type Version = keyof typeof releases;
 
 /** The only release that CI builds. */
-export const latestRelease = releases['0.4.0'];
+export const latestRelease = releases['0.5.0'];
 
 /** For installs from a registry. The manifests of earlier releases do not opt out of telemetry, so the environment must. */
 export const releaseEnvironment = {

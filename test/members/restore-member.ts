@@ -9,22 +9,19 @@ export interface SnapshotStatus {
   readonly clusterId: string | null;
 }
 
-async function snapshot(...args: string[]): Promise<unknown> {
-  const { stdout } = await promisify(execFile)(process.execPath, [
-    conclaveProgram,
-    'snapshot',
-    ...args,
-    '--json',
-  ]);
+async function snapshot(program: string, ...args: string[]): Promise<unknown> {
+  const { stdout } = await promisify(execFile)(process.execPath, [program, 'snapshot', ...args, '--json']);
   return JSON.parse(stdout);
 }
 
 export async function snapshotStatus(file: string): Promise<SnapshotStatus> {
-  const status = (await snapshot('status', file)) as Omit<SnapshotStatus, 'revision'> & { revision: string };
+  const status = (await snapshot(conclaveProgram, 'status', file)) as Omit<SnapshotStatus, 'revision'> & {
+    revision: string;
+  };
   return { ...status, revision: Number(status.revision) };
 }
 
-/** Runs `conclave snapshot restore` for a stopped member. */
+/** Runs `conclave snapshot restore` for a stopped member, with that member's executable. */
 export async function restoreMember(member: MemberProcess, file: string, ...flags: string[]): Promise<void> {
-  await snapshot('restore', file, ...member.identityFlags, ...flags);
+  await snapshot(member.program, 'restore', file, ...member.identityFlags, ...flags);
 }

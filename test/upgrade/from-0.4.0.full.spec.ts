@@ -7,7 +7,7 @@ import { centerOf } from '../e2e/cluster/upgrade-center.js';
 import { runCommand } from '../e2e/server/command.js';
 import { conclaveProgram } from '../members/member-process.js';
 import { loadReleasedSdk, releasedProgram, releases } from '../members/released-program.js';
-import { bakes } from './chapters/bakes.js';
+import { unsupportedBakes, verdicts } from './chapters/bakes.js';
 import { checkNotes } from './chapters/check-notes.js';
 import { handOffs } from './chapters/hand-offs.js';
 import { productionCluster } from './chapters/production-cluster.js';
@@ -23,7 +23,8 @@ story(commit, () => {
   rollingUpgrade(commit);
   productionCluster(commit);
   releaseRules(commit);
-  bakes(commit);
+  verdicts(commit);
+  unsupportedBakes(commit);
   unfinishedChanges(commit);
   handOffs(commit);
   checkNotes(commit);

@@ -1,7 +1,12 @@
 import { beforeAll, describe, expect, onTestFinished } from 'vitest';
 import { ClusterFixture } from '../e2e/cluster/cluster-fixture.js';
 import { runEtcdctl } from '../e2e/server/command.js';
-import { hasProgram, type MemberKind, type MemberProcess } from '../members/member-process.js';
+import {
+  conclaveProgram,
+  hasProgram,
+  type MemberKind,
+  type MemberProcess,
+} from '../members/member-process.js';
 import { hasRelease, releasedProgram } from '../members/released-program.js';
 
 const buildTimeoutMs = 1_200_000;
@@ -18,6 +23,17 @@ export function story(commit: string, declare: () => void): void {
       declare();
     },
   );
+}
+
+export const directions = ['an upgrade', 'a downgrade'] as const;
+
+/** The executables before and after a switch between a release and the current build. */
+export function programsOf(
+  commit: string,
+  direction: (typeof directions)[number],
+): readonly [from: string, to: string] {
+  const released = releasedProgram(commit);
+  return direction === 'an upgrade' ? [released, conclaveProgram] : [conclaveProgram, released];
 }
 
 /** Starts three members of a release for the current test. */
@@ -65,4 +81,10 @@ export async function addMember(
   await expect.poll(add, { interval: 500, timeout: 30_000 }).toContain('added to cluster');
   await member.start();
   return member;
+}
+
+/** The peer API also responds without a quorum. */
+export async function countVoters({ peerUrl }: MemberProcess): Promise<number> {
+  const members = (await (await fetch(`${peerUrl}/members`)).json()) as { isLearner?: boolean }[];
+  return members.filter(({ isLearner }) => isLearner !== true).length;
 }

@@ -8,13 +8,9 @@ import { type Effort } from '../requests.js';
 import { alternate } from '../rounds.js';
 
 /** Thirteen clients form the longest queue that waiters watch as a whole. */
-const crowds = [
-  { clients: competitors, atLeast: 1.3 },
-  { clients: 2, atLeast: 0.95 },
-  { clients: 13, atLeast: 0.95 },
-  { clients: 20, atLeast: 0.95 },
-  { clients: 500, atLeast: 0.95 },
-];
+const crowds = [competitors, 2, 13, 20, 500];
+/** No crowd may be slower than with the latest release, apart from noise. */
+const atLeast = 0.95;
 const handOffsPerWarmUpSecond = 3_000;
 const warmUpRoundsMax = 30;
 /** More clients would spend a whole round in joining the queue. */
@@ -37,7 +33,7 @@ export async function measureHandOffs(effort: Effort, isQuick: boolean): Promise
     };
     for (const [target] of Object.values(builds)) await target.connectTo('leader');
     const rows: RatioRow[] = [];
-    for (const { clients, atLeast } of isQuick ? crowds.slice(0, 1) : crowds)
+    for (const clients of isQuick ? crowds.slice(0, 1) : crowds)
       rows.push({ ...(await compareCrowd(stage, builds, clients, effort)), atLeast });
     return rows;
   } finally {

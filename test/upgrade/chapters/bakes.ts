@@ -29,14 +29,29 @@ async function conclusions(center: CenterClient): Promise<number> {
   return entries.filter(({ action }) => action === 'release-concluded').length;
 }
 
-async function startWithFirstRelease(): Promise<{ member: MemberProcess; center: CenterClient }> {
-  const member = await startStore('conclave');
+async function startWithFirstRelease(
+  program = conclaveProgram,
+): Promise<{ member: MemberProcess; center: CenterClient }> {
+  const member = await startStore('conclave', program);
   await releaseFirst(centerOf(member));
   return { member, center: centerOf(member) };
 }
 
-/** For releases whose center reaches verdicts, but does not bake. */
-export function bakes(commit: string): void {
+/** Resolves when the center has counted work during the bake of the second release. */
+async function startBake(member: MemberProcess, status: () => number): Promise<void> {
+  const center = centerOf(member);
+  const { config } = await startInstance(member, { config: servingRequests(status) });
+  config.document$('billing').subscribe();
+  await untilApplied(center, 1);
+  await center.editDraft(billing, { set: { size: 2 } });
+  await center.release({ env, documents, policy: { rollBack: true, bakeMs: 600_000 } });
+  await expect
+    .poll(() => center.verdict(billing), patience)
+    .toMatchObject({ state: 'pending', bake: { ms: 600_000 }, work: { apps: [{ app: 'shop' }] } });
+}
+
+/** For releases whose center reaches verdicts. */
+export function verdicts(commit: string): void {
   it('rolls back once for its SDK, with either CLI, and with its center next to a new one', async () => {
     const { member, center } = await startWithFirstRelease();
     const previous = releasedProgram(commit);
@@ -49,45 +64,6 @@ export function bakes(commit: string): void {
     await expectOneRollback(conclaveProgram, older, wait);
     await expectOneRollback(previous, member, wait);
     await expect.poll(() => conclusions(center), patience).toBe(4);
-  });
-
-  it('concludes a baking release at once after a downgrade', async () => {
-    const { member, center } = await startWithFirstRelease();
-    const { config } = await startInstance(member, { config: servingRequests(() => 200) });
-    config.document$('billing').subscribe();
-    await untilApplied(center, 1);
-    await center.editDraft(billing, { set: { size: 2 } });
-    await center.release({ env, documents, policy: { rollBack: true, bakeMs: 600_000 } });
-    await expect
-      .poll(() => center.verdict(billing), patience)
-      .toMatchObject({ state: 'pending', bake: { ms: 600_000 }, work: { apps: [{ app: 'shop' }] } });
-
-    await switchWithCenter(releasedProgram(commit), [member]);
-    await expect.poll(() => center.verdict(billing), patience).toMatchObject({ state: 'untested' });
-    expect(await historyOf(center)).toEqual(['1', '2']);
-  });
-
-  it('does not conclude a release again that a new center watches after its rollback', async () => {
-    const { member, center } = await startWithFirstRelease();
-    let isFailing = false;
-    // The failures outlast the rollback, so the new center would watch them for 30 s.
-    const client = await startInstance(member, { config: servingRequests(() => (isFailing ? 500 : 200)) });
-    client.config.document$('billing').subscribe(({ tree }) => (isFailing ||= tree['hosts'] === 0));
-    await untilApplied(center, 1);
-    await center.editDraft(billing, { set: { hosts: 0 } });
-    await center.release({ env, documents, policy: { rollBack: true } });
-    const failed = { state: 'failed', rollback: { documents: [{ release: '3' }] } };
-    await expect
-      .poll(() => center.verdict(billing, '2'), patience)
-      .toMatchObject({ ...failed, recovery: 'pending' });
-
-    await switchWithCenter(releasedProgram(commit), [member]);
-    expect((await client.kv.range('/conclave/open-verdicts/', { prefix: true })).entries).toHaveLength(1);
-    // This verdict shows that the older center has read the open rows.
-    await expectOneRollback(conclaveProgram, member, waitAndRollBack);
-    expect(await center.verdict(billing, '2')).toMatchObject(failed);
-    expect(await historyOf(center)).toEqual(['1', '2', '3 restores 1', '4', '5 restores 3']);
-    await expect.poll(() => conclusions(center), patience).toBe(2);
   });
 
   it('does not advise revoking with its CLI while a secret is untested or baking', async () => {
@@ -119,13 +95,89 @@ export function bakes(commit: string): void {
     };
 
     await rotate('lazy');
-    expect(await advice()).toMatch(/not confirmed: 1 instance .* of lazy .*\n +pod: untested/);
+    expect(await advice()).toMatch(
+      /not confirmed: .* of lazy .*\n +pod: (untested|its resource has no 'verify')/,
+    );
     await rotate('verified');
     expect(await advice()).toMatch(/of verified .*; you can revoke it/);
 
-    // That CLI waits for the secret's own bake, but not for that of another namespace.
+    // The CLI of 0.4.0 waits for the secret's own bake, but not for that of another namespace.
     await center.editDraft({ env, ...flags }, { set: { beta: true } });
     await center.release({ env, documents: [flags], policy: { rollBack: true, bakeMs: 600_000 } });
-    expect(await advice()).toMatch(/not confirmed: 1 instance .* of verified .*\n +pod: baking/);
+    expect(await advice()).toMatch(/not confirmed: .* of verified .*\n +pod: .*baking/);
+  });
+}
+
+/** For releases whose center reaches verdicts, but does not bake. */
+export function unsupportedBakes(commit: string): void {
+  it('concludes a baking release at once after a downgrade', async () => {
+    const { member, center } = await startWithFirstRelease();
+    await startBake(member, () => 200);
+
+    await switchWithCenter(releasedProgram(commit), [member]);
+    await expect.poll(() => center.verdict(billing), patience).toMatchObject({ state: 'untested' });
+    expect(await historyOf(center)).toEqual(['1', '2']);
+  });
+
+  it('does not conclude a release again that a new center watches after its rollback', async () => {
+    const { member, center } = await startWithFirstRelease();
+    let isFailing = false;
+    // The failures outlast the rollback, so the new center would watch them for 30 s.
+    const client = await startInstance(member, { config: servingRequests(() => (isFailing ? 500 : 200)) });
+    client.config.document$('billing').subscribe(({ tree }) => (isFailing ||= tree['hosts'] === 0));
+    await untilApplied(center, 1);
+    await center.editDraft(billing, { set: { hosts: 0 } });
+    await center.release({ env, documents, policy: { rollBack: true } });
+    const failed = { state: 'failed', rollback: { documents: [{ release: '3' }] } };
+    await expect
+      .poll(() => center.verdict(billing, '2'), patience)
+      .toMatchObject({ ...failed, recovery: 'pending' });
+
+    await switchWithCenter(releasedProgram(commit), [member]);
+    expect((await client.kv.range('/conclave/open-verdicts/', { prefix: true })).entries).toHaveLength(1);
+    // This verdict shows that the older center has read the open rows.
+    await expectOneRollback(conclaveProgram, member, waitAndRollBack);
+    expect(await center.verdict(billing, '2')).toMatchObject(failed);
+    expect(await historyOf(center)).toEqual(['1', '2', '3 restores 1', '4', '5 restores 3']);
+    await expect.poll(() => conclusions(center), patience).toBe(2);
+  });
+}
+
+/** For releases whose center bakes. */
+export function continuedBakes(commit: string): void {
+  it('continues a bake after a downgrade', async () => {
+    const { member, center } = await startWithFirstRelease();
+    await startBake(member, () => 200);
+    await switchWithCenter(releasedProgram(commit), [member]);
+    const bakedMs = async () => (await center.verdict(billing))?.bake?.bakedMs;
+    const before = await bakedMs();
+    await expect.poll(bakedMs, patience).toBeGreaterThan(before!);
+    expect(await center.verdict(billing)).toMatchObject({ state: 'pending', bake: { ms: 600_000 } });
+  });
+
+  it('rolls back its baking release after an upgrade, and watches that rollback after a downgrade', async () => {
+    const { member, center } = await startWithFirstRelease(releasedProgram(commit));
+    let isFailing = false;
+    await startBake(member, () => (isFailing ? 500 : 200));
+
+    await switchWithCenter(conclaveProgram, [member]);
+    isFailing = true;
+    // The past shows that this center has read what the other one had stored.
+    const failed = {
+      state: 'failed',
+      work: { findings: [{ effect: 'fails', comparison: { route: 'POST /pay', past: { affected: 0 } } }] },
+      rollback: { documents: [{ release: '3' }] },
+    };
+    await expect
+      .poll(() => center.verdict(billing, '2'), patience)
+      .toMatchObject({ ...failed, recovery: 'pending' });
+
+    await switchWithCenter(releasedProgram(commit), [member]);
+    isFailing = false;
+    await expect
+      .poll(() => center.verdict(billing, '2'), patience)
+      .toMatchObject({ ...failed, recovery: 'ended' });
+    expect(await historyOf(center)).toEqual(['1', '2', '3 restores 1']);
+    await expect.poll(() => conclusions(center), patience).toBe(1);
   });
 }

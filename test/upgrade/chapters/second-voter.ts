@@ -8,7 +8,7 @@ import { runCommand } from '../../e2e/server/command.js';
 import { conclaveProgram, MemberProcess } from '../../members/member-process.js';
 import { releasedProgram } from '../../members/released-program.js';
 import { restoreMember } from '../../members/restore-member.js';
-import { switchTo } from '../story.js';
+import { countVoters, switchTo } from '../story.js';
 
 /** For a release without `promotion.json` and `formerPeerUrls`. The tests share one voter, and run in order. */
 export function secondVoter(commit: string): void {
@@ -19,12 +19,6 @@ export function secondVoter(commit: string): void {
     let cli: Operator;
     const hasPromotionFile = (): boolean => existsSync(join(voter.dataDirectory, 'member/promotion.json'));
     const addition = (): string[] => ['member', 'add', 'b', `--peer-urls=${joining.peerUrl}`];
-
-    /** The peer API also responds without a quorum. */
-    async function countVoters(): Promise<number> {
-      const members = (await (await fetch(`${voter.peerUrl}/members`)).json()) as { isLearner?: boolean }[];
-      return members.filter(({ isLearner }) => isLearner !== true).length;
-    }
 
     async function removeJoined(): Promise<void> {
       await vi.waitFor(() => cli.run('member remove b'), patience);
@@ -68,15 +62,15 @@ export function secondVoter(commit: string): void {
 
     it('leaves the promotion to an operator while it is downgraded', async () => {
       await joining.start();
-      expect(await countVoters()).toBe(1);
+      expect(await countVoters(voter)).toBe(1);
       await vi.waitFor(() => cli.run('member promote b'), patience);
-      expect(await countVoters()).toBe(2);
+      expect(await countVoters(voter)).toBe(2);
       await removeJoined();
     });
 
     it('adds a voter at once for the current CLI while it is downgraded', async () => {
       await cli.run(addition());
-      expect(await countVoters()).toBe(2);
+      expect(await countVoters(voter)).toBe(2);
       await joining.start();
       await removeJoined();
     });
@@ -86,9 +80,9 @@ export function secondVoter(commit: string): void {
       await switchTo(conclaveProgram, [voter]);
       await expect.poll(hasPromotionFile).toBe(false);
       await cli.run(addition());
-      expect(await countVoters()).toBe(1);
+      expect(await countVoters(voter)).toBe(1);
       await joining.start();
-      expect(await countVoters()).toBe(2);
+      expect(await countVoters(voter)).toBe(2);
       await removeJoined();
     });
 
@@ -96,7 +90,7 @@ export function secondVoter(commit: string): void {
       const words = [releasedProgram(commit), ...addition(), `--endpoints=${voter.address}`];
       const { code, stderr } = await runCommand(process.execPath, words);
       expect(code, stderr).toBe(0);
-      expect(await countVoters()).toBe(2);
+      expect(await countVoters(voter)).toBe(2);
     });
   });
 }

@@ -16,9 +16,8 @@ import {
   untilApplied,
 } from '../../e2e/cluster/shop-fixture.js';
 import { centerOf } from '../../e2e/cluster/upgrade-center.js';
-import { conclaveProgram, type MemberProcess } from '../../members/member-process.js';
-import { releasedProgram } from '../../members/released-program.js';
-import { switchWithCenter } from '../story.js';
+import { type MemberProcess } from '../../members/member-process.js';
+import { directions, programsOf, switchWithCenter } from '../story.js';
 
 const staged = { env, app: 'pay', namespace: 'staged' } as const;
 
@@ -50,37 +49,33 @@ async function startRollout(
 }
 
 export function unfinishedChanges(commit: string): void {
-  it.for(['an upgrade', 'a downgrade'])(
-    'finishes a pending verdict and a running rollout after %s',
-    async (direction) => {
-      const programs = [releasedProgram(commit), conclaveProgram];
-      const [from, to] = direction === 'an upgrade' ? programs : programs.toReversed();
-      const member = await startStore('conclave', from);
-      const center = centerOf(member);
-      await releaseFirst(center);
-      let endHandler!: () => void;
-      const delay = new Promise<void>((resolve) => (endHandler = resolve));
-      await startInstance(member, { delay, config: servingRequests(() => 200) });
-      await untilApplied(center, 1);
-      await center.editDraft(billing, { set: { mode: 'bad' } });
-      await center.release({ env, documents, policy: { rollBack: true, timeoutMs: 600_000 } });
-      let hasSwitched = false;
-      const rollout = await startRollout(member, center, () => hasSwitched);
-      await expect
-        .poll(() => center.verdict(billing, '2'), patience)
-        .toMatchObject({ state: 'pending', documents: [{ evidence: [{ cause: 'handler' }] }] });
+  it.for(directions)('finishes a pending verdict and a running rollout after %s', async (direction) => {
+    const [from, to] = programsOf(commit, direction);
+    const member = await startStore('conclave', from);
+    const center = centerOf(member);
+    await releaseFirst(center);
+    let endHandler!: () => void;
+    const delay = new Promise<void>((resolve) => (endHandler = resolve));
+    await startInstance(member, { delay, config: servingRequests(() => 200) });
+    await untilApplied(center, 1);
+    await center.editDraft(billing, { set: { mode: 'bad' } });
+    await center.release({ env, documents, policy: { rollBack: true, timeoutMs: 600_000 } });
+    let hasSwitched = false;
+    const rollout = await startRollout(member, center, () => hasSwitched);
+    await expect
+      .poll(() => center.verdict(billing, '2'), patience)
+      .toMatchObject({ state: 'pending', documents: [{ evidence: [{ cause: 'handler' }] }] });
 
-      await switchWithCenter(to, [member]);
-      hasSwitched = true;
-      endHandler();
-      await untilApplied(center, 3);
-      expect(await center.verdict(billing, '2')).toMatchObject({ state: 'failed' });
-      // The past shows that this center has read what the other one had stored.
-      const comparison = { route: 'POST /pay', past: { affected: 0 } };
-      await expect
-        .poll(() => center.rollouts.get(rollout), patience)
-        .toMatchObject({ state: 'aborted', requests: { findings: [{ comparison }] } });
-      expect(await historyOf(center)).toEqual(['1', '2', '3 restores 1']);
-    },
-  );
+    await switchWithCenter(to, [member]);
+    hasSwitched = true;
+    endHandler();
+    await untilApplied(center, 3);
+    expect(await center.verdict(billing, '2')).toMatchObject({ state: 'failed' });
+    // The past shows that this center has read what the other one had stored.
+    const comparison = { route: 'POST /pay', past: { affected: 0 } };
+    await expect
+      .poll(() => center.rollouts.get(rollout), patience)
+      .toMatchObject({ state: 'aborted', requests: { findings: [{ comparison }] } });
+    expect(await historyOf(center)).toEqual(['1', '2', '3 restores 1']);
+  });
 }

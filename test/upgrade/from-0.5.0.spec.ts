@@ -1,0 +1,38 @@
+import { realpathSync } from 'node:fs';
+import { join } from 'node:path';
+import * as currentSdk from '@conclave/client';
+import { expect, it } from 'vitest';
+import { loadReleasedSdk, releasedPackages, releasedProgram, releases } from '../members/released-program.js';
+import { continuedBakes, verdicts } from './chapters/bakes.js';
+import { sharedCheckNotes } from './chapters/check-notes.js';
+import { handOffs } from './chapters/hand-offs.js';
+import { pendingPromotion } from './chapters/pending-promotion.js';
+import { productionCluster } from './chapters/production-cluster.js';
+import { releaseRules } from './chapters/release-rules.js';
+import { rollingUpgrade } from './chapters/rolling-upgrade.js';
+import { unfinishedChanges } from './chapters/unfinished-changes.js';
+import { story } from './story.js';
+
+const commit = releases['0.5.0'];
+
+story(commit, () => {
+  // Both builds report the same version until the next release, so only paths tell them apart.
+  it('is built from its own sources', () => {
+    const workspaces = ['client', 'config-model', 'center-api', 'grpc', 'protocol'].map((name) =>
+      join(releasedPackages(commit), '../node_modules/@conclave', name),
+    );
+    for (const path of [releasedProgram(commit), ...workspaces])
+      expect(realpathSync(path)).toContain(join('released', commit));
+    expect(loadReleasedSdk(commit).createClient).not.toBe(currentSdk.createClient);
+  });
+
+  rollingUpgrade(commit);
+  productionCluster(commit);
+  releaseRules(commit);
+  verdicts(commit);
+  continuedBakes(commit);
+  unfinishedChanges(commit);
+  handOffs(commit);
+  sharedCheckNotes(commit);
+  pendingPromotion(commit);
+});
