@@ -1,14 +1,24 @@
+import { join } from 'node:path';
 import { type CenterClient } from '@conclave/center-api';
 import { centerOf, fillCenter, password } from '../../e2e/cluster/upgrade-center.js';
 import { type MemberProcess } from '../../members/member-process.js';
 import { loadReleasedSdk, releases, type Version } from '../../members/released-program.js';
 import { until } from '../../production/until.js';
+import { type Credentials, recordCaches } from './cache-content.js';
+import { recordDrafts } from './draft-content.js';
+import { type FleetRecord, recordFleet } from './fleet-content.js';
+import { ReleasedFleet } from './released-fleet.js';
 
 /** What a release reported about its own data. */
 export interface CenterRecord {
   readonly token: string;
   readonly appKey?: string;
   readonly views: object;
+  /** From 0.5.0 on, as are the following fields. */
+  readonly recordedAt?: number;
+  /** Those of the app that has written the caches. */
+  readonly cacheCredentials?: Credentials;
+  readonly fleet?: FleetRecord;
 }
 
 const env = 'prod';
@@ -20,8 +30,16 @@ export function isAtLeast(version: Version, first: Version): boolean {
   return versions.indexOf(version) >= versions.indexOf(first);
 }
 
-/** Stores only rows that never expire and name no other server. */
-export async function recordCenter(member: MemberProcess, version: Version): Promise<CenterRecord> {
+export function versionsSince(first: Version): Version[] {
+  return versions.filter((version) => isAtLeast(version, first));
+}
+
+/** Stores only rows that name no other server, and writes the SDK's caches into the folder. */
+export async function recordCenter(
+  member: MemberProcess,
+  version: Version,
+  folder: string,
+): Promise<CenterRecord> {
   const anonymous = centerOf(member);
   await fillCenter(anonymous);
   if (isAtLeast(version, '0.4.0')) await recordVerdicts(member, version);
@@ -40,7 +58,14 @@ export async function recordCenter(member: MemberProcess, version: Version): Pro
   if (isAtLeast(version, '0.4.0')) await root.changeEnvPolicy('protected', { rollbackOnFailure: true });
   await root.release({ env, documents: [{ app: 'shop', namespace: 'billing' }] });
   await root.editDraft(billing, { set: { 'retry.max': 5 } });
-  return { token, appKey, views: await readCenter(root, version) };
+  if (!isAtLeast(version, '0.5.0')) return { token, appKey, views: await readCenter(root, version) };
+
+  const commit = releases[version];
+  await recordDrafts(root, centerOf(member, 'bob'));
+  const cacheCredentials = await recordCaches(member, root, commit, join(folder, 'caches'));
+  const fleet = await recordFleet(new ReleasedFleet(root, member, commit));
+  const views = await readCenter(root, version);
+  return { token, appKey, views, recordedAt: Date.now(), cacheCredentials, fleet };
 }
 
 /** Leaves an untested release, a working one, and one that was rolled back. */
@@ -49,7 +74,8 @@ async function recordVerdicts(member: MemberProcess, version: Version): Promise<
   const release = async (max: number): Promise<void> => {
     await center.editDraft(limits, { set: { max } });
     const documents = [{ app: limits.app, namespace: limits.namespace }];
-    await center.release({ env, documents, policy: { rollBack: true } });
+    const bake = isAtLeast(version, '0.5.0') && { bakeMs: 3_000 };
+    await center.release({ env, documents, policy: { rollBack: true, ...bake } });
     await until('the verdict', async () => (await center.verdict(limits))?.state !== 'pending');
   };
   await center.createNamespace(limits.app, { name: limits.namespace });

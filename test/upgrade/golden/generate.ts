@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { MemberProcess, repositoryRoot } from '../../members/member-process.js';
 import { releasedProgram, releases } from '../../members/released-program.js';
 import { isAtLeast, recordCenter, versions } from './center-content.js';
+import { copyRunning, recordVoter } from './voter-content.js';
 import { fillStore } from './store-content.js';
 
 const version = versions.find((each) => each === process.argv[2]);
@@ -18,11 +19,14 @@ try {
   await fillStore(member);
   if (isAtLeast(version, '0.1.0-second')) {
     await member.waitForCenter();
-    writeFileSync(join(content, 'center.json'), JSON.stringify(await recordCenter(member, version)));
+    writeFileSync(join(content, 'center.json'), JSON.stringify(await recordCenter(member, version, content)));
   }
-  // The copy is the state after a crash, in which the end of the log is not in the store.
-  process.kill(member.pid, 'SIGSTOP');
-  execFileSync('cp', ['-a', '--sparse=always', member.dataDirectory, content]);
+  copyRunning(member, content);
+  if (isAtLeast(version, '0.5.0')) {
+    const voter = join(content, 'voter');
+    mkdirSync(voter);
+    writeFileSync(join(voter, 'voter.json'), JSON.stringify(await recordVoter(member.program, voter)));
+  }
   const archive = join(repositoryRoot, `test/upgrade/golden/data/${version}.tar.gz`);
   execFileSync('tar', ['czSf', archive, '--exclude=*.sock', '-C', content, '.']);
 } finally {

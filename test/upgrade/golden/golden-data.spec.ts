@@ -1,12 +1,11 @@
-import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import * as currentSdk from '@conclave/client';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { billing, connect, documents, env, instanceOf, patience } from '../../e2e/cluster/shop-fixture.js';
 import { centerOf, password } from '../../e2e/cluster/upgrade-center.js';
 import { MemberProcess } from '../../members/member-process.js';
-import { type CenterRecord, isAtLeast, readCenter, versions } from './center-content.js';
+import { type Version } from '../../members/released-program.js';
+import { extract, readCenterRecord } from './archive.js';
+import { isAtLeast, readCenter, versions } from './center-content.js';
 import { fillStore, post, readStore } from './store-content.js';
 
 /** A new store that has received the same requests. */
@@ -25,10 +24,10 @@ beforeAll(async () => {
 });
 afterAll(() => reference.remove());
 
-async function open(version: string): Promise<MemberProcess> {
+async function open(version: Version): Promise<MemberProcess> {
   const member = await MemberProcess.create('conclave');
   onTestFinished(() => member.remove());
-  execFileSync('tar', ['xzf', join(import.meta.dirname, `data/${version}.tar.gz`), '-C', member.directory]);
+  extract(version, member.directory);
   await member.start();
   return member;
 }
@@ -45,7 +44,7 @@ it.for(versions.slice(1))('opens the store and the config center of %s', async (
   const { token } = await post(member, 'auth/authenticate', { name: 'root', password });
   expect(await readStore(member, String(token))).toEqual(await readStore(reference));
 
-  const record = JSON.parse(readFileSync(join(member.directory, 'center.json'), 'utf8')) as CenterRecord;
+  const record = readCenterRecord(member.directory);
   const root = centerOf(member, 'root');
   await member.waitForCenter();
   // Current responses may have additional fields.
