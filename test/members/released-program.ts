@@ -134,6 +134,12 @@ function builtRelease(commit: string): string {
 /** Releases up to 0.2.0 load such a package if Node.js finds one, in addition to their bundled copy. */
 const bundledPackages = ['@nestjs/common', '@nestjs/core', '@nestjs/platform-fastify', 'fastify', 'rxjs'];
 
+/** Releases up to 0.5.0 expect an array from `npm pack --json`, and npm 12 prints an object. */
+function adaptToNpm12(packScript: string): void {
+  const source = readFileSync(packScript, 'utf8');
+  writeFileSync(packScript, source.replace('= JSON.parse(printed)', '= Object.values(JSON.parse(printed))'));
+}
+
 /** Packs a release with its own script, without a console, and returns the folder of its server package. */
 export function packedRelease(commit: string): string {
   const cwd = builtRelease(commit);
@@ -141,6 +147,7 @@ export function packedRelease(commit: string): string {
   const marker = join(out, 'packed');
   if (existsSync(marker)) return join(out, 'server');
   writeEmptyConsole(cwd);
+  adaptToNpm12(join(cwd, 'scripts/pack.mjs'));
   execFileSync(process.execPath, ['scripts/pack.mjs', `--out=${out}`], { cwd });
   // A package without exports hides the repository's, as on a server that has only Conclave.
   for (const name of bundledPackages) {
