@@ -46,14 +46,21 @@ const summary = new TestSummary({
  */
 async function createClockOneYearAhead() {
   const built = new URL('../test/dist/robustness/clocks/shifted-clock.js', import.meta.url);
-  const { canShiftClocks, ShiftedClock } = await import(built.href);
-  if (!canShiftClocks()) {
-    console.error('--shift-date needs Linux and a C compiler (`cc`).');
-    process.exit(2);
-  }
+  const { ShiftedClock } = await import(built.href);
   const clock = new ShiftedClock();
   clock.shift(366 * 86_400);
-  return clock;
+  // A library that cannot be preloaded is ignored, so ask a process for its date.
+  const env = { ...process.env, ...clock.environment };
+  const now = Number(spawnSync(process.execPath, ['--print', 'String(Date.now())'], { env }).stdout);
+  if (now > Date.now() + 365 * 86_400_000) {
+    console.log(`The tests run at ${new Date(now).toISOString()}.`);
+    return clock;
+  }
+  clock.remove();
+  console.error(
+    'Cannot shift the date, so no test has run. --shift-date needs Linux and a C compiler (`cc`).',
+  );
+  process.exit(2);
 }
 
 const shiftedClock = args.includes('--shift-date') ? await createClockOneYearAhead() : undefined;

@@ -8,6 +8,7 @@ import {
   renameSync,
   rmSync,
   statSync,
+  symlinkSync,
   writeSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -54,14 +55,17 @@ export function canShiftClocks(): boolean {
 export class ShiftedClock {
   private readonly folder = mkdtempSync(join(tmpdir(), 'conclave-clock-'));
   private readonly path = join(this.folder, 'seconds');
+  /** A link to the library, because `LD_PRELOAD` cannot name a checkout whose path has a space. */
+  private readonly preload = join(this.folder, 'shifted-clock.so');
 
   constructor() {
+    symlinkSync(built, this.preload);
     this.shift(0);
   }
 
   /** The environment for a process that gets this clock. */
   get environment(): NodeJS.ProcessEnv {
-    return { LD_PRELOAD: compiled(), SHIFTED_CLOCK_FILE: this.path };
+    return { LD_PRELOAD: compiled() && this.preload, SHIFTED_CLOCK_FILE: this.path };
   }
 
   /** Sets the clock ahead of the true time by this many seconds. */
