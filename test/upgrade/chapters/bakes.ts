@@ -19,7 +19,7 @@ import {
 } from '../../e2e/cluster/shop-fixture.js';
 import { centerOf } from '../../e2e/cluster/upgrade-center.js';
 import { conclaveProgram, type MemberProcess } from '../../members/member-process.js';
-import { loadReleasedSdk, releasedProgram } from '../../members/released-program.js';
+import { loadReleasedSdk, releasedProgram, releases } from '../../members/released-program.js';
 import { switchWithCenter } from '../story.js';
 import { expectOneRollback, wait, waitAndRollBack } from './one-rollback.js';
 
@@ -50,8 +50,21 @@ async function startBake(member: MemberProcess, status: () => number): Promise<v
     .toMatchObject({ state: 'pending', bake: { ms: 600_000 }, work: { apps: [{ app: 'shop' }] } });
 }
 
+/** The CLI of 0.4.0 does not know these states of a rotation, and prints their names. */
+const adviceOfUnknownStates = {
+  untested: /not confirmed: 1 instance .* of lazy .*\n +pod: untested/,
+  baking: /not confirmed: 1 instance .* of verified .*\n +pod: baking/,
+};
+const adviceOfKnownStates = {
+  untested: /not confirmed: .* of lazy .*the new one is untested.*\n +pod: its resource has no 'verify'/,
+  baking:
+    /not confirmed: a rollback can still restore .* of verified .*\n +pod: it runs a release that is still baking/,
+};
+
 /** For releases whose center reaches verdicts. */
 export function verdicts(commit: string): void {
+  const expected = commit === releases['0.4.0'] ? adviceOfUnknownStates : adviceOfKnownStates;
+
   it('rolls back once for its SDK, with either CLI, and with its center next to a new one', async () => {
     const { member, center } = await startWithFirstRelease();
     const previous = releasedProgram(commit);
@@ -95,16 +108,14 @@ export function verdicts(commit: string): void {
     };
 
     await rotate('lazy');
-    expect(await advice()).toMatch(
-      /not confirmed: .* of lazy .*\n +pod: (untested|its resource has no 'verify')/,
-    );
+    expect(await advice()).toMatch(expected.untested);
     await rotate('verified');
     expect(await advice()).toMatch(/of verified .*; you can revoke it/);
 
     // The CLI of 0.4.0 waits for the secret's own bake, but not for that of another namespace.
     await center.editDraft({ env, ...flags }, { set: { beta: true } });
     await center.release({ env, documents: [flags], policy: { rollBack: true, bakeMs: 600_000 } });
-    expect(await advice()).toMatch(/not confirmed: .* of verified .*\n +pod: .*baking/);
+    expect(await advice()).toMatch(expected.baking);
   });
 }
 
@@ -162,7 +173,7 @@ export function continuedBakes(commit: string): void {
 
     await switchWithCenter(conclaveProgram, [member]);
     isFailing = true;
-    // The past shows that this center has read what the other one had stored.
+    // The baseline shows that this center has read what the previous center stored.
     const failed = {
       state: 'failed',
       work: { findings: [{ effect: 'fails', comparison: { route: 'POST /pay', past: { affected: 0 } } }] },

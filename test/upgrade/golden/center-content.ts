@@ -16,7 +16,7 @@ export interface CenterRecord {
   readonly views: object;
   /** From 0.5.0 on, as are the following fields. */
   readonly recordedAt?: number;
-  /** Those of the app that has written the caches. */
+  /** The credentials of the app that wrote the caches. */
   readonly cacheCredentials?: Credentials;
   readonly fleet?: FleetRecord;
 }

@@ -122,7 +122,7 @@ describe.for(versionsSince('0.5.0'))('the config center with the rows of %s', (v
       });
   });
 
-  it('sends a draft that has crashed an instance to no other', async () => {
+  it('does not send a draft that crashed an instance to another instance', async () => {
     const app = apps.crashedCheck;
     const checked: unknown[] = [];
     startInstance(app).config.addValidator((views) => {
