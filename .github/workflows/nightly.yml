@@ -16,6 +16,16 @@ jobs:
     with:
       seed: 1${{ github.run_number }}0000
 
+  other-machines:
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    container: node:20-bookworm
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: npm test -- --delay-io --shift-date --maxWorkers=8
+
   product-simulator:
     runs-on: ubuntu-latest
     timeout-minutes: 360

@@ -1,16 +1,13 @@
 // Runs once per worker. A setup file runs again for each spec, but the modules that it imports do not.
 import { TestRunner } from 'vitest';
-import { interceptRealIo } from './intercept.js';
+import { interceptRealIo, realDelay } from './intercept.js';
 import { OverlapGuard } from './overlap-guard.js';
 
 /** `npm test -- --delay-io` sets the variable. */
 export const delayMs: number = Number(process.env['CONCLAVE_IO_DELAY_MS'] ?? 0);
 
-/** A spec may install fake timers later. */
-const setRealTimeout = setTimeout;
-
 // The delay is installed first, so that the guard counts it as part of the operation.
-if (delayMs > 0) interceptRealIo(() => () => new Promise((resolve) => setRealTimeout(resolve, delayMs)));
+if (delayMs > 0) interceptRealIo(() => () => realDelay(delayMs));
 
 /** The other tiers combine virtual clocks with databases and servers, and wait for those themselves. */
 export const guard: OverlapGuard | undefined =

@@ -6,7 +6,7 @@ import { syncBuiltinESMExports } from 'node:module';
 export type OnEnd = () => Promise<void> | undefined;
 
 /** Is called when an operation starts. */
-export type Interceptor = (operation: string) => OnEnd;
+export type Interceptor = (operation: string, args: readonly unknown[]) => OnEnd;
 
 type Method = (this: unknown, ...args: unknown[]) => unknown;
 
@@ -19,10 +19,18 @@ const cryptoOperations = [
   'pbkdf2',
   'randomBytes',
   'randomFill',
+  'randomInt',
   'scrypt',
   'sign',
   'verify',
 ];
+
+/** A spec may install fake timers later. */
+const setRealTimeout = setTimeout;
+
+export function realDelay(ms: number): Promise<void> {
+  return new Promise((resolve) => setRealTimeout(resolve, ms));
+}
 
 /** Passes the asynchronous file, crypto and compression calls of this thread through `interceptor`. */
 export function interceptRealIo(interceptor: Interceptor): void {
@@ -50,7 +58,7 @@ function interceptCallbacks(
     wrap(module, name, (call, args) => {
       const callback = args.at(-1);
       if (typeof callback !== 'function') return call(args);
-      const onEnd = interceptor(`${label}.${name}`);
+      const onEnd = interceptor(`${label}.${name}`, args);
       const deliver = (...result: unknown[]): void => {
         const delay = onEnd();
         if (delay === undefined) Reflect.apply(callback, undefined, result);
@@ -72,7 +80,7 @@ function interceptPromises(label: string, target: object, interceptor: Intercept
     if (name === 'constructor') continue;
     wrap(target, name, (call, args) => {
       const result = call(args);
-      return result instanceof Promise ? result.finally(interceptor(`${label}.${name}`)) : result;
+      return result instanceof Promise ? result.finally(interceptor(`${label}.${name}`, args)) : result;
     });
   }
 }
@@ -84,6 +92,8 @@ function interceptFileHandles(interceptor: Interceptor): void {
     const handle = await call(args);
     if (!isIntercepted) interceptPromises('FileHandle', Object.getPrototypeOf(handle) as object, interceptor);
     isIntercepted = true;
+    // Each handle has its own `close`.
+    interceptPromises('FileHandle', handle as object, interceptor);
     return handle;
   });
 }

@@ -3,7 +3,7 @@ import { readFile as readFileWithCallback, stat } from 'node:fs';
 import { open, readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { ManualClock } from '../../apps/server/src/engine/platform/manual-clock.js';
 import { VirtualClock } from '../../libs/client/src/testing/virtual-clock.js';
 import { VirtualRuntime } from '../../libs/grpc/src/testing/virtual-runtime.js';
@@ -30,12 +30,15 @@ describe.each<[string, () => Promise<unknown>]>([
     expect(overlap()).toBeUndefined();
   });
 
-  it('takes at least the configured delay', async () => {
-    const startedAt = performance.now();
-    await start();
-    // Timers count whole milliseconds of a coarser clock.
-    expect(performance.now() - startedAt).toBeGreaterThanOrEqual(delayMs / 2);
-  });
+  // An ordinary run has no delay to check.
+  if (delayMs > 0) {
+    it('is delayed', async () => {
+      const startedAt = performance.now();
+      await start();
+      // Timers count whole milliseconds of a coarser clock.
+      expect(performance.now() - startedAt).toBeGreaterThanOrEqual(delayMs / 2);
+    });
+  }
 });
 
 it('reports I/O that a virtual timer starts, with the place of the call', async () => {
@@ -43,14 +46,22 @@ it('reports I/O that a virtual timer starts, with the place of the call', async 
   const reading = new Promise((resolve) => clock.setTimer(1, () => resolve(readFile(file))));
   await clock.advance(1);
   await reading;
-  expect(guard!.takeOverlap()?.stack).toContain('overlap-guard.quick.spec.ts');
+  expect(guard!.takeOverlap()?.stack).toMatch(/ on .*quick\.spec\.ts while[^]* at .*quick\.spec\.ts/);
 });
 
 it('reports the methods of a file handle', async () => {
   const handle = await open(file);
-  onTestFinished(() => handle.close());
   await Promise.all([handle.stat(), new VirtualClock().settle()]);
   expect(overlap()).toContain('FileHandle.stat');
+  await Promise.all([handle.close(), new VirtualClock().settle()]);
+  expect(overlap()).toContain('FileHandle.close');
+});
+
+it('does not blame a test for the later steps of I/O that began before it', async () => {
+  const reading = readFile(file).then(() => readFile(file));
+  await guard!.finishPending();
+  await Promise.all([reading, new VirtualClock().advance(1)]);
+  expect(overlap()).toBeUndefined();
 });
 
 it.each<[string, () => unknown]>([

@@ -2,7 +2,10 @@ import { vi } from 'vitest';
 import { ManualClock } from '../../apps/server/src/engine/platform/manual-clock.js';
 import { VirtualClock } from '../../libs/client/src/testing/virtual-clock.js';
 import { VirtualRuntime } from '../../libs/grpc/src/testing/virtual-runtime.js';
-import { interceptRealIo, type OnEnd, wrap } from './intercept.js';
+import { interceptRealIo, type OnEnd, realDelay, wrap } from './intercept.js';
+
+/** An operation such as the read of a pipe may never end. */
+const unfinishedMaxMs = 5_000;
 
 /** The methods that advance a virtual clock, or wait for a fixed number of turns. `advance` begins with `settle`. */
 const clockMethods: readonly (readonly [target: object, names: readonly string[]])[] = [
@@ -21,13 +24,15 @@ export class OverlapGuard {
 
   /** The interception lasts for as long as the process. */
   constructor() {
-    interceptRealIo((operation) => this.track(operation));
+    interceptRealIo((operation, args) => this.track(operation, args));
     for (const [target, names] of clockMethods)
       for (const name of names) wrap(target, name, (call, args) => this.runClock(() => call(args)));
   }
 
-  /** Keeps a test from being blamed for I/O that an earlier one has left unfinished. */
-  forgetPending(): void {
+  /** Waits for I/O that an earlier test has left unfinished, including its next steps, so that no later test is blamed. */
+  async finishPending(): Promise<void> {
+    for (let waitedMs = 0; this.pending.size > 0 && waitedMs < unfinishedMaxMs; waitedMs += 1)
+      await realDelay(1);
     this.pending.clear();
   }
 
@@ -38,9 +43,11 @@ export class OverlapGuard {
     return overlap;
   }
 
-  private track(operation: string): OnEnd {
+  private track(operation: string, [target]: readonly unknown[]): OnEnd {
+    // The stack does not show who imports a package, so the message names the file.
+    const hasFile = operation.startsWith('fs') && (typeof target === 'string' || target instanceof URL);
     const start = new Error(
-      `${operation} was in progress while a virtual clock ran; inject the I/O, or await it before you advance the clock`,
+      `${operation} was in progress${hasFile ? ` on ${String(target)}` : ''} while a virtual clock ran; inject the I/O, or await it before you advance the clock`,
     );
     this.pending.add(start);
     if (this.runningClocks > 0) this.overlap ??= start;

@@ -1,5 +1,5 @@
-// Fails a quick test whose virtual clock runs while real I/O is in progress. test/README.md has an example.
-import { afterAll, afterEach, beforeEach } from 'vitest';
+// Fails a quick test whose virtual clock runs while real I/O is in progress. README.md has an example.
+import { afterAll, afterEach, beforeAll, beforeEach } from 'vitest';
 import { guard } from './install.js';
 
 function rejectOverlap(): void {
@@ -7,6 +7,7 @@ function rejectOverlap(): void {
   if (overlap !== undefined) throw overlap;
 }
 
-beforeEach(() => guard?.forgetPending());
+beforeAll(() => guard?.finishPending());
+beforeEach(() => guard?.finishPending());
 afterEach(rejectOverlap);
 afterAll(rejectOverlap);
