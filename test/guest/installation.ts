@@ -45,7 +45,7 @@ function lockNewestNest(project: string): void {
   const { packages } = JSON.parse(readFileSync(lockFile, 'utf8')) as {
     packages: Record<string, { version: string }>;
   };
-  console.log(`The newest @nestjs/core is ${packages['node_modules/@nestjs/core'].version}.`);
+  process.stdout.write(`The newest @nestjs/core is ${packages['node_modules/@nestjs/core'].version}.\n`);
 }
 
 /** Installs one Nest version with the packed SDK, and compiles the application in each module format. */
