@@ -32,7 +32,7 @@ describe.skipIf(browserPath === undefined)('the console without authentication',
     await page.getByRole('button', { name: 'Release this value' }).click();
     await text('Waiting for shop').waitFor();
     const install = await page.locator('pre').first().innerText();
-    expect(install.replace(' &&\n', '\n').replace(' reflect-metadata', ''), 'as in the README').toBe(
+    expect(install.replace(' reflect-metadata', ''), 'as in the README').toBe(
       await sdkInstallation(fixture.url),
     );
     expect(await obstacles(page)).toEqual([]);

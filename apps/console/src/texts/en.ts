@@ -193,7 +193,7 @@ export const en = {
   firstCreate: 'Release this value',
   waitTitle: 'Connect your service',
   waitText: 'Released {{value}} to {{app}} / {{namespace}} in {{env}}.',
-  stepInstall: 'Install the SDK in your NestJS project',
+  stepInstall: 'Install the SDK in your NestJS project, and commit vendor/',
   stepCreate: 'Create {{file}}',
   stepImport: 'Import the module in {{file}}, and start your service',
   stepImportUrl: 'Import it in {{file}}; start with CONCLAVE_URL',

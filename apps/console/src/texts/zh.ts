@@ -179,7 +179,7 @@ export const zh: Texts = {
   firstCreate: '发布配置',
   waitTitle: '接入服务',
   waitText: '已将 {{value}} 发布到 {{env}} 环境的 {{app}} / {{namespace}}。',
-  stepInstall: '在 NestJS 项目中安装 SDK',
+  stepInstall: '在 NestJS 项目中安装 SDK，并提交 vendor/',
   stepCreate: '创建 {{file}}',
   stepImport: '在 {{file}} 中导入该模块，然后启动服务',
   stepImportUrl: '在 {{file}} 中导入该模块，设置 CONCLAVE_URL 后启动服务',
