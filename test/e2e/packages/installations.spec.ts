@@ -151,8 +151,8 @@ describe.skipIf(browserPath === undefined)(
       await expectWorkingProduct(['conclave'], imageCommand('ENTRYPOINT'), installSdkOffline);
     });
 
-    // These download dependencies, and two of them build the packages from scratch. They use the npm on `PATH`.
-    describe.runIf(isFull)('with npm', { timeout: 1_200_000 }, () => {
+    // These download dependencies, and use the npm on `PATH`. The image is built from scratch once, and the Git URL twice.
+    describe.runIf(isFull)('with npm', { timeout: 2_400_000 }, () => {
       it('from the tarball', async () => {
         const packed = PackedPackages.create();
         onTestFinished(() => packed.remove());
