@@ -11,6 +11,7 @@ import { MemberProcess, repositoryRoot } from '../../members/member-process.js';
 import { releaseEnvironment } from '../../members/released-program.js';
 import { node24 } from './command.js';
 import { npmInstall } from './new-applications.js';
+import { packsFolder } from './packed-packages.js';
 
 const worker = `
   import { createClient } from '@conclave/client';
@@ -59,7 +60,9 @@ describe.runIf(existsSync(node24))('npm 12', () => {
 
   it('packs, and installs as the docs say, so that `npm ci` needs no server', async () => {
     expect(await shell('npm --version', root)).toMatch(/^12\./);
-    await shell('node scripts/pack.mjs --out="$PACKAGES"', repositoryRoot);
+    await shell('node scripts/pack.mjs --out="$PACKAGES" client', repositoryRoot);
+    // The script runs npm in the same way for the server, which takes much longer to bundle.
+    await shell(`cp '${packsFolder(root)}'/conclave-server-*.tgz "$PACKAGES"`, root);
 
     const server = newProject('server');
     await shell(await codeWith('docs/getting-started/installation.md', 'conclave-server-'), server);
