@@ -39,6 +39,7 @@ export class Site {
     site.center = await openTestCenter(connection.client(draw), {
       wall: () => process.wall(),
       clock: process,
+      isSimulated: true,
       random: { bytes: (count) => Buffer.from(Array.from({ length: count }, () => draw.below(256))) },
       onDefect: (error) => site.defects.push(error),
     });

@@ -61,15 +61,14 @@ const prefixes = {
 export type RowFamily = keyof typeof prefixes;
 export const rowFamilies = Object.keys(prefixes) as readonly RowFamily[];
 
-/** How long a request waits for rows that have not arrived yet. */
-const patienceMs = 5_000;
-
 /**
  * The rows for lists, kept in memory and up to date: current and gray releases, drafts, names and instances.
  * A request after a write names the write's revision, so its answer includes the write.
  */
 @Injectable()
 export class LiveRows implements OnModuleInit {
+  /** How long a request waits for rows that have not arrived yet. This is real time, so simulators remove the limit. */
+  patienceMs: number | undefined = 5_000;
   private readonly states: ReadonlyMap<RowFamily, Observable<StateView<LiveRow>>>;
   private readonly changes = new Subject<readonly [RowFamily, StateView<LiveRow>]>();
   private readonly listed = new WeakMap<object, readonly LiveRow[]>();
@@ -132,16 +131,15 @@ export class LiveRows implements OnModuleInit {
 
   /** The rows as stored, with keys and revisions. */
   async view(family: RowFamily, atLeast: Revision = 0n): Promise<StateView<LiveRow>> {
-    const rows$ = this.views$(family).pipe(
-      filter(({ revision }) => revision >= atLeast),
-      timeout({
-        first: patienceMs,
-        with: () => {
-          throw storeUnavailable();
-        },
-      }),
-    );
-    return firstValueFrom(rows$);
+    const rows$ = this.views$(family).pipe(filter(({ revision }) => revision >= atLeast));
+    if (this.patienceMs === undefined) return firstValueFrom(rows$);
+    const limit = {
+      first: this.patienceMs,
+      with: (): never => {
+        throw storeUnavailable();
+      },
+    };
+    return firstValueFrom(rows$.pipe(timeout(limit)));
   }
 }
 
