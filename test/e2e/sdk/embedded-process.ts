@@ -3,6 +3,7 @@
  * If something keeps it running, its parent notices that.
  */
 import { startEmbedded } from '@conclave/client/testing';
+import { lastingResources } from './lasting-resources.js';
 
 const [directory] = process.argv.slice(2);
 // Standard output is opened on first use and stays open, so it must not count as a leak.
@@ -27,5 +28,5 @@ for (const member of members) {
 }
 await Promise.all(members.map((member) => member.stop()));
 await new Promise((resolve) => setImmediate(resolve));
-const left = process.getActiveResourcesInfo().filter((resource) => !idle.includes(resource));
+const left = (await lastingResources()).filter((resource) => !idle.includes(resource));
 process.stdout.write(`${JSON.stringify({ startedMs: Math.round(startedMs), left })}\n`);

@@ -3,6 +3,7 @@
 import { createClient } from '@conclave/client';
 import { writeSync } from 'node:fs';
 import { setImmediate as turn } from 'node:timers/promises';
+import { lastingResources } from '../lasting-resources.js';
 import { idles, idlesAway } from './idles.js';
 
 const [name = '', endpoint = ''] = process.argv.slice(2);
@@ -13,5 +14,5 @@ await idle(client);
 // Resources of the last subscription or answer are released within the next turns.
 for (let turns = 0; turns < 5; turns += 1) await turn();
 // The pipes belong to the output of the process. Node does not wait for them.
-const kept = process.getActiveResourcesInfo().filter((resource) => resource !== 'PipeWrap');
+const kept = (await lastingResources()).filter((resource) => resource !== 'PipeWrap');
 writeSync(1, `kept by ${JSON.stringify(kept)}\n`);
