@@ -39,7 +39,6 @@ export class Site {
     site.center = await openTestCenter(connection.client(draw), {
       wall: () => process.wall(),
       clock: process,
-      isSimulated: true,
       random: { bytes: (count) => Buffer.from(Array.from({ length: count }, () => draw.below(256))) },
       onDefect: (error) => site.defects.push(error),
     });

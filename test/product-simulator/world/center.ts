@@ -63,7 +63,6 @@ export class Center {
       hasRoutes: true,
       wall: () => process.wall(),
       clock: process,
-      isSimulated: true,
       random: { bytes: (count) => Buffer.from(Array.from({ length: count }, () => draw.below(256))) },
       member: center.member(),
       providers: world.identities.issuer,

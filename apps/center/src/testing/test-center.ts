@@ -21,7 +21,6 @@ import {
   type ProviderNetwork,
   type StoreClient,
 } from '../platform/runtime/runtime.js';
-import { LiveRows } from '../platform/store/live-rows.js';
 import { ReleaseService } from '../release/direct/release.service.js';
 import { RollbackService } from '../release/direct/rollback.service.js';
 import { TrialService } from '../release/trial/trial.service.js';
@@ -34,8 +33,6 @@ export interface TestCenterOptions extends Partial<CenterOptions> {
   readonly providers?: ProviderNetwork;
   /** Registers the HTTP routes, which doubles the cost of a center. Without them, every request gets a 404. */
   readonly hasRoutes?: boolean;
-  /** Removes the real-time limit of `LiveRows`, so that a run replays however slow the machine is. */
-  readonly isSimulated?: boolean;
   readonly onDefect?: (error: unknown) => void;
 }
 
@@ -86,14 +83,12 @@ export async function openTestCenter(
     providers,
     hasRoutes = false,
     onDefect = () => undefined,
-    isSimulated = false,
     ...options
   } = testOptions;
   const clock: CenterClock = { wall, setTimer: (ms, callback) => timers.setTimer(ms, callback) };
   const runtime = { client, clock, random, member, providers, keyringReader, defects: { report: onDefect } };
   const { app, openApi } = await createCenterApplication(runtime, { version: '1', ...options });
   if (!hasRoutes) Object.defineProperty(app, 'registerRouter', { value: () => Promise.resolve() });
-  if (isSimulated) app.get(LiveRows).patienceMs = undefined;
   await app.init();
   return {
     app,

@@ -55,6 +55,15 @@ describe('the outcome of a request', () => {
     });
   });
 
+  it("includes its response for one minute of the center's clock", async () => {
+    const { conclave, first, rollBack } = await twoCenters();
+    await rollBack();
+    await conclave.advance('59s');
+    expect(await first.outcome()).toMatchObject({ state: 'succeeded' });
+    await conclave.advance('1s');
+    expect(await first.outcome()).toMatchObject({ state: 'interrupted' });
+  });
+
   it('is its error if it failed', async () => {
     const { first } = await twoCenters();
     const response = await first.post('/envs', { name: 'prod' }, id);

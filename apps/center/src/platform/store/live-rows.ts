@@ -29,9 +29,21 @@ import {
   type TrialRow,
 } from '@conclave/config-model';
 import { Injectable, type OnModuleInit } from '@nestjs/common';
-import { combineLatest, filter, firstValueFrom, map, type Observable, Subject, tap, timeout } from 'rxjs';
+import {
+  combineLatest,
+  filter,
+  firstValueFrom,
+  map,
+  mergeMap,
+  type Observable,
+  race,
+  Subject,
+  tap,
+  throwError,
+} from 'rxjs';
 import { Jobs } from '../jobs/jobs.js';
-import { StoreClient } from '../runtime/runtime.js';
+import { CenterClock, StoreClient } from '../runtime/runtime.js';
+import { after } from '../runtime/timing.js';
 import { storeUnavailable } from './store-errors.js';
 
 type KeyOf<Kind> = Extract<ConfigKey | CenterKey, { readonly kind: Kind }>;
@@ -61,14 +73,15 @@ const prefixes = {
 export type RowFamily = keyof typeof prefixes;
 export const rowFamilies = Object.keys(prefixes) as readonly RowFamily[];
 
+/** How long a request waits for rows that have not arrived yet. */
+const patienceMs = 5_000;
+
 /**
  * The rows for lists, kept in memory and up to date: current and gray releases, drafts, names and instances.
  * A request after a write names the write's revision, so its answer includes the write.
  */
 @Injectable()
 export class LiveRows implements OnModuleInit {
-  /** How long a request waits for rows that have not arrived yet. This is real time, so simulators remove the limit. */
-  patienceMs: number | undefined = 5_000;
   private readonly states: ReadonlyMap<RowFamily, Observable<StateView<LiveRow>>>;
   private readonly changes = new Subject<readonly [RowFamily, StateView<LiveRow>]>();
   private readonly listed = new WeakMap<object, readonly LiveRow[]>();
@@ -76,6 +89,7 @@ export class LiveRows implements OnModuleInit {
   constructor(
     client: StoreClient,
     private readonly jobs: Jobs,
+    private readonly clock: CenterClock,
   ) {
     const codec = { decode: (value: Uint8Array, key: string) => rowOf(key, new TextDecoder().decode(value)) };
     this.states = new Map(
@@ -132,14 +146,8 @@ export class LiveRows implements OnModuleInit {
   /** The rows as stored, with keys and revisions. */
   async view(family: RowFamily, atLeast: Revision = 0n): Promise<StateView<LiveRow>> {
     const rows$ = this.views$(family).pipe(filter(({ revision }) => revision >= atLeast));
-    if (this.patienceMs === undefined) return firstValueFrom(rows$);
-    const limit = {
-      first: this.patienceMs,
-      with: (): never => {
-        throw storeUnavailable();
-      },
-    };
-    return firstValueFrom(rows$.pipe(timeout(limit)));
+    const late$ = after(this.clock, patienceMs).pipe(mergeMap(() => throwError(storeUnavailable)));
+    return firstValueFrom(race(rows$, late$));
   }
 }
 
