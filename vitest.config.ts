@@ -2,13 +2,15 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
+import { compiledModule, compiledModules } from './scripts/compiled-modules.mjs';
 import { specsOf, tiers } from './scripts/test-tiers.mjs';
 import { economicalFlags } from './scripts/v8-flags.mjs';
 
-// Sources are imported directly (condition `conclave-source`); only worker threads load from `dist`,
-// which `npm run check` and `npm test` build first.
-const conditions = ['conclave-source', 'module', 'node', 'import', 'default'];
-const serverConditions = ['conclave-source', 'node'];
+// `npm test` runs the modules that it has compiled. Vitest alone imports the sources, so it sees an edit without a build;
+// only worker threads then load from `dist`.
+const isCompiled = process.env['CONCLAVE_TEST_COMPILED'] === '1';
+const serverConditions = isCompiled ? ['node'] : ['conclave-source', 'node'];
+const conditions = [...serverConditions, 'module', 'import', 'default'];
 const isFull = process.env['CONCLAVE_FULL'] === '1';
 /** In CI, simulations get only the CPU time that other tiers leave. */
 const simulationMs = (isFull ? 10 : 1) * 3_600_000;
@@ -30,12 +32,14 @@ class LongSpecsFirst extends BaseSequencer {
 }
 
 export default defineConfig({
+  plugins: isCompiled ? [compiledModules] : [],
   resolve: { conditions },
   // These are given to Node, which adds `import` or `require` itself: with both, CommonJS packages would get ES modules.
   ssr: { resolve: { conditions: serverConditions, externalConditions: serverConditions } },
   oxc: { target: 'node20', decorator: { legacy: true, emitDecoratorMetadata: true } },
   test: {
     pool: 'forks',
+    server: { deps: { external: isCompiled ? [compiledModule] : [] } },
     execArgv: [...economicalFlags, '--expose-gc'],
     // The specs of a worker share their modules, which take longer to load than most specs to run.
     isolate: false,

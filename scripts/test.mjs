@@ -102,6 +102,7 @@ function spawnVitest(selection, environment, { workers, niceness, node }) {
       ...(args.includes('--delay-io') ? { CONCLAVE_IO_DELAY_MS: '30' } : {}),
       ...shiftedClock?.environment,
       CONCLAVE_FILE_TIMES: fileTimes,
+      CONCLAVE_TEST_COMPILED: '1',
       CONCLAVE_TEST_REPORT: report,
       ...environment,
     },
