@@ -10,6 +10,8 @@ export interface CliOptions {
   readonly input?: Buffer | string;
   /** Makes input and output a terminal, at which the user types these lines. */
   readonly typed?: readonly string[];
+  /** Default: the built-in `fetch`, because this process has loaded it. */
+  readonly fetch?: typeof fetch;
 }
 
 /**
@@ -54,7 +56,7 @@ export class CliRun {
     return this.exitCode;
   }
 
-  private terminal({ environment = {}, input = '', typed }: CliOptions): InteractiveTerminal {
+  private terminal({ environment = {}, input = '', typed, fetch }: CliOptions): InteractiveTerminal {
     const { pipe } = this;
     const lines = [...(typed ?? [])];
     const write = (bytes: Uint8Array): void => {
@@ -70,6 +72,7 @@ export class CliRun {
       now: () => performance.now(),
       wallClock: { now: () => Date.now(), offsetMsAt: () => 0 },
       environment,
+      fetch,
       userName: 'test',
       write,
       tell,

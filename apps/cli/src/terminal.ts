@@ -23,6 +23,8 @@ export interface Terminal {
   /** A time in milliseconds that never goes back. */
   now(): number;
   readonly wallClock: WallClock;
+  /** Replaces `defaultFetch()` for requests to a center. */
+  readonly fetch?: typeof fetch;
 }
 
 /** A terminal that also transfers raw bytes and reads input. */

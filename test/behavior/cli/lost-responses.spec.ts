@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import * as centerFetch from '../../../apps/cli/src/connection/center-fetch.js';
+import { defaultFetch } from '../../../apps/cli/src/connection/center-fetch.js';
 import { Retries } from '../../e2e/center/retries.js';
 import { Operator } from '../../e2e/cli/operator.js';
 import { useFixture } from '../behavior-fixture.js';
@@ -23,9 +23,6 @@ const current = async () => (await center.namespace(billing())).current?.content
 const tokens = async () => (await center.appTokens()).filter((token) => token.app === app);
 
 beforeAll(async () => {
-  // The CLI would otherwise use the built-in `fetch` instead of its own, because this process has loaded it.
-  const { defaultFetch } = centerFetch;
-  vi.spyOn(centerFetch, 'defaultFetch').mockImplementation(() => defaultFetch({}));
   proxy = new LossyProxy(fixture.url);
   proxyUrl = await proxy.listen();
   await center.createEnv({ name: 'dev' });
@@ -41,14 +38,14 @@ afterEach(() => {
   expect(proxy.losses.splice(0)).toEqual([]);
 });
 
-afterAll(() => {
-  proxy.close();
-  vi.restoreAllMocks();
-});
+afterAll(() => proxy.close());
 
 async function conclave(line: string) {
   const environment = { CONCLAVE_CENTER_URL: proxyUrl };
-  const result = await runCli(line.split(' '), { environment });
+  // The CLI would otherwise use the built-in `fetch` instead of its own, because this process has loaded it.
+  const ownFetch = vi.fn(defaultFetch({}));
+  const result = await runCli(line.split(' '), { environment, fetch: ownFetch });
+  expect(ownFetch).toHaveBeenCalled();
   return { ...result, stdout: result.stdout.toString() };
 }
 

@@ -22,12 +22,12 @@ export class CenterConnection {
   private readonly failover: CenterFailover | undefined;
 
   constructor(
-    terminal: Pick<Terminal, 'tell' | 'userName'>,
+    terminal: Pick<Terminal, 'tell' | 'userName' | 'fetch'>,
     readonly target: CenterTarget,
     times?: typeof failoverTimes,
   ) {
     const { urls, user, session, author = terminal.userName } = target;
-    const send = fetchFor(target);
+    const send = fetchFor(target, terminal.fetch);
     // A probe has no password, because each center would hash it and count a wrong one.
     const probe: Probe = async (url, signal) => {
       const client = new CenterClient({ url, session, fetch: (to, init) => send(to, { ...init, signal }) });
@@ -56,10 +56,10 @@ export function hasAccess({ needsLogin, user }: Session): boolean {
   return !needsLogin || user !== undefined;
 }
 
-function fetchFor({ urls, tls, timeoutMs }: CenterTarget): typeof fetch {
+function fetchFor({ urls, tls, timeoutMs }: CenterTarget, injected: typeof fetch | undefined): typeof fetch {
   // The built-in fetch cannot abort a TLS handshake, so a frozen member would delay the exit.
   const isOwn = tls !== undefined || (urls.length > 1 && urls.every((url) => url.startsWith('https://')));
-  const send = isOwn ? directFetch(tls ?? {}) : defaultFetch();
+  const send = isOwn ? directFetch(tls ?? {}) : (injected ?? defaultFetch());
   if (timeoutMs === undefined) return send;
   return (url, init) => {
     const limit = new AbortController();
