@@ -3,7 +3,7 @@
 
 /** @import { Plugin } from 'vitest/config' */
 
-/** Only Vite compiles the console, and the samples that specs write into hidden folders. */
+/** Matches the sources of apps and libraries, except specs, the console and samples in hidden folders. */
 const source = /^(\/(?:apps|libs)\/(?!console\/)[^/]+)\/src\/(?!\.|.*\/\.)(.*)(?<!\.spec)\.ts$/;
 
 /** Matches the paths that `compiledModuleOf` returns. */

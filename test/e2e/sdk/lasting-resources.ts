@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
-/** Immediates that follow each other for longer than this are a loop, which keeps the process running. */
+/** Immediates that follow each other for more turns than this are a loop, which keeps the process running. */
 const turnsMax = 100;
 
 /**

@@ -1,4 +1,3 @@
-// @slow: it imports little, so it uses a core while Vitest transforms the config center's modules one by one.
 import { describe, expect, it } from 'vitest';
 import { AssertionError } from '../platform/assert.js';
 import { Violation } from './testing/checker.js';
