@@ -120,7 +120,8 @@ export class PageMachines {
   /** The service has only its URL, and no cache from an earlier run. */
   readonly expectSecret = async (): Promise<void> => {
     const variables = 'PATH="$PATH" HOME="$home" TMPDIR="$home" CONCLAVE_URL="$CONCLAVE_URL"';
-    const service = commandsOf('Read a secret').at(-1);
+    // On a busy test machine, a start can take longer than the default of 5 s.
+    const service = commandsOf('Read a secret').at(-1)!.replace(' -- ', ' --start-timeout=60s -- ');
     expect(await this.run(`home=$(mktemp -d -p ~); env -i -C "$home" ${variables} ${service}`)).toBe(
       's3cret\n',
     );

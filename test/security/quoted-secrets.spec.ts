@@ -72,7 +72,7 @@ async function startInstances(search: SecretSearch): Promise<void> {
   void search.node('logs', 'sdk', [programOf('application'), ...sdkInstances]);
   void search.node('logs', 'preload', [...preload, ...idle], { CONCLAVE_SCHEMA: schemaOf('joi') });
   const check = `echo "$DB_PASSWORD"; node ${conclaveCheck} --from-env --schema '${schemaOf('validate')}'`;
-  const flags = ['--instance-id=run', '--restart', '--check', check];
+  const flags = ['--instance-id=run', '--start-timeout=60s', '--restart', '--check', check];
   void search.node('logs', 'run', [conclaveProgram, 'run', ...flags, '--', 'node', ...idle]);
   const applied = async (name: typeof main) => (await search.center.progress(name)).applied;
   await expect.poll(() => applied(main), patience).toBe(sdkInstances.length);

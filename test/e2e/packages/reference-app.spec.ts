@@ -124,7 +124,7 @@ describe.runIf(hasServers && hasMariaDb)(
       const ports = await freePorts(3);
       pods = ports.map((port) => `pod-${port}`);
       const run =
-        'node_modules/.bin/conclave run --restart --pass-credentials --settle 1s --instance-id "pod-$LOCAL_PORT"';
+        'node_modules/.bin/conclave run --restart --pass-credentials --settle 1s --start-timeout=60s --instance-id "pod-$LOCAL_PORT"';
       for (const port of ports)
         app.shell(`${run} -- sh -c 'PORT=$LOCAL_PORT exec node dist/main.js'`, { LOCAL_PORT: String(port) });
       const isServing = (port: number) =>

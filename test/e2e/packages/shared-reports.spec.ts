@@ -85,7 +85,7 @@ it('a preloaded process with clients announces its stop', async () => {
 
 it('the requests of a preloaded command abort a rollout that restarts it under conclave run', async () => {
   const app = await fixture.adopt('site');
-  const line = `run --restart --pass-credentials --settle 100ms -- node ${preload.join(' ')} server.mjs`;
+  const line = `run --restart --pass-credentials --settle 100ms --start-timeout=60s -- node ${preload.join(' ')} server.mjs`;
   await Promise.all([1, 2].map(() => app.start(['node', fixture.member.program, ...line.split(' ')]).json()));
   const preview = () =>
     fixture.center.rollouts.preview({

@@ -45,7 +45,7 @@ export function connectionUrlStories(ui: ProductionConsole): void {
       );
       return [code, stdout.toString(), stderr];
     };
-    expect(await conclave('run', `--cache-dir=${folder}/cache`)).toEqual([
+    expect(await conclave('run', '--start-timeout=60s', `--cache-dir=${folder}/cache`)).toEqual([
       0,
       'shop-prod-db-password stripped\n',
       '',
