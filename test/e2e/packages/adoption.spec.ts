@@ -25,6 +25,10 @@ let fixture: AdoptionFixture;
 beforeAll(async () => void (fixture = await AdoptionFixture.start()));
 afterAll(() => fixture.end());
 
+function conclaveRun(flags: readonly string[], command: readonly string[]): string[] {
+  return ['node', fixture.member.program, 'run', '--start-timeout=60s', ...flags, '--', ...command];
+}
+
 /** A report that is left behind expires after 10 to 15 s, so a longer wait would prove nothing. */
 async function expectNoReport(app: AdoptedApp): Promise<void> {
   await expect.poll(() => app.instances(), { timeout: 4_000 }).toEqual([]);
@@ -135,7 +139,7 @@ describe.runIf(hasExample)('an application that has moved from .env', () => {
     const app = await fixture.adopt('cached');
     await app.preloaded('print.js').exits(0);
     await app.release({ PORT: '70000' });
-    await app.start(['node', fixture.member.program, 'run', '--start-timeout=60s', '--', 'true']).exits(0);
+    await app.start(conclaveRun([], ['true'])).exits(0);
     expect(await app.preloaded('print.js', { CONCLAVE_SCHEMA: schema }).json()).toMatchObject({ PORT: '0' });
     await app.preloaded('print.js').exits(0);
     const { output } = await app.preloaded('dist/main.js', { CONCLAVE_SCHEMA: schema }).exits(1);
@@ -393,12 +397,7 @@ describe.runIf(hasExample && process.env['CONCLAVE_FULL'] === '1')('in other set
     const command = ['sh', '-c', 'CONCLAVE_URL=$APP_URL exec node mixed.js'];
     const flags = ['--vars-file', '.env.example', '--settle', '1s'];
     const url = await app.start(['sh', '-c', 'printf %s "$CONCLAVE_URL"']).exits(0);
-    const running = app.start(
-      ['node', fixture.member.program, 'run', '--start-timeout=60s', ...flags, '--', ...command],
-      {
-        APP_URL: url.stdout,
-      },
-    );
+    const running = app.start(conclaveRun(flags, command), { APP_URL: url.stdout });
     await running.json();
     await expect.poll(async () => (await fixture.center.progress(app.namespace)).applied).toBe(2);
     await app.release({ JWT_SECRET: secondSecret, BANNER: 'second' });
@@ -431,15 +430,7 @@ function startRestarting(app: AdoptedApp, port: number): Command {
   const health = `test "$JWT_SECRET" = ${firstSecret} || test -e healthy`;
   const flags = ['--restart', '--vars-file', '.env.example', '--settle', '2s', '--health', health];
   const command = ['env', `PORT=${port}`, 'node', ...preload, 'dist/main.js'];
-  return app.start([
-    'node',
-    fixture.member.program,
-    'run',
-    '--start-timeout=60s',
-    ...flags,
-    '--',
-    ...command,
-  ]);
+  return app.start(conclaveRun(flags, command));
 }
 
 /** Runs sessions until the result is called, which returns the distinct outcomes in order. */
