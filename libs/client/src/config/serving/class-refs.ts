@@ -12,6 +12,7 @@ import { LiveConfigRef, type RefSource } from './config-ref.js';
 import { type Declarations } from './declarations.js';
 import { type ConfigFreshness, type DocumentView } from '../model/document-view.js';
 import { type KnownSecrets } from '../model/known-secrets.js';
+import { inputsOf } from '../receiving/effective-document.js';
 import { PlainClassSource } from './plain-class-source.js';
 import { type Consumers } from './consumers.js';
 import { startValue } from './start-value.js';
@@ -88,7 +89,11 @@ export class ClassRefs {
 
   /** Returns the functions that emit the changes. */
   adopt(name: string, view: DocumentView, cause: BatchCause): (() => void)[] {
-    return this.of(name).flatMap((ref) => ref.adopt(view, cause) ?? []);
+    const refs = this.of(name);
+    const isShared = refs.length > 1 && inputsOf(view) !== undefined;
+    // A class that rejects a release records that, and no other class may apply it.
+    const rejecting = isShared ? refs.filter((ref) => ref.violations(view).length > 0) : [];
+    return (rejecting.length > 0 ? rejecting : refs).flatMap((ref) => ref.adopt(view, cause) ?? []);
   }
 
   closeSources(): void {
