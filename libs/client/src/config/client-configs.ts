@@ -15,7 +15,7 @@ import {
   settingsOf,
 } from './model/config-options.js';
 import { ConfigReader } from './admitting/config-reader.js';
-import { type ConfigRef, rejectionOf } from './serving/config-ref.js';
+import { type ConfigRef } from './serving/config-ref.js';
 import { Declarations } from './serving/declarations.js';
 import { type DocumentView, type NamespaceStatus } from './model/document-view.js';
 import { FreezeWatch, firstWithin } from './admitting/freeze-watch.js';
@@ -136,7 +136,7 @@ export class ClientConfigs implements Configs {
       ...context,
       ...parts,
       classes: this.classes,
-      find: (name) => this.reading?.reader.find(name),
+      find: (name) => this.reading?.reader.requested(name),
       fallback: () => this.reading?.reader.lastRun?.fallback,
       failedStart: () => this.reading?.reader.failedStart?.isActive === true,
     });
@@ -186,8 +186,8 @@ export class ClientConfigs implements Configs {
 
   private peek(namespace: string): DocumentView | undefined {
     const reader = this.reading?.reader;
-    const tracked = reader?.find(namespaceName(reader.settings, namespace));
-    return tracked?.current && this.startup.effective(tracked.name, tracked.current);
+    const requested = reader?.requested(namespaceName(reader.settings, namespace));
+    return requested?.accepted && this.startup.effective(requested.name, requested.accepted);
   }
 
   current$(namespace: string): Observable<DocumentView> {
@@ -291,7 +291,7 @@ export class ClientConfigs implements Configs {
   }
 
   private isRestartOnly(name: string, path: string): boolean {
-    const view = this.reading?.reader.view(name);
+    const view = this.reading?.reader.requested(name)?.view;
     return view !== undefined && this.startup.isRestartOnly(name, path, view);
   }
 
@@ -310,9 +310,11 @@ export class ClientConfigs implements Configs {
     if (this.reading !== undefined) return this.reading;
     const reader: ConfigReader = new ConfigReader(context, settings, {
       validators: this.validators,
-      classRejection: (name, view) => rejectionOf(classes.of(name), view),
+      classesOf: (name) => classes.of(name),
       usesNewest: (): boolean =>
-        reader.asked.every(({ name, current }) => !current || delivery.withheld(name, current).length === 0),
+        reader.asked.every(
+          ({ name, accepted }) => !accepted || delivery.withheld(name, accepted).length === 0,
+        ),
       isWorking: settings.wiring.hasRun ?? (() => outcomes.isWorking),
     });
     if (settings.wiring.link !== undefined) awaitWrapperCheck(settings.wiring.link, this.validators, reader);

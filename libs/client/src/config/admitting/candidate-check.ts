@@ -204,9 +204,10 @@ async function findings(
   }
   const built = [...made].flatMap(([name, { view }]) => (view === undefined ? [] : [[name, view] as const]));
   if (validators.count === 0) return { validators: count, found, views: built };
-  const views = reader.asked.flatMap(({ name, parts, view, live }) => {
-    // `parts` lags behind the store while a release is being validated.
-    const newest = live === undefined || parts?.pinned !== undefined ? parts : reader.partsWith(name, find);
+  const views = reader.asked.flatMap(({ name, decided, view, watch: { live } }) => {
+    // `decided` lags behind the store while a release is being validated.
+    const newest =
+      live === undefined || decided?.pinned !== undefined ? decided : reader.partsWith(name, find);
     return made.get(name)?.view ?? (newest && documentOrRefusal(newest).view) ?? view ?? [];
   });
   const messages = await validators.run(views, { purpose: 'preflight', signal });

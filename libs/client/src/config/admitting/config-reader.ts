@@ -1,4 +1,4 @@
-import { type Observable, Subject } from 'rxjs';
+import { filter, firstValueFrom, type Observable, Subject } from 'rxjs';
 import { abortable } from '../../base/cancellation.js';
 import { ClosedError, UnavailableError } from '../../base/errors.js';
 import { type KvStore } from '../../base/kv-store.js';
@@ -9,38 +9,26 @@ import { type ConfigFreshness, type DocumentView, type NamespaceStatus } from '.
 import { type DocumentLayers, documentOrRefusal } from '../receiving/effective-document.js';
 import { LayerSources } from '../receiving/layer-sources.js';
 import { LocalFiles } from '../receiving/local-files.js';
-import { type AdmissionContext, ReleaseAdmission } from './release-admission.js';
+import { AcceptedRows } from './accepted-rows.js';
+import { type RequestedNamespace } from './admission-state.js';
+import { type AdmissionContext, ReleaseAdmission, type ViewChange } from './release-admission.js';
 import { type StoredRows } from '../receiving/release-choice.js';
 import { type LoadedRelease } from '../receiving/release-content.js';
 import { type NamespaceState } from '../receiving/release-gate.js';
 import { CacheIdentity } from '../receiving/cache-identity.js';
-import { NamespaceWatches, type WatchDependencies } from '../receiving/namespace-watches.js';
+import {
+  NamespaceWatches,
+  type ReleaseChange,
+  type WatchDependencies,
+} from '../receiving/namespace-watches.js';
 import { LastRunCache, type RunContext } from '../receiving/last-run.js';
 import { cacheScopeOf, inScope, StateCache } from '../receiving/state-cache.js';
-import {
-  type ClassIdentity,
-  type ClassRejection,
-  type TrackedNamespace,
-} from '../receiving/tracked-namespace.js';
-import { type Update } from './whole-release.js';
-import { withheldBases } from './withheld-bases.js';
+import { type TrackedNamespace } from '../receiving/tracked-namespace.js';
 import { CacheNote } from '../receiving/cache-note.js';
 import { FailedStart } from '../receiving/failed-start.js';
 
 export interface ReaderDependencies extends WatchDependencies {
   readonly store: KvStore;
-}
-
-/** The views that changed, all at the same moment. */
-export interface ViewChange {
-  /** Keyed by `app/namespace`. */
-  readonly views: ReadonlyMap<string, DocumentView>;
-  readonly cause: BatchCause;
-}
-
-export interface ReleaseChange {
-  readonly before: LoadedRelease | undefined;
-  readonly after: LoadedRelease | undefined;
 }
 
 /**
@@ -54,7 +42,10 @@ export interface ReleaseChange {
 export class ConfigReader {
   private readonly watches: NamespaceWatches;
   private readonly tracked: ReadonlyMap<string, TrackedNamespace>;
-  private readonly admission: ReleaseAdmission;
+  readonly admission: ReleaseAdmission;
+  private readonly accepted: AcceptedRows;
+  /** The bases that cannot be read, once the application has been warned of them. */
+  private readonly unreadable = new Set<string>();
   private readonly cache: StateCache | undefined;
   /** The same cache, if this client learns whether the application has started. */
   readonly lastRun: LastRunCache | undefined;
@@ -82,7 +73,7 @@ export class ConfigReader {
   constructor(
     private readonly context: ReaderDependencies,
     readonly settings: ConfigSettings,
-    private readonly application: Pick<AdmissionContext, 'validators' | 'classRejection'> &
+    application: Pick<AdmissionContext, 'validators' | 'classesOf'> &
       Pick<RunContext, 'usesNewest' | 'isWorking'>,
   ) {
     const { clock } = context;
@@ -90,22 +81,22 @@ export class ConfigReader {
     const id = ['config', env, app];
     this.admission = new ReleaseAdmission({
       ...application,
-      asked: () => this.asked,
+      settings,
       find: (name) => this.find(name),
       fallback: (name) => this.cachedInstead(name),
-      commit: (updates, cause) => this.commit(updates, cause),
-      validated: () => {
-        this.keepAccepted();
-        this.news.next();
+      committed: (change) => {
+        this.candidate = undefined;
+        if (change.views.size + change.accepted.size > 0) this.changes.next(change);
+        this.updated();
       },
     });
-    const collect = (): ReadonlyMap<string, StoredRows> =>
-      this.candidate ?? this.rowsOf(({ goodRows }) => goodRows);
+    this.accepted = new AcceptedRows(this, application.validators);
+    const collect = (): ReadonlyMap<string, StoredRows> => this.candidate ?? new Map(this.accepted.rows);
     const state =
       cache && inScope({ store: cache, id, clock, traits, warn, collect }, cacheScopeOf(settings));
     const usesNewest = (): boolean =>
       this.candidate === undefined &&
-      !this.asked.some((tracked) => tracked.usesLastRun) &&
+      !this.asked.some(({ name, source }) => source === 'cache' && this.accepted.rows.has(name)) &&
       application.usesNewest();
     // A client in the command of `conclave run` follows the choice of that.
     if (state !== undefined && wiring.process !== undefined && wiring.link === undefined) {
@@ -122,8 +113,9 @@ export class ConfigReader {
     this.files = new LocalFiles(settings, id, clock, () => this.refresh('change'));
     this.dataKeys = new DataKeys(context, settings, () => this.retryRejected());
     this.watches = new NamespaceWatches(context, settings, this.dataKeys, {
+      released: (change) => this.releaseChanges.next(change),
       shown: (states) => this.onShown(states),
-      changed: (affected) => this.refresh('change', affected),
+      changed: (name, cause) => this.refresh(cause, this.affectedBy([name])),
     });
     this.tracked = this.watches.tracked;
     const error = new UnavailableError('the store has not been reached yet');
@@ -144,15 +136,8 @@ export class ConfigReader {
   ask(asked: string): string {
     const name = namespaceName(this.settings, asked);
     this.start();
-    const tracked = this.watches.track(name);
-    if (!tracked.isAsked) {
-      tracked.isAsked = true;
-      tracked.timer = this.context.clock.setTimer(this.settings.startMs, () => {
-        tracked.isOverdue = true;
-        this.refresh('initial', [tracked]);
-      });
-      this.refresh('initial', [tracked]);
-    }
+    if (this.requested(name) === undefined)
+      this.refresh('initial', [this.admission.add(this.watches.request(name))]);
     return name;
   }
 
@@ -160,26 +145,15 @@ export class ConfigReader {
    * Resolves when the namespace can be used: with the newest state of the store, or, after the time limit of
    * the start, with the fallback.
    */
-  async settled(name: string): Promise<TrackedNamespace> {
-    const tracked = this.watches.track(name);
-    if (!this.isSettled(tracked)) {
-      await abortable(
-        new Promise<void>((resolve) => {
-          const subscription = this.news$.subscribe(() => {
-            if (!this.isSettled(tracked)) return;
-            subscription.unsubscribe();
-            resolve();
-          });
-        }),
-        this.stopping.signal,
-      );
-    }
-    return tracked;
+  async settled(namespace: RequestedNamespace): Promise<void> {
+    if (this.isSettled(namespace)) return;
+    const settled$ = this.news$.pipe(filter(() => this.isSettled(namespace)));
+    await abortable(firstValueFrom(settled$), this.stopping.signal);
   }
 
   /** The namespaces that the application has requested. */
-  get asked(): readonly TrackedNamespace[] {
-    return this.watches.asked;
+  get asked(): readonly RequestedNamespace[] {
+    return this.all.flatMap(({ name }) => this.requested(name) ?? []);
   }
 
   /** The requested namespaces and their bases. */
@@ -187,10 +161,10 @@ export class ConfigReader {
     return [...this.tracked.values()];
   }
 
-  isSettled(tracked: TrackedNamespace): boolean {
-    if (!this.isPrepared || (tracked.isValidating && tracked.view === undefined)) return false;
-    if (tracked.view !== undefined || tracked.live !== undefined || tracked.isOverdue) return true;
-    return tracked.failure !== undefined && this.settings.mode === 'require-live';
+  isSettled({ view, isValidating, watch }: RequestedNamespace): boolean {
+    if (!this.isPrepared || (isValidating && view === undefined)) return false;
+    if (view !== undefined || watch.live !== undefined || watch.isOverdue) return true;
+    return watch.failure !== undefined && this.settings.mode === 'require-live';
   }
 
   /** A namespace that is requested or extended. */
@@ -198,13 +172,12 @@ export class ConfigReader {
     return this.tracked.get(name);
   }
 
-  /** The newest view, if there is one. */
-  view(name: string): DocumentView | undefined {
-    return this.tracked.get(name)?.view;
+  requested(name: string): RequestedNamespace | undefined {
+    return this.admission.requested.get(name);
   }
 
   freshness(name: string): ConfigFreshness {
-    return this.tracked.get(name)?.status(this.unknown).freshness ?? this.unknown;
+    return this.requested(name)?.status(this.unknown).freshness ?? this.unknown;
   }
 
   statuses(): ReadonlyMap<string, NamespaceStatus> {
@@ -214,28 +187,11 @@ export class ConfigReader {
     return new Map(all);
   }
 
-  /**
-   * Records whether a config class refuses the current view. `refusal` is undefined when it accepts it.
-   * Refused documents are not cached.
-   */
-  judge(name: string, configClass: ClassIdentity, refusal: ClassRejection | undefined): void {
-    const tracked = this.tracked.get(name);
-    if (tracked === undefined || tracked.refusals.get(configClass)?.reason === refusal?.reason) return;
-    if (refusal === undefined) tracked.refusals.delete(configClass);
-    else tracked.refusals.set(configClass, refusal);
+  /** Brings the cache and the status up to date with the admission's state. */
+  updated(): void {
+    if (!this.isPrepared) return;
+    if (this.cache !== undefined) this.accepted.update(this.cache);
     this.cache?.saveSoon();
-    this.news.next();
-  }
-
-  /** A view counts as good before any class has seen it. This takes that back. */
-  keepOutOfCache(tracked: TrackedNamespace): void {
-    tracked.forgetRows((name) => this.find(name));
-  }
-
-  /** Records that a config class rejects the view at its start, and uses the cached one. */
-  rejectedAtStart(tracked: TrackedNamespace): void {
-    this.keepOutOfCache(tracked);
-    this.admission.revertPartsOf(tracked);
     this.news.next();
   }
 
@@ -260,7 +216,10 @@ export class ConfigReader {
 
   /** Never rejects. @param differs whether the resource that has failed would get other values from a view. */
   async noteFailedStart(name: string, differs: (view: DocumentView) => boolean): Promise<void> {
-    const choices = this.asked.flatMap((tracked) => this.layers.startChoice(tracked) ?? []);
+    const choices = this.asked.flatMap(({ name: each, source, decided: current }) => {
+      const last = source === 'server' ? this.layers.lastRunParts(each) : undefined;
+      return last && current ? { current, ran: last } : [];
+    });
     const ran = choices.find(({ current }) => current.name === name)?.ran;
     const view = ran && documentOrRefusal(ran).view;
     if (view !== undefined && differs(view)) await this.failedStart?.record(choices);
@@ -270,13 +229,13 @@ export class ConfigReader {
   endFallback(): void {
     const isActive = this.failedStart?.isActive === true;
     this.failedStart?.end();
-    if (isActive)
-      this.onShown(this.asked.flatMap(({ live }) => (live ? { ...live, cause: 'change' as const } : [])));
+    if (isActive) this.refresh('change');
   }
 
   /** Caches the releases that are being validated, because a start without the store may need their values. */
   cacheCandidate(): void {
-    this.candidate = this.rowsOf(({ liveRows, goodRows }) => liveRows ?? goodRows);
+    const live = this.all.flatMap(({ name, liveRows }) => (liveRows ? [[name, liveRows] as const] : []));
+    this.candidate = new Map([...this.accepted.rows, ...live]);
     this.cache?.saveSoon();
   }
 
@@ -313,85 +272,39 @@ export class ConfigReader {
     void ready.then(() => {
       this.isPrepared = true;
       this.refresh('initial');
-      this.keepAccepted();
+      this.updated();
     });
     this.identity?.start(this.stopping.signal);
   }
 
   private onShown(states: readonly NamespaceState[]): void {
-    for (const state of states) {
-      const tracked = this.tracked.get(state.name);
-      if (tracked === undefined) continue;
-      const before = tracked.live?.rejected;
-      if (state.cause === 'change' && state.release !== tracked.live?.release)
-        this.releaseChanges.next({ before: tracked.live?.release, after: state.release });
-      tracked.live = state;
-      if (state.rejected !== undefined && state.rejected !== before) {
-        const { message, release } = state.rejected;
-        this.warnOfRejection(state.name, `release ${release} was rejected: ${message}`);
-      }
-    }
     const cause = states.map((state) => state.cause).find((other) => other !== 'change') ?? 'change';
-    const names = new Set(states.map((state) => state.name));
-    const affected = this.asked.filter((tracked) => tracked.mayChangeWith(names));
-    this.refresh(cause, affected);
-    this.keepAccepted();
+    this.refresh(cause, this.affectedBy(states.map(({ name }) => name)));
+    this.updated();
   }
 
-  /** Caches what the application has accepted. Every config class has validated the views by now. */
-  private keepAccepted(): void {
-    if (!this.isPrepared) return;
-    if (this.cache !== undefined) {
-      const withheld = withheldBases(this, this.cache, this.application);
-      for (const tracked of this.tracked.values()) if (!withheld.has(tracked.name)) tracked.keepRows();
-    }
-    for (const tracked of this.asked) tracked.keepDocuments();
-    this.cache?.saveSoon();
+  /** The requested namespaces whose views can change with new states of these namespaces. */
+  private affectedBy(names: readonly string[]): readonly RequestedNamespace[] {
+    const changed = new Set(names);
+    return this.asked.filter(
+      ({ name, source = 'server', watch }) =>
+        source !== 'server' || changed.has(name) || watch.bases.some((base) => changed.has(base)),
+    );
   }
 
   /** Validates rejected documents again, such as those that could not be decrypted before a new key. */
   retryRejected(): void {
     const rejected = this.asked.filter(({ refusal }) => refusal !== undefined);
-    for (const tracked of rejected) tracked.inputs = [];
-    if (rejected.length > 0) this.onShown(rejected.flatMap(({ live }) => live ?? []));
+    if (rejected.length > 0) this.refresh('change', rejected, true);
   }
 
-  /** Renews the views whose inputs have changed, and emits them together. */
-  private refresh(cause: BatchCause, among = this.asked): void {
+  /** Proposes the newest inputs of these namespaces together. */
+  private refresh(cause: BatchCause, among = this.asked, isRetry = false): void {
     if (!this.isPrepared || this.stopping.signal.aborted) return;
-    const updates: Update[] = [];
-    for (const tracked of among) {
-      const parts = tracked.isAsked ? this.layers.partsOf(tracked) : undefined;
-      if (parts === undefined) continue;
-      for (const base of tracked.bases) this.warnIfUnreadable(this.tracked.get(base));
-      const { release, below, pinned, override, source } = parts;
-      // Losing or regaining the connection does not change the document. Only the status reports it.
-      const inputs = [source, release, pinned, override, ...below.map((layer) => layer.release)];
-      if (inputs.length === tracked.inputs.length && inputs.every((one, i) => one === tracked.inputs[i]))
-        continue;
-      tracked.inputs = inputs;
-      updates.push({ tracked, parts, ...documentOrRefusal(parts) });
-    }
-    this.admission.propose(updates, cause);
+    const inputs = among.flatMap(({ watch, source }) => this.layers.partsOf(watch, source) ?? []);
+    for (const base of among.flatMap(({ watch }) => watch.bases)) this.warnIfUnreadable(base);
+    this.admission.propose(inputs, cause, isRetry);
     this.news.next();
-  }
-
-  private commit(updates: readonly Update[], cause: BatchCause): void {
-    const views = new Map<string, DocumentView>();
-    this.candidate = undefined;
-    for (const { tracked, parts, view: made, refusal } of updates) {
-      const isKnown = tracked.parts === parts && tracked.refusal === refusal;
-      if (refusal !== undefined && !isKnown) this.warnOfRejection(tracked.name, refusal);
-      tracked.parts = parts;
-      tracked.refusal = refusal;
-      // A process that has just started has no last good document in memory, but the cache may have one.
-      const view = made ?? (tracked.view === undefined ? this.cachedInstead(tracked.name) : undefined);
-      if (view === undefined) continue;
-      tracked.view = view;
-      tracked.source = made === undefined ? 'cache' : parts.source;
-      views.set(tracked.name, view);
-    }
-    if (views.size > 0) this.changes.next({ views, cause });
   }
 
   private cachedInstead(name: string): DocumentView | undefined {
@@ -400,32 +313,14 @@ export class ConfigReader {
     return this.settings.mode === 'require-live' ? undefined : this.cachedView(name);
   }
 
-  private rowsOf(
-    pick: (tracked: TrackedNamespace) => StoredRows | undefined,
-  ): ReadonlyMap<string, StoredRows> {
-    const kept = new Map<string, StoredRows>();
-    for (const tracked of this.tracked.values()) {
-      const rows = pick(tracked);
-      if (rows !== undefined) kept.set(tracked.name, rows);
-    }
-    return kept;
-  }
-
   /** The status shows only requested namespaces, so the failure of a base would otherwise go unnoticed. */
-  private warnIfUnreadable(base: TrackedNamespace | undefined): void {
-    if (base?.failure === undefined || base.isAsked || base.hasWarnedOfFailure) return;
-    base.hasWarnedOfFailure = true;
-    const namespace = shownName(this.settings, base.name);
-    const message = `the extended namespace '${namespace}' cannot be read (${base.failure.message}), so its values are missing or out of date; grant this client read permission for it`;
+  private warnIfUnreadable(base: string): void {
+    const failure = this.find(base)?.failure;
+    if (failure === undefined) this.unreadable.delete(base);
+    if (failure === undefined || this.requested(base) !== undefined || this.unreadable.has(base)) return;
+    this.unreadable.add(base);
+    const namespace = shownName(this.settings, base);
+    const message = `the extended namespace '${namespace}' cannot be read (${failure.message}), so its values are missing or out of date; grant this client read permission for it`;
     this.settings.warn({ code: 'base-unreadable', namespace, message });
-  }
-
-  private warnOfRejection(name: string, message: string): void {
-    const shown = shownName(this.settings, name);
-    this.settings.warn({
-      code: 'release-rejected',
-      namespace: shown,
-      message: `the configuration '${shown}' keeps its last good release: ${message}`,
-    });
   }
 }

@@ -26,7 +26,7 @@ export class FreezeWatch {
 
   constructor(
     private readonly context: { readonly clock: Clock; readonly newBackoff: () => Backoff },
-    private readonly reader: Pick<ConfigReader, 'all' | 'news$'>,
+    private readonly reader: Pick<ConfigReader, 'all' | 'asked' | 'news$'>,
   ) {
     this.detector = new FreezeDetector(context.clock, (freeze) => this.onFreeze(freeze));
   }
@@ -58,7 +58,7 @@ export class FreezeWatch {
     await Promise.resolve();
     this.changes.next();
     await Promise.all(this.reader.all.map((tracked) => this.confirm(tracked, signal)));
-    while (this.reader.all.some(({ isValidating }) => isValidating)) await this.news(signal);
+    while (this.reader.asked.some(({ isValidating }) => isValidating)) await this.news(signal);
     signal.throwIfAborted();
     this.doubt = undefined;
     this.changes.next();

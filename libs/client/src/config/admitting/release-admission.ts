@@ -1,65 +1,117 @@
 import { type BatchCause } from '../../watch/revision-batch.js';
+import { type ConfigSettings, shownName } from '../model/config-options.js';
 import { type DocumentView } from '../model/document-view.js';
+import { type DocumentLayers, documentOrRefusal, isSameInput } from '../receiving/effective-document.js';
 import { type TrackedNamespace } from '../receiving/tracked-namespace.js';
-import { type Validators } from './validators.js';
 import {
-  appliedParts,
-  partialUpdates,
-  togetherWith,
-  type Update,
-  type WholeReleaseContext,
-} from './whole-release.js';
+  AdmissionState,
+  type ClassRejection,
+  reasonsOf,
+  type RegisteredClass,
+  type RequestedNamespace,
+} from './admission-state.js';
+import { type Converted, convert, type Decision, evaluate, type Update } from './evaluation.js';
+import { type Validators } from './validators.js';
+import { appliedParts, togetherWith, wholeReleases, type WholeReleaseContext } from './whole-release.js';
 
-export interface AdmissionContext extends WholeReleaseContext {
+/** Everything that changes at one moment. Namespaces are named `app/namespace`. */
+export interface ViewChange {
+  /** The views that the validators have accepted, even if a config class rejects one. */
+  readonly views: ReadonlyMap<string, DocumentView>;
+  readonly accepted: ReadonlyMap<string, DocumentView>;
+  readonly values: ReadonlyMap<RegisteredClass, Converted>;
+  /** The first views that a return to the cache replaces. */
+  readonly withdrawn: ReadonlyMap<string, DocumentView | undefined>;
+  readonly cause: BatchCause;
+}
+
+export interface AdmissionContext extends Omit<WholeReleaseContext, 'asked'> {
+  readonly settings: ConfigSettings;
   readonly validators: Validators;
-  /** The view to use when the first one is rejected. */
-  readonly fallback: (name: string) => DocumentView | undefined;
-  /** Applies the updates that have a view, and records the refusal of the others. */
-  readonly commit: (updates: readonly Update[], cause: BatchCause) => void;
-  /** Called after a commit that had to wait for validators. */
-  readonly validated: () => void;
+  readonly classesOf: (name: string) => readonly RegisteredClass[];
+  /** Called after every decision. The new state is in place. */
+  readonly committed: (change: ViewChange) => void;
 }
 
 /**
- * Decides which updates reach the application. Without validators it decides at once.
+ * Owns what each requested namespace has received, accepted and rejected. Without validators it decides at once.
  *
- * Invariants: at most one validation counts, and it has the newest update of every namespace. An update that was
- * rejected together with others is decided again with each later one, which may correct the cause.
+ * Invariants: at most one validation counts, and it has the newest inputs of every namespace. Inputs that were
+ * rejected together with others are decided again with each later update, which may correct the cause.
  */
 export class ReleaseAdmission {
-  private readonly pending = new Map<TrackedNamespace, Update>();
-  private readonly held = new Map<TrackedNamespace, Update>();
+  private readonly states = new Map<string, AdmissionState>();
+  readonly requested: ReadonlyMap<string, RequestedNamespace> = this.states;
   private cause: BatchCause = 'change';
   private validation: AbortController | undefined;
 
   constructor(private readonly context: AdmissionContext) {}
 
-  propose(updates: readonly Update[], cause: BatchCause): void {
-    if (updates.length === 0 && (this.pending.size === 0 || this.validation !== undefined)) return;
-    if (this.pending.size === 0 || cause !== 'change') this.cause = cause;
-    for (const update of [...this.held.values(), ...updates]) this.pending.set(update.tracked, update);
-    this.held.clear();
-    this.close();
-    if (this.context.validators.count === 0) return this.commit(this.decided());
-    for (const tracked of this.pending.keys()) tracked.isValidating = true;
-    // Validators compare namespaces with each other, so the first validation waits for all of them.
-    const isComplete = this.context.asked().every((one) => this.pending.has(one) || one.hasOutcome);
-    if (isComplete) void this.validate();
+  add(watch: TrackedNamespace): RequestedNamespace {
+    const state = new AdmissionState(watch.name, watch, () => this.context.classesOf(watch.name));
+    this.states.set(watch.name, state);
+    return state;
   }
 
-  /** A config class is created after the views, so the other parts of the release that it rejects are reverted. */
-  revertPartsOf(rejected: TrackedNamespace): void {
-    const refusal = togetherWith(rejected.name, rejected.rejection?.message ?? '');
-    const reverted = appliedParts(rejected, this.context.asked()).flatMap((tracked): Update[] => {
-      const { parts, view } = tracked;
-      if (parts === undefined || this.context.fallback(tracked.name) === undefined) return [];
-      if (!this.pending.has(tracked)) this.held.set(tracked, { tracked, parts, view });
-      // Without a view, the commit uses the fallback.
-      tracked.view = undefined;
-      tracked.forgetRows(this.context.find);
-      return [{ tracked, parts, refusal }];
+  /** @param isRetry also decides on inputs that have not changed. */
+  propose(inputs: readonly DocumentLayers[], cause: BatchCause, isRetry = false): void {
+    const all = [...this.states.values()];
+    const isIdle = all.every(({ isValidating }) => !isValidating);
+    const changed = inputs.filter(
+      (parts) => isRetry || !isSameInput(parts, this.states.get(parts.name)?.received?.parts),
+    );
+    if (changed.length === 0 && (isIdle || this.validation !== undefined)) return;
+    if (isIdle || cause !== 'change') this.cause = cause;
+    for (const state of all) state.isValidating ||= state.refusal !== undefined && !!state.received?.view;
+    for (const parts of changed) {
+      const state = this.states.get(parts.name)!;
+      state.received = { parts, ...documentOrRefusal(parts) };
+      state.isValidating = true;
+    }
+    this.close();
+    // Validators compare namespaces with each other, so the first validation waits for all of them.
+    const isComplete = all.every(
+      ({ isValidating, view, watch }) =>
+        isValidating || watch.isOverdue || (view ?? watch.live ?? watch.failure),
+    );
+    if (isComplete || this.context.validators.count === 0) void this.decide(all);
+  }
+
+  /** Records the result of a class's start. @param failure the reason why it got no value. */
+  noteStart(name: string, definition: { readonly name: string }, failure?: string): void {
+    const state = this.states.get(name)!;
+    if (failure !== undefined) state.failedStart = { definition, name: definition.name, reason: failure };
+    else if (state.failedStart?.definition === definition) state.failedStart = undefined;
+  }
+
+  /** Records that a class which starts on an earlier view rejects the newest one. */
+  rejectAtStart(name: string, rejection: ClassRejection): void {
+    const state = this.states.get(name)!;
+    this.warnOfClasses(state, state.view, [rejection]);
+    state.classRejections = [...state.classRejections, rejection];
+  }
+
+  /**
+   * Withdraws a rejected view in favor of the cached one, if all classes accept that.
+   *
+   * @param isWhole also withdraws the other namespaces of its release.
+   */
+  returnToCache(name: string, cached: DocumentView, isWhole: boolean): boolean {
+    const rejected = this.states.get(name)!;
+    const reason = reasonsOf(rejected.classRejections);
+    const others = isWhole ? appliedParts(rejected, cached, [...this.states.values()]) : [];
+    const decisions = [rejected, ...others].flatMap((namespace): Decision[] => {
+      const accepted = namespace === rejected ? cached : this.context.fallback(namespace.name);
+      const parts = namespace.decided;
+      if (accepted === undefined || parts === undefined) return [];
+      const { values } = convert(namespace, () => accepted, namespace.accepted);
+      const refusal = namespace === rejected ? namespace.refusal : togetherWith(name, reason, parts);
+      return [{ namespace, parts, refusal, accepted, values }];
     });
-    if (reverted.length > 0) this.context.commit(reverted, 'change');
+    if (decisions.some(({ values }) => values === undefined)) return false;
+    const withdrawn = new Map(decisions.map(({ namespace }) => [namespace.name, namespace.accepted]));
+    this.commit(decisions, 'change', withdrawn);
+    return true;
   }
 
   /** Cancels the validation in progress. */
@@ -68,48 +120,79 @@ export class ReleaseAdmission {
     this.validation = undefined;
   }
 
-  private decided(): readonly Update[] {
-    const updates = [...this.pending.values()];
-    const partial = partialUpdates(updates, this.context);
-    return updates.map((update) => {
-      const { tracked, parts } = update;
-      const refusal = partial.get(tracked);
-      // Holding back the first view would leave the application without any.
-      if (refusal === undefined || (tracked.view ?? this.context.fallback(tracked.name)) === undefined)
-        return update;
-      return { tracked, parts, refusal };
-    });
-  }
-
-  private async validate(): Promise<void> {
+  private async decide(all: readonly AdmissionState[]): Promise<void> {
+    const { validators } = this.context;
     const { signal } = (this.validation = new AbortController());
-    const updates = this.decided();
-    const views = this.context
-      .asked()
-      .flatMap((tracked) => updates.find((update) => update.tracked === tracked)?.view ?? tracked.view ?? []);
-    const hasChange = updates.some(({ view }) => view !== undefined);
-    const violations = await (hasChange
-      ? this.context.validators.run(views, { purpose: 'release', signal })
-      : []);
-    if (signal.aborted) return;
+    const pending = all.filter(({ isValidating }) => isValidating);
+    const updates = pending.map((namespace): Update => ({ namespace, ...namespace.received! }));
+    const steps = evaluate(wholeReleases(updates, { ...this.context, asked: all }), all);
+    let step = steps.next();
+    while (step.done !== true) {
+      const violations =
+        validators.count === 0 ? [] : await validators.run(step.value, { purpose: 'release', signal });
+      if (signal.aborted) return;
+      step = steps.next(violations);
+    }
     this.validation = undefined;
-    const rejected = ({ tracked, parts, refusal }: Update): Update => ({
-      tracked,
-      parts,
-      refusal: refusal ?? violations.join('; '),
-    });
-    this.commit(violations.length === 0 ? updates : updates.map(rejected));
-    this.context.validated();
+    for (const state of pending) state.isValidating = false;
+    this.commit(step.value, this.cause, new Map());
   }
 
-  private commit(updates: readonly Update[]): void {
-    for (const { tracked, view } of updates) {
-      const proposed = this.pending.get(tracked);
-      if (view === undefined && proposed?.view !== undefined) this.held.set(tracked, proposed);
-      tracked.isValidating = false;
+  private commit(
+    decisions: readonly Decision[],
+    cause: BatchCause,
+    withdrawn: ViewChange['withdrawn'],
+  ): void {
+    for (const decision of decisions) this.warnOf(decision);
+    const [views, accepted] = [new Map<string, DocumentView>(), new Map<string, DocumentView>()];
+    for (const decision of decisions) {
+      const state = this.states.get(decision.namespace.name)!;
+      const before = { view: state.view, accepted: state.accepted };
+      // A process that has just started has no last good document in memory, but the cache may have one.
+      state.accepted = decision.accepted ?? state.accepted ?? this.context.fallback(state.name);
+      state.classRejections = decision.classRejections ?? state.classRejections;
+      state.view = decision.view ?? (state.classRejections.length === 0 ? state.accepted : state.view);
+      state.decided = decision.parts;
+      state.refusal = decision.refusal;
+      if (!state.isRejected) state.passed = decision.parts;
+      if (state.view !== before.view) state.failedStart = undefined;
+      if (state.view && (decision.view ?? state.view !== before.view)) views.set(state.name, state.view);
+      if (state.accepted && state.accepted !== before.accepted) accepted.set(state.name, state.accepted);
     }
-    // Subscribers may request a namespace during the commit, which proposes again.
-    this.pending.clear();
-    this.context.commit(updates, this.cause);
+    const values = new Map(decisions.flatMap((decision) => [...(decision.values ?? [])]));
+    this.context.committed({ views, accepted, values, withdrawn, cause });
+  }
+
+  private warnOf({ namespace, parts, view, refusal, classRejections = [], accepted }: Decision): void {
+    const isKnown = namespace.decided === parts && namespace.refusal === refusal;
+    if (refusal !== undefined && !isKnown)
+      this.warn(namespace, (shown) => `the configuration '${shown}' keeps its last good release: ${refusal}`);
+    this.warnOfClasses(namespace, view, classRejections);
+    if (namespace.isRejected && accepted === undefined && namespace.decided?.override !== parts.override)
+      this.warn(
+        namespace,
+        (shown) =>
+          `the override file is not applied to '${shown}', because it is also invalid with the last good release; correct the file`,
+      );
+  }
+
+  private warnOfClasses(
+    namespace: RequestedNamespace,
+    view: DocumentView | undefined,
+    rejections: readonly ClassRejection[],
+  ): void {
+    for (const { name, reason } of rejections) {
+      if (namespace.classRejections.some((known) => known.name === name && known.reason === reason)) continue;
+      this.warn(
+        namespace,
+        (shown) =>
+          `${name} keeps its last good value; release ${view?.release ?? ''} of '${shown}' was rejected: ${reason}`,
+      );
+    }
+  }
+
+  private warn({ name }: RequestedNamespace, messageFor: (shown: string) => string): void {
+    const namespace = shownName(this.context.settings, name);
+    this.context.settings.warn({ code: 'release-rejected', message: messageFor(namespace), namespace });
   }
 }

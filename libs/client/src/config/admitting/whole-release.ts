@@ -2,27 +2,22 @@ import { formatRef } from '@conclave/config-model';
 import { type DocumentView } from '../model/document-view.js';
 import {
   type DocumentLayers,
+  documentOrRefusal,
   documentsOf,
   extendedNames,
   inputsOf,
 } from '../receiving/effective-document.js';
 import { type TrackedNamespace } from '../receiving/tracked-namespace.js';
+import { reasonsOf, type RequestedNamespace } from './admission-state.js';
+import { convert, type Update } from './evaluation.js';
 
-/** The newest inputs of a requested namespace, before they are applied. */
-export interface Update {
-  readonly tracked: TrackedNamespace;
-  readonly parts: DocumentLayers;
-  /** Undefined when the documents cannot be combined. */
-  readonly view?: DocumentView | undefined;
-  readonly refusal?: string | undefined;
-}
+type Document = DocumentLayers['below'][number];
 
 export interface WholeReleaseContext {
-  /** The namespaces that the application has requested. */
-  readonly asked: () => readonly TrackedNamespace[];
+  readonly asked: readonly RequestedNamespace[];
   readonly find: (name: string) => TrackedNamespace | undefined;
-  /** The reason why config classes reject a view; undefined when all accept it. */
-  readonly classRejection: (name: string, view: DocumentView) => string | undefined;
+  /** The view to use when the first one is rejected. */
+  readonly fallback: (name: string) => DocumentView | undefined;
 }
 
 /** A namespace whose releases after the revision `from`, up to `to`, are not applied. */
@@ -31,109 +26,138 @@ interface Gap {
   readonly from: bigint;
   readonly to: bigint;
   readonly reason: string;
+  /** False for a base that only waits, because its dependent is rejected for its own values. */
+  readonly isCause: boolean;
 }
 
 /**
- * Finds the updates that would apply only a part of a multi-namespace release, with the reason for each. A part
- * waits until the rejected namespace gets a valid release, or until it is released on its own.
+ * Holds back the updates that would apply a release to only a part of the process: a release of several namespaces, or
+ * of a base with several readers. A part waits until the rejected namespace gets a valid release, or until it is
+ * released on its own.
  */
-export function partialUpdates(
-  updates: readonly Update[],
-  context: WholeReleaseContext,
-): ReadonlyMap<TrackedNamespace, string> {
-  const held = new Map<TrackedNamespace, string>();
-  if (updates.every(({ tracked, parts }) => groupedChanges(tracked, parts).length === 0)) return held;
+export function wholeReleases(updates: readonly Update[], context: WholeReleaseContext): readonly Update[] {
+  const { asked, find, fallback } = context;
+  const isGrouped = ({ parts }: Update): boolean =>
+    documentsOf(parts).some(({ release }) => release.head.group.length > 1);
+  if (
+    !updates.some(isGrouped) &&
+    (asked.length === 1 || asked.every(({ watch }) => watch.bases.length === 0))
+  )
+    return updates;
   const rejections = new Map(
-    updates.map(({ tracked, view, refusal }) => [
-      tracked,
-      refusal ?? (view && context.classRejection(tracked.name, view)),
+    updates.map(({ namespace, view, refusal }) => [
+      namespace,
+      view ? classRejectionOf(namespace, view) : refusal,
     ]),
   );
-  const gaps = context.asked().flatMap((tracked) => {
-    const parts = updates.find((update) => update.tracked === tracked)?.parts ?? tracked.parts;
-    const reason = rejections.has(tracked) ? rejections.get(tracked) : tracked.rejection?.message;
-    return [...gapsOf(tracked, parts, reason), ...unreadable(tracked, parts, context)];
+  const gaps = asked.flatMap((namespace) => {
+    const parts = updates.find((update) => update.namespace === namespace)?.parts ?? namespace.decided;
+    const reason = rejections.has(namespace) ? rejections.get(namespace) : namespace.rejection?.message;
+    return [...gapsOf(namespace, parts, reason), ...unreadable(namespace, parts, find)];
   });
+  const held = new Map<RequestedNamespace, string>();
   // A held update may contain a part of a second release, so this repeats until nothing is added.
   for (let count = -1; count !== held.size;) {
     count = held.size;
-    for (const { tracked, parts } of updates.filter((update) => !held.has(update.tracked))) {
-      const gap = gapIn(gaps, tracked, parts);
+    for (const { namespace, parts } of updates.filter((update) => !held.has(update.namespace))) {
+      const own = rejections.get(namespace);
+      const gap = gapIn(gaps, changedSince(namespace.running, parts), own === undefined);
       if (gap === undefined) continue;
-      held.set(tracked, rejections.get(tracked) ?? togetherWith(gap.name, gap.reason));
-      gaps.push(...gapsOf(tracked, parts, gap.reason));
+      held.set(namespace, own ?? togetherWith(gap.name, gap.reason, parts));
+      gaps.push(...gapsOf(namespace, parts, gap.reason));
     }
   }
-  return held;
+  return updates.map((update) => {
+    const { namespace, parts } = update;
+    // Holding back the first view would leave the application without any.
+    const isHeld = held.has(namespace) && (namespace.view ?? fallback(namespace.name)) !== undefined;
+    return isHeld ? { namespace, parts, refusal: held.get(namespace) } : update;
+  });
 }
 
-/** The requested namespaces that have applied their part of the release that `rejected` keeps out. */
+/** The requested namespaces that have applied a part of the releases that `rejected` has and `kept` lacks. */
 export function appliedParts(
-  rejected: TrackedNamespace,
-  asked: readonly TrackedNamespace[],
-): readonly TrackedNamespace[] {
-  const revisions = groupedChanges(rejected, rejected.parts).map(({ release }) => release.modRevision);
+  rejected: RequestedNamespace,
+  kept: DocumentView,
+  asked: readonly RequestedNamespace[],
+): readonly RequestedNamespace[] {
+  const missed = changedSince(kept, rejected.decided);
+  const isMissed = ({ name, release: { modRevision } }: Document): boolean =>
+    missed.some(
+      (other) => other.release.modRevision === modRevision && (other.name === name || isPartOf(other, name)),
+    );
   return asked.filter(
-    (other) =>
-      other !== rejected &&
-      !other.isRejected &&
-      documentsOf(other.parts).some(({ release }) => revisions.includes(release.modRevision)),
+    (other) => other !== rejected && !other.isRejected && documentsOf(other.decided).some(isMissed),
   );
 }
 
-export function togetherWith(name: string, reason: string): string {
-  return `it was released together with ${name}, which was rejected: ${reason}`;
+export function togetherWith(name: string, reason: string, parts: DocumentLayers): string {
+  const isGrouped = documentsOf(parts).some((document) => isPartOf(document, name));
+  return `it ${isGrouped ? 'was released together' : 'shares a release'} with ${name}, which was rejected: ${reason}`;
 }
 
-function gapIn(gaps: readonly Gap[], tracked: TrackedNamespace, parts: DocumentLayers): Gap | undefined {
-  const changes = groupedChanges(tracked, parts);
-  return gaps.find(({ name, from, to }) =>
+function classRejectionOf(namespace: RequestedNamespace, view: DocumentView): string | undefined {
+  return reasonsOf(convert(namespace, () => view).classRejections) || undefined;
+}
+
+/** @param isValid true if the namespace accepts its own update. Otherwise its readers may see what they reject. */
+function gapIn(gaps: readonly Gap[], changes: readonly Document[], isValid: boolean): Gap | undefined {
+  return gaps.find(({ name, from, to, isCause }) =>
     changes.some(
-      ({ release: { head, modRevision } }) =>
-        from < modRevision && modRevision <= to && head.group.some((ref) => formatRef(ref) === name),
+      (change) =>
+        from < change.release.modRevision &&
+        change.release.modRevision <= to &&
+        (isPartOf(change, name) || (isValid && isCause && change.name === name)),
     ),
   );
 }
 
+function isPartOf({ release: { head } }: Document, name: string): boolean {
+  return head.group.length > 1 && head.group.some((ref) => formatRef(ref) === name);
+}
+
 function gapsOf(
-  tracked: TrackedNamespace,
+  namespace: RequestedNamespace,
   parts: DocumentLayers | undefined,
   reason: string | undefined,
 ): Gap[] {
-  if (reason === undefined) return [];
+  if (reason === undefined || parts === undefined) return [];
+  const { running } = namespace;
+  const kept = parts.below.length === 0 ? undefined : inputsOf(running);
+  const onNewBases = kept && documentOrRefusal({ ...kept, below: parts.below }).view;
+  const rejectsBases = onNewBases !== undefined && classRejectionOf(namespace, onNewBases) !== undefined;
   return documentsOf(parts).map(({ name, release }) => ({
     name,
-    from: runningRevision(tracked, name),
+    from: revisionIn(running, name),
     to: release.modRevision,
     reason,
+    isCause: name === namespace.name || rejectsBases,
   }));
 }
 
 /** A release that cannot be parsed never becomes an input of a view. */
 function unreadable(
-  tracked: TrackedNamespace,
+  namespace: RequestedNamespace,
   parts: DocumentLayers | undefined,
-  { find }: WholeReleaseContext,
+  find: WholeReleaseContext['find'],
 ): Gap[] {
   if (parts?.pinned !== undefined) return [];
-  return [tracked.name, ...extendedNames(parts?.release)].flatMap((name) => {
-    const live = find(name)?.live;
-    if (live?.rejected === undefined) return [];
-    return [
-      { name, from: live.release?.modRevision ?? 0n, to: live.revision, reason: live.rejected.message },
-    ];
+  return [namespace.name, ...extendedNames(parts?.release)].flatMap((name) => {
+    const { rejected, release, revision: to = 0n } = find(name)?.live ?? {};
+    return rejected
+      ? { name, from: release?.modRevision ?? 0n, to, reason: rejected.message, isCause: true }
+      : [];
   });
 }
 
-/** The documents that came with other namespaces, and that the application does not run yet. */
-function groupedChanges(tracked: TrackedNamespace, parts: DocumentLayers | undefined) {
-  return documentsOf(parts).filter(
-    ({ name, release }) =>
-      release.head.group.length > 1 && release.modRevision !== runningRevision(tracked, name),
-  );
+/** The documents that a view does not have yet. */
+function changedSince(
+  view: DocumentView | undefined,
+  parts: DocumentLayers | undefined,
+): readonly Document[] {
+  return documentsOf(parts).filter(({ name, release }) => release.modRevision !== revisionIn(view, name));
 }
 
-function runningRevision(tracked: TrackedNamespace, name: string): bigint {
-  const running = documentsOf(inputsOf(tracked.running));
-  return running.find((document) => document.name === name)?.release.modRevision ?? 0n;
+function revisionIn(view: DocumentView | undefined, name: string): bigint {
+  return documentsOf(inputsOf(view)).find((document) => document.name === name)?.release.modRevision ?? 0n;
 }

@@ -2,6 +2,7 @@ import { filter, firstValueFrom, map, startWith, Subject } from 'rxjs';
 import { type Decisions, type ReportLink } from '../../base/shared-report.js';
 import { type DocumentView } from '../model/document-view.js';
 import { documentsOf, inputsOf } from '../receiving/effective-document.js';
+import { type RequestedNamespace } from './admission-state.js';
 import { type ConfigReader } from './config-reader.js';
 import { type Validators } from './validators.js';
 
@@ -22,7 +23,7 @@ export function identityOf(view: DocumentView): string {
 export function awaitWrapperCheck(
   link: ReportLink,
   validators: Validators,
-  reader: Pick<ConfigReader, 'retryRejected'>,
+  reader: Pick<ConfigReader, 'asked' | 'retryRejected'>,
 ): void {
   const decided = new Subject<void>();
   let hasPassed = true;
@@ -37,7 +38,7 @@ export function awaitWrapperCheck(
   ): Promise<readonly string[]> => {
     const verdict$ = decided.pipe(
       startWith(undefined),
-      map(() => (signal.aborted ? [] : verdictOn(views, link))),
+      map(() => (signal.aborted ? [] : verdictOn(views, link, reader.asked))),
       filter((verdict) => verdict !== undefined),
     );
     hasPassed = false;
@@ -53,9 +54,17 @@ export function awaitWrapperCheck(
 }
 
 /** Undefined while the wrapper has not decided. */
-function verdictOn(views: readonly DocumentView[], link: ReportLink): readonly string[] | undefined {
+function verdictOn(
+  views: readonly DocumentView[],
+  link: ReportLink,
+  asked: readonly RequestedNamespace[],
+): readonly string[] | undefined {
   const { current = [], passed = [], rejected = [] }: Decisions = link.decisions();
-  const allowed = new Set([...current, ...passed]);
+  // The wrapper moves on from a release that this client keeps, because one of its classes rejects the next one.
+  const kept = asked.flatMap(({ accepted, view }) =>
+    accepted && accepted !== view ? identityOf(accepted) : [],
+  );
+  const allowed = new Set([...current, ...passed, ...kept]);
   const open = views.filter((view) => {
     const { name = '', source } = inputsOf(view) ?? {};
     const isChecked = source === 'server' && link.namespaces.includes(name) && !allowed.has(name);

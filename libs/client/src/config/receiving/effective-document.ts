@@ -97,6 +97,15 @@ export function documentOrRefusal(
   }
 }
 
+/** True when both make the same document. Losing or regaining the connection changes only the status. */
+export function isSameInput(a: DocumentLayers, b: DocumentLayers | undefined): boolean {
+  return (
+    (['source', 'release', 'pinned', 'override'] as const).every((key) => a[key] === b?.[key]) &&
+    a.below.length === b?.below.length &&
+    a.below.every(({ release }, at) => release === b.below[at]?.release)
+  );
+}
+
 /** The values of a view's documents without the override file. Secrets stay encrypted. */
 export function releasedValues(parts: DocumentLayers): ReadonlyMap<string, ConfigValue> {
   const layers = layersOf(parts);

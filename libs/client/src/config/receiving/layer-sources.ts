@@ -1,11 +1,11 @@
 import { type ConfigSettings, shownName } from '../model/config-options.js';
-import { type ConfigFreshness } from '../model/document-view.js';
+import { type ConfigFreshness, type ConfigSource } from '../model/document-view.js';
 import { type DocumentLayers, extendedNames } from './effective-document.js';
 import { type LocalFiles } from './local-files.js';
 import { type LoadedRelease } from './release-content.js';
 import { type StateCache } from './state-cache.js';
 import { type TrackedNamespace } from './tracked-namespace.js';
-import { type FailedStart, type StartChoice } from './failed-start.js';
+import { type FailedStart } from './failed-start.js';
 import { LastRunCache } from './last-run.js';
 
 /** Chooses the layers of a document among pinned files, the store, the cache and the defaults. */
@@ -21,7 +21,7 @@ export class LayerSources {
   ) {}
 
   /** The inputs of the current view, or undefined when there is nothing to show. */
-  partsOf(tracked: TrackedNamespace): DocumentLayers | undefined {
+  partsOf(tracked: TrackedNamespace, shown: ConfigSource | undefined): DocumentLayers | undefined {
     const { name, live, freshness } = tracked;
     const pinned = this.files.pinned.get(name);
     if (pinned !== undefined) {
@@ -40,7 +40,7 @@ export class LayerSources {
         source: 'server',
         freshness: fresh,
       };
-      if (tracked.source === 'server') return current;
+      if (shown === 'server') return current;
       return this.failedStart?.insteadOf(current, () => this.lastRunParts(name)) ?? current;
     }
     if (live === undefined && (!tracked.isOverdue || this.settings.mode === 'require-live')) return undefined;
@@ -49,13 +49,7 @@ export class LayerSources {
     return { ...this.commonParts(name), freshness: freshness ?? this.unknown };
   }
 
-  /** Undefined unless the namespace has its view from the store, and has run before. */
-  startChoice({ name, parts: current, source }: TrackedNamespace): StartChoice | undefined {
-    const ran = source === 'server' ? this.lastRunParts(name) : undefined;
-    return ran && current && { current, ran };
-  }
-
-  private lastRunParts(name: string): DocumentLayers | undefined {
+  lastRunParts(name: string): DocumentLayers | undefined {
     return this.cache instanceof LastRunCache ? this.cachedParts(name, this.cache.lastRun) : undefined;
   }
 

@@ -4,16 +4,23 @@ import { type ConfigSettings, shownName } from '../model/config-options.js';
 import { CohortLookup } from './cohort-lookup.js';
 import { extendedNames } from './effective-document.js';
 import { type FeedDependencies, NamespaceFeed } from './namespace-feed.js';
+import { type LoadedRelease } from './release-content.js';
 import { type NamespaceState, ReleaseGate } from './release-gate.js';
-import { TrackedNamespace } from './tracked-namespace.js';
+import { NamespaceWatch, type TrackedNamespace } from './tracked-namespace.js';
 
 export type WatchDependencies = Omit<FeedDependencies, 'traits' | 'dataKeys' | 'cohorts'>;
 
+export interface ReleaseChange {
+  readonly before: LoadedRelease | undefined;
+  readonly after: LoadedRelease | undefined;
+}
+
 export interface WatchObserver {
+  released(change: ReleaseChange): void;
   /** Receives the states that passed the gate together. */
   shown(states: readonly NamespaceState[]): void;
-  /** The watch of these namespaces, or of one of their bases, was lost or restored. */
-  changed(affected: readonly TrackedNamespace[]): void;
+  /** The watch of this namespace was lost or restored, or the time limit for its first state is over. */
+  changed(name: string, cause: 'change' | 'initial'): void;
 }
 
 /** A request that the store denied is sent again after this time. */
@@ -22,7 +29,8 @@ export const retryFailedMs = 30_000;
 /** Watches namespaces and their bases until it closes, and retries watches that failed. */
 export class NamespaceWatches {
   /** Keyed by `app/namespace`. */
-  readonly tracked = new Map<string, TrackedNamespace>();
+  private readonly watches = new Map<string, NamespaceWatch>();
+  readonly tracked: ReadonlyMap<string, TrackedNamespace> = this.watches;
   private readonly gate: ReleaseGate;
   private readonly cohorts: CohortLookup;
   private isClosed = false;
@@ -38,13 +46,19 @@ export class NamespaceWatches {
       clock: context.clock,
       holdMs,
       catchUp: (name, revision) => void this.tracked.get(name)?.feed?.catchUp(revision),
-      show: (states) => observer.shown(states),
+      show: (states) => this.show(states),
     });
     this.cohorts = new CohortLookup(context.kv, { env, app, instance: traits.instanceId });
   }
 
-  get asked(): readonly TrackedNamespace[] {
-    return [...this.tracked.values()].filter((tracked) => tracked.isAsked);
+  /** Watches a namespace for the application, which waits for it until the time limit of the start. */
+  request(name: string): TrackedNamespace {
+    const tracked = this.track(name);
+    tracked.timer = this.context.clock.setTimer(this.settings.startMs, () => {
+      tracked.isOverdue = true;
+      this.observer.changed(name, 'initial');
+    });
+    return tracked;
   }
 
   close(): void {
@@ -58,16 +72,16 @@ export class NamespaceWatches {
   }
 
   /** Starts to watch a namespace, unless it is watched already. */
-  track(name: string): TrackedNamespace {
-    const found = this.tracked.get(name);
+  private track(name: string): NamespaceWatch {
+    const found = this.watches.get(name);
     if (found !== undefined) return found;
-    const tracked = new TrackedNamespace(name);
-    this.tracked.set(name, tracked);
+    const tracked = new NamespaceWatch(name);
+    this.watches.set(name, tracked);
     this.watch(tracked);
     return tracked;
   }
 
-  private watch(tracked: TrackedNamespace): void {
+  private watch(tracked: NamespaceWatch): void {
     const { env, traits, warn } = this.settings;
     const { name } = tracked;
     this.gate.watch(name);
@@ -79,13 +93,12 @@ export class NamespaceWatches {
           // The namespaces that this one extends must be read too, before the gate can let it pass.
           for (const below of extendedNames(state.release)) this.watchAgain(this.track(below));
           tracked.failure = undefined;
-          tracked.hasWarnedOfFailure = false;
           if (state.cause !== 'change') tracked.freshness = { kind: 'live' };
           this.gate.arrived(state);
         },
         live: () => {
           tracked.freshness = { kind: 'live' };
-          this.observer.changed([tracked]);
+          this.observer.changed(tracked.name, 'change');
         },
         stale: (error) => this.onStale(tracked, error),
         failed: (error) => this.onFailed(tracked, error),
@@ -99,26 +112,42 @@ export class NamespaceWatches {
     );
   }
 
-  private onStale(tracked: TrackedNamespace, error: ConclaveError): void {
-    if (tracked.freshness?.kind === 'stale') return;
-    tracked.freshness = { kind: 'stale', since: this.context.clock.wall(), error };
-    this.observer.changed([tracked]);
+  private show(states: readonly NamespaceState[]): void {
+    for (const state of states) {
+      const tracked = this.watches.get(state.name);
+      if (tracked === undefined) continue;
+      const { release: before, rejected: known } = tracked.live ?? {};
+      const { release: after, rejected, cause } = state;
+      if (cause === 'change' && after !== before) this.observer.released({ before, after });
+      tracked.live = state;
+      if (rejected === undefined || rejected === known) continue;
+      const namespace = shownName(this.settings, state.name);
+      const message = `the configuration '${namespace}' keeps its last good release: release ${rejected.release} was rejected: ${rejected.message}`;
+      this.settings.warn({ code: 'release-rejected', namespace, message });
+    }
+    this.observer.shown(states);
   }
 
-  private onFailed(tracked: TrackedNamespace, error: ConclaveError): void {
+  private onStale(tracked: NamespaceWatch, error: ConclaveError): void {
+    if (tracked.freshness?.kind === 'stale') return;
+    tracked.freshness = { kind: 'stale', since: this.context.clock.wall(), error };
+    this.observer.changed(tracked.name, 'change');
+  }
+
+  private onFailed(tracked: NamespaceWatch, error: ConclaveError): void {
     tracked.failure = error;
     tracked.feed?.close();
     this.onStale(tracked, error);
     // Other namespaces must not wait for this one. It is watched again later, since the permission may be
     // granted by then.
     this.gate.leave(tracked.name);
-    this.observer.changed(this.asked.filter(({ bases }) => bases.includes(tracked.name)));
+    this.observer.changed(tracked.name, 'change');
     if (!this.isClosed)
       tracked.retry = this.context.clock.setTimer(retryFailedMs, () => this.watchAgain(tracked));
   }
 
   /** The permission for a base is granted just before the release that needs it, so that release does not wait for the timer. */
-  private watchAgain(tracked: TrackedNamespace): void {
+  private watchAgain(tracked: NamespaceWatch): void {
     if (tracked.retry === undefined) return;
     tracked.retry.cancel();
     tracked.retry = undefined;

@@ -35,7 +35,6 @@ import { rolloutPresence } from './rollout-presence.js';
 import { RunningReleases } from './running-releases.js';
 import { type SourceReport, sourceReport } from './source-report.js';
 import { type StartupValues } from '../serving/startup-values.js';
-import { type TrackedNamespace } from '../receiving/tracked-namespace.js';
 import { type Validators } from '../admitting/validators.js';
 import { type ViewDelivery } from '../serving/view-delivery.js';
 import { ReportPacing } from './report-pacing.js';
@@ -96,7 +95,7 @@ export class InstanceReporter {
       variablePaths: (name, view) => parts.delivery().variablePaths(name, view),
       withheld: (name, view) => parts.delivery().withheld(name, view),
       startupReads: (name, view) => parts.startup.reads(name, view),
-      sources: (tracked, view, reader) => this.sources(tracked, view, reader),
+      sources: (name, view, reader) => this.sources(name, view, reader),
       outcomes: parts.outcomes,
       rotations: parts.rotations,
       hasValidators: () => parts.validators.count > 0,
@@ -135,7 +134,8 @@ export class InstanceReporter {
   }
 
   rollouts(): RolloutPresence {
-    return rolloutPresence(this.reader?.asked ?? [], (name) => this.reader?.find(name));
+    const watches = this.reader?.asked.map(({ watch }) => watch) ?? [];
+    return rolloutPresence(watches, (name) => this.reader?.find(name));
   }
 
   due(): void {
@@ -186,21 +186,15 @@ export class InstanceReporter {
     return { state: 'unhealthy', reason, ...(job !== undefined && { job }) };
   }
 
-  private sources(
-    tracked: TrackedNamespace,
-    view: DocumentView,
-    { settings, asked }: ConfigReader,
-  ): SourceReport {
+  private sources(name: string, view: DocumentView, { settings, asked }: ConfigReader): SourceReport {
     if (!settings.report) return {};
     const { startup, classes, declarations, secrets } = this.parts;
     return sourceReport(view, {
-      tracked,
+      name,
       settings,
       startup,
-      classes: classes()
-        .of(tracked.name)
-        .map(({ definition }) => definition),
-      declared: declarations.namespaces.get(tracked.name)?.keys ?? [],
+      classes: classes().of(name),
+      declared: declarations.namespaces.get(name)?.keys ?? [],
       secrets: secrets.all,
       namespaces: asked.length,
     });
@@ -325,7 +319,7 @@ export class InstanceReporter {
 }
 
 function noteRejections(reader: ConfigReader, preloaded: Preloaded): void {
-  for (const { name, view, refusals, source } of reader.asked)
+  for (const { name, view, classRejections, source } of reader.asked)
     if (source === 'server' && preloaded.namespaces.includes(name))
-      preloaded.noteRejection(name, refusals.size > 0 ? view : undefined);
+      preloaded.noteRejection(name, classRejections.length > 0 ? view : undefined);
 }

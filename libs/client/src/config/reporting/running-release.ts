@@ -7,8 +7,14 @@ import {
   restartLimits,
   type RotatedPath,
 } from '@conclave/config-model';
+import { reasonsOf, type RequestedNamespace } from '../admitting/admission-state.js';
 import { type ConfigSource, type DocumentView } from '../model/document-view.js';
-import { type DocumentLayers, extendedNames, inputsOf } from '../receiving/effective-document.js';
+import {
+  type DocumentLayers,
+  documentsOf,
+  extendedNames,
+  inputsOf,
+} from '../receiving/effective-document.js';
 import { overriddenPaths } from '../serving/environment-layer.js';
 import { type LoadedRelease } from '../receiving/release-content.js';
 import { type StartupRead, type WithheldPath } from '../serving/startup-values.js';
@@ -24,8 +30,6 @@ export interface ReleaseContext {
   /** @param document the namespace itself, or one of its bases. */
   readonly outcome: (document: string, withheld: readonly WithheldPath[]) => InstanceOutcome;
   readonly rotated: (document: string) => readonly RotatedPath[];
-  /** The reason why a config class could not start with the current view. */
-  readonly failedStart: string | undefined;
   /** True when the application has a validator of all namespaces. */
   readonly hasValidators: boolean;
 }
@@ -43,11 +47,10 @@ const sources: Readonly<Partial<Record<ConfigSource, ReleaseSource>>> = {
 
 /** Describes what this instance runs of a namespace, for its report; undefined while nothing is known. */
 export function runningRelease(
-  tracked: TrackedNamespace,
+  namespace: RequestedNamespace,
   context: ReleaseContext,
 ): AppliedRelease | undefined {
-  const { running: view } = tracked;
-  const { failedStart } = context;
+  const { running: view, failedStart } = namespace;
   const inputs = inputsOf(view);
   const source = inputs && sources[inputs.source];
   const overridden = view === undefined ? [] : [...overriddenPaths(view), ...context.variablePaths(view)];
@@ -56,19 +59,18 @@ export function runningRelease(
   const reads = view === undefined ? [] : context.startupReads(view);
   const details = {
     ...(source === undefined ? {} : { source }),
-    ...basesOf(tracked.parts, context.find, withheld, reads),
+    ...basesOf(namespace.decided, context.find, withheld, reads),
     ...awaited(withheld),
     ...outdated(reads),
     ...(reads.length > 0 && { readAtStartup: boundedPaths(reads) }),
     ...(withheld.some(({ isGray }) => isGray) ? { isGrayWithheld: true as const } : {}),
     ...(paths.length === 0 || source === 'pinned' ? {} : { overridden: paths }),
   };
-  const rejection =
-    tracked.rejection ?? (failedStart === undefined ? undefined : tracked.rejectionFor(failedStart));
+  const rejection = namespace.rejection ?? (failedStart && namespace.rejectionFor(reasonsOf([failedStart])));
   if (rejection === undefined) {
     // Every center shows release 0 as pending. Without the namespace, the instance would count as up to date.
     if (view === undefined)
-      return tracked.isValidating ? { state: 'applied', ...identityOf(undefined) } : undefined;
+      return namespace.isValidating ? { state: 'applied', ...identityOf(undefined) } : undefined;
     const known = { ...identityOf(inputs?.release), ...details, ...incompleteness(details.extends) };
     if (!view.exists) return { state: 'missing', ...known };
     const effectOf = (document: string): Pick<AppliedRelease, 'outcome' | 'rotated'> => {
@@ -78,19 +80,19 @@ export function runningRelease(
     const bases = [...(details.extends ?? [])].map(
       ([name, base]) => [name, { ...base, ...effectOf(name) }] as const,
     );
-    return { state: 'applied', ...known, extends: new Map(bases), ...effectOf(tracked.name) };
+    return { state: 'applied', ...known, extends: new Map(bases), ...effectOf(namespace.name) };
   }
   const { release, sha256, gray, message: error } = rejection;
-  const isKept = tracked.rejection !== undefined && view?.exists === true;
+  const isKept = namespace.rejection !== undefined && view?.exists === true;
   return {
     state: 'rejected',
     release,
     sha256,
     ...(gray === undefined ? {} : { gray }),
     error: shortened(error),
-    ...(context.hasValidators && tracked.refusal !== undefined ? { isSharedError: true } : {}),
+    ...(context.hasValidators && namespace.refusal !== undefined ? { isSharedError: true } : {}),
     ...details,
-    ...causesOf(tracked),
+    ...causesOf(namespace),
     ...(isKept ? { running: keptRelease(view) } : {}),
   };
 }
@@ -166,11 +168,12 @@ function incompleteness(bases: KeptRelease['extends']): Pick<AppliedRelease, 'er
  */
 function causesOf({
   name,
-  documents,
-  accepted,
+  decided,
+  passed,
   storeRejection,
-}: TrackedNamespace): Pick<AppliedRelease, 'causes'> {
+}: RequestedNamespace): Pick<AppliedRelease, 'causes'> {
   if (storeRejection !== undefined) return {};
-  const causes = documents.filter(({ release }) => !accepted.has(release)).map((document) => document.name);
+  const known = new Set(documentsOf(passed).map(({ release }) => release));
+  const causes = documentsOf(decided).flatMap((each) => (known.has(each.release) ? [] : each.name));
   return causes.length === 0 || (causes.length === 1 && causes[0] === name) ? {} : { causes };
 }

@@ -4,7 +4,7 @@ import { type DocumentView } from '../model/document-view.js';
 import { runningRelease } from './running-release.js';
 import { type SourceReport } from './source-report.js';
 import { type StartupRead, type WithheldPath } from '../serving/startup-values.js';
-import { type ClassIdentity, type TrackedNamespace } from '../receiving/tracked-namespace.js';
+import { type RequestedNamespace } from '../admitting/admission-state.js';
 import { type Rotations } from '../resources/rotations.js';
 import { type Outcomes } from '../serving/outcomes.js';
 import { type Consumers } from '../serving/consumers.js';
@@ -16,17 +16,11 @@ export interface RunningDependencies {
   readonly variablePaths: (name: string, view: DocumentView) => readonly string[];
   readonly withheld: (name: string, view: DocumentView) => readonly WithheldPath[];
   readonly startupReads: (name: string, view: DocumentView) => readonly StartupRead[];
-  readonly sources: (tracked: TrackedNamespace, view: DocumentView, reader: ConfigReader) => SourceReport;
+  readonly sources: (name: string, view: DocumentView, reader: ConfigReader) => SourceReport;
   readonly outcomes: Outcomes;
   readonly rotations: Rotations;
   readonly hasValidators: () => boolean;
   readonly changed: () => void;
-}
-
-interface FailedStart {
-  readonly configClass: ClassIdentity;
-  readonly view: DocumentView | undefined;
-  readonly reason: string;
 }
 
 /**
@@ -38,7 +32,6 @@ export class RunningReleases implements Consumers {
   /** The number of refs and subscriptions by `app/namespace`. The key undefined stands for all namespaces. */
   private readonly consumers = new Map<string | undefined, number>();
   private readonly lastReceived = new Map<string, AppliedRelease | undefined>();
-  private readonly failedStarts = new Map<string, FailedStart>();
 
   constructor(private readonly context: RunningDependencies) {}
 
@@ -47,29 +40,20 @@ export class RunningReleases implements Consumers {
     return () => {
       this.count(name, -1);
       const reader = this.context.reader();
-      const affected = name === undefined ? reader?.asked : [reader?.find(name)];
-      for (const tracked of affected ?? []) {
-        if (tracked === undefined || this.isConsumed(tracked.name)) continue;
-        this.lastReceived.set(tracked.name, this.describe(tracked, true));
+      const affected = name === undefined ? reader?.asked : [reader?.requested(name)];
+      for (const namespace of affected ?? []) {
+        if (namespace === undefined || this.isConsumed(namespace.name)) continue;
+        this.lastReceived.set(namespace.name, this.describe(namespace, true));
       }
     };
-  }
-
-  failedToStart({ name, view }: TrackedNamespace, configClass: ClassIdentity, reason: string): void {
-    this.failedStarts.set(name, { configClass, view, reason });
-  }
-
-  started(name: string, configClass: ClassIdentity): void {
-    if (this.failedStarts.get(name)?.configClass === configClass) this.failedStarts.delete(name);
-    this.context.changed();
   }
 
   /** Keyed by `app/namespace`. */
   collect(): ReadonlyMap<string, AppliedRelease> {
     const running = new Map<string, AppliedRelease>();
-    for (const tracked of this.context.reader()?.asked ?? []) {
-      const { name } = tracked;
-      const release = this.isConsumed(name) ? this.describe(tracked) : this.lastReceived.get(name);
+    for (const namespace of this.context.reader()?.asked ?? []) {
+      const { name } = namespace;
+      const release = this.isConsumed(name) ? this.describe(namespace) : this.lastReceived.get(name);
       if (release !== undefined) running.set(name, release);
     }
     return running;
@@ -85,26 +69,26 @@ export class RunningReleases implements Consumers {
   }
 
   /** @param isFinal true for a description that is kept, so its outcome cannot wait for anything. */
-  private describe(tracked: TrackedNamespace, isFinal = false): AppliedRelease | undefined {
-    const failed = this.failedStarts.get(tracked.name);
-    const isCurrent = failed !== undefined && failed.view === tracked.view;
+  private describe(namespace: RequestedNamespace, isFinal = false): AppliedRelease | undefined {
     const reader = this.context.reader();
-    const release = runningRelease(tracked, {
+    const release = runningRelease(namespace, {
       find: (name) => reader?.find(name),
-      variablePaths: (view) => this.context.variablePaths(tracked.name, view),
-      withheld: (view) => this.context.withheld(tracked.name, view),
-      startupReads: (view) => this.context.startupReads(tracked.name, view),
+      variablePaths: (view) => this.context.variablePaths(namespace.name, view),
+      withheld: (view) => this.context.withheld(namespace.name, view),
+      startupReads: (view) => this.context.startupReads(namespace.name, view),
       outcome: (document, withheld) =>
         isFinal
           ? { state: 'not-exercised', cause: 'unchecked' }
-          : this.context.outcomes.outcomeOf(tracked.name, document, withheld),
-      rotated: (document) => this.context.rotations.of(tracked.name, document),
+          : this.context.outcomes.outcomeOf(namespace.name, document, withheld),
+      rotated: (document) => this.context.rotations.of(namespace.name, document),
       hasValidators: this.context.hasValidators(),
-      failedStart: isCurrent ? `${failed.configClass.name}: ${failed.reason}` : undefined,
     });
-    const { running } = tracked;
+    const { running } = namespace;
     return (
-      release && { ...release, ...(running && reader && this.context.sources(tracked, running, reader)) }
+      release && {
+        ...release,
+        ...(running && reader && this.context.sources(namespace.name, running, reader)),
+      }
     );
   }
 }

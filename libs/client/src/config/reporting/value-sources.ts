@@ -7,7 +7,6 @@ import { type DocumentView } from '../model/document-view.js';
 import { inputsOf, releasedValues } from '../receiving/effective-document.js';
 import { isTouched } from '../serving/environment-layer.js';
 import { type StartupValues } from '../serving/startup-values.js';
-import { type TrackedNamespace } from '../receiving/tracked-namespace.js';
 
 type Definition = ConfigClassDefinition<object>;
 
@@ -34,19 +33,18 @@ export interface ValueSources {
 }
 
 export interface SourceContext {
-  readonly tracked: TrackedNamespace;
-  readonly classes: readonly Definition[];
+  /** The namespace, as `app/namespace`. */
+  readonly name: string;
+  readonly classes: readonly { readonly definition: Definition; readonly view: DocumentView }[];
   readonly startup: StartupValues;
   readonly settings: ConfigSettings;
 }
 
 export function valueSources(running: DocumentView, context: SourceContext): ValueSources {
-  const { tracked, classes, startup, settings } = context;
-  const viewOf = (definition: Definition): DocumentView =>
-    tracked.refusals.get(definition)?.kept ?? tracked.view ?? running;
-  const held = heldLeaves(running, viewOf, context);
+  const { name, classes, startup, settings } = context;
+  const held = heldLeaves(running, context);
   const views = new Set([running, ...[...held.values()].map(({ view }) => view)]);
-  const inUse = classes.map((each) => [each, startup.effective(tracked.name, viewOf(each))] as const);
+  const inUse = classes.map(({ definition, view }) => [definition, startup.effective(name, view)] as const);
   const overrides = [
     ...presetLeaves(running, context),
     ...[...views].flatMap((view) =>
@@ -60,24 +58,19 @@ export function valueSources(running: DocumentView, context: SourceContext): Val
   return { local: [...set, ...defaults, ...overrides.filter(({ value }) => value === null)], held };
 }
 
-/** A class can accept a release that another one rejects. If both read a path, the older value is reported. */
-function heldLeaves(
-  running: DocumentView,
-  viewOf: (definition: Definition) => DocumentView,
-  { tracked, classes, startup }: SourceContext,
-): ValueSources['held'] {
+/** A class can fall back alone at its start. If another one reads the same path, the older value is reported. */
+function heldLeaves(running: DocumentView, { name, classes, startup }: SourceContext): ValueSources['held'] {
   const held = new Map<string, HeldLeaf>();
-  const behind = classes.filter((definition) => viewOf(definition) === running);
-  for (const definition of classes.filter((each) => !behind.includes(each))) {
-    const view = viewOf(definition);
-    const withheld = startup.differences(tracked.name, view);
+  const behind = classes.filter(({ view }) => view === running);
+  for (const { definition, view } of classes.filter((each) => !behind.includes(each))) {
+    const withheld = startup.differences(name, view);
     for (const path of new Set([...running.values.keys(), ...view.values.keys()])) {
       if (sameValue(running.values.get(path) ?? null, view.values.get(path) ?? null)) continue;
-      if (reads(definition, path) && !behind.some((other) => reads(other, path)))
+      if (reads(definition, path) && !behind.some((other) => reads(other.definition, path)))
         held.set(plainPath(path), { view: withheld.get(path) ?? view, isStartup: withheld.has(path) });
     }
   }
-  for (const [path, view] of startup.differences(tracked.name, running))
+  for (const [path, view] of startup.differences(name, running))
     held.set(plainPath(path), { view, isStartup: true });
   return held;
 }
@@ -106,9 +99,12 @@ function fileLeaves(view: DocumentView, { overrideFile = '' }: ConfigSettings): 
 }
 
 /** The variables that take precedence over the preload's. */
-function presetLeaves(view: DocumentView, { tracked, settings }: SourceContext): readonly LocalLeaf[] {
+function presetLeaves(
+  view: DocumentView,
+  { name: namespace, settings }: SourceContext,
+): readonly LocalLeaf[] {
   const { preloaded, environment } = settings;
-  const paths = new Set(preloaded?.overriddenPaths(tracked.name, view));
+  const paths = new Set(preloaded?.overriddenPaths(namespace, view));
   if (paths.size === 0) return [];
   return [...view.values.keys()]
     .filter((path) => paths.has(plainPath(path)))
@@ -121,13 +117,13 @@ function presetLeaves(view: DocumentView, { tracked, settings }: SourceContext):
 function variableLeaves(
   definition: Definition,
   view: DocumentView,
-  { tracked, settings }: SourceContext,
+  { name: namespace, settings }: SourceContext,
 ): readonly LocalLeaf[] {
   const { preloaded, environment } = settings;
   const paths = environmentPaths(definition, view, settings);
   const isPreloaded = (path: string, name: string): boolean =>
-    preloaded?.startupView(tracked.name)?.values.has(path) === true &&
-    preloaded.covers(tracked.name, path) &&
+    preloaded?.startupView(namespace)?.values.has(path) === true &&
+    preloaded.covers(namespace, path) &&
     preloaded.variableOf?.(path) === name;
   return Object.entries(definition.properties ?? {}).flatMap(([property, { env: name, path = property }]) => {
     const value = name === undefined ? undefined : environment[name];

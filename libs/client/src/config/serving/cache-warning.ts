@@ -2,13 +2,13 @@ import { UnauthorizedError } from '../../base/errors.js';
 import { dateAt } from '../../base/runtime.js';
 import { type ConfigSettings, shownName } from '../model/config-options.js';
 import { cacheScopeOf } from '../receiving/state-cache.js';
-import { type TrackedNamespace } from '../receiving/tracked-namespace.js';
+import { type RequestedNamespace } from '../admitting/admission-state.js';
 import { type DocumentView } from '../model/document-view.js';
 
 /** Explains why a namespace starts from the cache. @param lastRun the location of that state, if it is used. */
 export function cacheWarning(
   settings: ConfigSettings,
-  tracked: TrackedNamespace | undefined,
+  namespace: RequestedNamespace | undefined,
   savedAt: number,
   lastRun?: string,
 ): string {
@@ -21,19 +21,19 @@ export function cacheWarning(
     lastRun === undefined
       ? files.join(', or else ') || 'the cache'
       : `${lastRun}, the last that has run, because a start with the newest cached release did not succeed`;
-  return `${reasonOf(settings, tracked)}: using the configuration of ${dateAt(savedAt).toISOString()} from ${place}`;
+  return `${reasonOf(settings, namespace)}: using the configuration of ${dateAt(savedAt).toISOString()} from ${place}`;
 }
 
 export function failedStartWarning({ namespace, release }: DocumentView): string {
   return `a resource failed the previous start with the current release: starting with release ${release} of '${namespace}', the last that has run, and applying the current one once the application is up; correct the values, or roll back`;
 }
 
-function reasonOf(settings: ConfigSettings, tracked: TrackedNamespace | undefined): string {
+function reasonOf(settings: ConfigSettings, namespace: RequestedNamespace | undefined): string {
   const timeout = `the store did not respond within ${settings.startMs} ms`;
-  if (tracked === undefined) return timeout;
-  const name = shownName(settings, tracked.name);
-  if (tracked.rejection !== undefined) return `the newest release of '${name}' was rejected`;
-  const { failure, freshness } = tracked;
+  if (namespace === undefined) return timeout;
+  const name = shownName(settings, namespace.name);
+  if (namespace.rejection !== undefined) return `the newest release of '${name}' was rejected`;
+  const { failure, freshness } = namespace.watch;
   const error = failure ?? (freshness?.kind === 'stale' ? freshness.error : undefined);
   if (error instanceof UnauthorizedError) return `access to '${name}' was denied (${error.message})`;
   return failure === undefined ? timeout : `'${name}' cannot be read (${failure.message})`;

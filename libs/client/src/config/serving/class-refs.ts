@@ -1,31 +1,29 @@
 import { type Observable, Subject } from 'rxjs';
 import { ConfigInvalidError, ConfigUnavailableError, InvalidArgumentError } from '../../base/errors.js';
 import { type Holder } from '../../base/process-hold.js';
-import { type Clock } from '../../base/runtime.js';
+import { type Clock, type Timer } from '../../base/runtime.js';
 import { type BatchCause } from '../../watch/revision-batch.js';
 import { type Watches } from '../../watch/watches.js';
 import { evaluateClass, evaluateEffective, type ValueFallbacks } from './class-values.js';
 import { type ConfigClassDefinition, type ConfigClassRef, definitionOf } from '../model/config-class.js';
-import { type ConfigSettings, shownName } from '../model/config-options.js';
+import { type ApplicationPhase } from '../../base/application-phase.js';
+import { type ConfigSettings, namespaceName } from '../model/config-options.js';
+import { type RequestedNamespace } from '../admitting/admission-state.js';
 import { type ConfigReader } from '../admitting/config-reader.js';
+import { type ViewChange } from '../admitting/release-admission.js';
 import { LiveConfigRef, type RefSource } from './config-ref.js';
 import { type Declarations } from './declarations.js';
 import { type ConfigFreshness, type DocumentView } from '../model/document-view.js';
 import { type KnownSecrets } from '../model/known-secrets.js';
-import { inputsOf } from '../receiving/effective-document.js';
 import { PlainClassSource } from './plain-class-source.js';
 import { type Consumers } from './consumers.js';
 import { startValue } from './start-value.js';
 import { type StartupValues } from './startup-values.js';
-import {
-  type ClassIdentity,
-  type ClassRejection,
-  type TrackedNamespace,
-} from '../receiving/tracked-namespace.js';
 
 export interface ClassDependencies {
   readonly settings: ConfigSettings | undefined;
   readonly clock: Clock;
+  readonly phase: ApplicationPhase;
   readonly prefixedWatches: Watches;
   readonly holder: Holder;
   /** @throws ClosedError, InvalidArgumentError */
@@ -49,8 +47,9 @@ export class ClassRefs {
   private readonly plainSources = new Map<string, PlainClassSource>();
   /** The number of classes that wait for their first view. */
   private starting = 0;
-  /** The views on which a class failed to start. */
-  private readonly failedViews = new WeakSet<DocumentView>();
+  /** True once the application has had values, and has let a turn of the event loop pass without loading a class. */
+  private hasPaused = false;
+  private pause: Timer | undefined;
   private readonly starts = new Subject<void>();
   /** Hot. Emits when a class has started, or has failed to. */
   readonly starts$: Observable<void> = this.starts.asObservable();
@@ -82,18 +81,18 @@ export class ClassRefs {
    * The newest view that no class has rejected. Undefined while any class is starting, because its rejection also
    * reverts the other namespaces of a release.
    */
-  accepted(tracked: TrackedNamespace | undefined): DocumentView | undefined {
-    const view = this.starting === 0 ? tracked?.current : undefined;
-    return view === undefined || this.failedViews.has(view) ? undefined : view;
+  accepted(namespace: RequestedNamespace | undefined): DocumentView | undefined {
+    const hasFailed = namespace?.failedStart !== undefined && namespace.accepted === namespace.view;
+    return this.starting > 0 || hasFailed ? undefined : namespace?.accepted;
   }
 
   /** Returns the functions that emit the changes. */
-  adopt(name: string, view: DocumentView, cause: BatchCause): (() => void)[] {
-    const refs = this.of(name);
-    const isShared = refs.length > 1 && inputsOf(view) !== undefined;
-    // A class that rejects a release records that, and no other class may apply it.
-    const rejecting = isShared ? refs.filter((ref) => ref.violations(view).length > 0) : [];
-    return (rejecting.length > 0 ? rejecting : refs).flatMap((ref) => ref.adopt(view, cause) ?? []);
+  adopt(name: string, values: ViewChange['values'], cause: BatchCause): (() => void)[] {
+    this.awaitPause();
+    return this.of(name).flatMap((ref) => {
+      const converted = values.get(ref);
+      return (converted && ref.adopt(converted.view, converted.value, cause)) ?? [];
+    });
   }
 
   closeSources(): void {
@@ -102,6 +101,7 @@ export class ClassRefs {
 
   closeRefs(): void {
     for (const refs of this.adopting.values()) for (const ref of refs) ref.close();
+    this.pause?.cancel();
     this.starts.complete();
   }
 
@@ -123,71 +123,90 @@ export class ClassRefs {
     return { environment, moduleValue, hold: this.context.holder.hold };
   }
 
+  /** Without a sign from the application, its start lasts while it loads one class after another. */
+  private get isServing(): boolean {
+    const { isObserved, current, isUninitialized } = this.context.phase;
+    return isObserved ? current !== 'starting' || isUninitialized : this.hasPaused;
+  }
+
+  private awaitPause(): void {
+    if (this.hasPaused) return;
+    this.pause?.cancel();
+    this.pause = this.context.clock.setTimer(0, () => (this.hasPaused = this.starting === 0));
+  }
+
   private async createRef<C extends object>(definition: ConfigClassDefinition<C>): Promise<LiveConfigRef<C>> {
-    const { secrets, declarations, running, startup } = this.context;
+    const { secrets, declarations, running } = this.context;
     const reader = this.context.reader();
-    const name = reader.ask(definition.namespace ?? '');
+    const isFirstReader = !reader.requested(namespaceName(reader.settings, definition.namespace ?? ''))?.view;
+    const namespace = reader.requested(reader.ask(definition.namespace ?? ''))!;
     const known = secrets.all.map(({ text }) => text);
-    declarations.addClass(name, definition, reader.settings.environment, known);
+    declarations.addClass(namespace.name, definition, reader.settings.environment, known);
     // A ref reads until the client closes.
-    const stopReading = running.open(name);
-    const removePaths = startup.addClass(name, definition);
+    const stopReading = running.open(namespace.name);
     this.starting += 1;
     try {
-      return this.start(definition, reader, await reader.settled(name));
+      await reader.settled(namespace);
+      return this.start(definition, reader, namespace, isFirstReader);
     } catch (error) {
       stopReading();
-      removePaths();
-      const tracked = reader.find(name);
-      // With an earlier rejection, the class may have failed on that release and not on the view that was kept.
-      if (tracked?.view !== undefined && tracked.rejection === undefined) this.failedViews.add(tracked.view);
       throw error;
     } finally {
       this.starting -= 1;
+      this.awaitPause();
+      reader.updated();
       this.starts.next();
     }
   }
 
+  /** @param isFirstReader true when the namespace had no view before this class requested it. */
   private start<C extends object>(
     definition: ConfigClassDefinition<C>,
     reader: ConfigReader,
-    tracked: TrackedNamespace,
+    namespace: RequestedNamespace,
+    isFirstReader: boolean,
   ): LiveConfigRef<C> {
-    const { secrets, running, startup, freshness } = this.context;
-    const { name } = tracked;
-    const { value, view, reason: startReason } = startValue(definition, reader, tracked, running);
+    const { secrets, startup, freshness } = this.context;
+    const { admission, settings } = reader;
+    const { name } = namespace;
+    const { value, view, reason } = startValue(definition, reader, namespace);
     // The view may be a fallback from the cache, which no change announces.
     secrets.remember([view], 'applied');
-    let kept = view;
-    const judge = (reason: string | undefined): void => {
-      if (reason === undefined) kept = tracked.view ?? kept;
-      recordVerdict(reader, tracked, definition, reason === undefined ? undefined : { reason, kept });
-    };
-    if (startReason !== undefined) tracked.keepView(view);
-    judge(startReason);
-    if (startReason !== undefined) this.returnToCache(reader, tracked);
+    if (reason !== undefined) admission.rejectAtStart(name, { name: definition.name, reason });
+    if (reason !== undefined && view !== namespace.accepted) {
+      const hasReturned = !this.isServing && admission.returnToCache(name, view, true);
+      if (!hasReturned && isFirstReader) admission.returnToCache(name, view, false);
+    }
+    const removePaths = startup.addClass(name, definition);
     startup.received(name, view);
-    const effective = (released: DocumentView): DocumentView => startup.effective(name, released);
-    const first =
-      effective(view) === view
-        ? { value }
-        : evaluateEffective(definition, view, effective(view), reader.settings);
-    if ('violations' in first)
-      throw new ConfigInvalidError(shownName(reader.settings, name), view.revision, first.violations);
-    running.started(name, definition);
-    const source = { freshness: () => freshness(reader.freshness(name)), judge, effective };
+    const source: RefSource = {
+      freshness: () => freshness(reader.freshness(name)),
+      effective: (released, replaced) => startup.effective(name, released, replaced),
+    };
+    const effective = source.effective(view);
+    const first = effective === view ? { value } : evaluateEffective(definition, view, effective, settings);
+    if ('violations' in first) {
+      removePaths();
+      admission.noteStart(name, definition, first.violations.join('; '));
+      throw new ConfigInvalidError(view.namespace, view.revision, first.violations);
+    }
+    admission.noteStart(name, definition);
+    if (view !== namespace.accepted) {
+      const message = `${definition.name} alone uses release ${view.release} of '${view.namespace}', and the rest of this process release ${namespace.accepted?.release}; roll back, or release values that all config classes accept`;
+      settings.warn({ code: 'release-rejected', namespace: view.namespace, message });
+      // The restart-only values of the new class apply to every reader, and must not arrive with a later release.
+      this.convertEach(name, (ref) => ref.view);
+    }
     return this.register(name, definition, source, { value: first.value, view });
   }
 
-  /** The other namespaces of the rejected release return to the cache too, and so do their startup values. */
-  private returnToCache(reader: ConfigReader, rejected: TrackedNamespace): void {
-    const { startup } = this.context;
-    for (const { name, view } of reader.asked) startup.withdraw(name, view);
-    reader.rejectedAtStart(rejected);
-    for (const { name, current } of reader.asked) startup.received(name, current);
-    // A class that has started already would otherwise change its restart-only values with the next release.
-    const { name, view } = rejected;
-    for (const announce of view === undefined ? [] : this.adopt(name, view, 'change')) announce();
+  /** Converts values that no release brings. A class that rejects them keeps its own. */
+  private convertEach(name: string, viewFor: (ref: AnyRef) => DocumentView): void {
+    const announcements = this.of(name).flatMap((ref) => {
+      const result = ref.evaluate(viewFor(ref));
+      return 'violations' in result ? [] : (ref.adopt(viewFor(ref), result.value, 'change') ?? []);
+    });
+    for (const announce of announcements) announce();
   }
 
   private async createPlainRef<C extends object>(
@@ -214,7 +233,6 @@ export class ClassRefs {
     // The status covers no plain keys, so a rejected value is dropped without a report.
     const refSource: RefSource = {
       freshness: () => source.freshness,
-      judge: () => undefined,
       effective: (same) => same,
     };
     return this.register(`keys:${prefix}`, definition, refSource, { value: result.value, view });
@@ -225,24 +243,10 @@ export class ClassRefs {
     if (source === undefined) {
       const { prefixedWatches, clock } = this.context;
       source = new PlainClassSource(prefix, prefixedWatches.state(prefix), clock, (view) => {
-        for (const announce of this.adopt(`keys:${prefix}`, view, 'change')) announce();
+        this.convertEach(`keys:${prefix}`, () => view);
       });
       this.plainSources.set(prefix, source);
     }
     return source;
   }
-}
-
-function recordVerdict(
-  reader: ConfigReader,
-  tracked: TrackedNamespace,
-  configClass: ClassIdentity,
-  rejection: ClassRejection | undefined,
-): void {
-  if (rejection !== undefined && tracked.refusals.get(configClass)?.reason !== rejection.reason) {
-    const namespace = shownName(reader.settings, tracked.name);
-    const message = `${configClass.name} keeps its last good value; release ${tracked.view?.release ?? ''} of '${namespace}' was rejected: ${rejection.reason}`;
-    reader.settings.warn({ code: 'release-rejected', message, namespace });
-  }
-  reader.judge(tracked.name, configClass, rejection);
 }

@@ -9,7 +9,8 @@ import {
   frozenValue,
   type ValueFallbacks,
 } from './class-values.js';
-import { type ConfigClassDefinition } from '../model/config-class.js';
+import { type RegisteredClass } from '../admitting/admission-state.js';
+import { type ConfigClassDefinition, type ConfigValidation } from '../model/config-class.js';
 import { type ConfigFreshness, type DocumentView } from '../model/document-view.js';
 import { fingerprintOfPart, keysThatDiffer, valuesDiffer } from '../values/converted-values.js';
 import { isSameFingerprint } from '../values/fingerprint.js';
@@ -50,14 +51,12 @@ export interface ConfigRef<C> {
 /** The source of a ref: a namespace of the center, or plain keys. */
 export interface RefSource {
   freshness(): ConfigFreshness;
-  /** Called with the reason when the newest view is refused, and with undefined when it is accepted. */
-  judge(refusal: string | undefined): void;
   /** The view with the startup values of restart-only paths. */
-  effective(view: DocumentView): DocumentView;
+  effective(view: DocumentView, replaced?: DocumentView): DocumentView;
 }
 
 /** The ref for one config class. Invariant: `value` was accepted as a whole, and comes from one view. */
-export class LiveConfigRef<C extends object> implements ConfigRef<C> {
+export class LiveConfigRef<C extends object> implements ConfigRef<C>, RegisteredClass {
   private readonly changes = new Subject<ConfigChange<C>>();
   readonly changes$: Observable<ConfigChange<C>>;
   /** Like `changes$`, but a subscriber does not keep the process running. */
@@ -72,7 +71,7 @@ export class LiveConfigRef<C extends object> implements ConfigRef<C> {
     private readonly surroundings: ValueFallbacks & Holder,
     private readonly source: RefSource,
     value: C,
-    private view: DocumentView,
+    public view: DocumentView,
   ) {
     this.current = frozenValue(value);
     this.changes$ = heldWhileSubscribed(surroundings, this.changes.asObservable());
@@ -117,18 +116,12 @@ export class LiveConfigRef<C extends object> implements ConfigRef<C> {
   }
 
   /**
-   * Takes over the values of a view if they are valid. Returns a function that emits the change, which is
-   * called when all other refs have their values too. Returns undefined when nothing changed.
+   * Takes over an admitted value. Returns a function that emits the change, which is called when all other refs have
+   * their values too. Returns undefined when nothing changed.
    */
-  adopt(view: DocumentView, cause: BatchCause): (() => void) | undefined {
-    const result = this.evaluate(view);
-    if ('violations' in result) {
-      this.source.judge(result.violations.join('; '));
-      return undefined;
-    }
-    this.source.judge(undefined);
+  adopt(view: DocumentView, value: C, cause: BatchCause): (() => void) | undefined {
     const previous = this.current;
-    const current = frozenValue(result.value);
+    const current = frozenValue(value);
     this.view = view;
     if (!valuesDiffer(previous, current)) return undefined;
     const changedKeys = keysThatDiffer(previous, current);
@@ -183,19 +176,11 @@ export class LiveConfigRef<C extends object> implements ConfigRef<C> {
     this.changes.complete();
   }
 
-  private evaluate(view: DocumentView): ReturnType<typeof evaluateEffective<C>> {
-    const result = evaluateEffective(this.definition, view, this.source.effective(view), this.surroundings);
+  evaluate(view: DocumentView, replaced?: DocumentView): ConfigValidation<C> {
+    const effective = this.source.effective(view, replaced);
+    const result = evaluateEffective(this.definition, view, effective, this.surroundings);
     if ('violations' in result) return result;
     const violations = [...this.rules].flatMap((rule) => rule(result.value) ?? []);
     return violations.length === 0 ? result : { violations };
   }
-}
-
-/** The reason why config classes reject a view; undefined when all accept it. */
-export function rejectionOf(refs: readonly LiveConfigRef<object>[], view: DocumentView): string | undefined {
-  const reasons = refs.flatMap((ref) => {
-    const violations = ref.violations(view);
-    return violations.length === 0 ? [] : [`${ref.name}: ${violations.join('; ')}`];
-  });
-  return reasons.length === 0 ? undefined : reasons.join('; ');
 }

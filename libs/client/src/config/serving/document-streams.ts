@@ -1,6 +1,7 @@
 import { distinctUntilChanged, EMPTY, filter, finalize, map, merge, type Observable, of } from 'rxjs';
 import { type ClassRefs } from './class-refs.js';
-import { type ConfigReader, type ViewChange } from '../admitting/config-reader.js';
+import { type ConfigReader } from '../admitting/config-reader.js';
+import { type ViewChange } from '../admitting/release-admission.js';
 import { type Declarations } from './declarations.js';
 import { type DocumentView, type NamespaceStatus } from '../model/document-view.js';
 import { type FreezeWatch } from '../admitting/freeze-watch.js';
@@ -8,7 +9,7 @@ import { namespaceName } from '../model/config-options.js';
 import { type Outcomes } from './outcomes.js';
 import { sameStatuses, sameViews } from './snapshot-equality.js';
 import { type StartupValues } from './startup-values.js';
-import { type TrackedNamespace } from '../receiving/tracked-namespace.js';
+import { type RequestedNamespace } from '../admitting/admission-state.js';
 import { type Consumers } from './consumers.js';
 
 export interface StreamDependencies {
@@ -43,7 +44,7 @@ export class DocumentStreams {
   document$(namespace: string): Observable<DocumentView> {
     const { reader, changes$ } = this.context;
     const name = this.request(namespace);
-    const view = reader.view(name);
+    const view = reader.requested(name)?.view;
     const later$ = changes$.pipe(
       map((change) => change.views.get(name)),
       filter((changed) => changed !== undefined),
@@ -55,7 +56,7 @@ export class DocumentStreams {
     const { reader, changes$, classes } = this.context;
     const name = this.request(namespace);
     const accepted$ = merge(changes$, classes.starts$, of(undefined)).pipe(
-      map(() => classes.accepted(reader.find(name))),
+      map(() => classes.accepted(reader.requested(name))),
       filter((view) => view !== undefined),
       distinctUntilChanged(),
     );
@@ -65,7 +66,7 @@ export class DocumentStreams {
   snapshot$(): Observable<ReadonlyMap<string, DocumentView>> {
     const { reader, changes$, consumers } = this.context;
     return merge(of(undefined), changes$, reader.news$).pipe(
-      filter(() => reader.asked.length > 0 && reader.asked.every((tracked) => reader.isSettled(tracked))),
+      filter(() => reader.asked.length > 0 && reader.asked.every((each) => reader.isSettled(each))),
       map(() => this.viewsOf(reader.asked)),
       distinctUntilChanged(sameViews),
       finalize(consumers.open()),
@@ -75,7 +76,7 @@ export class DocumentStreams {
   /** Emits while the store has confirmed all requested namespaces. */
   live$(): Observable<unknown> {
     const { reader, freezes } = this.context;
-    const isLive = ({ freshness, view, isValidating }: TrackedNamespace): boolean =>
+    const isLive = ({ watch: { freshness }, view, isValidating }: RequestedNamespace): boolean =>
       freshness !== undefined &&
       freezes.freshness(freshness).kind === 'live' &&
       !(isValidating && view?.freshness.kind !== 'live');
@@ -102,7 +103,7 @@ export class DocumentStreams {
     return merge(of(undefined), this.context.reader.news$, this.context.freezes.changes$);
   }
 
-  private viewsOf(asked: readonly TrackedNamespace[]): ReadonlyMap<string, DocumentView> {
+  private viewsOf(asked: readonly RequestedNamespace[]): ReadonlyMap<string, DocumentView> {
     const views = asked.flatMap(({ name, view }) =>
       view === undefined ? [] : this.context.startup.effective(name, view),
     );

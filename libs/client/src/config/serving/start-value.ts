@@ -4,39 +4,48 @@ import { type ConfigClassDefinition } from '../model/config-class.js';
 import { shownName } from '../model/config-options.js';
 import { type ConfigReader } from '../admitting/config-reader.js';
 import { type DocumentView } from '../model/document-view.js';
-import { type Consumers } from './consumers.js';
 import { type TrackedNamespace } from '../receiving/tracked-namespace.js';
+import { type RequestedNamespace } from '../admitting/admission-state.js';
 
-/** The first value of a config class. @throws ConfigInvalidError, ConfigUnavailableError. */
+interface StartValue<C> {
+  readonly value: C;
+  readonly view: DocumentView;
+  /** Set when the class rejects the newest view. */
+  readonly reason?: string;
+}
+
+/**
+ * The first value of a config class. It prefers the view that the other readers have, then the newest one, and then the
+ * cached one. @throws ConfigInvalidError, ConfigUnavailableError.
+ */
 export function startValue<C extends object>(
   definition: ConfigClassDefinition<C>,
   reader: ConfigReader,
-  tracked: TrackedNamespace,
-  running: Consumers,
-): { readonly value: C; readonly view: DocumentView; readonly reason?: string } {
-  const { view, rejection } = tracked;
-  const shown = shownName(reader.settings, tracked.name);
+  namespace: RequestedNamespace,
+): StartValue<C> {
+  const { name, view, accepted, rejection } = namespace;
+  const shown = shownName(reader.settings, name);
   const keepsLast = definition.onInvalid !== 'fail';
-  const isDocumentRejected = rejection !== undefined && tracked.refusals.size === 0;
+  const isDocumentRejected = rejection !== undefined && namespace.classRejections.length === 0;
   if (isDocumentRejected && (view === undefined || !keepsLast)) {
-    throw new ConfigInvalidError(shown, tracked.live?.revision ?? 0n, [rejection.message]);
+    throw new ConfigInvalidError(shown, namespace.watch.live?.revision ?? 0n, [rejection.message]);
   }
-  if (view === undefined) throw unavailable(shown, reader, tracked);
+  if (view === undefined) throw unavailable(shown, reader, namespace.watch);
+  const startWith = (earlier: DocumentView | undefined): StartValue<C> | undefined => {
+    const result = earlier && evaluateClass(definition, earlier, reader.settings);
+    return result && 'value' in result ? { value: result.value, view: earlier } : undefined;
+  };
+  const kept = accepted === view ? undefined : startWith(accepted);
   const result = evaluateClass(definition, view, reader.settings);
-  if (!('violations' in result)) return { value: result.value, view };
+  if (!('violations' in result)) return kept ?? { value: result.value, view };
   const reason = result.violations.join('; ');
-  const cached = keepsLast ? reader.cachedView(tracked.name) : undefined;
-  const instead = cached && evaluateClass(definition, cached, reader.settings);
-  if (cached === undefined || instead === undefined || 'violations' in instead) {
-    // The hint names the environment as `conclave config` does. A user who has released for another
-    // environment sees the mistake.
-    const place = `${tracked.name} in '${reader.settings.env}'`;
-    const hint = view.exists ? [] : [`nothing is released for ${place}`];
-    running.failedToStart(tracked, definition, reason);
-    reader.keepOutOfCache(tracked);
-    throw new ConfigInvalidError(shown, view.revision, [...result.violations, ...hint]);
-  }
-  return { value: instead.value, view: cached, reason };
+  const instead = keepsLast ? (kept ?? startWith(reader.cachedView(name))) : undefined;
+  if (instead !== undefined) return { ...instead, reason };
+  // The hint names the environment as `conclave config` does. A user who has released for another
+  // environment sees the mistake.
+  const hint = view.exists ? [] : [`nothing is released for ${name} in '${reader.settings.env}'`];
+  reader.admission.noteStart(name, definition, reason);
+  throw new ConfigInvalidError(shown, view.revision, [...result.violations, ...hint]);
 }
 
 function unavailable(shown: string, reader: ConfigReader, tracked: TrackedNamespace): ConfigUnavailableError {

@@ -99,9 +99,14 @@ export class StartupValues {
     this.effectiveViews = new WeakMap();
   }
 
-  /** The view with the startup values in place of changed ones. The same object if there are none. */
-  effective(name: string, view: DocumentView): DocumentView {
+  /**
+   * The view with the startup values in place of changed ones. The same object if there are none.
+   *
+   * @param replaced a first view that counts as withdrawn.
+   */
+  effective(name: string, view: DocumentView, replaced?: DocumentView): DocumentView {
     if (this.rulesOf(name).length === 0) return view;
+    if (replaced !== undefined) return withValuesOf(this.differences(name, view, replaced), view);
     const made = this.effectiveViews.get(view) ?? withValuesOf(this.differences(name, view), view);
     this.effectiveViews.set(view, made);
     return made;
@@ -141,8 +146,8 @@ export class StartupValues {
   }
 
   /** Each changed path, with the view that has its startup value. The oldest rule for a path applies. */
-  differences(name: string, view: DocumentView): ReadonlyMap<string, DocumentView> {
-    const rules = this.rulesOf(name).filter(({ startup }) => startup !== undefined);
+  differences(name: string, view: DocumentView, replaced?: DocumentView): ReadonlyMap<string, DocumentView> {
+    const rules = this.rulesOf(name).filter(({ startup }) => startup !== undefined && startup !== replaced);
     const found = new Map<string, DocumentView>();
     if (rules.every(({ startup }) => startup === view)) return found;
     for (const path of pathsOf([view, ...rules.map(({ startup }) => startup)])) {

@@ -64,7 +64,7 @@ function explain({ settings, asked }: ConfigReader, name: string, read: Readonly
     const listed = names.slice(0, listedMax).map((each) => `'${shownName(settings, each)}'`);
     return listed.join(', ') + (names.length > listedMax ? ` and ${names.length - listedMax} more` : '');
   };
-  const dependents = asked.filter(({ bases }) => bases.includes(name)).map((tracked) => tracked.name);
+  const dependents = asked.filter(({ watch }) => watch.bases.includes(name)).map((each) => each.name);
   return dependents.length > 0
     ? `overrides of a base are not inherited; move its values to ${list(dependents)}`
     : `this process has not read that namespace so far, only ${list([...read])}; check the name`;

@@ -5,14 +5,14 @@ import { type Telemetry } from '../../base/telemetry.js';
 import { cacheWarning, failedStartWarning } from './cache-warning.js';
 import { type ClassRefs } from './class-refs.js';
 import { type ConfigSettings } from '../model/config-options.js';
-import { type ViewChange } from '../admitting/config-reader.js';
+import { type ViewChange } from '../admitting/release-admission.js';
 import { type DocumentView } from '../model/document-view.js';
 import { isTouched } from './environment-layer.js';
 import { type KnownSecrets } from '../model/known-secrets.js';
 import { type Outcomes } from './outcomes.js';
 import { tracedApplying } from './observed-config.js';
 import { type StartupValues, type WithheldPath } from './startup-values.js';
-import { type TrackedNamespace } from '../receiving/tracked-namespace.js';
+import { type RequestedNamespace } from '../admitting/admission-state.js';
 import { changedPaths } from './view-changes.js';
 
 export interface DeliveryDependencies {
@@ -21,7 +21,7 @@ export interface DeliveryDependencies {
   readonly startup: StartupValues;
   readonly classes: ClassRefs;
   readonly outcomes: Outcomes;
-  readonly find: (name: string) => TrackedNamespace | undefined;
+  readonly find: (name: string) => RequestedNamespace | undefined;
   /** The location of the last run's state, if a start without the store uses that. */
   readonly fallback: () => string | undefined;
   /** True while the start uses the last run, because a resource has failed the previous one. */
@@ -37,7 +37,7 @@ export interface DeliveryDependencies {
  */
 export class ViewDelivery {
   private readonly changes = new Subject<ViewChange>();
-  /** Hot. Emits after the config classes have validated the views, even if one of them rejects a view. */
+  /** Hot. Emits after the config classes have their values, even if one of them rejects a view. */
   readonly changes$: Observable<ViewChange> = this.changes.asObservable();
   /** The paths of the last restart warning, by `app/namespace`. */
   private readonly warnedPaths = new Map<string, string>();
@@ -47,19 +47,26 @@ export class ViewDelivery {
   constructor(private readonly context: DeliveryDependencies) {}
 
   deliver(change: ViewChange): void {
-    this.context.secrets.remember(change.views.values(), 'applied');
+    const { secrets, startup, classes, outcomes, telemetry } = this.context;
+    const { views, accepted, values, withdrawn, cause } = change;
+    const newest = new Map([...views, ...accepted]);
+    secrets.remember(new Set([...views.values(), ...accepted.values()]), 'applied');
     this.tellOfCache(change);
-    for (const [name, view] of change.views) this.context.startup.received(name, view);
-    tracedApplying(this.context.telemetry, change, () => {
-      const announcements = [...change.views].map(([name, view]) =>
-        this.context.classes.adopt(name, view, change.cause),
-      );
-      for (const [at, [name, view]] of [...change.views].entries())
-        this.keep(name, view, announcements[at]!.length > 0);
+    for (const [name, view] of withdrawn) {
+      startup.withdraw(name, view);
+      outcomes.of(name).accepted = undefined;
+    }
+    for (const [name, view] of accepted) startup.received(name, view);
+    tracedApplying(telemetry, change, () => {
+      const announcements = [...newest.keys()].map((name) => classes.adopt(name, values, cause));
+      for (const [at, [name, view]] of [...newest].entries()) {
+        const effect = announcements[at]!.length > 0 ? 'changed' : 'none';
+        outcomes.received(name, view, accepted.has(name) ? effect : 'rejected');
+      }
       for (const announce of announcements.flat()) announce();
       this.changes.next(change);
     });
-    for (const name of change.views.keys()) {
+    for (const name of newest.keys()) {
       this.warnOfRestart(name);
       this.warnOfStartupReads(name);
     }
@@ -95,7 +102,7 @@ export class ViewDelivery {
   }
 
   warnOfStartupReads(name: string): void {
-    const view = this.context.find(name)?.current;
+    const view = this.context.find(name)?.accepted;
     if (view === undefined) return;
     const reads = this.context.startup
       .reads(name, view)
@@ -114,13 +121,6 @@ export class ViewDelivery {
     this.changes.complete();
   }
 
-  private keep(name: string, view: DocumentView, hasChanged: boolean): void {
-    const tracked = this.context.find(name);
-    tracked?.keepView();
-    const effect = hasChanged ? 'changed' : 'none';
-    this.context.outcomes.received(name, view, tracked?.current === view ? effect : 'rejected');
-  }
-
   /**
    * Warns once when the configuration comes from the cache. Later views never do, once the store has
    * answered.
@@ -137,7 +137,7 @@ export class ViewDelivery {
   }
 
   private warnOfRestart(name: string): void {
-    const view = this.context.find(name)?.current;
+    const view = this.context.find(name)?.accepted;
     if (view === undefined) return;
     const paths = this.withheld(name, view)
       .map(({ path }) => `'${path}'`)

@@ -1,0 +1,107 @@
+import { type ConfigValidation } from '../model/config-class.js';
+import { type ConfigFreshness, type DocumentView, type NamespaceStatus } from '../model/document-view.js';
+import { type DocumentLayers, inputsOf } from '../receiving/effective-document.js';
+import { type Rejection } from '../receiving/release-gate.js';
+import { type TrackedNamespace } from '../receiving/tracked-namespace.js';
+
+/** A config class that has a value. */
+export interface RegisteredClass {
+  readonly name: string;
+  /** The view that its value comes from. */
+  readonly view: DocumentView;
+  /** Changes nothing. @param replaced a first view whose restart-only values would be withdrawn. */
+  evaluate(view: DocumentView, replaced?: DocumentView): ConfigValidation<object>;
+}
+
+/** The reason why one config class rejects a view. */
+export interface ClassRejection {
+  readonly name: string;
+  readonly reason: string;
+}
+
+/** The inputs of a namespace, with either their view or the reason why they get none. */
+export interface Candidate {
+  readonly parts: DocumentLayers;
+  readonly view?: DocumentView | undefined;
+  readonly refusal?: string | undefined;
+}
+
+/**
+ * What was decided about a requested namespace. Only `ReleaseAdmission` changes it.
+ *
+ * Invariant: every config class has its value from `accepted`, except one that has fallen back alone at its start.
+ */
+export class AdmissionState {
+  /** The newest inputs, which wait for a decision while `isValidating` is set. */
+  received: Candidate | undefined;
+  isValidating = false;
+  /** The inputs of the last decision, and of the last one that accepted its inputs. */
+  decided: DocumentLayers | undefined;
+  passed: DocumentLayers | undefined;
+  /** The reason why the decided inputs did not become `view`. */
+  refusal: string | undefined;
+  /** The newest view that the validators have accepted. */
+  view: DocumentView | undefined;
+  classRejections: readonly ClassRejection[] = [];
+  /** Set when a config class rejects `view` and has nothing to fall back to. */
+  failedStart: (ClassRejection & { readonly definition: object }) | undefined;
+  /** The view of all validated readers. */
+  accepted: DocumentView | undefined;
+
+  constructor(
+    readonly name: string,
+    readonly watch: TrackedNamespace,
+    readonly classes: () => readonly RegisteredClass[],
+  ) {}
+
+  /** The newest release if it is not applied, with the reason. */
+  get rejection(): Rejection | undefined {
+    if (this.storeRejection !== undefined) return this.storeRejection;
+    return this.isRejected ? this.rejectionFor(this.refusal ?? reasonsOf(this.classRejections)) : undefined;
+  }
+
+  /** Set when the newest release in the store cannot be read, unless a pinned document replaces it. */
+  get storeRejection(): Rejection | undefined {
+    return this.decided?.pinned === undefined ? this.watch.live?.rejected : undefined;
+  }
+
+  /** True when the newest documents could not be combined, or a validator or config class rejects them. */
+  get isRejected(): boolean {
+    return this.classRejections.length > 0 || this.refusal !== undefined;
+  }
+
+  /** A rejection of the newest document, whether it comes from the store, the cache or a pinned file. */
+  rejectionFor(message: string): Rejection {
+    const { head, gray } = this.decided?.release ?? {};
+    return { message, release: head?.release ?? 0n, sha256: head?.sha256 ?? '', gray };
+  }
+
+  /** The oldest view that is in use. */
+  get running(): DocumentView | undefined {
+    return this.classes().reduce(
+      (oldest, { view }) => (oldest === undefined || view.revision < oldest.revision ? view : oldest),
+      this.accepted,
+    );
+  }
+
+  get source(): DocumentLayers['source'] | undefined {
+    return inputsOf(this.view)?.source;
+  }
+
+  status(unknown: ConfigFreshness): NamespaceStatus {
+    const { view, rejection, source, watch } = this;
+    const isWatched = source === 'server' || source === 'default';
+    const freshness = (isWatched ? watch.freshness : undefined) ?? view?.freshness ?? unknown;
+    const error = rejection?.message ?? (view === undefined ? watch.failure?.message : undefined);
+    const found = view === undefined ? 'loading' : view.exists ? 'applied' : 'missing';
+    const state = rejection === undefined ? found : 'rejected';
+    const release = this.running?.release ?? '';
+    return { release, state, ...(error === undefined ? {} : { error }), freshness };
+  }
+}
+
+export type RequestedNamespace = Readonly<AdmissionState>;
+
+export function reasonsOf(rejections: readonly ClassRejection[]): string {
+  return rejections.map(({ name, reason }) => `${name}: ${reason}`).join('; ');
+}

@@ -1,0 +1,103 @@
+import { type DocumentView } from '../model/document-view.js';
+import { documentOrRefusal, inputsOf, isSameInput } from '../receiving/effective-document.js';
+import {
+  type Candidate,
+  type ClassRejection,
+  type RegisteredClass,
+  type RequestedNamespace,
+} from './admission-state.js';
+
+export interface Update extends Candidate {
+  readonly namespace: RequestedNamespace;
+}
+
+export interface Converted {
+  readonly view: DocumentView;
+  readonly value: object;
+}
+
+/** Either `accepted` and the values of all classes, or neither. With a rejection, they are from the kept release. */
+export interface Decision extends Update {
+  readonly classRejections?: readonly ClassRejection[];
+  readonly accepted?: DocumentView | undefined;
+  readonly values?: ReadonlyMap<RegisteredClass, Converted> | undefined;
+}
+
+/**
+ * Evaluates updates against all validators and config classes, and changes nothing. It yields the views that the
+ * validators must check, and continues with their violations.
+ */
+export function* evaluate(
+  updates: readonly Update[],
+  requested: readonly RequestedNamespace[],
+): Generator<readonly DocumentView[], readonly Decision[], readonly string[]> {
+  const viewsWith = (among: readonly Decision[], key: 'view' | 'accepted'): readonly DocumentView[] =>
+    requested.flatMap(
+      (each) => among.find(({ namespace }) => namespace === each)?.[key] ?? each.accepted ?? [],
+    );
+  const violations = updates.some(({ view }) => view !== undefined) ? yield viewsWith(updates, 'view') : [];
+  const validated = violations.length === 0 ? updates : updates.map((one) => refused(one, violations));
+  const decisions = decide(validated);
+  if (decisions.every(({ accepted }) => accepted === undefined)) return decisions;
+  if (decisions.every(({ accepted, view }) => accepted === view)) return decisions;
+  // Validators compare namespaces, and have not seen the combination that would run.
+  const remaining = yield viewsWith(decisions, 'accepted');
+  // Classes may have registered meanwhile.
+  return decide(validated).map((decision) => {
+    if (remaining.length === 0) return decision;
+    const isPassing = decision.accepted === decision.view;
+    return isPassing ? refused(decision, remaining) : { ...decision, accepted: undefined, values: undefined };
+  });
+}
+
+/** Converts a view for all classes of a namespace. The values are undefined if any class rejects its view. */
+export function convert(
+  { classes }: RequestedNamespace,
+  viewFor: (registered: RegisteredClass) => DocumentView,
+  replaced?: DocumentView,
+): Pick<Decision, 'values'> & { readonly classRejections: readonly ClassRejection[] } {
+  const values = new Map<RegisteredClass, Converted>();
+  const classRejections: ClassRejection[] = [];
+  for (const registered of classes()) {
+    const view = viewFor(registered);
+    const result = registered.evaluate(view, replaced);
+    if ('violations' in result)
+      classRejections.push({ name: registered.name, reason: result.violations.join('; ') });
+    else values.set(registered, { view, value: result.value });
+  }
+  return classRejections.length === 0 ? { values, classRejections } : { classRejections };
+}
+
+function refused({ namespace, parts, refusal }: Update, violations: readonly string[]): Update {
+  return { namespace, parts, refusal: refusal ?? violations.join('; ') };
+}
+
+function decide(updates: readonly Update[]): readonly Decision[] {
+  // If only the override file is rejected, the kept releases would be the same candidate again.
+  const hasOtherRelease = updates.some(({ namespace, parts }) => {
+    const running = inputsOf(namespace.running);
+    return running !== undefined && !isSameInput({ ...running, override: parts.override }, parts);
+  });
+  return updates.map((update) => {
+    const { namespace, view } = update;
+    const result = view && convert(namespace, () => view);
+    if (result?.values !== undefined) return { ...update, ...result, accepted: view };
+    return { ...update, ...result, ...(hasOtherRelease && overrideOfKept(update)) };
+  });
+}
+
+/** Applies an edit of the override file to the release that the process keeps, if all classes accept that. */
+function overrideOfKept({ namespace, parts: { override } }: Update): Pick<Decision, 'accepted' | 'values'> {
+  const edited = (view: DocumentView): DocumentView | undefined => {
+    const inputs = inputsOf(view);
+    return inputs && inputs.override !== override
+      ? documentOrRefusal({ ...inputs, override }).view
+      : undefined;
+  };
+  const accepted = namespace.accepted && edited(namespace.accepted);
+  if (accepted === undefined) return {};
+  const { values } = convert(namespace, ({ view }) =>
+    view === namespace.accepted ? accepted : (edited(view) ?? view),
+  );
+  return values === undefined ? {} : { accepted, values };
+}
