@@ -74,20 +74,26 @@ function refused({ namespace, parts, refusal }: Update, violations: readonly str
 
 function decide(updates: readonly Update[]): readonly Decision[] {
   // If only the override file is rejected, the kept releases would be the same candidate again.
-  const hasOtherRelease = updates.some(({ namespace, parts }) => {
-    const running = inputsOf(namespace.running);
-    return running !== undefined && !isSameInput({ ...running, override: parts.override }, parts);
-  });
+  const hasOtherRelease = updates.some((update) => !hasKeptRelease(update));
   return updates.map((update) => {
     const { namespace, view } = update;
     const result = view && convert(namespace, () => view);
     if (result?.values !== undefined) return { ...update, ...result, accepted: view };
-    return { ...update, ...result, ...(hasOtherRelease && overrideOfKept(update)) };
+    const kept = hasOtherRelease ? overrideOfKept(update) : undefined;
+    // The validators may have rejected only the release of another namespace.
+    if (kept !== undefined && hasKeptRelease(update))
+      return { namespace, parts: update.parts, view: kept.accepted, ...kept };
+    return { ...update, ...result, ...kept };
   });
 }
 
+function hasKeptRelease({ namespace, parts }: Update): boolean {
+  const running = inputsOf(namespace.running);
+  return running !== undefined && isSameInput({ ...running, override: parts.override }, parts);
+}
+
 /** Applies an edit of the override file to the release that the process keeps, if all classes accept that. */
-function overrideOfKept({ namespace, parts: { override } }: Update): Pick<Decision, 'accepted' | 'values'> {
+function overrideOfKept({ namespace, parts: { override } }: Update): Pick<Decision, 'accepted' | 'values'> | undefined {
   const edited = (view: DocumentView): DocumentView | undefined => {
     const inputs = inputsOf(view);
     return inputs && inputs.override !== override
@@ -95,9 +101,9 @@ function overrideOfKept({ namespace, parts: { override } }: Update): Pick<Decisi
       : undefined;
   };
   const accepted = namespace.accepted && edited(namespace.accepted);
-  if (accepted === undefined) return {};
+  if (accepted === undefined) return undefined;
   const { values } = convert(namespace, ({ view }) =>
     view === namespace.accepted ? accepted : (edited(view) ?? view),
   );
-  return values === undefined ? {} : { accepted, values };
+  return values && { accepted, values };
 }
