@@ -14,6 +14,8 @@ export type ConfigWarningCode =
   | 'validator-exited'
   /** A release was not applied; the last valid one stays in use. */
   | 'release-rejected'
+  /** A property that is declared as a boolean or number holds text that does not convert. */
+  | 'text-not-converted'
   /** A stored document violates the current format rules, and was corrected on read. */
   | 'document-corrected'
   /** The status of this instance could not be reported to the store. */

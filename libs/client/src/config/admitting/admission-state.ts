@@ -9,6 +9,8 @@ export interface RegisteredClass {
   readonly name: string;
   /** The view that its value comes from. */
   readonly view: DocumentView;
+  /** Names a problem of its value that rejects nothing. */
+  readonly notice: string | undefined;
   /** Changes nothing. @param replaced a first view whose restart-only values would be withdrawn. */
   evaluate(view: DocumentView, replaced?: DocumentView): ConfigValidation<object>;
 }

@@ -71,7 +71,7 @@ export function runningRelease(
     // Every center shows release 0 as pending. Without the namespace, the instance would count as up to date.
     if (view === undefined)
       return namespace.isValidating ? { state: 'applied', ...identityOf(undefined) } : undefined;
-    const known = { ...identityOf(inputs?.release), ...details, ...incompleteness(details.extends) };
+    const known = { ...identityOf(inputs?.release), ...details, ...problemsOf(namespace, details.extends) };
     if (!view.exists) return { state: 'missing', ...known };
     const effectOf = (document: string): Pick<AppliedRelease, 'outcome' | 'rotated'> => {
       const rotated = context.rotated(document);
@@ -153,12 +153,16 @@ function problemOf({ failure, live }: TrackedNamespace): string | undefined {
   return live?.rejected && `its release ${live.rejected.release} was rejected: ${live.rejected.message}`;
 }
 
-function incompleteness(bases: KeptRelease['extends']): Pick<AppliedRelease, 'error'> {
-  const problems = [...(bases ?? [])].flatMap(([name, { release, error }]) =>
+function problemsOf(
+  { classes }: RequestedNamespace,
+  bases: KeptRelease['extends'],
+): Pick<AppliedRelease, 'error'> {
+  const incomplete = [...(bases ?? [])].flatMap(([name, { release, error }]) =>
     error === undefined
       ? []
       : [`values inherited from ${name} are ${release === 0n ? 'missing' : 'out of date'}, because ${error}`],
   );
+  const problems = [...incomplete, ...classes().flatMap(({ notice }) => notice ?? [])];
   return problems.length === 0 ? {} : { error: shortened(problems.join('; ')) };
 }
 

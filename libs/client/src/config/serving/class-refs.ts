@@ -1,4 +1,5 @@
 import { type Observable, Subject } from 'rxjs';
+import { type OnConfigWarning } from '../../base/config-warning.js';
 import { ConfigInvalidError, ConfigUnavailableError, InvalidArgumentError } from '../../base/errors.js';
 import { type Holder } from '../../base/process-hold.js';
 import { type Clock, type Timer } from '../../base/runtime.js';
@@ -26,6 +27,7 @@ export interface ClassDependencies {
   readonly phase: ApplicationPhase;
   readonly prefixedWatches: Watches;
   readonly holder: Holder;
+  readonly warn: OnConfigWarning;
   /** @throws ClosedError, InvalidArgumentError */
   readonly reader: () => ConfigReader;
   /** @throws ClosedError */
@@ -112,6 +114,8 @@ export class ClassRefs {
     start: { readonly value: C; readonly view: DocumentView },
   ): LiveConfigRef<C> {
     const ref = new LiveConfigRef(definition, this.surroundings(), source, start.value, start.view);
+    if (ref.notice !== undefined)
+      this.context.warn({ code: 'text-not-converted', namespace: start.view.namespace, message: ref.notice });
     const refs = this.adopting.get(name) ?? new Set<AnyRef>();
     this.adopting.set(name, refs.add(ref as unknown as AnyRef));
     return ref;

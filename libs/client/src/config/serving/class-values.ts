@@ -30,6 +30,7 @@ import {
   variableSecrets,
 } from '../model/variable-secrets.js';
 import { recordConversion } from '../values/converted-values.js';
+import { noteUnconverted, unconvertedIn } from '../values/unconverted-text.js';
 import { type Fingerprint, fingerprintOf } from '../values/fingerprint.js';
 
 /** A shorter secret occurs in unrelated messages by coincidence. */
@@ -124,10 +125,12 @@ export function evaluateEffective<C extends object>(
   const released = evaluateClass(definition, view, surroundings);
   if (effective === view || 'violations' in released) return released;
   const result = evaluateClass(definition, effective, surroundings);
-  if (!('violations' in result)) return result;
-  return {
-    violations: result.violations.map((text) => `${text} (with the startup values of restart-only keys)`),
-  };
+  if ('violations' in result)
+    return {
+      violations: result.violations.map((text) => `${text} (with the startup values of restart-only keys)`),
+    };
+  noteUnconverted(result.value, [...unconvertedIn(released.value), ...unconvertedIn(result.value)]);
+  return result;
 }
 
 /** The paths of a class whose values come from environment variables. */

@@ -14,6 +14,7 @@ import { type ConfigClassDefinition, type ConfigValidation } from '../model/conf
 import { type ConfigFreshness, type DocumentView } from '../model/document-view.js';
 import { fingerprintOfPart, keysThatDiffer, valuesDiffer } from '../values/converted-values.js';
 import { isSameFingerprint } from '../values/fingerprint.js';
+import { newlyUnconverted, unconvertedNotice } from '../values/unconverted-text.js';
 import { observedCopy } from '../values/observed-copy.js';
 import { unobserved } from '../../base/snapshot-of.js';
 import { type ClassInputs } from './shared-value.js';
@@ -136,6 +137,11 @@ export class LiveConfigRef<C extends object> implements ConfigRef<C>, Registered
     return this.definition.name;
   }
 
+  /** Names text in the current value that should be a boolean or a number. */
+  get notice(): string | undefined {
+    return unconvertedNotice(this.name, this.current);
+  }
+
   /** Validates a view without taking over its values. */
   violations(view: DocumentView): readonly string[] {
     const result = this.evaluate(view);
@@ -180,7 +186,10 @@ export class LiveConfigRef<C extends object> implements ConfigRef<C>, Registered
     const effective = this.source.effective(view, replaced);
     const result = evaluateEffective(this.definition, view, effective, this.surroundings);
     if ('violations' in result) return result;
-    const violations = [...this.rules].flatMap((rule) => rule(result.value) ?? []);
+    const violations = [
+      ...newlyUnconverted(result.value, this.current),
+      ...[...this.rules].flatMap((rule) => rule(result.value) ?? []),
+    ];
     return violations.length === 0 ? result : { violations };
   }
 }

@@ -5,6 +5,7 @@ import { shownName } from '../model/config-options.js';
 import { type ConfigReader } from '../admitting/config-reader.js';
 import { type DocumentView } from '../model/document-view.js';
 import { type TrackedNamespace } from '../receiving/tracked-namespace.js';
+import { newlyUnconverted, unconvertedIn } from '../values/unconverted-text.js';
 import { type RequestedNamespace } from '../admitting/admission-state.js';
 
 interface StartValue<C> {
@@ -37,9 +38,16 @@ export function startValue<C extends object>(
   };
   const kept = accepted === view ? undefined : startWith(accepted);
   const result = evaluateClass(definition, view, reader.settings);
-  if (!('violations' in result)) return kept ?? { value: result.value, view };
+  const fallback = (): StartValue<C> | undefined =>
+    keepsLast ? (kept ?? startWith(reader.cachedView(name))) : undefined;
+  if (!('violations' in result)) {
+    // Text that does not convert stops no start. It only makes an earlier view without that text the better choice.
+    const earlier = unconvertedIn(result.value).length === 0 ? undefined : fallback();
+    const reason = earlier && newlyUnconverted(result.value, earlier.value).join('; ');
+    return earlier && reason ? { ...earlier, reason } : (kept ?? { value: result.value, view });
+  }
   const reason = result.violations.join('; ');
-  const instead = keepsLast ? (kept ?? startWith(reader.cachedView(name))) : undefined;
+  const instead = fallback();
   if (instead !== undefined) return { ...instead, reason };
   // The hint names the environment as `conclave config` does. A user who has released for another
   // environment sees the mistake.
