@@ -53,7 +53,7 @@ import { Services } from './services/services.js';
 import { Topics } from './services/topics.js';
 import { StoreAccess } from './store-access.js';
 import { logConnection, observedHost } from './telemetry/observed-host.js';
-import { inThisProcess, resolveOptions } from './url-options.js';
+import { addressesOf, inThisProcess, resolveOptions } from './url-options.js';
 import { type Watches } from './watch/watches.js';
 
 export interface RetryOptions {
@@ -201,7 +201,8 @@ export function assembleClient(given: ClientOptions, connect: Connect = remoteNe
   const isSimulated =
     (simulatedClockOf(options) ?? options.transport) !== undefined || connect !== remoteNetwork;
   const config = isSimulated ? options.config : inThisProcess(options, network.username);
-  const client = new StoreClient(store, runtime, backoff, keyPrefix, network, host, config, options);
+  const own: Host = { ...host, endpoints: addressesOf(options.endpoints) };
+  const client = new StoreClient(store, runtime, backoff, keyPrefix, network, own, config, options);
   return client;
 }
 
@@ -377,11 +378,12 @@ export class StoreClient implements ConclaveClient {
     const { absolute, watches: prefixedWatches, leases } = this.background;
     const { clock, random } = this.runtime;
     const { newBackoff, log } = this.context;
-    const { warn, telemetry } = this.host;
+    const { warn, telemetry, endpoints } = this.host;
     const holder = this.host;
     return {
       ...absolute,
       store,
+      endpoints,
       prefixedWatches,
       leases,
       clock,

@@ -108,6 +108,8 @@ export interface WatchWarning {
 export interface Host extends Holder {
   /** `host:pid`, to help operators who inspect keys. It need not be unique. */
   readonly identity: string;
+  /** The client's fixed endpoints as `host:port`, which tell the caches of two clusters apart. */
+  readonly endpoints?: readonly string[] | undefined;
   warn(warning: ClientWarning): void;
   /** Receives spans, metrics and log lines. Absent if telemetry is disabled. */
   readonly telemetry?: Telemetry;

@@ -25,6 +25,7 @@ interface StoredEntry {
 interface StoredState {
   readonly id: readonly string[];
   readonly clusterId: string;
+  readonly endpoints?: readonly string[] | undefined;
   readonly revision: string;
   readonly savedAt: number;
   readonly entries: readonly StoredEntry[];
@@ -38,6 +39,7 @@ export function encodeCachedState(
   const stored: StoredState = {
     id,
     clusterId: state.clusterId.toString(),
+    endpoints: state.endpoints,
     revision: state.revision.toString(),
     savedAt: state.savedAt,
     entries: state.entries.flatMap((entry) => storedEntry(id, entry, secrets)),
@@ -88,6 +90,7 @@ export function decodeCachedState(
   return {
     state: {
       clusterId: BigInt(stored.clusterId),
+      ...(stored.endpoints && { endpoints: stored.endpoints }),
       revision: BigInt(stored.revision),
       savedAt: stored.savedAt,
       entries: opened,

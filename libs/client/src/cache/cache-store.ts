@@ -4,6 +4,11 @@ import { type Revision } from '../base/entry.js';
 export interface CachedState {
   /** The cluster that the state was read from. A client ignores the cached state of another cluster. */
   readonly clusterId: bigint;
+  /**
+   * The endpoints of the clients that have saved it, as `host:port`. Until the store responds, a client ignores a state
+   * that lists none of its own. Absent in states of earlier versions.
+   */
+  readonly endpoints?: readonly string[];
   /** The newest revision that the state includes. */
   readonly revision: Revision;
   /** Milliseconds since the Unix epoch. */

@@ -2,6 +2,7 @@ import { Observable, type Subscriber, type Subscription } from 'rxjs';
 import { type ConfigWarningCode, type OnConfigWarning } from '../base/config-warning.js';
 import { type Clock, type Timer } from '../base/runtime.js';
 import { SlicedWork, type Steps } from '../base/sliced-work.js';
+import { type CacheOwner, endpointsAfter, whyForeign } from '../cache/cache-owner.js';
 import { type CachedState, type CacheStore, type PinnedState } from '../cache/cache-store.js';
 import { type WatchSignal } from './resuming-watch.js';
 import { StateFold } from './state-fold.js';
@@ -13,8 +14,7 @@ export interface StateKeeping {
   readonly id: readonly string[];
   readonly clock: Clock;
   readonly warn: OnConfigWarning;
-  /** Returns the id of the cluster that last answered this client; 0n if none has. */
-  readonly clusterIdSeen: () => bigint;
+  readonly owner: () => CacheOwner;
 }
 
 /**
@@ -56,6 +56,8 @@ class KeptState<T> {
   private lookTimer: Timer | undefined;
   private saveTimer: Timer | undefined;
   private hasSaved = false;
+  /** The cached state without its entries. */
+  private loaded: CachedState | undefined;
 
   constructor(
     reading: StateReading<T>,
@@ -99,20 +101,18 @@ class KeptState<T> {
   }
 
   private async load(): Promise<void> {
-    const { store, id, clusterIdSeen } = this.keeping;
+    const { store, id, owner } = this.keeping;
     let cached: CachedState | undefined;
     try {
       cached = await store.load(id);
     } catch (error) {
       this.warn('cache-unusable', `the cached state ${id.join(' ')} cannot be read: ${messageOf(error)}`);
     }
+    this.loaded = cached && { ...cached, entries: [] };
     if (cached === undefined || this.fold.isLive || this.subscriber.closed) return;
-    const seen = clusterIdSeen();
-    if (seen !== 0n && seen !== cached.clusterId) {
-      const [theirs, ours] = [cached.clusterId.toString(16), seen.toString(16)];
-      const message = `the cached state ${id.join(' ')} belongs to cluster ${theirs}, not ${ours}, and is ignored`;
-      return this.warn('cache-unusable', message);
-    }
+    const reason = whyForeign(cached, owner());
+    if (reason !== undefined)
+      return this.warn('cache-unusable', `the cached state ${id.join(' ')} ${reason}`);
     this.jobs.add(this.seed(cached));
   }
 
@@ -149,9 +149,9 @@ class KeptState<T> {
     this.hasSaved = true;
     const state = this.fold.toCache();
     if (state === undefined) return;
-    const { store, id } = this.keeping;
+    const { store, id, owner } = this.keeping;
     try {
-      await store.save(id, state);
+      await store.save(id, { ...state, ...endpointsAfter(this.loaded, owner()) });
     } catch (error) {
       this.warn('cache-not-written', `the state ${id.join(' ')} could not be cached: ${messageOf(error)}`);
     }

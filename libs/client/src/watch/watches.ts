@@ -85,6 +85,8 @@ type SignalOptions = WatchOptions & { readonly baseline?: readonly Key[]; readon
 export interface WatchSurroundings extends Holder {
   readonly warn: (warning: ClientWarning) => void;
   readonly telemetry?: Telemetry;
+  /** The client's fixed endpoints as `host:port`, which a cached state records. */
+  readonly endpoints?: readonly string[] | undefined;
 }
 
 /** Watches keys and ranges under the client's key prefix: `client.watch`. */
@@ -191,7 +193,7 @@ export class Watches {
       id: ['state', `${this.names.range(prefix, { prefix: true }).start.toString('utf8')}*`],
       clock,
       warn: this.surroundings.warn,
-      clusterIdSeen: () => this.clusterIdSeen,
+      owner: () => ({ clusterId: this.clusterIdSeen, endpoints: this.surroundings.endpoints }),
     };
     return shared$(keptStateOf(signals$, options, keeping));
   }

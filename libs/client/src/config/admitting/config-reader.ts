@@ -29,6 +29,7 @@ import { FailedStart } from '../receiving/failed-start.js';
 
 export interface ReaderDependencies extends WatchDependencies {
   readonly store: KvStore;
+  readonly endpoints?: readonly string[] | undefined;
 }
 
 /**
@@ -46,7 +47,7 @@ export class ConfigReader {
   private readonly accepted: AcceptedRows;
   /** The bases that cannot be read, once the application has been warned of them. */
   private readonly unreadable = new Set<string>();
-  private readonly cache: StateCache | undefined;
+  readonly cache: StateCache | undefined;
   /** The same cache, if this client learns whether the application has started. */
   readonly lastRun: LastRunCache | undefined;
   readonly failedStart: FailedStart | undefined;
@@ -76,7 +77,7 @@ export class ConfigReader {
     application: Pick<AdmissionContext, 'validators' | 'classesOf'> &
       Pick<RunContext, 'usesNewest' | 'isWorking'>,
   ) {
-    const { clock } = context;
+    const { clock, endpoints } = context;
     const { app, env, cache, traits, warn, wiring } = settings;
     const id = ['config', env, app];
     this.admission = new ReleaseAdmission({
@@ -93,7 +94,7 @@ export class ConfigReader {
     this.accepted = new AcceptedRows(this, application.validators);
     const collect = (): ReadonlyMap<string, StoredRows> => this.candidate ?? new Map(this.accepted.rows);
     const state =
-      cache && inScope({ store: cache, id, clock, traits, warn, collect }, cacheScopeOf(settings));
+      cache && inScope({ store: cache, id, endpoints, clock, traits, warn, collect }, cacheScopeOf(settings));
     const usesNewest = (): boolean =>
       this.candidate === undefined &&
       !this.asked.some(({ name, source }) => source === 'cache' && this.accepted.rows.has(name)) &&
@@ -264,7 +265,7 @@ export class ConfigReader {
     if (this.isStarted) return;
     this.isStarted = true;
     const ready = Promise.all([
-      this.cache?.load(),
+      this.loadCache(),
       this.failedStart?.load(),
       this.files.start(),
       this.dataKeys.start(),
@@ -275,6 +276,15 @@ export class ConfigReader {
       this.updated();
     });
     this.identity?.start(this.stopping.signal);
+  }
+
+  /** A state that lists other endpoints may still be from this cluster, and a start on a rejected release needs it. */
+  private async loadCache(): Promise<void> {
+    await this.cache?.load();
+    if (this.cache?.doubt !== undefined) await this.identity?.wait(this.settings.startMs);
+    const message = this.cache?.doubt;
+    if (message !== undefined && !this.stopping.signal.aborted)
+      this.settings.warn({ code: 'cache-unusable', message });
   }
 
   private onShown(states: readonly NamespaceState[]): void {

@@ -36,8 +36,8 @@ export class CacheIdentity {
   }
 
   /** Waits for the id, for a bounded time. */
-  wait(): Promise<void> {
-    return settledWithin(this.context.clock, closeWaitsMs, this.identified);
+  wait(limitMs = closeWaitsMs): Promise<void> {
+    return settledWithin(this.context.clock, limitMs, this.identified);
   }
 
   close(): void {

@@ -44,11 +44,11 @@ export class LastRunCache extends StateCache {
     private readonly run: RunContext,
   ) {
     super(own);
-    const { store, id, clock, traits } = own;
+    const { store, id, clock, traits, endpoints } = own;
     this.ids = { ran: ['ran', run.process.program, ...id], start: ['start', run.process.program, ...id] };
     this.note = new CacheNote(own, this.ids.start);
     // The main state has the same causes for warnings, and they would be printed twice.
-    const context = { store, clock, traits, warn: (): void => undefined };
+    const context = { store, clock, traits, endpoints, warn: (): void => undefined };
     this.lastRun = new StateCache({ ...context, id: this.ids.ran, collect: () => this.confirmed });
   }
 

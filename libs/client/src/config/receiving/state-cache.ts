@@ -1,6 +1,7 @@
 import { atOnce, type InstanceTraits, parseKey } from '@conclave/config-model';
 import { type OnConfigWarning } from '../../base/config-warning.js';
 import { type Clock, type Timer } from '../../base/runtime.js';
+import { type CacheOwner, endpointsAfter, whyForeign } from '../../cache/cache-owner.js';
 import { type CachedState, type CacheStore } from '../../cache/cache-store.js';
 import { type ConfigSettings } from '../model/config-options.js';
 import { chooseRelease, groupOf, nameOf, type StoredRow, type StoredRows } from './release-choice.js';
@@ -15,6 +16,7 @@ export interface CachedNamespace {
 export interface StateCacheDependencies {
   readonly store: CacheStore;
   readonly id: readonly string[];
+  readonly endpoints?: CacheOwner['endpoints'];
   readonly clock: Clock;
   readonly traits: InstanceTraits;
   readonly warn: OnConfigWarning;
@@ -68,8 +70,17 @@ export class StateCache {
     } catch (error) {
       this.warn('cache-unusable', `the cached configuration cannot be read: ${messageOf(error)}`);
     }
-    this.refuseForeign();
-    this.rows = this.sorted(this.loaded?.entries ?? []);
+    this.checkOwner();
+  }
+
+  /** The reason why the loaded state is ignored until the store has shown that it is from the same cluster. */
+  get doubt(): string | undefined {
+    const reason = this.clusterId === 0n && this.loaded ? whyForeign(this.loaded, this.owner) : undefined;
+    return reason === undefined ? this.context.shared?.doubt : `the cached configuration ${reason}`;
+  }
+
+  private get owner(): CacheOwner {
+    return { clusterId: this.clusterId, endpoints: this.context.endpoints };
   }
 
   get savedAt(): number {
@@ -123,7 +134,7 @@ export class StateCache {
   identify(clusterId: bigint): void {
     this.context.shared?.identify(clusterId);
     this.clusterId = clusterId;
-    this.refuseForeign();
+    this.checkOwner();
     if (this.isDue) this.saveSoon();
   }
 
@@ -154,13 +165,14 @@ export class StateCache {
     this.check?.cancel();
   }
 
-  protected stateOf(namespaces: Namespaces): CachedState {
+  protected stateOf(namespaces: Namespaces, earlier = this.loaded): CachedState {
     const entries = [...namespaces.values()].flatMap((rows) => [...rows.values()]);
     const revision = entries.reduce(
       (newest, row) => (row.modRevision > newest ? row.modRevision : newest),
       0n,
     );
-    return { clusterId: this.clusterId, revision, savedAt: this.context.clock.wall(), entries };
+    const savedAt = this.context.clock.wall();
+    return { clusterId: this.clusterId, ...endpointsAfter(earlier, this.owner), revision, savedAt, entries };
   }
 
   private save(): Promise<void> {
@@ -174,9 +186,10 @@ export class StateCache {
   private async write(): Promise<void> {
     const { store, id, clock, collect } = this.context;
     const used = collect();
-    const namespaces = withUnused(used, this.withoutWithdrawn((await this.saved()) ?? this.rows, used));
+    const saved = await this.saved();
+    const others = this.withoutWithdrawn(saved ? this.sorted(saved.entries) : this.rows, used);
     try {
-      await store.save(id, this.stateOf(namespaces));
+      await store.save(id, this.stateOf(withUnused(used, others), saved));
       this.written = new Map([...used].map(([name, rows]) => [name, newestOf(rows)]));
       this.check?.cancel();
       this.check = clock.setTimer(checkAfterMs, () => void this.checkSaved());
@@ -196,19 +209,19 @@ export class StateCache {
     return all;
   }
 
-  /** Reads the saved namespaces; undefined when the cache has none of this store. */
-  private async saved(): Promise<Namespaces | undefined> {
+  /** Reads the saved state; undefined when the cache has none of this store. */
+  private async saved(): Promise<CachedState | undefined> {
     const state = await this.context.store.load(this.context.id).catch(() => undefined);
-    return state?.clusterId === this.clusterId ? this.sorted(state.entries) : undefined;
+    return state?.clusterId === this.clusterId ? state : undefined;
   }
 
   /** Saves again when another program has replaced the state without this program's namespaces. */
   private async checkSaved(): Promise<void> {
     this.check?.cancel();
     this.check = undefined;
-    const saved = await this.saved();
+    const saved = this.sorted((await this.saved())?.entries ?? []);
     const isLost = [...this.context.collect()].some(
-      ([name, rows]) => newestOf(saved?.get(name)) < newestOf(rows),
+      ([name, rows]) => newestOf(saved.get(name)) < newestOf(rows),
     );
     if (isLost) this.saveSoon();
   }
@@ -228,16 +241,15 @@ export class StateCache {
     return all;
   }
 
-  private refuseForeign(): void {
-    const cached = this.loaded?.clusterId;
-    if (cached === undefined || this.clusterId === 0n || cached === this.clusterId) return;
+  /** Makes the rows of the loaded state available, unless it may be from another cluster. */
+  private checkOwner(): void {
+    if (this.loaded === undefined) return;
+    const reason = whyForeign(this.loaded, this.owner);
+    if (reason === undefined && this.rows.size === 0) this.rows = this.sorted(this.loaded.entries);
+    if (reason === undefined || this.clusterId === 0n) return;
     this.loaded = undefined;
     this.rows = new Map();
-    const [theirs, ours] = [cached.toString(16), this.clusterId.toString(16)];
-    this.warn(
-      'cache-unusable',
-      `the cached configuration belongs to cluster ${theirs}, not ${ours}, and is ignored`,
-    );
+    this.warn('cache-unusable', `the cached configuration ${reason}`);
   }
 
   private warn(code: 'cache-unusable' | 'cache-not-written' | 'document-corrected', message: string): void {

@@ -63,7 +63,7 @@ function unavailable(shown: string, reader: ConfigReader, tracked: TrackedNamesp
       ? 'start.mode is require-live'
       : cache === undefined
         ? 'there is no cache'
-        : 'the cache does not have it';
+        : (reader.cache?.doubt ?? 'the cache does not have it');
   const stale = tracked.freshness?.kind === 'stale' ? tracked.freshness.error : undefined;
   const cause = tracked.failure ?? stale;
   return new ConfigUnavailableError(
