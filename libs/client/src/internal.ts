@@ -7,6 +7,7 @@ export { identityOf } from './config/admitting/wrapper-check.js';
 export { type ConfigInternals, internalsOf } from './config/config-internals.js';
 export { isReady } from './config/reporting/combined-report.js';
 export { noResult } from './config/reporting/health-checks.js';
+export { startupDocuments } from './config/receiving/startup-release.js';
 export { failuresMax } from './config/serving/health-verdict.js';
 export { presumedStartMs } from './config/serving/outcomes.js';
 export { filesIn } from './process/application-files.js';

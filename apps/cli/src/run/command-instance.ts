@@ -4,6 +4,7 @@ import {
   identityOf,
   type InstanceChannel,
   internalsOf,
+  startupDocuments,
   stepsOf,
   isReady,
   noResult,
@@ -56,7 +57,13 @@ export class CommandInstance {
   ) {
     const { plan, files, checks, diagnostics, host } = parts;
     const log = (message: string): void => diagnostics.log(message);
-    const installation = new Installation(plan, files, host, () => this.follower.reconcileSoon());
+    const installation = new Installation(
+      plan,
+      files,
+      host,
+      () => this.follower.reconcileSoon(),
+      (rendering) => this.onLaunch(rendering),
+    );
     const mutex = client.locks.mutex(`conclave-run/${basename(plan.command[0])}`);
     this.installation = installation;
     this.internals = internalsOf(client.config)!;
@@ -119,7 +126,14 @@ export class CommandInstance {
     }
   }
 
-  /** A module in the command reads the failed release from the store, and must not take it for its startup values. */
+  /** A module in the command takes its startup values from these releases, and uses them if the store is unreachable. */
+  private onLaunch({ views = [] }: Rendering): void {
+    const { plan, channel } = this.parts;
+    const documents = plan.namespaces.map((name, at) => [name, startupDocuments(views[at])] as const);
+    channel?.announce({ startup: Object.fromEntries(documents) });
+  }
+
+  /** A module up to 0.5.0 reads the failed release from the store, and must not take it for its startup values. */
   private onRestart(state: 'in-progress' | 'failed' | undefined): void {
     const { plan, channel } = this.parts;
     this.internals.outcomes.restart = state;
@@ -180,7 +194,7 @@ export class CommandInstance {
       if (view === undefined) throw new Error(`the command also needs ${name}, which is unavailable`);
       return view;
     });
-    return { ...render(plan, views), live: channel?.liveVariables ?? [] };
+    return { ...render(plan, views), views, live: channel?.liveVariables ?? [] };
   }
 
   private awaitUp(rendering: Rendering, signal: AbortSignal): Promise<string | undefined> {

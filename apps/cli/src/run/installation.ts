@@ -42,6 +42,7 @@ export class Installation {
     private readonly files: ConfigFiles,
     private readonly host: RunHost,
     private readonly onExit: () => void,
+    private readonly onLaunch: (rendering: Rendering) => void,
   ) {}
 
   get isRunning(): boolean {
@@ -106,6 +107,7 @@ export class Installation {
       this.writeFiles(next);
       await previous?.stop();
       if (this.stopping.aborted) return false;
+      this.onLaunch(next);
       const launch = { command, graceMs, environment };
       this.child = new Child(supervisor, launch, this.host.wait);
       void this.child.outcome.then(this.onExit);

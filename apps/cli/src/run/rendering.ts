@@ -20,6 +20,8 @@ export interface Rendering {
   readonly live?: readonly string[];
   /** One for each of the plan's files. */
   readonly contents: readonly string[];
+  /** The documents of the plan's namespaces, in that order. */
+  readonly views?: readonly DocumentView[];
   /** The decrypted values. */
   readonly secrets: readonly string[];
   /** Names the releases, for messages. */

@@ -22,6 +22,17 @@ export interface ReportMembers {
   onChange(listener: () => void): void;
 }
 
+/** A released document that a process has received as variables. Other versions of the SDK read it too. */
+export interface StartupDocument {
+  /** As `app/namespace`. */
+  readonly name: string;
+  /** The release with its content, encoded as the row of a current release. */
+  readonly row: string;
+  readonly gray?: string | undefined;
+  readonly isTrial: boolean;
+  readonly modRevision: string;
+}
+
 /** What `conclave run` has decided, as lists with the identity of each namespace's view. */
 export interface Decisions {
   /** The configuration that it has accepted, which can come from its cache. */
@@ -30,6 +41,8 @@ export interface Decisions {
   readonly passed?: readonly string[];
   /** The last candidate, if it has failed them. */
   readonly rejected?: readonly string[];
+  /** By namespace: its document and its bases when the command was last started. Absent for wrappers up to 0.5.0. */
+  readonly startup?: Readonly<Record<string, readonly StartupDocument[]>>;
   /** After a failed restart: the paths and values with which the command starts again, by namespace. */
   readonly fallback?: Readonly<Record<string, readonly (readonly [string, unknown])[]>> | undefined;
 }

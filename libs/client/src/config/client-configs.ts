@@ -88,7 +88,7 @@ export class ClientConfigs implements Configs {
     if (isUpManual(options?.start)) context.phase.defer();
     this.validators = new Validators(context.clock, secrets, context.phase);
     this.settings = options && settingsOf(options, context.warn);
-    this.startup = new StartupValues(this.settings);
+    this.startup = new StartupValues(this.settings, (name) => this.reading?.reader.startupView(name));
     this.outcomes = new Outcomes({
       clock: context.clock,
       phase: context.phase,

@@ -20,7 +20,7 @@ export interface LiveOptions {
 /**
  * Reads live configuration: `client.config`. To publish or roll back a release, use the config center.
  *
- * All config classes have the values of a release before any subscriber is notified of it.
+ * A release reaches all config classes or none, and all have its values before any subscriber is notified of it.
  */
 export interface Configs {
   /** The app and the environment that this client reads. Undefined for a client without an app. */

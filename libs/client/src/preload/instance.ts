@@ -1,8 +1,10 @@
 import { type VariableOptions } from '@conclave/config-model';
 import { createHash } from 'node:crypto';
+import { type StartupDocument } from '../base/shared-report.js';
 import { shownName } from '../config/model/config-options.js';
 import { type DocumentView } from '../config/model/document-view.js';
 import { type Loading, type Predecessor, type Preloaded, type Reporter } from '../config/model/preloaded.js';
+import { startupDocuments } from '../config/receiving/startup-release.js';
 import { type Rejections } from './rejections.js';
 import { type Documents, type Variables } from './variables.js';
 
@@ -65,6 +67,10 @@ export class PreloadedInstance implements Preloaded {
 
   startupView(name: string): DocumentView | undefined {
     return this.variables.startupView(name);
+  }
+
+  startupDocuments(name: string): readonly StartupDocument[] {
+    return startupDocuments(this.startupView(name));
   }
 
   covers(name: string, path: string): boolean {

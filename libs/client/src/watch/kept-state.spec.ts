@@ -117,7 +117,13 @@ describe('a state with a cache', () => {
     const codec = { decode: () => (world.clock.stall(1), decoded++) };
     const shown: bigint[] = [];
     const { clock } = world;
-    const keeping = { store: cache, id: ['state', 'p/s/*'], clock, warn: vi.fn(), clusterIdSeen: () => 0n };
+    const keeping = {
+      store: cache,
+      id: ['state', 'p/s/*'],
+      clock,
+      warn: vi.fn(),
+      owner: () => ({ clusterId: 0n }),
+    };
     const signals$ = watches.open('s/', { prefix: true, initial: true });
     const subscription = keptStateOf(signals$, { codec }, keeping).subscribe((view) =>
       shown.push(view.revision),

@@ -37,7 +37,7 @@ export interface ReaderDependencies extends WatchDependencies {
  * the cache when the store is not reached in time. Once a namespace was requested, it is read until the
  * client closes.
  *
- * Invariants: a cached view is never shown after one of the store. Nothing is shown before the files of the
+ * Invariants: after a view of the store, only a class that is starting can bring back a cached one. Nothing is shown before the files of the
  * operator were read.
  */
 export class ConfigReader {
@@ -84,6 +84,7 @@ export class ConfigReader {
       ...application,
       settings,
       find: (name) => this.find(name),
+      startupView: (name) => (settings.mode === 'require-live' ? undefined : this.startupView(name)),
       fallback: (name) => this.cachedInstead(name),
       committed: (change) => {
         this.candidate = undefined;
@@ -128,6 +129,7 @@ export class ConfigReader {
       this.tracked,
       this.unknown,
       this.failedStart,
+      clock.wall(),
     );
   }
 
@@ -207,6 +209,12 @@ export class ConfigReader {
       source: 'server',
       freshness: { kind: 'live' },
     };
+  }
+
+  /** The document that the variables of this process came from. */
+  startupView(name: string): DocumentView | undefined {
+    const parts = this.layers.startupParts(name);
+    return parts && documentOrRefusal(parts).view;
   }
 
   /** The cached document, for a start whose newest release is refused. */

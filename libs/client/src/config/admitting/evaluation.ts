@@ -1,5 +1,11 @@
+import { isDeepStrictEqual } from 'node:util';
 import { type DocumentView } from '../model/document-view.js';
-import { documentOrRefusal, inputsOf, isSameInput } from '../receiving/effective-document.js';
+import {
+  type DocumentLayers,
+  documentOrRefusal,
+  inputsOf,
+  isSameInput,
+} from '../receiving/effective-document.js';
 import {
   type Candidate,
   type ClassRejection,
@@ -10,6 +16,8 @@ import {
 export interface Update extends Candidate {
   readonly namespace: RequestedNamespace;
 }
+
+type StartupView = (name: string) => DocumentView | undefined;
 
 export interface Converted {
   readonly view: DocumentView;
@@ -30,6 +38,7 @@ export interface Decision extends Update {
 export function* evaluate(
   updates: readonly Update[],
   requested: readonly RequestedNamespace[],
+  startupView: StartupView,
 ): Generator<readonly DocumentView[], readonly Decision[], readonly string[]> {
   const viewsWith = (among: readonly Decision[], key: 'view' | 'accepted'): readonly DocumentView[] =>
     requested.flatMap(
@@ -37,13 +46,13 @@ export function* evaluate(
     );
   const violations = updates.some(({ view }) => view !== undefined) ? yield viewsWith(updates, 'view') : [];
   const validated = violations.length === 0 ? updates : updates.map((one) => refused(one, violations));
-  const decisions = decide(validated);
+  const decisions = decide(validated, startupView);
   if (decisions.every(({ accepted }) => accepted === undefined)) return decisions;
   if (decisions.every(({ accepted, view }) => accepted === view)) return decisions;
   // Validators compare namespaces, and have not seen the combination that would run.
   const remaining = yield viewsWith(decisions, 'accepted');
   // Classes may have registered meanwhile.
-  return decide(validated).map((decision) => {
+  return decide(validated, startupView).map((decision) => {
     if (remaining.length === 0) return decision;
     const isPassing = decision.accepted === decision.view;
     return isPassing ? refused(decision, remaining) : { ...decision, accepted: undefined, values: undefined };
@@ -68,21 +77,29 @@ export function convert(
   return classRejections.length === 0 ? { values, classRejections } : { classRejections };
 }
 
+/** Every edit of the override file replaces the entries of all namespaces, so this compares their content. */
+export function isOverrideEdited(parts: DocumentLayers, earlier: DocumentLayers | undefined): boolean {
+  return !isDeepStrictEqual([...(parts.override ?? [])], [...(earlier?.override ?? [])]);
+}
+
 function refused({ namespace, parts, refusal }: Update, violations: readonly string[]): Update {
   return { namespace, parts, refusal: refusal ?? violations.join('; ') };
 }
 
-function decide(updates: readonly Update[]): readonly Decision[] {
+function decide(updates: readonly Update[], startupView: StartupView): readonly Decision[] {
   // If only the override file is rejected, the kept releases would be the same candidate again.
   const hasOtherRelease = updates.some((update) => !hasKeptRelease(update));
   return updates.map((update) => {
-    const { namespace, view } = update;
+    const { namespace, parts, view } = update;
     const result = view && convert(namespace, () => view);
     if (result?.values !== undefined) return { ...update, ...result, accepted: view };
-    const kept = hasOtherRelease ? overrideOfKept(update) : undefined;
+    // Without an accepted view there are no classes yet.
+    if (namespace.accepted === undefined) return { ...update, accepted: startupView(namespace.name) };
+    const isEdited = isOverrideEdited(parts, inputsOf(namespace.accepted));
+    const kept = hasOtherRelease && (isEdited || hasKeptRelease(update)) ? overrideOfKept(update) : undefined;
     // The validators may have rejected only the release of another namespace.
     if (kept !== undefined && hasKeptRelease(update))
-      return { namespace, parts: update.parts, view: kept.accepted, ...kept };
+      return { namespace, parts, view: kept.accepted, ...kept };
     return { ...update, ...result, ...kept };
   });
 }
@@ -93,7 +110,10 @@ function hasKeptRelease({ namespace, parts }: Update): boolean {
 }
 
 /** Applies an edit of the override file to the release that the process keeps, if all classes accept that. */
-function overrideOfKept({ namespace, parts: { override } }: Update): Pick<Decision, 'accepted' | 'values'> | undefined {
+function overrideOfKept({
+  namespace,
+  parts: { override },
+}: Update): Pick<Decision, 'accepted' | 'values'> | undefined {
   const edited = (view: DocumentView): DocumentView | undefined => {
     const inputs = inputsOf(view);
     return inputs && inputs.override !== override

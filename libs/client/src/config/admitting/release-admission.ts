@@ -1,7 +1,12 @@
 import { type BatchCause } from '../../watch/revision-batch.js';
 import { type ConfigSettings, shownName } from '../model/config-options.js';
 import { type DocumentView } from '../model/document-view.js';
-import { type DocumentLayers, documentOrRefusal, isSameInput } from '../receiving/effective-document.js';
+import {
+  type DocumentLayers,
+  documentOrRefusal,
+  inputsOf,
+  isSameInput,
+} from '../receiving/effective-document.js';
 import { type TrackedNamespace } from '../receiving/tracked-namespace.js';
 import {
   AdmissionState,
@@ -10,7 +15,14 @@ import {
   type RegisteredClass,
   type RequestedNamespace,
 } from './admission-state.js';
-import { type Converted, convert, type Decision, evaluate, type Update } from './evaluation.js';
+import {
+  type Converted,
+  convert,
+  type Decision,
+  evaluate,
+  isOverrideEdited,
+  type Update,
+} from './evaluation.js';
 import { type Validators } from './validators.js';
 import { appliedParts, togetherWith, wholeReleases, type WholeReleaseContext } from './whole-release.js';
 
@@ -28,6 +40,8 @@ export interface ViewChange {
 export interface AdmissionContext extends Omit<WholeReleaseContext, 'asked'> {
   readonly settings: ConfigSettings;
   readonly validators: Validators;
+  /** Precedes the fallback, if it is valid. */
+  readonly startupView: (name: string) => DocumentView | undefined;
   readonly classesOf: (name: string) => readonly RegisteredClass[];
   /** Called after every decision. The new state is in place. */
   readonly committed: (change: ViewChange) => void;
@@ -100,8 +114,9 @@ export class ReleaseAdmission {
     const rejected = this.states.get(name)!;
     const reason = reasonsOf(rejected.classRejections);
     const others = isWhole ? appliedParts(rejected, cached, [...this.states.values()]) : [];
+    const fallback = inputsOf(cached)?.isStartup ? this.context.startupView : this.context.fallback;
     const decisions = [rejected, ...others].flatMap((namespace): Decision[] => {
-      const accepted = namespace === rejected ? cached : this.context.fallback(namespace.name);
+      const accepted = namespace === rejected ? cached : fallback(namespace.name);
       const parts = namespace.decided;
       if (accepted === undefined || parts === undefined) return [];
       const { values } = convert(namespace, () => accepted, namespace.accepted);
@@ -125,7 +140,11 @@ export class ReleaseAdmission {
     const { signal } = (this.validation = new AbortController());
     const pending = all.filter(({ isValidating }) => isValidating);
     const updates = pending.map((namespace): Update => ({ namespace, ...namespace.received! }));
-    const steps = evaluate(wholeReleases(updates, { ...this.context, asked: all }), all);
+    const steps = evaluate(
+      wholeReleases(updates, { ...this.context, asked: all }),
+      all,
+      this.context.startupView,
+    );
     let step = steps.next();
     while (step.done !== true) {
       const violations =
@@ -168,7 +187,7 @@ export class ReleaseAdmission {
     if (refusal !== undefined && !isKnown)
       this.warn(namespace, (shown) => `the configuration '${shown}' keeps its last good release: ${refusal}`);
     this.warnOfClasses(namespace, view, classRejections);
-    if (namespace.isRejected && accepted === undefined && namespace.decided?.override !== parts.override)
+    if (namespace.isRejected && accepted === undefined && isOverrideEdited(parts, namespace.decided))
       this.warn(
         namespace,
         (shown) =>

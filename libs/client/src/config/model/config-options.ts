@@ -50,7 +50,7 @@ export interface ConfigOptions extends ConfigIdentity {
      * without one. `defaults` uses the cache, or else local values and defaults. Default: `allow-cached`.
      */
     readonly mode?: StartMode;
-    /** How long to wait for the store; default 5 s. */
+    /** How long to wait for the store, not counting time in which the event loop is blocked; default 5 s. */
     readonly timeout?: Duration;
     /**
      * When the application counts as up. `auto` is after every module's bootstrap in NestJS, and at once elsewhere.

@@ -1,4 +1,5 @@
 import { type VariableOptions } from '@conclave/config-model';
+import { type StartupDocument } from '../../base/shared-report.js';
 import { type CachedState } from '../../cache/cache-store.js';
 import { type Lease } from '../../lease/lease.js';
 import { type Standby } from '../../lease/live-lease.js';
@@ -58,6 +59,8 @@ export interface Preloaded {
   readonly loading?: Loading | undefined;
   /** The document that the variables came from; undefined while the preload waits for it. */
   startupView(name: string): DocumentView | undefined;
+  /** The releases behind that document, its own first. Absent in earlier versions. */
+  startupDocuments?(name: string): readonly StartupDocument[];
   /** True when the path gives a variable that the preload may set. */
   covers(name: string, path: string): boolean;
   /** True when a release may set this variable. */

@@ -1,4 +1,10 @@
-import { supervisedVariable, type VariableOptions, variableNaming } from '@conclave/config-model';
+import {
+  type ConfigTree,
+  renderVariables,
+  supervisedVariable,
+  type VariableOptions,
+  variableNaming,
+} from '@conclave/config-model';
 
 /** The variables that `conclave run --vars-file` has set for this process. Only a restart changes them. */
 export interface Supervised {
@@ -8,6 +14,8 @@ export interface Supervised {
   readonly covers: (path: string) => boolean;
   readonly variableOf: (path: string) => string;
   readonly permits: (variable: string) => boolean;
+  /** True if the process has every variable that these values give. */
+  readonly isSource: (tree: ConfigTree) => boolean;
 }
 
 /** Undefined outside of such a command. */
@@ -27,8 +35,22 @@ export function supervisedIn(
       permits,
       variableOf: nameOf,
       covers: (path) => permits(nameOf(path)),
+      isSource: (tree) => isSource(tree, variables, environment),
     };
   } catch {
     return undefined;
+  }
+}
+
+function isSource(
+  tree: ConfigTree,
+  variables: VariableOptions,
+  environment: Readonly<Record<string, string | undefined>>,
+): boolean {
+  try {
+    const rendered = [...renderVariables(tree, variables)];
+    return rendered.length > 0 && rendered.every(([name, text]) => environment[name] === text);
+  } catch {
+    return false;
   }
 }

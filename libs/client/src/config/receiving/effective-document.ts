@@ -39,6 +39,8 @@ export interface DocumentLayers {
   /** The value of a variable that takes precedence over a released path. */
   readonly localValue?: ((name: string, path: string) => string | undefined) | undefined;
   readonly source: ConfigSource;
+  /** Set when the documents are those from which this process has its variables. They count as cached. */
+  readonly isStartup?: true;
   readonly freshness: ConfigFreshness;
   /** Opens sealed values. */
   readonly secrets: SecretOpening;

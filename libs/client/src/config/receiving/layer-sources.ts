@@ -3,6 +3,7 @@ import { type ConfigFreshness, type ConfigSource } from '../model/document-view.
 import { type DocumentLayers, extendedNames } from './effective-document.js';
 import { type LocalFiles } from './local-files.js';
 import { type LoadedRelease } from './release-content.js';
+import { loadStartupRelease, type StartupRelease } from './startup-release.js';
 import { type StateCache } from './state-cache.js';
 import { type TrackedNamespace } from './tracked-namespace.js';
 import { type FailedStart } from './failed-start.js';
@@ -10,6 +11,8 @@ import { LastRunCache } from './last-run.js';
 
 /** Chooses the layers of a document among pinned files, the store, the cache and the defaults. */
 export class LayerSources {
+  private readonly startup = new Map<string, StartupRelease | undefined>();
+
   constructor(
     private readonly settings: ConfigSettings,
     private readonly files: LocalFiles,
@@ -18,6 +21,7 @@ export class LayerSources {
     /** The freshness before the store has been reached. */
     private readonly unknown: ConfigFreshness,
     private readonly failedStart: FailedStart | undefined,
+    private readonly createdAt: number,
   ) {}
 
   /** The inputs of the current view, or undefined when there is nothing to show. */
@@ -44,9 +48,22 @@ export class LayerSources {
       return this.failedStart?.insteadOf(current, () => this.lastRunParts(name)) ?? current;
     }
     if (live === undefined && (!tracked.isOverdue || this.settings.mode === 'require-live')) return undefined;
-    const cached = this.cachedParts(name);
+    const cached = this.startupParts(name) ?? this.cachedParts(name);
     if (cached !== undefined || live !== undefined || this.settings.mode !== 'defaults') return cached;
     return { ...this.commonParts(name), freshness: freshness ?? this.unknown };
+  }
+
+  /** The releases that the preload or `conclave run` has turned into this process's variables. */
+  startupParts(name: string): DocumentLayers | undefined {
+    const { preloaded, wiring } = this.settings;
+    const found =
+      this.startup.get(name) ??
+      loadStartupRelease(
+        preloaded?.startupDocuments?.(name) ?? wiring.link?.decisions().startup?.[name] ?? [],
+      );
+    this.startup.set(name, found);
+    const freshness: ConfigFreshness = { kind: 'cached', savedAt: this.createdAt };
+    return found && { ...this.commonParts(name), ...found, source: 'cache', isStartup: true, freshness };
   }
 
   lastRunParts(name: string): DocumentLayers | undefined {

@@ -1,4 +1,5 @@
 import { parseRef } from '@conclave/config-model';
+import { pauseWithoutStalls } from '../../base/cancellation.js';
 import { type ConclaveError } from '../../base/errors.js';
 import { type ConfigSettings, shownName } from '../model/config-options.js';
 import { CohortLookup } from './cohort-lookup.js';
@@ -54,17 +55,23 @@ export class NamespaceWatches {
   /** Watches a namespace for the application, which waits for it until the time limit of the start. */
   request(name: string): TrackedNamespace {
     const tracked = this.track(name);
-    tracked.timer = this.context.clock.setTimer(this.settings.startMs, () => {
+    const onOverdue = (): void => {
       tracked.isOverdue = true;
       this.observer.changed(name, 'initial');
-    });
+    };
+    // A start that blocks the event loop has not given the store any time to respond.
+    if (tracked.live === undefined)
+      pauseWithoutStalls(this.context.clock, this.settings.startMs, tracked.waiting).then(
+        onOverdue,
+        () => undefined,
+      );
     return tracked;
   }
 
   close(): void {
     this.isClosed = true;
     for (const tracked of this.tracked.values()) {
-      tracked.timer?.cancel();
+      tracked.waiting.abort();
       tracked.retry?.cancel();
       tracked.feed?.close();
     }
@@ -120,6 +127,7 @@ export class NamespaceWatches {
       const { release: after, rejected, cause } = state;
       if (cause === 'change' && after !== before) this.observer.released({ before, after });
       tracked.live = state;
+      tracked.waiting.abort();
       if (rejected === undefined || rejected === known) continue;
       const namespace = shownName(this.settings, state.name);
       const message = `the configuration '${namespace}' keeps its last good release: release ${rejected.release} was rejected: ${rejected.message}`;

@@ -1,5 +1,6 @@
 import { type ConclaveError } from '../../base/errors.js';
 import { type Timer } from '../../base/runtime.js';
+import { Stop } from '../../base/stop.js';
 import { type Freshness } from '../../watch/state.js';
 import { extendedNames } from './effective-document.js';
 import { type NamespaceFeed } from './namespace-feed.js';
@@ -17,7 +18,8 @@ export class NamespaceWatch {
   failure: ConclaveError | undefined;
   /** True when the time limit for waiting at the start is over. */
   isOverdue = false;
-  timer: Timer | undefined;
+  /** Ends that wait. */
+  readonly waiting = new Stop();
   /** Set while a failed watch waits to be opened again. */
   retry: Timer | undefined;
 

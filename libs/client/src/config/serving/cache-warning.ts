@@ -24,6 +24,10 @@ export function cacheWarning(
   return `${reasonOf(settings, namespace)}: using the configuration of ${dateAt(savedAt).toISOString()} from ${place}`;
 }
 
+export function startupWarning(settings: ConfigSettings, namespace: RequestedNamespace | undefined): string {
+  return `${reasonOf(settings, namespace)}: using the release that the variables of this process came from`;
+}
+
 export function failedStartWarning({ namespace, release }: DocumentView): string {
   return `a resource failed the previous start with the current release: starting with release ${release} of '${namespace}', the last that has run, and applying the current one once the application is up; correct the values, or roll back`;
 }

@@ -1,4 +1,6 @@
 import { type Observable, type Subscription } from 'rxjs';
+import { pauseWithoutStalls } from '../../base/cancellation.js';
+import { Stop } from '../../base/stop.js';
 import { asConclaveError } from '../../base/error-mapping.js';
 import { type ConclaveError, ConfigUnavailableError } from '../../base/errors.js';
 import { type Clock } from '../../base/runtime.js';
@@ -11,7 +13,7 @@ export class PlainClassSource {
   private newest: DocumentView | undefined;
   private error: ConclaveError | undefined;
   private readonly subscription: Subscription;
-  private readonly waiting = new Set<() => void>();
+  private readonly waiting = new Stop();
 
   constructor(
     private readonly prefix: string,
@@ -22,12 +24,12 @@ export class PlainClassSource {
     this.subscription = states$.subscribe({
       next: (state) => {
         this.newest = plainDocument(prefix, state);
-        this.wake();
+        this.waiting.abort();
         changed(this.newest);
       },
       error: (error: unknown) => {
         this.error = asConclaveError(error);
-        this.wake();
+        this.waiting.abort();
       },
     });
   }
@@ -41,24 +43,13 @@ export class PlainClassSource {
 
   /** The first state of the keys, or undefined when they could not be read in time. */
   async first(withinMs: number): Promise<DocumentView | undefined> {
-    if (this.newest !== undefined || this.error !== undefined) return this.newest;
-    await new Promise<void>((resolve) => {
-      const timer = this.clock.setTimer(withinMs, resolve);
-      this.waiting.add(() => {
-        timer.cancel();
-        resolve();
-      });
-    });
+    if (this.waiting.aborted) return this.newest;
+    await pauseWithoutStalls(this.clock, withinMs, this.waiting).catch(() => undefined);
     return this.newest;
   }
 
   close(): void {
     this.subscription.unsubscribe();
-    this.wake();
-  }
-
-  private wake(): void {
-    for (const resolve of this.waiting) resolve();
-    this.waiting.clear();
+    this.waiting.abort();
   }
 }

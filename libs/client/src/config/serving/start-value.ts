@@ -16,8 +16,8 @@ interface StartValue<C> {
 }
 
 /**
- * The first value of a config class. It prefers the view that the other readers have, then the newest one, and then the
- * cached one. @throws ConfigInvalidError, ConfigUnavailableError.
+ * The first value of a config class. It prefers the view that the other readers have, then the newest one, the one that the
+ * process's variables came from, and the cached one. @throws ConfigInvalidError, ConfigUnavailableError.
  */
 export function startValue<C extends object>(
   definition: ConfigClassDefinition<C>,
@@ -39,7 +39,9 @@ export function startValue<C extends object>(
   const kept = accepted === view ? undefined : startWith(accepted);
   const result = evaluateClass(definition, view, reader.settings);
   const fallback = (): StartValue<C> | undefined =>
-    keepsLast ? (kept ?? startWith(reader.cachedView(name))) : undefined;
+    keepsLast
+      ? (kept ?? startWith(reader.startupView(name)) ?? startWith(reader.cachedView(name)))
+      : undefined;
   if (!('violations' in result)) {
     // Text that does not convert stops no start. It only makes an earlier view without that text the better choice.
     const earlier = unconvertedIn(result.value).length === 0 ? undefined : fallback();

@@ -1,4 +1,5 @@
 import { mergeTrees, plainPath, sameValue, unflatten } from '@conclave/config-model';
+import { identityOf } from '../admitting/wrapper-check.js';
 import { type ConfigClassDefinition } from '../model/config-class.js';
 import { type ConfigSettings } from '../model/config-options.js';
 import { type DocumentView } from '../model/document-view.js';
@@ -14,7 +15,9 @@ interface Rule {
   /** Undefined until the application has received a document. */
   startup: DocumentView | undefined;
   /** The startup values, where they may differ from those of the first document. */
-  readonly startupWith?: (first: DocumentView) => DocumentView | undefined;
+  startupWith?: ((first: DocumentView) => DocumentView | undefined) | undefined;
+  /** True for a document that gives exactly the variables of this process. */
+  readonly isSource?: (view: DocumentView) => boolean;
 }
 
 /** A restart-only path whose released value differs from the one in use. */
@@ -56,7 +59,11 @@ export class StartupValues {
   private effectiveViews = new WeakMap<DocumentView, DocumentView>();
   private live: LiveVariableUse | undefined;
 
-  constructor(private readonly settings: Settings | undefined) {}
+  /** @param startupView the document that the variables of this process came from, if that is known. */
+  constructor(
+    private readonly settings: Settings | undefined,
+    private readonly startupView: (name: string) => DocumentView | undefined = () => undefined,
+  ) {}
 
   /** Call it before the first document arrives. */
   useLiveVariables(live: LiveVariableUse): void {
@@ -89,13 +96,14 @@ export class StartupValues {
   received(name: string, view: DocumentView | undefined): void {
     const rules = this.rulesOf(name);
     if (view === undefined || rules.length === 0) return;
-    for (const rule of rules) rule.startup ??= rule.startupWith?.(view) ?? view;
+    for (const rule of rules) rule.startup = startupFor(rule, view) ?? rule.startupWith?.(view) ?? view;
     if (!isGray(view)) this.plain.set(name, view);
   }
 
   /** Withdraws a first view that a config class has rejected, so that the next one has the startup values. */
   withdraw(name: string, view: DocumentView | undefined): void {
-    for (const rule of this.rulesOf(name)) if (rule.startup === view) rule.startup = undefined;
+    for (const rule of this.rulesOf(name))
+      if (rule.startup === view) rule.startup = rule.startupWith = undefined;
     this.effectiveViews = new WeakMap();
   }
 
@@ -147,7 +155,9 @@ export class StartupValues {
 
   /** Each changed path, with the view that has its startup value. The oldest rule for a path applies. */
   differences(name: string, view: DocumentView, replaced?: DocumentView): ReadonlyMap<string, DocumentView> {
-    const rules = this.rulesOf(name).filter(({ startup }) => startup !== undefined && startup !== replaced);
+    const rules = this.rulesOf(name)
+      .map((rule) => ({ ...rule, startup: startupFor(rule, view) }))
+      .filter(({ startup }) => startup !== undefined && startup !== replaced);
     const found = new Map<string, DocumentView>();
     if (rules.every(({ startup }) => startup === view)) return found;
     for (const path of pathsOf([view, ...rules.map(({ startup }) => startup)])) {
@@ -188,7 +198,11 @@ export class StartupValues {
         covers: (path, view) => supervised.covers(path) && !isLive(path, view),
         isFlat: true,
         startup: this.seeds.get(name),
+        isSource: (view) => this.startupView(name) === undefined && supervised.isSource(view.tree),
         startupWith: (first) => {
+          const known = this.startupView(name);
+          // The first view itself can be withdrawn, if a config class rejects it.
+          if (known !== undefined) return identityOf(known) === identityOf(first) ? first : known;
           const values = wiring?.link?.decisions().fallback?.[name];
           return values && { ...first, values: new Map(values) as DocumentView['values'] };
         },
@@ -197,6 +211,12 @@ export class StartupValues {
       rules.push({ covers: coverageOfPaths(restartOnly), startup: this.seeds.get(name) });
     return rules;
   }
+}
+
+/** A fallback stands for the release that the variables came from only until that release arrives. */
+function startupFor({ startup, isSource }: Rule, view: DocumentView): DocumentView | undefined {
+  const isFallback = startup !== undefined && startup.freshness.kind !== 'live';
+  return isFallback && view.freshness.kind === 'live' && isSource?.(view) === true ? view : startup;
 }
 
 type RestartDefinition = Pick<ConfigClassDefinition<object>, 'properties' | 'restartOnly'>;

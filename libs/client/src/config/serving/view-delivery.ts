@@ -2,11 +2,12 @@ import { plainPath } from '@conclave/config-model';
 import { type Observable, Subject } from 'rxjs';
 import { type OnConfigWarning } from '../../base/config-warning.js';
 import { type Telemetry } from '../../base/telemetry.js';
-import { cacheWarning, failedStartWarning } from './cache-warning.js';
+import { cacheWarning, failedStartWarning, startupWarning } from './cache-warning.js';
 import { type ClassRefs } from './class-refs.js';
 import { type ConfigSettings } from '../model/config-options.js';
 import { type ViewChange } from '../admitting/release-admission.js';
 import { type DocumentView } from '../model/document-view.js';
+import { inputsOf } from '../receiving/effective-document.js';
 import { isTouched } from './environment-layer.js';
 import { type KnownSecrets } from '../model/known-secrets.js';
 import { type Outcomes } from './outcomes.js';
@@ -132,7 +133,9 @@ export class ViewDelivery {
     this.hasToldOfCache = true;
     const message = this.context.failedStart()
       ? failedStartWarning(cached)
-      : cacheWarning(settings, this.context.find(name), cached.freshness.savedAt, this.context.fallback());
+      : inputsOf(cached)?.isStartup
+        ? startupWarning(settings, this.context.find(name))
+        : cacheWarning(settings, this.context.find(name), cached.freshness.savedAt, this.context.fallback());
     settings.warn({ code: 'started-from-cache', message });
   }
 
