@@ -136,9 +136,7 @@ export class ClientConfigs implements Configs {
       ...context,
       ...parts,
       classes: this.classes,
-      find: (name) => this.reading?.reader.requested(name),
-      fallback: () => this.reading?.reader.lastRun?.fallback,
-      failedStart: () => this.reading?.reader.failedStart?.isActive === true,
+      reader: () => this.reading?.reader,
     });
     this.forJobs = new ConfigForJobs({
       ...parts,

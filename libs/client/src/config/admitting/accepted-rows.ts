@@ -1,5 +1,5 @@
 import { formatRef } from '@conclave/config-model';
-import { documentOrRefusal, extendedNames } from '../receiving/effective-document.js';
+import { changedSince, documentOrRefusal, extendedNames } from '../receiving/effective-document.js';
 import { type StoredRows } from '../receiving/release-choice.js';
 import { type LoadedRelease } from '../receiving/release-content.js';
 import { type StateCache } from '../receiving/state-cache.js';
@@ -21,9 +21,11 @@ export class AcceptedRows {
   update(cache: StateCache): void {
     const { all, asked } = this.reader;
     const rejecting = asked.filter((one) => one.isRejected || one.failedStart !== undefined);
-    // A first view counts as good before any class has seen it. If one rejects it, the cache stays as it was at the start.
-    for (const { watch } of rejecting.filter(({ passed, decided }) => passed === decided))
-      for (const name of [watch.name, ...watch.bases]) this.rows.delete(name);
+    // A view counts as good before a later class has seen it. If that rejects it, the cache stays as it was at the start.
+    for (const { name, failedStart, running, passed } of rejecting) {
+      if (failedStart === undefined && changedSince(running, passed).length === 0) continue;
+      for (const each of [name, ...extendedNames(passed?.release)]) this.rows.delete(each);
+    }
     const withheld = this.withheld([...rejecting, ...asked.filter((one) => one.isValidating)], cache);
     for (const { name, live, liveRows } of all) {
       if (liveRows === undefined || withheld.has(name)) continue;

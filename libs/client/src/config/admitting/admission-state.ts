@@ -1,6 +1,6 @@
 import { type ConfigValidation } from '../model/config-class.js';
 import { type ConfigFreshness, type DocumentView, type NamespaceStatus } from '../model/document-view.js';
-import { type DocumentLayers, inputsOf } from '../receiving/effective-document.js';
+import { type DocumentLayers, inputsOf, revisionIn } from '../receiving/effective-document.js';
 import { type Rejection } from '../receiving/release-gate.js';
 import { type TrackedNamespace } from '../receiving/tracked-namespace.js';
 
@@ -80,8 +80,12 @@ export class AdmissionState {
 
   /** The oldest view that is in use. */
   get running(): DocumentView | undefined {
+    // A view has the revision of its newest document, which can be a base that both views share.
+    const isOlder = (a: DocumentView, b: DocumentView): boolean =>
+      a.revision < b.revision || revisionIn(a, this.name) < revisionIn(b, this.name);
     return this.classes().reduce(
-      (oldest, { view }) => (oldest === undefined || view.revision < oldest.revision ? view : oldest),
+      (oldest, { view }) =>
+        oldest === undefined || (view !== oldest && isOlder(view, oldest)) ? view : oldest,
       this.accepted,
     );
   }

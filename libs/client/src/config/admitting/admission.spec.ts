@@ -113,6 +113,42 @@ describe('a class that rejects the release at its start', () => {
   });
 });
 
+describe('a class that starts after a release of the base', () => {
+  async function withBase(): Promise<FakeCenter> {
+    const center = new FakeCenter();
+    center.publish({ base: { content: 'currency: EUR' } });
+    center.publish({ billing: { content: 'price: 10', extends: ['shop/base'] } });
+    const client = center.client();
+    await client.config.ref(Price);
+    center.publish({ billing: { content: 'price: 1600', extends: ['shop/base'] } });
+    center.publish({ base: { content: 'currency: USD' } });
+    await center.clock.advance(2_000);
+    await client.close();
+    return center;
+  }
+
+  it('is reported with the older release if it falls back alone', async () => {
+    const center = await withBase();
+    const client = center.client();
+    await client.config.ref(Currency);
+    await center.clock.advance(1_000);
+    await client.config.ref(Price);
+    expect(await stateOf(client)).toBe('rejected 2');
+  });
+
+  it('removes the release that it rejects from the cache, although a newer one is rejected too', async () => {
+    const center = await withBase();
+    const client = center.client({ start: { up: 'manual' } });
+    await client.config.ref(classOf('Currency', 'currency', (value) => value !== 'JPY'));
+    await center.clock.advance(1_000);
+    center.publish({ base: { content: 'currency: JPY' } });
+    await center.clock.advance(1_000);
+    await client.config.ref(Price);
+    await client.close();
+    expect((await center.client().config.ref(Price)).value.it).toBe(10);
+  });
+});
+
 describe('an edit of the override file during a rejection', () => {
   it.each(['class', 'validator'])('of a %s applies to the kept release if it is valid', async (rejecter) => {
     const center = new FakeCenter();

@@ -10,16 +10,15 @@ import { createHash } from 'node:crypto';
 import { isExitViolation } from '../../base/exit-guard.js';
 import { type Steps } from '../../base/sliced-work.js';
 import { type ConfigReader } from './config-reader.js';
+import { type ConfigValidation } from '../model/config-class.js';
 import { type DocumentView } from '../model/document-view.js';
 import { documentOrRefusal, documentsOf } from '../receiving/effective-document.js';
 import { type LoadedRelease, loadRelease } from '../receiving/release-content.js';
 import { type Validators } from './validators.js';
 
 export interface CheckContext {
-  readonly reader: Pick<ConfigReader, 'asked' | 'dataKeys' | 'find' | 'partsWith'>;
+  readonly reader: Pick<ConfigReader, 'asked' | 'dataKeys' | 'find' | 'partsWith' | 'requested'>;
   readonly validators: Validators;
-  /** The violations of each config class that reads the namespace. */
-  readonly classViolations: (name: string, view: DocumentView) => readonly (readonly string[])[];
   /** The changed paths that no config class reads. */
   readonly undeclaredPaths: (
     name: string,
@@ -191,14 +190,16 @@ function changedKeysOf(
 async function findings(
   affected: readonly string[],
   find: FindRelease,
-  { reader, validators, classViolations }: CheckContext,
+  { reader, validators }: CheckContext,
   signal: AbortSignal,
 ): Promise<Findings> {
   const made = new Map(affected.map((name) => [name, documentOrRefusal(reader.partsWith(name, find))]));
   const found: Finding[] = [];
   let count = validators.checkCount;
   for (const [namespace, { view, refusal }] of made) {
-    const results = view === undefined ? [[refusal]] : classViolations(namespace, view);
+    const classes = reader.requested(namespace)?.classes() ?? [];
+    const results =
+      view === undefined ? [[refusal]] : classes.map((each) => violationsOf(each.evaluate(view)));
     count += results.length;
     found.push(...[...new Set(results.flat())].map((message) => ({ namespace, message })));
   }
@@ -212,4 +213,9 @@ async function findings(
   });
   const messages = await validators.run(views, { purpose: 'preflight', signal });
   return { validators: count, found: [...found, ...messages.map((message) => ({ message }))], views: built };
+}
+
+function violationsOf(result: ConfigValidation<object>): readonly string[] {
+  if (!('violations' in result)) return [];
+  return result.violations.length === 0 ? ['the configuration is invalid'] : result.violations;
 }

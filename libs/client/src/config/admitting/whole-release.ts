@@ -1,11 +1,13 @@
 import { formatRef } from '@conclave/config-model';
 import { type DocumentView } from '../model/document-view.js';
 import {
+  changedSince,
   type DocumentLayers,
   documentOrRefusal,
   documentsOf,
   extendedNames,
   inputsOf,
+  revisionIn,
 } from '../receiving/effective-document.js';
 import { type TrackedNamespace } from '../receiving/tracked-namespace.js';
 import { reasonsOf, type RequestedNamespace } from './admission-state.js';
@@ -148,16 +150,4 @@ function unreadable(
       ? { name, from: release?.modRevision ?? 0n, to, reason: rejected.message, isCause: true }
       : [];
   });
-}
-
-/** The documents that a view does not have yet. */
-function changedSince(
-  view: DocumentView | undefined,
-  parts: DocumentLayers | undefined,
-): readonly Document[] {
-  return documentsOf(parts).filter(({ name, release }) => release.modRevision !== revisionIn(view, name));
-}
-
-function revisionIn(view: DocumentView | undefined, name: string): bigint {
-  return documentsOf(inputsOf(view)).find((document) => document.name === name)?.release.modRevision ?? 0n;
 }

@@ -178,6 +178,19 @@ export function documentsOf(parts: DocumentLayers | undefined): DocumentLayers['
   return parts?.release === undefined ? [] : [{ name: parts.name, release: parts.release }, ...parts.below];
 }
 
+/** The documents that a view does not have. */
+export function changedSince(
+  view: DocumentView | undefined,
+  parts: DocumentLayers | undefined,
+): DocumentLayers['below'] {
+  return documentsOf(parts).filter(({ name, release }) => release.modRevision !== revisionIn(view, name));
+}
+
+/** The revision of one document of a view; 0n without it. */
+export function revisionIn(view: DocumentView | undefined, name: string): Revision {
+  return documentsOf(inputsOf(view)).find((document) => document.name === name)?.release.modRevision ?? 0n;
+}
+
 /** The names of the namespaces that a release extends. */
 export function extendedNames(release: LoadedRelease | undefined): readonly string[] {
   return release?.head.extends.map(formatRef) ?? [];

@@ -292,16 +292,12 @@ export class InstanceReporter {
   }
 
   private startResponding(reader: ConfigReader, report: InstanceReport): void {
-    const { validators, classes, delivery, declarations, resources } = this.parts;
+    const { validators, delivery, declarations, resources } = this.parts;
     this.responder = new PreflightResponder({
       ...this.context,
       settings: reader.settings,
       reader,
       validators,
-      classViolations: (name, view) =>
-        classes()
-          .of(name)
-          .map((ref) => ref.violations(view)),
       undeclaredPaths: (name, before, view) => {
         const isValidated = declarations.validationOf(name);
         return changedPaths(before, view).flatMap((path) => (isValidated(path) ? [] : plainPath(path)));

@@ -3,33 +3,30 @@ import { dateAt } from '../../base/runtime.js';
 import { type ConfigSettings, shownName } from '../model/config-options.js';
 import { cacheScopeOf } from '../receiving/state-cache.js';
 import { type RequestedNamespace } from '../admitting/admission-state.js';
+import { type ConfigReader } from '../admitting/config-reader.js';
+import { inputsOf } from '../receiving/effective-document.js';
 import { type DocumentView } from '../model/document-view.js';
 
-/** Explains why a namespace starts from the cache. @param lastRun the location of that state, if it is used. */
-export function cacheWarning(
-  settings: ConfigSettings,
-  namespace: RequestedNamespace | undefined,
-  savedAt: number,
-  lastRun?: string,
-): string {
+/** Explains why a namespace starts with a cached view. */
+export function cacheWarning(reader: ConfigReader, view: DocumentView): string {
+  if (reader.failedStart?.isActive === true)
+    return `a resource failed the previous start with the current release: starting with release ${view.release} of '${view.namespace}', the last that has run, and applying the current one once the application is up; correct the values, or roll back`;
+  const { settings } = reader;
+  const { name = '', isStartup } = inputsOf(view) ?? {};
+  const reason = reasonOf(settings, reader.requested(name));
+  if (isStartup) return `${reason}: using the release that the variables of this process came from`;
   const { app, env, cache } = settings;
   const scope = cacheScopeOf(settings);
   const files = [...(scope ? [scope] : []), []].flatMap(
     (prefix) => cache?.location?.([...prefix, 'config', env, app]) ?? [],
   );
+  const lastRun = reader.lastRun?.fallback;
   const place =
     lastRun === undefined
       ? files.join(', or else ') || 'the cache'
       : `${lastRun}, the last that has run, because a start with the newest cached release did not succeed`;
-  return `${reasonOf(settings, namespace)}: using the configuration of ${dateAt(savedAt).toISOString()} from ${place}`;
-}
-
-export function startupWarning(settings: ConfigSettings, namespace: RequestedNamespace | undefined): string {
-  return `${reasonOf(settings, namespace)}: using the release that the variables of this process came from`;
-}
-
-export function failedStartWarning({ namespace, release }: DocumentView): string {
-  return `a resource failed the previous start with the current release: starting with release ${release} of '${namespace}', the last that has run, and applying the current one once the application is up; correct the values, or roll back`;
+  const savedAt = view.freshness.kind === 'cached' ? view.freshness.savedAt : 0;
+  return `${reason}: using the configuration of ${dateAt(savedAt).toISOString()} from ${place}`;
 }
 
 function reasonOf(settings: ConfigSettings, namespace: RequestedNamespace | undefined): string {

@@ -142,13 +142,6 @@ export class LiveConfigRef<C extends object> implements ConfigRef<C>, Registered
     return unconvertedNotice(this.name, this.current);
   }
 
-  /** Validates a view without taking over its values. */
-  violations(view: DocumentView): readonly string[] {
-    const result = this.evaluate(view);
-    if (!('violations' in result)) return [];
-    return result.violations.length === 0 ? ['the configuration is invalid'] : result.violations;
-  }
-
   /** The value that a view would give it; undefined for an invalid one. */
   valueWith(view: DocumentView): Readonly<C> | undefined {
     const result = this.evaluate(view);

@@ -2,18 +2,17 @@ import { plainPath } from '@conclave/config-model';
 import { type Observable, Subject } from 'rxjs';
 import { type OnConfigWarning } from '../../base/config-warning.js';
 import { type Telemetry } from '../../base/telemetry.js';
-import { cacheWarning, failedStartWarning, startupWarning } from './cache-warning.js';
+import { cacheWarning } from './cache-warning.js';
 import { type ClassRefs } from './class-refs.js';
 import { type ConfigSettings } from '../model/config-options.js';
 import { type ViewChange } from '../admitting/release-admission.js';
 import { type DocumentView } from '../model/document-view.js';
-import { inputsOf } from '../receiving/effective-document.js';
 import { isTouched } from './environment-layer.js';
 import { type KnownSecrets } from '../model/known-secrets.js';
 import { type Outcomes } from './outcomes.js';
 import { tracedApplying } from './observed-config.js';
 import { type StartupValues, type WithheldPath } from './startup-values.js';
-import { type RequestedNamespace } from '../admitting/admission-state.js';
+import { type ConfigReader } from '../admitting/config-reader.js';
 import { changedPaths } from './view-changes.js';
 
 export interface DeliveryDependencies {
@@ -22,11 +21,8 @@ export interface DeliveryDependencies {
   readonly startup: StartupValues;
   readonly classes: ClassRefs;
   readonly outcomes: Outcomes;
-  readonly find: (name: string) => RequestedNamespace | undefined;
-  /** The location of the last run's state, if a start without the store uses that. */
-  readonly fallback: () => string | undefined;
-  /** True while the start uses the last run, because a resource has failed the previous one. */
-  readonly failedStart: () => boolean;
+  /** Undefined before the first request. */
+  readonly reader: () => ConfigReader | undefined;
   readonly warn: OnConfigWarning;
   readonly telemetry?: Telemetry | undefined;
 }
@@ -103,7 +99,7 @@ export class ViewDelivery {
   }
 
   warnOfStartupReads(name: string): void {
-    const view = this.context.find(name)?.accepted;
+    const view = this.context.reader()?.requested(name)?.accepted;
     if (view === undefined) return;
     const reads = this.context.startup
       .reads(name, view)
@@ -127,20 +123,15 @@ export class ViewDelivery {
    * answered.
    */
   private tellOfCache({ views }: ViewChange): void {
-    const { settings } = this.context;
-    const [name = '', cached] = [...views].find(([, { freshness }]) => freshness.kind === 'cached') ?? [];
-    if (this.hasToldOfCache || settings === undefined || cached?.freshness.kind !== 'cached') return;
+    const reader = this.context.reader();
+    const cached = [...views.values()].find(({ freshness }) => freshness.kind === 'cached');
+    if (this.hasToldOfCache || reader === undefined || cached === undefined) return;
     this.hasToldOfCache = true;
-    const message = this.context.failedStart()
-      ? failedStartWarning(cached)
-      : inputsOf(cached)?.isStartup
-        ? startupWarning(settings, this.context.find(name))
-        : cacheWarning(settings, this.context.find(name), cached.freshness.savedAt, this.context.fallback());
-    settings.warn({ code: 'started-from-cache', message });
+    this.context.warn({ code: 'started-from-cache', message: cacheWarning(reader, cached) });
   }
 
   private warnOfRestart(name: string): void {
-    const view = this.context.find(name)?.accepted;
+    const view = this.context.reader()?.requested(name)?.accepted;
     if (view === undefined) return;
     const paths = this.withheld(name, view)
       .map(({ path }) => `'${path}'`)
