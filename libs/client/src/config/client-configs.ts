@@ -308,6 +308,7 @@ export class ClientConfigs implements Configs {
     if (this.reading !== undefined) return this.reading;
     const reader: ConfigReader = new ConfigReader(context, settings, {
       validators: this.validators,
+      isServing: () => classes.isServing,
       classesOf: (name) => classes.of(name),
       usesNewest: (): boolean =>
         reader.asked.every(

@@ -11,8 +11,8 @@ export interface RegisteredClass {
   readonly view: DocumentView;
   /** Names a problem of its value that rejects nothing. */
   readonly notice: string | undefined;
-  /** Changes nothing. @param replaced a first view whose restart-only values would be withdrawn. */
-  evaluate(view: DocumentView, replaced?: DocumentView): ConfigValidation<object>;
+  /** Changes nothing. @param isFirst true for a view that would also replace the startup values. */
+  evaluate(view: DocumentView, isFirst?: boolean): ConfigValidation<object>;
 }
 
 /** The reason why one config class rejects a view. */

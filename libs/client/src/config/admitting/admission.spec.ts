@@ -3,6 +3,7 @@ import { firstValueFrom } from 'rxjs';
 import { describe, expect, it } from 'vitest';
 import { type ConclaveClient } from '../../client.js';
 import { configClass } from '../model/config-class.js';
+import { type ConfigValidator } from '../model/config-validator.js';
 import { FakeCenter } from '../testing/fake-center.js';
 import { noteUnconverted } from '../values/unconverted-text.js';
 
@@ -177,6 +178,48 @@ describe('an edit of the override file during a rejection', () => {
 });
 
 describe('several namespaces', () => {
+  const rejectsYen: ConfigValidator = (views) =>
+    [...views.values()].some(({ tree }) => tree['currency'] === 'JPY') ? ['no yen'] : [];
+
+  it('do not get an override that a validator rejects while another one is rejected', async () => {
+    const center = new FakeCenter();
+    center.publish({ billing: { content: 'price: 10' }, shop: { content: 'currency: EUR' } });
+    const { config } = center.client({ overrideFile: '/o' });
+    config.addValidator(rejectsYen);
+    config.current$('shop').subscribe();
+    await config.ref(Price);
+    const billing = { price: 1600 };
+    for (const entries of [{ billing }, { billing, shop: { currency: 'JPY' } }]) {
+      center.overrides.set('/o', JSON.stringify({ version: 1, entries }));
+      await center.clock.advance(5_000);
+      await release(center, 11, 'EUR');
+    }
+    expect(config.current('shop')?.tree).toEqual({ currency: 'EUR' });
+  });
+
+  it.each([
+    ['a class', 'price: 1600'],
+    ['a validator', 'price: 11\ncurrency: JPY'],
+  ])('return to the cache together if %s rejects the one that is requested last', async (_, content) => {
+    const center = new FakeCenter();
+    const start = async (): Promise<unknown[]> => {
+      const client = center.client({ start: { up: 'manual' } });
+      client.config.addValidator(rejectsYen);
+      client.config.current$('shop').subscribe();
+      await center.clock.advance(2_000);
+      const { value } = await client.config.ref(Price);
+      await client.close();
+      return [client.config.current('shop')?.tree['n'], value.it];
+    };
+    center.publish({ billing: { content: 'price: 10' }, shop: { content: 'n: 1' } });
+    await start();
+    center.publish({ billing: { content }, shop: { content: 'n: 2' } });
+    expect([await start(), await start()]).toEqual([
+      [1, 10],
+      [1, 10],
+    ]);
+  });
+
   it('are validated in the combination that would run', async () => {
     const center = new FakeCenter();
     center.publish({ billing: { content: 'price: 10' }, shop: { content: 'price: 10' } });

@@ -74,7 +74,7 @@ export class ConfigReader {
   constructor(
     private readonly context: ReaderDependencies,
     readonly settings: ConfigSettings,
-    application: Pick<AdmissionContext, 'validators' | 'classesOf'> &
+    application: Pick<AdmissionContext, 'validators' | 'classesOf' | 'isServing'> &
       Pick<RunContext, 'usesNewest' | 'isWorking'>,
   ) {
     const { clock, endpoints } = context;

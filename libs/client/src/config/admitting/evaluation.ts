@@ -48,7 +48,7 @@ export function* evaluate(
   const validated = violations.length === 0 ? updates : updates.map((one) => refused(one, violations));
   const decisions = decide(validated, startupView);
   if (decisions.every(({ accepted }) => accepted === undefined)) return decisions;
-  if (decisions.every(({ accepted, view }) => accepted === view)) return decisions;
+  if (decisions.every(({ accepted }, at) => accepted === validated[at]?.view)) return decisions;
   // Validators compare namespaces, and have not seen the combination that would run.
   const remaining = yield viewsWith(decisions, 'accepted');
   // Classes may have registered meanwhile.
@@ -63,13 +63,13 @@ export function* evaluate(
 export function convert(
   { classes }: RequestedNamespace,
   viewFor: (registered: RegisteredClass) => DocumentView,
-  replaced?: DocumentView,
+  isFirst?: boolean,
 ): Pick<Decision, 'values'> & { readonly classRejections: readonly ClassRejection[] } {
   const values = new Map<RegisteredClass, Converted>();
   const classRejections: ClassRejection[] = [];
   for (const registered of classes()) {
     const view = viewFor(registered);
-    const result = registered.evaluate(view, replaced);
+    const result = registered.evaluate(view, isFirst);
     if ('violations' in result)
       classRejections.push({ name: registered.name, reason: result.violations.join('; ') });
     else values.set(registered, { view, value: result.value });

@@ -32,14 +32,16 @@ export interface ViewChange {
   readonly views: ReadonlyMap<string, DocumentView>;
   readonly accepted: ReadonlyMap<string, DocumentView>;
   readonly values: ReadonlyMap<RegisteredClass, Converted>;
-  /** The first views that a return to the cache replaces. */
-  readonly withdrawn: ReadonlyMap<string, DocumentView | undefined>;
+  /** True when the accepted views replace those that a starting application has had, as if they were its first. */
+  readonly isReturn: boolean;
   readonly cause: BatchCause;
 }
 
 export interface AdmissionContext extends Omit<WholeReleaseContext, 'asked'> {
   readonly settings: ConfigSettings;
   readonly validators: Validators;
+  /** False while the application is starting, so that its readers may still return to the cache. */
+  readonly isServing: () => boolean;
   /** Precedes the fallback, if it is valid. */
   readonly startupView: (name: string) => DocumentView | undefined;
   readonly classesOf: (name: string) => readonly RegisteredClass[];
@@ -112,20 +114,19 @@ export class ReleaseAdmission {
    */
   returnToCache(name: string, cached: DocumentView, isWhole: boolean): boolean {
     const rejected = this.states.get(name)!;
-    const reason = reasonsOf(rejected.classRejections);
+    const reason = rejected.refusal ?? reasonsOf(rejected.classRejections);
     const others = isWhole ? appliedParts(rejected, cached, [...this.states.values()]) : [];
     const fallback = inputsOf(cached)?.isStartup ? this.context.startupView : this.context.fallback;
     const decisions = [rejected, ...others].flatMap((namespace): Decision[] => {
       const accepted = namespace === rejected ? cached : fallback(namespace.name);
       const parts = namespace.decided;
       if (accepted === undefined || parts === undefined) return [];
-      const { values } = convert(namespace, () => accepted, namespace.accepted);
+      const { values } = convert(namespace, () => accepted, true);
       const refusal = namespace === rejected ? namespace.refusal : togetherWith(name, reason, parts);
       return [{ namespace, parts, refusal, accepted, values }];
     });
     if (decisions.some(({ values }) => values === undefined)) return false;
-    const withdrawn = new Map(decisions.map(({ namespace }) => [namespace.name, namespace.accepted]));
-    this.commit(decisions, 'change', withdrawn);
+    this.commit(decisions, 'change', true);
     return true;
   }
 
@@ -154,14 +155,16 @@ export class ReleaseAdmission {
     }
     this.validation = undefined;
     for (const state of pending) state.isValidating = false;
-    this.commit(step.value, this.cause, new Map());
+    const first = pending.filter(({ accepted }) => accepted === undefined);
+    this.commit(step.value, this.cause, false);
+    for (const state of this.context.isServing() ? [] : first) {
+      const { name, refusal, accepted } = state;
+      if (refusal && accepted && appliedParts(state, accepted, all).length > 0)
+        this.returnToCache(name, accepted, true);
+    }
   }
 
-  private commit(
-    decisions: readonly Decision[],
-    cause: BatchCause,
-    withdrawn: ViewChange['withdrawn'],
-  ): void {
+  private commit(decisions: readonly Decision[], cause: BatchCause, isReturn: boolean): void {
     for (const decision of decisions) this.warnOf(decision);
     const [views, accepted] = [new Map<string, DocumentView>(), new Map<string, DocumentView>()];
     for (const decision of decisions) {
@@ -179,7 +182,7 @@ export class ReleaseAdmission {
       if (state.accepted && state.accepted !== before.accepted) accepted.set(state.name, state.accepted);
     }
     const values = new Map(decisions.flatMap((decision) => [...(decision.values ?? [])]));
-    this.context.committed({ views, accepted, values, withdrawn, cause });
+    this.context.committed({ views, accepted, values, isReturn, cause });
   }
 
   private warnOf({ namespace, parts, view, refusal, classRejections = [], accepted }: Decision): void {

@@ -340,7 +340,7 @@ export class NamespaceFeed {
     }
     const { name, good, goodRows } = this;
     const below = good?.head.extends.map(formatRef) ?? [];
-    const bases: GateNeed = { members: below, revision: 1n, isBase: true };
+    const bases: GateNeed = { members: below, revision: 1n };
     const all = below.length === 0 ? needs : [...needs, bases];
     this.observer.state({
       name,

@@ -42,6 +42,15 @@ describe('the release gate', () => {
     expect(clock.timers).toBe(0);
   });
 
+  it('holds a release while its other part is in a later state that waits for a base', () => {
+    const { gate, shown } = setUp(['a', 'b', 'base']);
+    gate.arrived({ ...state('a', 9n), needs: [{ members: ['base'], revision: 1n }] });
+    gate.arrived(state('b', 5n, ['a', 'b']));
+    expect(shown).toEqual([]);
+    gate.arrived(state('base', 9n));
+    expect(shown).toEqual(['a@9 b@5 base@9']);
+  });
+
   it('shows a release of several namespaces in one piece, once', () => {
     const { gate, shown, clock } = setUp(['a', 'b', 'c']);
     gate.arrived(state('a', 5n, ['a', 'b', 'c', 'elsewhere']));

@@ -9,8 +9,6 @@ import { type LoadedRelease } from './release-content.js';
 export interface GateNeed {
   readonly members: readonly string[];
   readonly revision: bigint;
-  /** True for extended namespaces. Their values are needed, so a state that is still held does not count. */
-  readonly isBase?: true;
 }
 
 /** A release that was not applied. */
@@ -60,8 +58,8 @@ interface Line {
   position: bigint;
   /** The store that the states come from, as the number of replacements before it. */
   epoch: number;
-  /** True once a state of the current store has been shown. */
-  isShown: boolean;
+  /** The revision of the last state of the current store that was shown; 0n without one. */
+  shown: bigint;
 }
 
 /**
@@ -83,7 +81,7 @@ export class ReleaseGate {
 
   watch(name: string): void {
     if (this.lines.has(name)) return;
-    this.lines.set(name, { queue: [], position: 0n, epoch: this.epoch, isShown: false });
+    this.lines.set(name, { queue: [], position: 0n, epoch: this.epoch, shown: 0n });
   }
 
   /** Removes a namespace that will deliver nothing more, so that no release waits for it. */
@@ -120,7 +118,7 @@ export class ReleaseGate {
     this.epoch += 1;
     for (const line of this.lines.values()) {
       line.queue = [];
-      line.isShown = false;
+      line.shown = 0n;
     }
   }
 
@@ -132,7 +130,7 @@ export class ReleaseGate {
       const cut = cuts.get(name) ?? 0;
       const newest = line.queue[cut - 1];
       if (newest !== undefined) shown.push(newest);
-      line.isShown ||= newest !== undefined;
+      line.shown = newest?.revision ?? line.shown;
       line.queue = line.queue.slice(cut);
       if (line.queue.length > 0 || line.epoch < this.epoch) isHeld = true;
     }
@@ -166,19 +164,13 @@ export class ReleaseGate {
   }
 
   private finds(state: NamespaceState, cuts: ReadonlyMap<string, number>): boolean {
-    return state.needs.every(({ members, revision, isBase }) =>
+    return state.needs.every(({ members, revision }) =>
       members.every((member) => {
         const line = this.lines.get(member);
         if (member === state.name || line === undefined) return true;
-        const cut = cuts.get(member) ?? 0;
-        if (isBase && !line.isShown && cut === 0) return false;
-        const next = line.queue[cut];
-        // The next state in the queue stays hidden, so it must be newer than the needed revision.
-        return (
-          line.epoch === this.epoch &&
-          line.position >= revision &&
-          (next === undefined || next.revision > revision)
-        );
+        // A state that stays hidden does not count, because it can contain the member's part of the release.
+        const shown = line.queue[(cuts.get(member) ?? 0) - 1]?.revision ?? line.shown;
+        return line.epoch === this.epoch && shown >= revision;
       }),
     );
   }

@@ -188,8 +188,10 @@ export class StateCache {
     const used = collect();
     const saved = await this.saved();
     const others = this.withoutWithdrawn(saved ? this.sorted(saved.entries) : this.rows, used);
+    // This process may run a namespace from the loaded state, and its next start needs that again.
+    const fallbacks = [...this.rows].filter(([name]) => this.read.has(name));
     try {
-      await store.save(id, this.stateOf(withUnused(used, others), saved));
+      await store.save(id, this.stateOf(new Map([...fallbacks, ...withUnused(used, others)]), saved));
       this.written = new Map([...used].map(([name, rows]) => [name, newestOf(rows)]));
       this.check?.cancel();
       this.check = clock.setTimer(checkAfterMs, () => void this.checkSaved());

@@ -128,7 +128,7 @@ export class ClassRefs {
   }
 
   /** Without a sign from the application, its start lasts while it loads one class after another. */
-  private get isServing(): boolean {
+  get isServing(): boolean {
     const { isObserved, current, isUninitialized } = this.context.phase;
     return isObserved ? current !== 'starting' || isUninitialized : this.hasPaused;
   }
@@ -185,7 +185,7 @@ export class ClassRefs {
     startup.received(name, view);
     const source: RefSource = {
       freshness: () => freshness(reader.freshness(name)),
-      effective: (released, replaced) => startup.effective(name, released, replaced),
+      effective: (released, isFirst) => startup.effective(name, released, isFirst),
     };
     const effective = source.effective(view);
     const first = effective === view ? { value } : evaluateEffective(definition, view, effective, settings);

@@ -53,7 +53,7 @@ export interface ConfigRef<C> {
 export interface RefSource {
   freshness(): ConfigFreshness;
   /** The view with the startup values of restart-only paths. */
-  effective(view: DocumentView, replaced?: DocumentView): DocumentView;
+  effective(view: DocumentView, isFirst?: boolean): DocumentView;
 }
 
 /** The ref for one config class. Invariant: `value` was accepted as a whole, and comes from one view. */
@@ -175,8 +175,8 @@ export class LiveConfigRef<C extends object> implements ConfigRef<C>, Registered
     this.changes.complete();
   }
 
-  evaluate(view: DocumentView, replaced?: DocumentView): ConfigValidation<C> {
-    const effective = this.source.effective(view, replaced);
+  evaluate(view: DocumentView, isFirst?: boolean): ConfigValidation<C> {
+    const effective = this.source.effective(view, isFirst);
     const result = evaluateEffective(this.definition, view, effective, this.surroundings);
     if ('violations' in result) return result;
     const violations = [

@@ -57,6 +57,8 @@ export class StartupValues {
   /** The newest view without a gray release. */
   private readonly plain = new Map<string, DocumentView>();
   private effectiveViews = new WeakMap<DocumentView, DocumentView>();
+  /** The views that have reached the application through this client. */
+  private readonly delivered = new WeakSet<DocumentView>();
   private live: LiveVariableUse | undefined;
 
   /** @param startupView the document that the variables of this process came from, if that is known. */
@@ -97,24 +99,25 @@ export class StartupValues {
     const rules = this.rulesOf(name);
     if (view === undefined || rules.length === 0) return;
     for (const rule of rules) rule.startup = startupFor(rule, view) ?? rule.startupWith?.(view) ?? view;
+    this.delivered.add(view);
     if (!isGray(view)) this.plain.set(name, view);
   }
 
-  /** Withdraws a first view that a config class has rejected, so that the next one has the startup values. */
-  withdraw(name: string, view: DocumentView | undefined): void {
+  /** Withdraws the startup values that came from this client's views, so that the next view has them. */
+  withdraw(name: string): void {
     for (const rule of this.rulesOf(name))
-      if (rule.startup === view) rule.startup = rule.startupWith = undefined;
+      if (rule.startup && this.delivered.has(rule.startup)) rule.startup = rule.startupWith = undefined;
     this.effectiveViews = new WeakMap();
   }
 
   /**
    * The view with the startup values in place of changed ones. The same object if there are none.
    *
-   * @param replaced a first view that counts as withdrawn.
+   * @param isFirst true for the result after {@link withdraw}.
    */
-  effective(name: string, view: DocumentView, replaced?: DocumentView): DocumentView {
+  effective(name: string, view: DocumentView, isFirst = false): DocumentView {
     if (this.rulesOf(name).length === 0) return view;
-    if (replaced !== undefined) return withValuesOf(this.differences(name, view, replaced), view);
+    if (isFirst) return withValuesOf(this.differences(name, view, true), view);
     const made = this.effectiveViews.get(view) ?? withValuesOf(this.differences(name, view), view);
     this.effectiveViews.set(view, made);
     return made;
@@ -154,10 +157,10 @@ export class StartupValues {
   }
 
   /** Each changed path, with the view that has its startup value. The oldest rule for a path applies. */
-  differences(name: string, view: DocumentView, replaced?: DocumentView): ReadonlyMap<string, DocumentView> {
+  differences(name: string, view: DocumentView, isFirst = false): ReadonlyMap<string, DocumentView> {
     const rules = this.rulesOf(name)
       .map((rule) => ({ ...rule, startup: startupFor(rule, view) }))
-      .filter(({ startup }) => startup !== undefined && startup !== replaced);
+      .filter(({ startup }) => startup !== undefined && !(isFirst && this.delivered.has(startup)));
     const found = new Map<string, DocumentView>();
     if (rules.every(({ startup }) => startup === view)) return found;
     for (const path of pathsOf([view, ...rules.map(({ startup }) => startup)])) {

@@ -45,12 +45,12 @@ export class ViewDelivery {
 
   deliver(change: ViewChange): void {
     const { secrets, startup, classes, outcomes, telemetry } = this.context;
-    const { views, accepted, values, withdrawn, cause } = change;
+    const { views, accepted, values, isReturn, cause } = change;
     const newest = new Map([...views, ...accepted]);
     secrets.remember(new Set([...views.values(), ...accepted.values()]), 'applied');
     this.tellOfCache(change);
-    for (const [name, view] of withdrawn) {
-      startup.withdraw(name, view);
+    for (const name of isReturn ? accepted.keys() : []) {
+      startup.withdraw(name);
       outcomes.of(name).accepted = undefined;
     }
     for (const [name, view] of accepted) startup.received(name, view);
