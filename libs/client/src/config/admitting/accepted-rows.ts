@@ -26,9 +26,13 @@ export class AcceptedRows {
       if (failedStart === undefined && changedSince(running, passed).length === 0) continue;
       for (const each of [name, ...extendedNames(passed?.release)]) this.rows.delete(each);
     }
-    const withheld = this.withheld([...rejecting, ...asked.filter((one) => one.isValidating)], cache);
+    const unaccepted = [...rejecting, ...asked.filter((one) => one.isValidating)];
+    const withheld = this.withheld(unaccepted, cache);
+    const needed = new Set(asked.flatMap((one) => (withheld.has(one.name) ? [] : one.watch.bases)));
     for (const { name, live, liveRows } of all) {
-      if (liveRows === undefined || withheld.has(name)) continue;
+      // Without any copy of a base, the cache would start its other dependents without its values.
+      const isMissing = needed.has(name) && !this.rows.has(name) && cache.revisionOf(name) === 0n;
+      if (liveRows === undefined || (withheld.has(name) && !isMissing)) continue;
       this.rows.set(name, liveRows);
       this.releases.set(name, live?.release);
     }

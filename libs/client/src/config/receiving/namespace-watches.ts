@@ -6,7 +6,7 @@ import { CohortLookup } from './cohort-lookup.js';
 import { extendedNames } from './effective-document.js';
 import { type FeedDependencies, NamespaceFeed } from './namespace-feed.js';
 import { type LoadedRelease } from './release-content.js';
-import { type NamespaceState, ReleaseGate } from './release-gate.js';
+import { type GateNeed, type NamespaceState, ReleaseGate } from './release-gate.js';
 import { NamespaceWatch, type TrackedNamespace } from './tracked-namespace.js';
 
 export type WatchDependencies = Omit<FeedDependencies, 'traits' | 'dataKeys' | 'cohorts'>;
@@ -34,6 +34,8 @@ export class NamespaceWatches {
   readonly tracked: ReadonlyMap<string, TrackedNamespace> = this.watches;
   private readonly gate: ReleaseGate;
   private readonly cohorts: CohortLookup;
+  /** The requested namespaces whose first state has not arrived in time, until it does. */
+  private readonly overdue = new Set<string>();
   private isClosed = false;
 
   constructor(
@@ -57,6 +59,7 @@ export class NamespaceWatches {
     const tracked = this.track(name);
     const onOverdue = (): void => {
       tracked.isOverdue = true;
+      if (tracked.live === undefined) this.overdue.add(name);
       this.observer.changed(name, 'initial');
     };
     // A start that blocks the event loop has not given the store any time to respond.
@@ -101,7 +104,7 @@ export class NamespaceWatches {
           for (const below of extendedNames(state.release)) this.watchAgain(this.track(below));
           tracked.failure = undefined;
           if (state.cause !== 'change') tracked.freshness = { kind: 'live' };
-          this.gate.arrived(state);
+          this.gate.arrived({ ...state, needs: [...state.needs, ...this.awaitedFallbacks()] });
         },
         live: () => {
           tracked.freshness = { kind: 'live' };
@@ -119,6 +122,12 @@ export class NamespaceWatches {
     );
   }
 
+  /** A namespace that has started without the store may reject a release of its base, so no state is shown before its own. */
+  private awaitedFallbacks(): readonly GateNeed[] {
+    const members = [...this.overdue].filter((name) => this.watches.get(name)?.failure === undefined);
+    return members.length === 0 ? [] : [{ members, revision: 1n }];
+  }
+
   private show(states: readonly NamespaceState[]): void {
     for (const state of states) {
       const tracked = this.watches.get(state.name);
@@ -127,6 +136,7 @@ export class NamespaceWatches {
       const { release: after, rejected, cause } = state;
       if (cause === 'change' && after !== before) this.observer.released({ before, after });
       tracked.live = state;
+      this.overdue.delete(state.name);
       tracked.waiting.abort();
       if (rejected === undefined || rejected === known) continue;
       const namespace = shownName(this.settings, state.name);

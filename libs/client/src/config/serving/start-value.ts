@@ -6,6 +6,8 @@ import { type ConfigReader } from '../admitting/config-reader.js';
 import { type DocumentView } from '../model/document-view.js';
 import { type TrackedNamespace } from '../receiving/tracked-namespace.js';
 import { newlyUnconverted, unconvertedIn } from '../values/unconverted-text.js';
+import { inputsOf } from '../receiving/effective-document.js';
+import { isOverrideEdited } from '../admitting/evaluation.js';
 import { type RequestedNamespace } from '../admitting/admission-state.js';
 
 interface StartValue<C> {
@@ -24,7 +26,9 @@ export function startValue<C extends object>(
   reader: ConfigReader,
   namespace: RequestedNamespace,
 ): StartValue<C> {
-  const { name, view, accepted, rejection } = namespace;
+  const { name, accepted, rejection, decided } = namespace;
+  // A rejected view can be older than the last edit of the override file.
+  const view = decided && isOverrideEdited(decided, inputsOf(namespace.view)) ? accepted : namespace.view;
   const shown = shownName(reader.settings, name);
   const keepsLast = definition.onInvalid !== 'fail';
   const isDocumentRejected = rejection !== undefined && namespace.classRejections.length === 0;
