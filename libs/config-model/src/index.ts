@@ -326,7 +326,14 @@ export { secretMask, SecretPaths } from './declared/secret-paths.js';
 export { editDistance, nearest } from './nearest.js';
 export { type OutputFormat, outputFormats, renderOutput } from './output/render-output.js';
 export { type EnvExport, renderEnvExport } from './output/env-export.js';
-export { isJsonContainer, keepsJsonAsText, mayBeVariableJson } from './editing/variable-text.js';
+export { isJsonContainer, keepsAsText, keepsJsonAsText, mayBeVariableText } from './editing/variable-text.js';
+export {
+  booleanSpellings,
+  convertScalar,
+  isScalar,
+  type Scalar,
+  type ScalarType,
+} from './text-conversion.js';
 export { UnrepresentableError } from './output/unrepresentable.js';
 export {
   checkVariableOptions,

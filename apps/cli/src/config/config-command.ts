@@ -89,7 +89,7 @@ function addEditing(make: MakeCommand): void {
     .argument('<namespace>', namespaceHelp)
     .argument(
       '[path=value...]',
-      'values to set; parsed as JSON if valid, otherwise strings; the JSON of an environment variable stays text',
+      'values to set; parsed as JSON if valid, otherwise strings; an environment variable that holds text stays text',
     )
     .option('--secret <path>', 'encrypt the value from stdin and set it at this path')
     .option(...cleartextFlag)

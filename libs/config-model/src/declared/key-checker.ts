@@ -1,5 +1,6 @@
 import { nearest } from '../nearest.js';
 import { isSealed } from '../secrets/sealed-text.js';
+import { convertScalar } from '../text-conversion.js';
 import { type ConfigValue, isTree } from '../value.js';
 import { type DeclaredKey, type DeclaredNamespace, type DeclaredType } from './declared-row.js';
 import { keyUse } from './key-use.js';
@@ -17,8 +18,6 @@ export interface KeyWarning {
 }
 
 export const keyWarningsMax = 50;
-
-const numeric = /^[+-]?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/i;
 
 /** Compares values with the declared keys of their namespace. */
 export class KeyChecker {
@@ -74,11 +73,10 @@ export class KeyChecker {
   }
 }
 
-/** Config classes convert strings to numbers and booleans, because properties have no other type. */
+/** True if a config class can convert the value. An empty string counts as unset. */
 function fits(value: ConfigValue, type: DeclaredType): boolean {
   if (value === null || (typeof value === 'string' && isSealed(value))) return true;
   if (type === 'array') return Array.isArray(value);
   if (type === 'object') return isTree(value);
-  if (typeof value !== 'string' || type === 'string') return typeof value === type;
-  return type === 'number' ? numeric.test(value.trim()) : ['true', 'false'].includes(value.trim());
+  return value === '' || convertScalar(value, type) !== undefined;
 }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { keepsJsonAsText } from './variable-text.js';
+import { keepsAsText, keepsJsonAsText } from './variable-text.js';
 
 it.each([
   ['main', 'A: x\ndb: { host: h }', 'A={"a":1}', true],
@@ -20,4 +20,19 @@ it.each([
 ])('in %s with %j, %s stays text: %s', (namespace, content, assignment, expected) => {
   const [path = '', text = ''] = assignment.split('=');
   expect(keepsJsonAsText(namespace, { format: 'yaml', content })(path, text)).toBe(expected);
+});
+
+it.each([
+  ['A: "false"\ndb: { host: h }', 'A=true', true],
+  ['A: ""', 'A=5', true],
+  ['A: x', 'A=null', true],
+  ['A: x\nB: y\nhttp_port: "80"', 'http_port=81', true],
+  ['A: x', 'A="5"', false],
+  ['A: 4', 'A=5', false],
+  ['A: x', 'B=5', false],
+  ['retries: many', 'retries=5', false],
+  ['A: { B: x }', 'A.B=5', false],
+])('with %j, %s is stored as it was typed: %s', (content, assignment, expected) => {
+  const [path = '', text = ''] = assignment.split('=');
+  expect(keepsAsText('main', { format: 'yaml', content })(path, text)).toBe(expected);
 });

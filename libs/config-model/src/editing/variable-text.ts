@@ -1,6 +1,7 @@
 import { type DocumentText } from '../drafts/change-notes.js';
 import { ConfigModelError } from '../error.js';
 import { parseStored } from '../formats/document.js';
+import { typedValue } from '../formats/typed-value.js';
 import { isVariableName } from '../output/variables.js';
 import { readValue } from '../read-value.js';
 import { type ConfigTree, type ConfigValue } from '../value.js';
@@ -18,19 +19,22 @@ export function isJsonContainer(text: string): boolean {
   }
 }
 
-/** The part of {@link keepsJsonAsText} that needs no document. */
-export function mayBeVariableJson(path: string, text: string): boolean {
+/** The part of {@link keepsAsText} that needs no document. */
+export function mayBeVariableText(path: string, text: string): boolean {
   // Ciphertext inside a string would never be decrypted.
-  return isVariableName(path) && isJsonContainer(text) && !/"enc:v\d+:/.test(text);
+  if (!isVariableName(path) || /"enc:v\d+:/.test(text)) return false;
+  return isJsonContainer(text) || typeof typedValue(text) !== 'string';
 }
 
 /**
- * Returns a check of whether JSON that is set at a path is the text of an environment variable. As a map,
- * `ACCOUNT={"id":1}` would be delivered as `ACCOUNT_ID`, and the application would lose `ACCOUNT`.
+ * Returns a check of whether text that would parse as JSON is stored as it was typed, because its path is an
+ * environment variable:
+ * - A variable that holds text keeps its type, because its readers may compare it with `'true'`.
+ * - As a map, `ACCOUNT={"id":1}` would be delivered as `ACCOUNT_ID`, and the application would lose `ACCOUNT`.
  *
  * @param document the one that is edited, with the values that it inherits.
  */
-export function keepsJsonAsText(
+export function keepsAsText(
   namespace: string,
   { format, content }: DocumentText,
 ): (path: string, text: string) => boolean {
@@ -38,17 +42,28 @@ export function keepsJsonAsText(
     const document = parseStored(format, content);
     const isEnvFile = hasOnlyVariables(namespace, document.tree);
     return (path, text) => {
-      if (format === 'text' || !mayBeVariableJson(path, text)) return false;
+      if (format === 'text' || !mayBeVariableText(path, text)) return false;
       const before = readValue(document, path) ?? undefined;
+      const isVariable = isEnvFile || upperCaseName.test(path);
+      if (!isJsonContainer(text)) return isVariable && typeof before === 'string';
       // A list is delivered under its own name, so a new one can keep its type.
       if (before === undefined) return isEnvFile && upperCaseName.test(path) && /^\s*\{/.test(text);
-      return isScalar(before) && (isEnvFile || upperCaseName.test(path) || isJsonContainer(String(before)));
+      return isScalar(before) && (isVariable || isJsonContainer(String(before)));
     };
   } catch (error) {
     // The edit itself reports an invalid draft.
     if (error instanceof ConfigModelError) return () => false;
     throw error;
   }
+}
+
+/** {@link keepsAsText} for the text of a map or list only. */
+export function keepsJsonAsText(
+  namespace: string,
+  document: DocumentText,
+): (path: string, text: string) => boolean {
+  const isText = keepsAsText(namespace, document);
+  return (path, text) => isJsonContainer(text) && isText(path, text);
 }
 
 /** True for a document without maps whose names are mostly upper case, and for an empty one named `env`. */

@@ -10,6 +10,9 @@ it.each([
   const editDraft = (): Promise<never> =>
     Promise.reject(new CenterError({ code: 'not-found', message: reported }));
   const approvals = { list: () => Promise.resolve({ requests: [] }) };
-  const session = { env: 'prod', center: { editDraft, approvals } } as unknown as ConfigSession;
+  const session = {
+    env: 'prod',
+    center: { editDraft, effective: editDraft, approvals },
+  } as unknown as ConfigSession;
   await expect(set(session, 'shop/tmp', ['a=1'], {})).rejects.toMatchObject({ message });
 });

@@ -15,8 +15,8 @@ import {
   differenceOf,
   editDocument,
   formatRef,
-  keepsJsonAsText,
-  mayBeVariableJson,
+  keepsAsText,
+  mayBeVariableText,
   parseReleased,
 } from '@conclave/config-model';
 import { editAndSave } from '../../editor.js';
@@ -92,7 +92,7 @@ export async function set(
   await warnOfSet(session, name, edit.set);
 }
 
-/** The config center keeps a variable's JSON as text too, but only the typed text has its exact spelling. */
+/** Parses the assignments. A variable's text is sent as it was typed, because parsing would lose its spelling. */
 async function valuesToSet(
   { center }: ConfigSession,
   name: NamespaceName,
@@ -100,7 +100,7 @@ async function valuesToSet(
 ): Promise<Record<string, ConfigValue>> {
   const assignments = words.map(assignmentOf);
   const empty = { format: 'yaml', content: '' } as const;
-  const document = assignments.some(([path, text]) => mayBeVariableJson(path, text))
+  const document = assignments.some(([path, text]) => mayBeVariableText(path, text))
     ? await center.effective(name, 'draft').catch((error: unknown) => {
         // The edit reports these itself, unless --create adds the namespace.
         if (error instanceof CenterError && ['invalid', 'not-found', 'forbidden'].includes(error.code))
@@ -108,7 +108,7 @@ async function valuesToSet(
         throw error;
       })
     : empty;
-  const isText = keepsJsonAsText(name.namespace, document);
+  const isText = keepsAsText(name.namespace, document);
   return Object.fromEntries(
     assignments.map(([path, text]) => [path, isText(path, text) ? text : assignedValue(path, text)]),
   );

@@ -1,3 +1,4 @@
+import { convertScalar } from '@conclave/config-model';
 import { type ConclaveClient } from '../../client.js';
 import { shownName } from '../../config/model/config-options.js';
 import { type ConfigValidator } from '../../config/model/config-validator.js';
@@ -115,9 +116,8 @@ export class LiveVariables {
     if (own !== undefined && text === process.env[name]) return own;
     const fits = own === undefined || typeof own === typeof converted || this.typedBySchema.has(name);
     if (converted !== undefined && fits) return converted;
-    if (typeof own === 'boolean') return booleans.get(text.trim().toLowerCase());
-    if (typeof own === 'number')
-      return text.trim() === '' || !Number.isFinite(Number(text)) ? undefined : Number(text);
+    const type = typeof own;
+    if (type === 'boolean' || type === 'number') return convertScalar(text, type);
     return own === undefined || own === null || typeof own === 'string' ? text : undefined;
   }
 
@@ -137,8 +137,3 @@ export class LiveVariables {
     ];
   }
 }
-
-const booleans: ReadonlyMap<string, boolean> = new Map([
-  ...['true', '1', 'yes', 'on'].map((word) => [word, true] as const),
-  ...['false', '0', 'no', 'off'].map((word) => [word, false] as const),
-]);

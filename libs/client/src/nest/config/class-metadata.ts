@@ -9,6 +9,7 @@ import {
 import { InvalidArgumentError } from '../../base/errors.js';
 import { classKeys } from './class-keys.js';
 import { validateDecorated, validatedProperties } from './class-validation.js';
+import { type PropertySources } from './empty-text.js';
 import { secretsOf } from './secrets.js';
 import { type StandardSchema } from '../../config/model/standard-schema.js';
 import { validateBySchema } from './standard-schema.js';
@@ -66,9 +67,9 @@ function definitionFor(configClass: ConfigClassRef<object>): ConfigClassDefiniti
     ...(schema !== undefined && names.size === 0
       ? {}
       : { properties, declare: () => classKeys(configClass, properties, schema === undefined) }),
-    validate: (values) =>
+    validate: (values, sources?: PropertySources) =>
       schema === undefined
-        ? validateDecorated({ configClass, paths, parsed }, values)
+        ? validateDecorated({ configClass, paths, parsed }, values, sources)
         : validateBySchema({ configClass, paths, schema }, values),
   };
 }

@@ -1,13 +1,17 @@
-import { type ConfigTree } from '@conclave/config-model';
+import { booleanSpellings, type ConfigTree } from '@conclave/config-model';
 import { type ConfigClassRef, type ConfigValidation } from '../../config/model/config-class.js';
-import { frozenAndDiscreet } from './decorated-value.js';
-import { inDeclaredShape, keepInitializers } from './declared-shape.js';
-import { convertByDeclaration } from './declared-types.js';
-import { violationsOf } from './violations.js';
 import { declareInputs } from '../../config/values/converted-values.js';
-import { transformInputs } from './transform-inputs.js';
-import { rulesOf, validator } from './validation-rules.js';
+import { noteUnconverted, type UnconvertedText } from '../../config/values/unconverted-text.js';
+import { inDeclaredShape } from './declared-shape.js';
+import { frozenAndDiscreet } from './decorated-value.js';
+import { type PropertySources, withEmptyUnset } from './empty-text.js';
+import { type Mismatch } from './instance-conversion.js';
 import { transformer } from './nested-classes.js';
+import { documentPath } from './property-path.js';
+import { transformInputs } from './transform-inputs.js';
+import { warnOfInferredType } from './type-warnings.js';
+import { attempt } from './validation-attempt.js';
+import { rulesOf } from './validation-rules.js';
 
 /** Describes how the values of a decorated class are validated. */
 export interface DecoratedClass {
@@ -28,18 +32,39 @@ export function validatedProperties(configClass: ConfigClassRef<object>): string
  * Returns an instance of the class, or the violations, one sentence each. Asynchronous validators are
  * ignored.
  */
-export function validateDecorated(decorated: DecoratedClass, values: ConfigTree): ConfigValidation<object> {
-  const { configClass, parsed } = decorated;
-  const { plainToInstance } = transformer();
-  const made = Object.entries(values).filter(([name]) => parsed.has(name));
-  const others = Object.entries(values).filter(([name]) => !parsed.has(name));
-  const plain = inDeclaredShape(configClass, Object.fromEntries(others));
-  const instance = plainToInstance(configClass, plain, { exposeDefaultValues: true });
-  convertByDeclaration(instance, plainToInstance);
-  keepInitializers(instance, new configClass(), plain, plainToInstance);
-  Object.assign(instance, Object.fromEntries(made));
-  const errors = validator().validateSync(instance, { forbidUnknownValues: false });
-  if (errors.length > 0) return { violations: violationsOf(errors, decorated.paths) };
-  declareInputs(instance, transformInputs(instance, plain, plainToInstance));
-  return { value: frozenAndDiscreet(instance, parsed) };
+export function validateDecorated(
+  decorated: DecoratedClass,
+  values: ConfigTree,
+  sources?: PropertySources,
+): ConfigValidation<object> {
+  const { configClass, parsed, paths } = decorated;
+  const made = Object.fromEntries(Object.entries(values).filter(([name]) => parsed.has(name)));
+  const others = Object.fromEntries(Object.entries(values).filter(([name]) => !parsed.has(name)));
+  const first = attempt(configClass, inDeclaredShape(configClass, others), made);
+  const { plain, instance, violations, mismatches } = withEmptyUnset(
+    configClass,
+    first,
+    (tree) => attempt(configClass, tree, made),
+    sources,
+  );
+  if (instance === undefined)
+    return { violations: violations.map(({ path, message }) => `${documentPath(path, paths)}: ${message}`) };
+  for (const { path, type, value } of mismatches.filter(({ isInferred }) => isInferred)) {
+    const { owner, name } = path.at(-1)!;
+    warnOfInferredType(owner!, name, type, typeof value);
+  }
+  declareInputs(instance, transformInputs(instance, plain, transformer().plainToInstance));
+  const value = frozenAndDiscreet(instance, parsed);
+  noteUnconverted(
+    value,
+    mismatches.filter(({ isInferred }) => !isInferred).map((mismatch) => unconverted(mismatch, paths)),
+  );
+  return { value };
+}
+
+/** The message omits the value, which may have been encrypted in the store. */
+function unconverted({ path, type, value }: Mismatch, paths: DecoratedClass['paths']): UnconvertedText {
+  const shown = documentPath(path, paths);
+  const expected = type === 'boolean' ? `a boolean (${booleanSpellings.join(', ')})` : `a ${type}`;
+  return { path: shown, text: String(value), message: `${shown}: must be ${expected}` };
 }

@@ -1,12 +1,7 @@
 import { type ConfigTree, type ConfigValue, merge, sameValue, setMember } from '@conclave/config-model';
-import {
-  convertByDeclaration,
-  defaultsOf,
-  isInstanceOfClass,
-  isOwnClass,
-  isPlain,
-  type PlainToInstance,
-} from './declared-types.js';
+import { defaultsOf, isInstanceOfClass, isOwnClass, isPlain } from './declared-types.js';
+import { type InstanceConversion } from './instance-conversion.js';
+import { type PropertyPath } from './property-path.js';
 import { rulesOf } from './validation-rules.js';
 import { nestedClassOf } from './nested-classes.js';
 
@@ -57,7 +52,7 @@ function isDeclared(type: Type, name: string): boolean {
 }
 
 /** The application's class of a property, found by its declared type or its initializer. */
-function nestedClass(type: Type, name: string): Type | undefined {
+export function nestedClass(type: Type, name: string): Type | undefined {
   const prototype = type.prototype as object;
   const declared: unknown = Reflect.getMetadata('design:type', prototype, name);
   if (isOwnClass(declared)) return declared;
@@ -74,20 +69,22 @@ export function keepInitializers(
   instance: object,
   initial: object,
   plain: ConfigTree,
-  make: PlainToInstance,
+  conversion: InstanceConversion,
+  parent: PropertyPath = [],
 ): void {
   const members = instance as Record<string, unknown>;
   for (const [name, first] of Object.entries(initial) as [string, unknown][]) {
     const given = plain[name];
     if (!isInstanceOfClass(first) || !isPlain(given)) continue;
     const made = members[name];
+    const path = [...parent, { owner: Object.getPrototypeOf(instance) as object, name }];
     if (isPlain(made)) {
       const merged = merge(first as ConfigTree, made as ConfigTree) as object;
-      convertByDeclaration(merged, make);
+      conversion.convert(merged, path);
       members[name] = merged;
     } else if (isInstanceOfClass(made)) {
       keepUntouched(made, first, given as ConfigTree);
-      keepInitializers(made, first, given as ConfigTree, make);
+      keepInitializers(made, first, given as ConfigTree, conversion, path);
     }
   }
 }

@@ -104,11 +104,11 @@ describe('decorated config classes', () => {
   });
 
   it('text that does not fit the declared type stays as it is, and is refused', async () => {
-    const content = 'retry.max=0x5\nfeature.x=no\ndb.password=p\nlimits.perMinute=';
+    const content = 'retry.max=5x\nfeature.x=never\ndb.password=p\nlimits.perMinute=';
     await expect(valueOf(Billing, { content, format: 'properties' })).rejects.toMatchObject({
       violations: expect.arrayContaining([
-        "retry.max: must be an integer number, is '0x5'",
-        "feature.x: must be a boolean value, is 'no'",
+        "retry.max: must be an integer number, is '5x'",
+        "feature.x: must be a boolean value, is 'never'",
         "limits.perMinute: must be an integer number, is ''",
       ]) as unknown,
     });
@@ -117,9 +117,9 @@ describe('decorated config classes', () => {
   it('says everything that is wrong, by its path in the document, and shows no secret', async () => {
     const content = `
 retry: { max: 99 }
-db: { password: 5 }
+db: { password: [5] }
 limits: { perMinute: 101, perHour: x }
-regions: [{ name: 1, key: k }, { name: us, key: 987654321 }]`;
+regions: [{ name: [1], key: k }, { name: us, key: [987654321] }]`;
     const error = await valueOf(Billing, { content }).catch((reason: unknown) => reason);
     expect(error).toMatchObject({
       key: 'billing',
@@ -128,7 +128,7 @@ regions: [{ name: 1, key: k }, { name: us, key: 987654321 }]`;
         'db.password: must be a string',
         'limits.perMinute: must not be greater than 100, is 101',
         "limits.perHour: must be an integer number, is 'x'",
-        'regions[0].name: must be a string, is 1',
+        'regions[0].name: must be a string',
         'regions[1].key: must be a string',
       ],
     });

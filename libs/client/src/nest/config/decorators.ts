@@ -23,7 +23,7 @@ const remedies = {
  * validated as a whole, and each value is a frozen instance of it. A subclass inherits everything, and may be decorated
  * again.
  *
- * Strings are converted to the property's declared type (number, boolean or bigint) where possible. Nested classes need
+ * Values are converted to the property's declared type (number, boolean, bigint or string). Nested classes need
  * `@ValidateNested()`, and arrays of them also need `@Type(() => Item)`. Requires class-validator and
  * class-transformer, or a `schema`.
  *

@@ -30,3 +30,20 @@ export function nestedClassOf(
     return undefined;
   }
 }
+
+/** True for a property with `@Type(() => Boolean)`, which class-transformer also applies to each item of a sample. */
+export function castsToBoolean(prototype: object, property: string): boolean {
+  try {
+    const owner = prototype.constructor as ConfigClassRef<object>;
+    const sample = transformer().plainToInstance(
+      owner,
+      { [property]: ['off'] },
+      { exposeDefaultValues: true },
+    );
+    const items: unknown = Reflect.get(sample, property);
+    return Array.isArray(items) && items[0] === true;
+  } catch {
+    // A `@Transform` may reject the sample.
+    return false;
+  }
+}

@@ -1,5 +1,5 @@
 import { inspect } from 'node:util';
-import { secretsOf } from './secrets.js';
+import { isSecretPath, type PropertyPath } from './property-path.js';
 
 /** The errors of class-validator for one property. */
 export interface PropertyError {
@@ -10,30 +10,30 @@ export interface PropertyError {
   readonly children?: readonly PropertyError[];
 }
 
-/**
- * One sentence for each violated rule, beginning with the path in the document:
- * `retry.max: must not be greater than 10, is 99`.
- */
-export function violationsOf(
-  errors: readonly PropertyError[],
-  paths: ReadonlyMap<string, string>,
-): readonly string[] {
-  return errors.flatMap((error) => sentences(error, paths.get(error.property) ?? error.property, false));
+export interface Violation {
+  readonly path: PropertyPath;
+  /** The sentence after the path, without secrets: `must not be greater than 10, is 99`. */
+  readonly message: string;
 }
 
-function sentences(error: PropertyError, path: string, isBelowSecret: boolean): string[] {
-  const { property, target, value, constraints = {}, children = [] } = error;
-  const isSecret = isBelowSecret || (target !== undefined && secretsOf(target).has(property));
-  const own = Object.entries(constraints).map(([rule, message]) => {
-    const words = message.startsWith(`${property} `) ? message.slice(property.length + 1) : message;
-    if (isSecret) return `${path}: ${withoutSecret(words, value, rule)}`;
-    return `${path}: ${words}${shown(value)}`;
+/** One violation for each violated rule. */
+export function violationsOf(
+  errors: readonly PropertyError[],
+  parent: PropertyPath = [],
+  isInList = false,
+): readonly Violation[] {
+  return errors.flatMap(({ property, target = {}, value, constraints = {}, children = [] }) => {
+    const owner = isInList ? undefined : ((Object.getPrototypeOf(target) as object | null) ?? {});
+    const path = [...parent, { owner, name: property }];
+    const own = Object.entries(constraints).map(([rule, message]) => {
+      const words = message.startsWith(`${property} `) ? message.slice(property.length + 1) : message;
+      return {
+        path,
+        message: isSecretPath(path) ? withoutSecret(words, value, rule) : `${words}${shown(value)}`,
+      };
+    });
+    return [...own, ...violationsOf(children, path, Array.isArray(value))];
   });
-  const below = children.flatMap((child) => {
-    const step = Array.isArray(value) ? `[${child.property}]` : `.${child.property}`;
-    return sentences(child, `${path}${step}`, isSecret);
-  });
-  return [...own, ...below];
 }
 
 /**

@@ -1,0 +1,62 @@
+import { type ConfigTree } from '@conclave/config-model';
+import { ExitAttempt } from '../../base/exit-guard.js';
+import { type ConfigClassRef } from '../../config/model/config-class.js';
+import { keepInitializers } from './declared-shape.js';
+import { InstanceConversion, type Mismatch } from './instance-conversion.js';
+import { transformer } from './nested-classes.js';
+import { isSecretPath, memberAt } from './property-path.js';
+import { transformFailures } from './transform-failures.js';
+import { validator } from './validation-rules.js';
+import { type Violation, violationsOf } from './violations.js';
+
+/** The result of converting and validating one input. */
+export interface Attempt {
+  readonly plain: ConfigTree;
+  /** Undefined if there are violations. */
+  readonly instance: object | undefined;
+  readonly violations: readonly Violation[];
+  readonly mismatches: readonly Mismatch[];
+}
+
+/** @param parsed the results of the class's own parsers, which are not converted. */
+export function attempt(type: ConfigClassRef<object>, plain: ConfigTree, parsed: ConfigTree): Attempt {
+  let converted: ReturnType<typeof instantiate>;
+  try {
+    converted = instantiate(type, plain);
+  } catch (error) {
+    const failures = error instanceof ExitAttempt ? [] : transformFailures(type, plain, instantiate);
+    if (failures.length === 0) throw error;
+    const violations = failures.map(({ path, message }) => ({
+      path,
+      message: isSecretPath(path) ? 'cannot be transformed' : message,
+    }));
+    return { plain, instance: undefined, violations, mismatches: [] };
+  }
+  const instance = Object.assign(converted.instance, parsed);
+  const errors = validator().validateSync(instance, { forbidUnknownValues: false });
+  // A boolean whose validators accept an empty string is off. As unset, it could get a default that is true.
+  const switches = converted.mismatches.filter(isEmptySwitch);
+  for (const { path } of switches)
+    Reflect.set(memberAt(instance, path.slice(0, -1)) as object, path.at(-1)!.name, false);
+  return {
+    plain,
+    instance: errors.length === 0 ? instance : undefined,
+    violations: violationsOf(errors),
+    mismatches: converted.mismatches.filter((mismatch) => !switches.includes(mismatch)),
+  };
+}
+
+function isEmptySwitch({ type, value, isInferred }: Mismatch): boolean {
+  return type === 'boolean' && value === '' && !isInferred;
+}
+
+function instantiate(
+  type: ConfigClassRef<object>,
+  plain: ConfigTree,
+): { readonly instance: object; readonly mismatches: readonly Mismatch[] } {
+  const instance = transformer().plainToInstance(type, plain, { exposeDefaultValues: true });
+  const conversion = new InstanceConversion(plain);
+  conversion.convert(instance);
+  keepInitializers(instance, new type(), plain, conversion);
+  return { instance, mismatches: conversion.mismatches };
+}
