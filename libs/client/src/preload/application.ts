@@ -55,7 +55,7 @@ export function processVariables(plan: ProcessPlan, root: string, schema: string
       environment: process.env,
       root,
       fileValues: envFileValues(filesIn(root)),
-      loadSchema: schema === undefined ? undefined : () => loadSchema(schema, root),
+      loadSchema: schema === undefined ? undefined : (released) => loadSchema(schema, root, released),
       warn,
     },
   );

@@ -1,4 +1,4 @@
-import { createRequire } from 'node:module';
+import { createRequire, syncBuiltinESMExports } from 'node:module';
 import { basename } from 'node:path';
 import { isDeepStrictEqual, types } from 'node:util';
 import { parentPort } from 'node:worker_threads';
@@ -9,6 +9,7 @@ import {
   hasEvidentSchema,
   importExports,
   isConfigFactory,
+  isSchema,
   loadReflectMetadata,
   messagesOf,
   schemaIn,
@@ -16,6 +17,9 @@ import {
 import { type SchemaFile, type SchemaResult, type SchemaTask } from './thread.js';
 
 const require = createRequire(import.meta.url);
+/** The errors of files that this thread cannot run with any variables. */
+const unusableCodes =
+  /MODULE_NOT_FOUND$|^ERR_(UNKNOWN_FILE_EXTENSION|WORKER_UNSUPPORTED_OPERATION|DLOPEN_FAILED)$/;
 
 /** The thread of `SchemaThread`. */
 export function serveChecks({ files }: SchemaTask): void {
@@ -31,6 +35,8 @@ class FactoryCheck {
   private readonly violations: string[] = [];
   private readonly factories = new Set<(() => unknown) & { readonly KEY: unknown }>();
   private values: Exports | undefined;
+  private isPartial = false;
+  private readonly reads = new Set<string>();
   private schemas = 0;
   private isReusable = true;
 
@@ -51,12 +57,13 @@ class FactoryCheck {
     } catch (error) {
       return { violations: [], failure: (error as Error).message, isReusable: false };
     }
-    return { violations: this.violations, values: this.values, isReusable: this.isReusable };
+    const { violations, values, isPartial, isReusable } = this;
+    return { violations, values, isPartial, isReusable, reads: [...this.reads] };
   }
 
   /** @throws when the file cannot be used with any variables (rejects). */
   private async add({ path, exported, isNamed }: SchemaFile): Promise<void> {
-    const all = await this.attempt(basename(path), () => this.load(path));
+    const all = await this.attempt(basename(path), () => recordingReads(this.reads, () => this.load(path)));
     if (all === undefined) return;
     const entries = Object.entries(all);
     const factories = entries.flatMap(([name, value]) =>
@@ -69,7 +76,9 @@ class FactoryCheck {
     this.schemas += 1;
     const onValid = (values: Exports): void => {
       assignDefaults(values);
-      this.values = { ...this.values, ...Object.fromEntries(Object.entries(values).filter(isCopyable)) };
+      const copyable = Object.entries(values).filter(isCopyable);
+      this.isPartial ||= copyable.length < Object.keys(values).length;
+      this.values = { ...this.values, ...Object.fromEntries(copyable) };
     };
     const violations = await schemaIn(others, exported)({ ...process.env }, onValid);
     // A validator's exit refers users to the instance's log, which does not get this thread's output.
@@ -85,7 +94,9 @@ class FactoryCheck {
     try {
       const exports: unknown = require(path);
       if (types.isModuleNamespaceObject(exports)) this.isReusable = false;
-      return typeof exports === 'function' ? { default: exports } : { ...(exports as Exports) };
+      return typeof exports === 'function' || isSchema(exports)
+        ? { default: exports }
+        : { ...(exports as Exports) };
     } catch (error) {
       this.isReusable = false;
       if (!/^ERR_REQUIRE_/.test(codeOf(error))) throw error;
@@ -97,10 +108,36 @@ class FactoryCheck {
     try {
       return await step();
     } catch (error) {
-      if (/MODULE_NOT_FOUND$/.test(codeOf(error))) throw error;
+      if (unusableCodes.test(codeOf(error))) throw error;
       this.violations.push(...messagesOf(error).map((message) => `${subject}: ${message}`));
       return undefined;
     }
+  }
+}
+
+/** Adds the names of the variables that are read during the work to `reads`. */
+async function recordingReads<T>(reads: Set<string>, work: () => Promise<T>): Promise<T> {
+  const environment = process.env;
+  const read = (name: string | symbol): NodeJS.ProcessEnv => {
+    if (typeof name === 'string') reads.add(name);
+    return environment;
+  };
+  const replace = (next: NodeJS.ProcessEnv): void => {
+    process.env = next;
+    // For `import { env } from 'node:process'`.
+    syncBuiltinESMExports();
+  };
+  replace(
+    new Proxy(environment, {
+      get: (_, name): unknown => Reflect.get(read(name), name),
+      has: (_, name) => Reflect.has(read(name), name),
+      set: (_, name, value) => Reflect.set(environment, name, value),
+    }),
+  );
+  try {
+    return await work();
+  } finally {
+    replace(environment);
   }
 }
 

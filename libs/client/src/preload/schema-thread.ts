@@ -2,7 +2,7 @@ import { type Worker } from 'node:worker_threads';
 import { InvalidArgumentError } from '../base/errors.js';
 import { nodeRuntime, type Timer } from '../base/runtime.js';
 import { type Environment } from '../process/marks.js';
-import { type SchemaCheck } from './schema.js';
+import { type Exports, type SchemaCheck } from './schema.js';
 import { type SchemaFile, type SchemaResult, startThread } from './thread.js';
 
 /** Below the limit of a validator, so that a factory that hangs loses its thread. */
@@ -11,7 +11,14 @@ const checkMs = 20_000;
 const idleMs = 10_000;
 const exitViolation = 'a config file has exited with';
 
-/** Runs `registerAs` files in a thread, which has its own `process.env` and its own modules. One check runs at a time. */
+export interface SchemaThreadOptions {
+  /** Starts a new thread for each check, because a reused one keeps the packages that it has loaded. */
+  readonly isolatesChecks?: boolean;
+  /** Converts valid variables again if a result cannot be copied from the thread. Undefined if it cannot. */
+  readonly convert?: (variables: Environment) => Promise<Exports | undefined>;
+}
+
+/** Runs config files in a thread, which has its own `process.env` and its own modules. One check runs at a time. */
 export class SchemaThread {
   private worker: Worker | undefined;
   private idle: Timer | undefined;
@@ -20,30 +27,33 @@ export class SchemaThread {
   constructor(
     private readonly name: string,
     private readonly files: readonly SchemaFile[],
+    private readonly options: SchemaThreadOptions = {},
   ) {}
 
   readonly check: SchemaCheck = async (variables, onValid) => {
     const result = this.queue.then(() => this.run(variables));
     this.queue = result.catch(() => undefined);
-    const { violations, values, failure } = await result;
+    const { violations, values, isPartial, failure } = await result;
     if (failure !== undefined)
       throw new InvalidArgumentError(`cannot use the schema ${this.name}: ${failure}`);
-    if (violations.length === 0 && values !== undefined) onValid?.(values);
+    if (violations.length > 0 || values === undefined) return violations;
+    onValid?.((isPartial === true ? await this.options.convert?.(variables) : undefined) ?? values);
     return violations;
   };
 
-  /** True if loading the files with these variables ends the thread. */
-  async exitsWith(variables: Environment): Promise<boolean> {
-    const { violations } = await this.run(variables);
+  /** True if loading the files with these variables reads one of the selected ones, or ends the thread. */
+  async loadingDependsOn(variables: Environment, isSelected: (name: string) => boolean): Promise<boolean> {
+    const { violations, reads = [] } = await this.run(variables);
     this.stop();
-    return violations.some((violation) => violation.startsWith(exitViolation));
+    return reads.some(isSelected) || violations.some((violation) => violation.startsWith(exitViolation));
   }
 
   private async run(variables: Environment): Promise<SchemaResult> {
     this.idle?.cancel();
     const worker = (this.worker ??= this.start());
     const result = await responseOf(worker, variables);
-    if (result.isReusable) this.idle = nodeRuntime.clock.setTimer(idleMs, () => this.stop());
+    if (result.isReusable && this.options.isolatesChecks !== true)
+      this.idle = nodeRuntime.clock.setTimer(idleMs, () => this.stop());
     else this.stop();
     return result;
   }

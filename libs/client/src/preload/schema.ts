@@ -14,6 +14,14 @@ export type SchemaCheck = (
   onValid?: (values: Exports) => void,
 ) => Promise<readonly string[]>;
 
+/** How releases become the variables of the process that loads a schema. */
+export interface ReleasedEnvironment {
+  /** True for a variable that a release can set. */
+  readonly permits: (name: string) => boolean;
+  /** True once `process.env` has the release with which the application starts. */
+  readonly isApplied: () => boolean;
+}
+
 export type Exports = Readonly<Record<string, unknown>>;
 
 interface Issue {
@@ -133,7 +141,7 @@ export function schemaIn(exports: Exports, chosen?: string): SchemaCheck {
   };
 }
 
-function isSchema(value: unknown): value is Schema {
+export function isSchema(value: unknown): value is Schema {
   const {
     $_root: joi,
     '~standard': standard,

@@ -24,6 +24,10 @@ export interface SchemaResult {
   readonly violations: readonly string[];
   /** What a schema among the files has returned, as far as it can be copied between threads. */
   readonly values?: Readonly<Record<string, unknown>> | undefined;
+  /** True when `values` lacks a result that cannot be copied. */
+  readonly isPartial?: boolean;
+  /** The variables that the files and their imports have read while they loaded. */
+  readonly reads?: readonly string[];
   /** Why the files cannot be used, which no release could correct. */
   readonly failure?: string;
   /** False when a module cannot be loaded again, so that it would keep these variables. */

@@ -13,7 +13,7 @@ import { stringsIn } from '../config/model/redaction.js';
 import { differs } from '../config/serving/startup-values.js';
 import { type Environment, setMarked } from '../process/marks.js';
 import { type ProcessPlan, variablesToSet, variableText } from '../process/process-plan.js';
-import { redactedViolations, type SchemaCheck } from './schema.js';
+import { redactedViolations, type ReleasedEnvironment, type SchemaCheck } from './schema.js';
 
 /** By the names that the SDK shows, which omit the own app. */
 export type Documents = ReadonlyMap<string, DocumentView>;
@@ -26,7 +26,7 @@ export interface VariablesContext {
   /** The values in `.env`. */
   readonly fileValues: Readonly<Record<string, string>>;
   /** Undefined without a schema. */
-  readonly loadSchema: (() => Promise<SchemaCheck>) | undefined;
+  readonly loadSchema: ((released: ReleasedEnvironment) => Promise<SchemaCheck>) | undefined;
   readonly warn: (message: string) => void;
 }
 
@@ -215,7 +215,8 @@ export class Variables {
     const { environment, loadSchema } = this.context;
     if (loadSchema === undefined || this.schema !== undefined) return this.schema;
     Object.assign(environment, Object.fromEntries(variables));
-    this.schema = loadSchema().finally(() => {
+    const released = { permits: this.naming.permits, isApplied: () => this.views.size > 0 };
+    this.schema = loadSchema(released).finally(() => {
       for (const name of variables.keys()) Reflect.deleteProperty(environment, name);
     });
     return this.schema;
