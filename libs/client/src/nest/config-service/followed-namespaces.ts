@@ -4,6 +4,7 @@ import { refsOf } from '../config/load-refs.js';
 import { type ConclaveModuleOptions } from '../module/options.js';
 import { type LiveValues } from './live-values.js';
 import { liveSource, type LiveSourceOption } from './live-variables.js';
+import { missingNamespaceError } from './missing-namespace.js';
 
 type Classes = readonly ConfigClassRef<object>[];
 
@@ -17,7 +18,7 @@ export class FollowedNamespaces {
 
   /**
    * Follows the namespaces that the options or a loader name. They are shown only after the application's classes
-   * have validated them.
+   * have validated them. Those in `configService.namespaces` need a document that `start.mode` allows, as a class does.
    *
    * @throws ConfigInvalidError, ConfigUnavailableError, InvalidArgumentError (rejects).
    */
@@ -31,6 +32,9 @@ export class FollowedNamespaces {
     for (const namespace of [...named, ...loaded]) values.request(client, namespace);
     await refsOf(client, classes);
     await this.follow([...named, ...this.namespacesOf(classes), ...loaded], classes);
+    // The namespaces of live variables may be missing, because the process has their values already.
+    const missing = options.configService?.namespaces?.find((namespace) => values.lacks(client, namespace));
+    if (missing !== undefined) throw await missingNamespaceError(client, missing, options);
   }
 
   /** Call this after the classes have their values. */

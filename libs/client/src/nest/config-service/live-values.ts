@@ -137,6 +137,11 @@ export class LiveValues {
     await this.arrivals.get(client);
   }
 
+  /** True when ConfigService reads a followed namespace that has no document. */
+  lacks(client: ConclaveClient, namespace: string): boolean {
+    return this.hasService && this.layerOf(client, namespace)?.view === undefined;
+  }
+
   close(): void {
     this.subscriptions.unsubscribe();
     this.changes.complete();
