@@ -61,10 +61,16 @@ export function evaluateClass<C extends object>(
 ): ConfigValidation<C> {
   const judged = evaluateWith(definition, view, surroundings);
   const environment = withoutEmpty(definition, surroundings.environment);
-  if (!('violations' in judged)) return judged;
+  if (acceptsEmptyText(judged)) return judged;
   const without = environment && evaluateWith(definition, view, { ...surroundings, environment });
   if (without !== undefined && !('violations' in without)) return without;
+  if (!('violations' in judged)) return judged;
   return { violations: withoutSecrets(judged.violations, definition, view, surroundings) };
+}
+
+/** False for violations, and for a number that holds an empty text. */
+function acceptsEmptyText(result: ConfigValidation<object>): boolean {
+  return !('violations' in result) && unconvertedIn(result.value).every(({ text }) => text !== '');
 }
 
 /** A decrypted variable reaches a class through its option `env`, or through the application's own configuration. */
@@ -141,7 +147,7 @@ export function environmentPaths<C extends object>(
 ): readonly string[] {
   const without = withoutEmpty(definition, surroundings.environment);
   const isEmptyTaken =
-    without === undefined || !('violations' in evaluateWith(definition, view, surroundings));
+    without === undefined || acceptsEmptyText(evaluateWith(definition, view, surroundings));
   const environment = isEmptyTaken ? surroundings.environment : without;
   return [...environmentValues(view, [definition], environment).keys()];
 }
@@ -191,7 +197,15 @@ function evaluateWith<C extends object>(
   }
   if (violations.length > 0) return { violations };
   try {
-    const result = withoutExit(() => definition.validate(values));
+    const pathOf = (property: string): string => definition.properties?.[property]?.path ?? property;
+    // A decorated class needs these to treat an empty text as unset.
+    const propertySources = {
+      isVariable: (property: string) =>
+        environmentValues(view, [definition], surroundings.environment).has(pathOf(property)),
+      own: (property: string) => ownValue(pathOf(property), sources),
+    };
+    const validate: (values: ConfigTree, sources: object) => ConfigValidation<C> = definition.validate;
+    const result = withoutExit(() => validate.call(definition, values, propertySources));
     // Without type checks, an application can also return a primitive.
     if (!('violations' in result) && Object(result.value) === result.value)
       recordConversion(result.value, { owner: definition, inputs, parsed });

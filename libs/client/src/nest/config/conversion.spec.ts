@@ -157,6 +157,19 @@ describe('the conversion of a property', () => {
     expect(results).toEqual([{ value: { x: 3000 } }, { value: { x: 80 } }]);
   });
 
+  it.each([
+    ['a variable, without a validator', [], { PORT: '' }, 8080, 8080],
+    ['the store', [IsInt()], {}, '', 3000],
+    ['both', [IsInt()], { PORT: '' }, '', 3000],
+  ])('reads the next source after the empty text of %s', async (_, rules, environment, stored, expected) => {
+    const type = classWith(Number, 80, [ConfigKey('x', { env: 'PORT' }), ...rules]);
+    ConfigClass({ namespace: 'env' })(type);
+    const center = new FakeCenter();
+    center.publish({ env: { content: `x: ${JSON.stringify(stored)}` } });
+    const { value } = await center.client({ environment, moduleValues: () => 3000 }).config.ref(type);
+    expect(value).toEqual({ x: expected });
+  });
+
   it('warns once of a value that does not have its inferred type', () => {
     const warn = vi.spyOn(logger, 'warn').mockReturnValue();
     onTestFinished(() => warn.mockRestore());
