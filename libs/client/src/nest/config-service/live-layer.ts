@@ -1,5 +1,5 @@
 import { type ConfigTree, type ConfigValue, valueAt } from '@conclave/config-model';
-import { type Subscription } from 'rxjs';
+import { merge, type Subscription } from 'rxjs';
 import { type ConclaveClient } from '../../client.js';
 import { internalsOf } from '../../config/config-internals.js';
 import { type ConfigClassDefinition } from '../../config/model/config-class.js';
@@ -80,9 +80,11 @@ export class LiveLayer {
 /** Requests a namespace. @throws InvalidArgumentError for a malformed name. */
 export function readDocuments(client: ConclaveClient, namespace: string, next?: () => void): Subscription {
   let rejection: unknown;
-  const reading = client.config
-    .document$(namespace)
-    .subscribe({ next, error: (error) => (rejection = error) });
+  // The accepted document also changes without a new one, as when the classes return to the cache.
+  const reading = merge(client.config.document$(namespace), client.config.current$(namespace)).subscribe({
+    next,
+    error: (error) => (rejection = error),
+  });
   if (rejection !== undefined) throw rejection;
   return reading;
 }
