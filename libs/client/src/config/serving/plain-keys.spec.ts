@@ -31,6 +31,24 @@ describe('the value of a plain key', () => {
     expect(world.store.watchers).toHaveLength(1);
   });
 
+  it.each([
+    ['keeps an unchanged value', false, ['on']],
+    ['notices a deletion', true, ['on', 'off']],
+  ])('%s when its watch resumes after a compaction', async (_, isDeleted, expected) => {
+    const world = new FakeWorld();
+    world.store.putKey('flag', 'on');
+    const seen: string[] = [];
+    const value$ = world.client().config.value$('flag', { default: 'off' });
+    value$.subscribe((value) => seen.push(value));
+    await world.clock.settle();
+    world.store.cutStreams();
+    if (isDeleted) world.store.deleteKey('flag');
+    for (const text of ['a', 'b']) world.store.putKey('other', text);
+    world.store.compactTo(world.store.revision);
+    await world.clock.advance(2_000);
+    expect(seen).toEqual(expected);
+  });
+
   it('is the default when the store does not answer, and never errors', async () => {
     const world = new FakeWorld();
     world.store.partition();

@@ -64,6 +64,8 @@ export function plainValue<T>(
           return;
         }
         const change = signal.batch.changes.at(-1);
+        // After a compaction, a batch is the difference to the known state, and is empty if the key has not changed.
+        if (change === undefined && !signal.batch.complete) return;
         if (change?.type !== 'put') return give(options.default);
         const decoded = decodedOr(options.codec, change.value, change.key);
         if (decoded !== undefined) give(decoded.value);
