@@ -62,3 +62,15 @@ it('a schema that runs in a thread converts to instances of classes once the var
     'http://applied',
   ]);
 }, 120_000);
+
+it('a schema that needs a global of another preloaded module is checked in the main thread', async () => {
+  const folder = fixture.folder({
+    'schema.mjs': 'export const first = upper(process.env.API); export const validate = (all) => all;',
+    'main.mjs': `
+      import { loadSchema } from '${preloadModule('schema-files.js')}';
+      globalThis.upper = (text) => text.toUpperCase();
+      const check = await loadSchema('schema.mjs', '.', { permits: (name) => name === 'API', isApplied: () => false });
+      console.log(JSON.stringify(await check({ API: 'a' })));`,
+  });
+  expect(await jsonOfNode(folder, ['main.mjs'], { API: 'a' })).toEqual([]);
+}, 120_000);

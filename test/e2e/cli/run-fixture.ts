@@ -67,10 +67,14 @@ export class RunFixture {
     return token;
   }
 
-  /** The flags for a start while no member is reachable. */
-  async outage(): Promise<string[]> {
+  /** The flags for a start that caches its configuration, and for a later one that reaches none of its endpoints. */
+  async outage(): Promise<{ readonly before: string; readonly during: readonly string[] }> {
     const [port] = await freePorts(1);
-    return [`--endpoints=127.0.0.1:${port}`, '--start-timeout=50ms'];
+    const stopped = `127.0.0.1:${port}`;
+    return {
+      before: `--endpoints=${this.member.address},${stopped}`,
+      during: [`--endpoints=${stopped}`, '--start-timeout=50ms'],
+    };
   }
 
   end(): Promise<void> {

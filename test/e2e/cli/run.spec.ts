@@ -113,14 +113,15 @@ describe.concurrent('restarts', () => {
     first.child.stdin.end();
     expect(await first.status).toBe(6);
 
-    const second = fixture.run(test, `shop/crash ${restarting}`, service);
+    const outage = await fixture.outage();
+    const second = fixture.run(test, `shop/crash ${restarting} ${outage.before}`, service);
     await namespace.reports({ rejected: 1 });
     await second.prints('start bad\nstart two\n');
     await second.prints("the newest release of 'crash' was rejected: using the configuration");
     second.child.stdin.end();
     expect(await second.status).toBe(6);
 
-    const offline = fixture.run(test, ['shop/crash', '--prefix=APP', ...(await fixture.outage())], service);
+    const offline = fixture.run(test, ['shop/crash', '--prefix=APP', ...outage.during], service);
     offline.child.stdin.end();
     expect(await offline.result()).toMatchObject({ status: 6, stdout: 'start two\n' });
 
@@ -136,13 +137,14 @@ describe.concurrent('restarts', () => {
     async ([mode, stdout], test) => {
       const namespace = await fixture.namespace(`pending-${mode}`, 'mode: one');
       const flags = [`shop/pending-${mode}`, '--prefix=APP', '--settle=1s'];
-      const first = fixture.run(test, flags, service);
+      const outage = await fixture.outage();
+      const first = fixture.run(test, [...flags, outage.before], service);
       await namespace.reports({ applied: 1 });
       await namespace.release(`mode: ${mode}`);
       await first.prints('takes effect at the next start');
       first.child.kill('SIGTERM');
       await first.status;
-      const offline = fixture.run(test, [...flags, ...(await fixture.outage())], service);
+      const offline = fixture.run(test, [...flags, ...outage.during], service);
       await offline.prints(stdout);
       offline.child.kill('SIGTERM');
       expect(await offline.result()).toMatchObject({ stdout });

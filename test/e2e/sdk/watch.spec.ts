@@ -273,7 +273,8 @@ describe.each(quickTargets)('watch of the SDK on %s', (kind) => {
     const directory = mkdtempSync(join(tmpdir(), 'sdk-state-'));
     onTestFinished(() => rm(directory, { recursive: true }));
     const cache = fileCache({ directory });
-    const first = fixture.client();
+    const line = await lineTo(fixture);
+    const first = fixture.client({ endpoints: [line.address] });
     await first.kv.put('s/a', '1');
     const before = record(first.watch.state('s/', { codec: text, cache }));
     await before.until((view) => view.entries.size === 1);
@@ -281,7 +282,6 @@ describe.each(quickTargets)('watch of the SDK on %s', (kind) => {
     const id = ['state', 's/*'];
     const saved = await vi.waitUntil(() => cache.load(id), 30_000);
     expect(saved.entries.map(({ key }) => key)).toEqual(['s/a']);
-    const line = await lineTo(fixture);
     line.cut();
     const second = fixture.client({ endpoints: [line.address], requestTimeout: '30s' });
     // A late write would race with the removal of the directory.

@@ -129,6 +129,8 @@ export class CommandInstance {
   /** A module in the command takes its startup values from these releases, and uses them if the store is unreachable. */
   private onLaunch({ views = [] }: Rendering): void {
     const { plan, channel } = this.parts;
+    // A file follows later releases, so only variables belong to a launch.
+    if (plan.variables === undefined || !plan.exportsVariables) return;
     const documents = plan.namespaces.map((name, at) => [name, startupDocuments(views[at])] as const);
     channel?.announce({ startup: Object.fromEntries(documents) });
   }

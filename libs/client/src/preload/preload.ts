@@ -109,6 +109,7 @@ async function load(variables: Variables, { role, isInline }: PreloadedProcess):
     if ([...documents.values()].some(({ freshness }) => freshness.kind === 'live'))
       await instance.saveCache();
   } catch (error) {
+    printWarnings('cache-unusable');
     await close();
     throw error;
   }
@@ -148,17 +149,17 @@ async function checkCached(variables: Variables, documents: Documents): Promise<
   throw new ConfigInvalidError(variables.plan.namespaces.join(', '), 0n, [...violations, remedy]);
 }
 
-/** Holds warnings back until the start has succeeded. Otherwise its error says the same. */
+/** Holds warnings back until the start has succeeded. Its error repeats them, except why a cache was not used. */
 function heldWarnings(): {
   readonly onWarning: (warning: ClientWarning) => void;
-  readonly printWarnings: () => void;
+  readonly printWarnings: (only?: ClientWarning['code']) => void;
 } {
-  let held: string[] | undefined = [];
+  let held: ClientWarning[] | undefined = [];
   return {
-    onWarning: ({ message }) => void (held?.push(message) ?? warn(message)),
-    printWarnings: () => {
-      for (const message of held ?? []) warn(message);
-      held = undefined;
+    onWarning: (warning) => void (held?.push(warning) ?? warn(warning.message)),
+    printWarnings: (only) => {
+      for (const { code, message } of held ?? []) if (code === (only ?? code)) warn(message);
+      if (only === undefined) held = undefined;
     },
   };
 }

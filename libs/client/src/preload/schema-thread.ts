@@ -45,6 +45,8 @@ export class SchemaThread {
   async loadingDependsOn(variables: Environment, isSelected: (name: string) => boolean): Promise<boolean> {
     const { violations, reads = [] } = await this.run(variables);
     this.stop();
+    // A file that needs a global of another preloaded module can only run in the main thread.
+    if (violations.some((violation) => violation.endsWith(' is not defined'))) return false;
     return reads.some(isSelected) || violations.some((violation) => violation.startsWith(exitViolation));
   }
 

@@ -1,4 +1,4 @@
-import { decodeInstance, instanceKey } from '@conclave/config-model';
+import { decodeInstance, grayKey, instanceKey } from '@conclave/config-model';
 import { firstValueFrom } from 'rxjs';
 import { describe, expect, it } from 'vitest';
 import { type ConclaveClient } from '../../client.js';
@@ -220,6 +220,37 @@ describe('several namespaces', () => {
     ]);
   });
 
+  it('wait together if a class that rejects one of them registers during their validation', async () => {
+    const center = new FakeCenter();
+    center.publish({ billing: { content: 'price: 10' }, shop: { content: 'n: 1' } });
+    const { config } = center.client();
+    config.addValidator(() => new Promise((resolve) => center.clock.setTimer(1_000, () => resolve([]))));
+    for (const namespace of ['billing', 'shop']) config.current$(namespace).subscribe();
+    await center.clock.advance(2_000);
+    center.publish({ billing: { content: 'price: 1600' }, shop: { content: 'n: 2' } });
+    await center.clock.advance(500);
+    await config.ref(Price);
+    await center.clock.advance(5_000);
+    expect(config.current('shop')?.tree).toEqual({ n: 1 });
+  });
+
+  it('wait together when the end of a gray release leaves a rejected one', async () => {
+    const center = new FakeCenter();
+    const gray = { rule: 'canary', match: { instances: ['pod-1'] } };
+    center.publish({ billing: { content: 'price: 10' }, shop: { content: 'n: 1' } });
+    const { config } = center.client();
+    config.current$('shop').subscribe();
+    const price = await config.ref(Price);
+    center.publish({ billing: { content: 'price: 1600' }, shop: { content: 'n: 2' } });
+    center.publish({ billing: { content: 'price: 30', gray }, shop: { content: 'n: 3', gray } });
+    await center.clock.advance(2_000);
+    center.remove(
+      ...['billing', 'shop'].map((namespace) => grayKey({ env: 'dev', app: 'shop', namespace }, 'canary')),
+    );
+    await center.clock.advance(2_000);
+    expect([price.value.it, config.current('shop')?.tree['n']]).toEqual([30, 3]);
+  });
+
   it('are validated in the combination that would run', async () => {
     const center = new FakeCenter();
     center.publish({ billing: { content: 'price: 10' }, shop: { content: 'price: 10' } });
@@ -296,6 +327,20 @@ describe('text that does not convert', () => {
     await publish(center, 'price: 11');
     expect((await reported(center))?.error).toBeUndefined();
   });
+
+  it.each([
+    ['require-live', false],
+    ['allow-cached', true],
+  ] as const)(
+    'does not replace the newest release with %s, in a process that serves it: %s',
+    async (mode, isServed) => {
+      const center = await rejectedAfterCache();
+      await publish(center, 'price: ten');
+      const { config } = center.client({ start: { mode } });
+      if (isServed) await config.ref(Currency).then(() => center.clock.advance(1_000));
+      expect((await config.ref(Typed)).value.price).toBe('ten');
+    },
+  );
 
   it('makes a start prefer a cached release without it', async () => {
     const center = await rejectedAfterCache();

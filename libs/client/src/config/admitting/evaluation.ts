@@ -51,9 +51,8 @@ export function* evaluate(
   if (decisions.every(({ accepted }, at) => accepted === validated[at]?.view)) return decisions;
   // Validators compare namespaces, and have not seen the combination that would run.
   const remaining = yield viewsWith(decisions, 'accepted');
-  // Classes may have registered meanwhile.
-  return decide(validated, startupView).map((decision) => {
-    if (remaining.length === 0) return decision;
+  if (remaining.length === 0) return decisions;
+  return decisions.map((decision) => {
     const isPassing = decision.accepted === decision.view;
     return isPassing ? refused(decision, remaining) : { ...decision, accepted: undefined, values: undefined };
   });

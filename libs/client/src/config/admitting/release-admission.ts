@@ -146,11 +146,15 @@ export class ReleaseAdmission {
       all,
       this.context.startupView,
     );
+    const classCount = (): number => all.reduce((sum, { classes }) => sum + classes().length, 0);
+    const known = classCount();
     let step = steps.next();
     while (step.done !== true) {
       const violations =
         validators.count === 0 ? [] : await validators.run(step.value, { purpose: 'release', signal });
       if (signal.aborted) return;
+      // A class that has registered meanwhile may reject a part of a release, which then holds back the others.
+      if (classCount() !== known) return this.decide(all);
       step = steps.next(violations);
     }
     this.validation = undefined;

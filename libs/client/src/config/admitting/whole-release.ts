@@ -130,7 +130,9 @@ function gapsOf(
   const rejectsBases = onNewBases !== undefined && classRejectionOf(namespace, onNewBases) !== undefined;
   return documentsOf(parts).map(({ name, release }) => ({
     name,
-    from: revisionIn(running, name),
+    // When a gray release ends, the running document is newer than the rejected one.
+    from:
+      revisionIn(running, name) > release.modRevision ? release.modRevision - 1n : revisionIn(running, name),
     to: release.modRevision,
     reason,
     isCause: name === namespace.name || rejectsBases,

@@ -60,9 +60,9 @@ function verdictOn(
   asked: readonly RequestedNamespace[],
 ): readonly string[] | undefined {
   const { current = [], passed = [], rejected = [] }: Decisions = link.decisions();
-  // The wrapper moves on from a release that this client keeps, because one of its classes rejects the next one.
-  const kept = asked.flatMap(({ accepted, view }) =>
-    accepted && accepted !== view ? identityOf(accepted) : [],
+  // A release that this client keeps has passed earlier, although the wrapper may have moved on.
+  const kept = asked.flatMap(({ accepted }) =>
+    accepted && inputsOf(accepted)?.source === 'server' ? identityOf(accepted) : [],
   );
   const allowed = new Set([...current, ...passed, ...kept]);
   const open = views.filter((view) => {

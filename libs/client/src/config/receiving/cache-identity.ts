@@ -2,9 +2,10 @@ import { currentKey } from '@conclave/config-model';
 import { etcdserverpb as pb } from '@conclave/protocol';
 import { Buffer } from 'node:buffer';
 import { type Subscription } from 'rxjs';
-import { pause, settledWithin } from '../../base/cancellation.js';
+import { pause, pauseWithoutStalls } from '../../base/cancellation.js';
 import { asConclaveError } from '../../base/error-mapping.js';
 import { type KvStore } from '../../base/kv-store.js';
+import { Stop } from '../../base/stop.js';
 import { type ConfigSettings } from '../model/config-options.js';
 import { retryFailedMs, type WatchDependencies } from './namespace-watches.js';
 import { type StateCache } from './state-cache.js';
@@ -36,8 +37,10 @@ export class CacheIdentity {
   }
 
   /** Waits for the id, for a bounded time. */
-  wait(limitMs = closeWaitsMs): Promise<void> {
-    return settledWithin(this.context.clock, limitMs, this.identified);
+  async wait(limitMs = closeWaitsMs): Promise<void> {
+    const known = new Stop();
+    void this.identified.then(() => known.abort());
+    await pauseWithoutStalls(this.context.clock, limitMs, known).catch(() => undefined);
   }
 
   close(): void {

@@ -248,6 +248,8 @@ export class StateCache {
     if (this.loaded === undefined) return;
     const reason = whyForeign(this.loaded, this.owner);
     if (reason === undefined && this.rows.size === 0) this.rows = this.sorted(this.loaded.entries);
+    // A state that only the cluster ID has confirmed must list this client's endpoints before the next outage.
+    if (reason === undefined && whyForeign(this.loaded, { ...this.owner, clusterId: 0n })) this.saveSoon();
     if (reason === undefined || this.clusterId === 0n) return;
     this.loaded = undefined;
     this.rows = new Map();

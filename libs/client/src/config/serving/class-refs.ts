@@ -173,7 +173,12 @@ export class ClassRefs {
     const { secrets, startup, freshness } = this.context;
     const { admission, settings } = reader;
     const { name } = namespace;
-    const { value, view, reason } = startValue(definition, reader, namespace);
+    const { value, view, reason } = startValue(
+      definition,
+      reader,
+      namespace,
+      this.isServing && !isFirstReader,
+    );
     // The view may be a fallback from the cache, which no change announces.
     secrets.remember([view], 'applied');
     if (reason !== undefined) admission.rejectAtStart(name, { name: definition.name, reason });

@@ -19,12 +19,16 @@ interface StartValue<C> {
 
 /**
  * The first value of a config class. It prefers the view that the other readers have, then the newest one, the one that the
- * process's variables came from, and the cached one. @throws ConfigInvalidError, ConfigUnavailableError.
+ * process's variables came from, and the cached one.
+ *
+ * @param isServed true when a serving application already has this namespace.
+ * @throws ConfigInvalidError, ConfigUnavailableError.
  */
 export function startValue<C extends object>(
   definition: ConfigClassDefinition<C>,
   reader: ConfigReader,
   namespace: RequestedNamespace,
+  isServed: boolean,
 ): StartValue<C> {
   const { name, accepted, rejection, decided } = namespace;
   // A rejected view can be older than the last edit of the override file.
@@ -48,7 +52,8 @@ export function startValue<C extends object>(
       : undefined;
   if (!('violations' in result)) {
     // Text that does not convert stops no start. It only makes an earlier view without that text the better choice.
-    const earlier = unconvertedIn(result.value).length === 0 ? undefined : fallback();
+    const mayReturn = !isServed && reader.settings.mode !== 'require-live';
+    const earlier = mayReturn && unconvertedIn(result.value).length > 0 ? fallback() : kept;
     const reason = earlier && newlyUnconverted(result.value, earlier.value).join('; ');
     return earlier && reason ? { ...earlier, reason } : (kept ?? { value: result.value, view });
   }
