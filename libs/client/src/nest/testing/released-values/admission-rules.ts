@@ -1,0 +1,89 @@
+import {
+  type Facts,
+  type Followed,
+  followedIn,
+  isSameVersion,
+  type Layers,
+  mapFollowed,
+  type State,
+  type Version,
+} from './model-state.js';
+import { type ClassName, type Namespace } from './scenario.js';
+
+/** Whether a namespace waits for another one. `may` permits both, where no promise decides. */
+export type Wait = 'must' | 'may' | 'no';
+
+/** A namespace that would move from one version to another. */
+export interface Move {
+  readonly namespace: Namespace;
+  readonly classes: readonly ClassName[];
+  readonly from: Layers;
+  readonly to: Version;
+}
+
+/** The permitted states after releases have arrived, or the override file has changed. */
+export function admit(facts: Facts, state: State): readonly State[] {
+  const moves = followedIn(state).map(([namespace, followed]) => moveOf(facts, namespace, followed));
+  return mapFollowed(state, (namespace, followed) => {
+    const move = moveOf(facts, namespace, followed);
+    if (!facts.isRejected(namespace, followed)) return [followed];
+    if (!facts.classesAccept(move.classes, namespace, move.to))
+      return overrideKept(facts, namespace, followed);
+    const waits = [waitForClasses(facts, move, moves), waitForValidator(facts, state, moves)];
+    return [
+      ...(waits.includes('must') ? [] : [{ ...followed, kept: move.to, alone: {} }]),
+      ...(waits.every((wait) => wait === 'no') ? [] : overrideKept(facts, namespace, followed)),
+    ];
+  });
+}
+
+export function moveOf(facts: Facts, namespace: Namespace, { classes, kept, received }: Followed): Move {
+  return { namespace, classes, from: kept, to: facts.version(namespace, received) };
+}
+
+/** A release is whole: a namespace does not apply its part of a release while a class rejects another part. */
+export function waitForClasses(facts: Facts, move: Move, moves: readonly Move[]): Wait {
+  const other = moves.find(({ namespace }) => namespace !== move.namespace);
+  if (other === undefined || facts.classesAccept(other.classes, other.namespace, other.to)) return 'no';
+  return waitFor(facts, move, other);
+}
+
+/** Only the newest release of a document counts, so a later release of one namespace does not wait. */
+export function waitFor(facts: Facts, move: Move, rejected: Move): Wait {
+  const lacks = (release: number): boolean =>
+    facts.history.names(release).some((name) => {
+      if (name === rejected.namespace) return rejected.from.own < release;
+      return name === 'base' && facts.isDependent(rejected.namespace) && rejected.from.base < release;
+    });
+  if (move.to.own !== move.from.own && lacks(move.to.own)) return 'must';
+  if (move.to.base === move.from.base || !lacks(move.to.base)) return 'no';
+  if (facts.history.names(move.to.base).length > 1) return 'must';
+  // A class that rejects its namespace for another reason has not rejected the release of the base.
+  const withOldBase = { ...rejected.to, base: rejected.from.base };
+  return facts.classesAccept(rejected.classes, rejected.namespace, withOldBase) ? 'must' : 'may';
+}
+
+/**
+ * The validator gets all namespaces together, so one violation rejects every change. It need not get a document that
+ * the classes keep out.
+ */
+export function waitForValidator(facts: Facts, state: State, moves: readonly Move[]): Wait {
+  const violating = moves.filter(({ namespace, to }) => !facts.validatorAccepts(namespace, to));
+  const isCandidate = (move: Move): boolean =>
+    facts.classesAccept(move.classes, move.namespace, move.to) && waitForClasses(facts, move, moves) === 'no';
+  if (violating.some(isCandidate)) return 'must';
+  return violating.length > 0 || !validatorAcceptsKept(facts, state) ? 'may' : 'no';
+}
+
+/** A start can fall back to a cache that the validator rejects. */
+function validatorAcceptsKept(facts: Facts, state: State): boolean {
+  return followedIn(state).every(([namespace, { kept }]) => facts.validatorAccepts(namespace, kept));
+}
+
+/** The override file applies to the release that the process keeps, if all validators accept that. */
+function overrideKept(facts: Facts, namespace: Namespace, followed: Followed): readonly Followed[] {
+  const kept = facts.version(namespace, followed.kept);
+  if (isSameVersion(kept, followed.kept) || !facts.validatorAccepts(namespace, kept)) return [followed];
+  if (facts.classesAccept(followed.classes, namespace, kept)) return [{ ...followed, kept, alone: {} }];
+  return [followed];
+}

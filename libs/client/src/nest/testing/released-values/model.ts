@@ -1,0 +1,135 @@
+import { admit } from './admission-rules.js';
+import { type Releases } from './history.js';
+import { type Facts, followedIn, mapFollowed, type State } from './model-state.js';
+import { type ClassName, type Namespace, serviceNamespace, type Start, type Values } from './scenario.js';
+import { register } from './start-rules.js';
+
+/**
+ * Predicts what a process runs. It has several states where the promises permit several outcomes, and the caller
+ * removes those that contradict an observation.
+ */
+export class Model {
+  states: readonly State[] = [{ cache: {}, loaded: {}, followed: {} }];
+  private isUp = false;
+  /** The contents of the store that the process has missed during an outage. */
+  private missed: Releases[] = [];
+
+  constructor(private readonly facts: Facts) {}
+
+  /** Call this after the release was added to the history. */
+  release(): void {
+    const { current } = this.facts.history;
+    if (this.facts.isOnline) this.advance((state) => this.receive(state, current));
+    else this.missed.push(current);
+  }
+
+  override(namespace: Namespace, values: Values): void {
+    this.facts.overrides[namespace] = values;
+    this.advance((state) => admit(this.facts, state));
+  }
+
+  outage(): void {
+    this.facts.isOnline = false;
+  }
+
+  /** A watch that resumes can deliver the missed releases one by one, or only their result. */
+  recovery(): void {
+    this.facts.isOnline = true;
+    for (const releases of this.missed.splice(0))
+      this.advance((state) => [state, ...this.receive(state, releases)]);
+    this.release();
+  }
+
+  up(): void {
+    this.isUp = true;
+  }
+
+  start({ host, up, cache, classes }: Start): void {
+    this.advance((state) => {
+      const loaded = cache === 'kept' ? state.cache : {};
+      return [{ cache: loaded, loaded, followed: {} }];
+    });
+    this.isUp = false;
+    this.register(classes, host === 'nest' ? [serviceNamespace] : []);
+    this.isUp = up === 'auto';
+  }
+
+  /** A process exits when a registration fails. */
+  register(classes: readonly ClassName[], others: readonly Namespace[] = []): void {
+    const { facts, isUp } = this;
+    const namespaces = [
+      ...new Set([...others, ...classes.flatMap((name) => facts.setup.classes[name] ?? [])]),
+    ];
+    this.advance((state) =>
+      register(facts, state, { classes, namespaces, isUp }).flatMap(
+        (outcome) => outcome ?? this.exited(state, namespaces, classes),
+      ),
+    );
+  }
+
+  private receive(state: State, releases: Releases): readonly State[] {
+    const received = mapFollowed(state, (namespace, followed) => [
+      { ...followed, received: this.facts.layersIn(releases, namespace) ?? followed.received },
+    ]);
+    return received.flatMap((each) => admit(this.facts, each));
+  }
+
+  /** A process that fails to start may have cached the documents that nothing has rejected. */
+  private exited(state: State, namespaces: readonly Namespace[], classes: readonly ClassName[]): State[] {
+    const { facts } = this;
+    let caches = [state.cache];
+    const permit = (name: keyof Releases, releases: readonly (number | undefined)[]): void => {
+      caches = caches.flatMap((cache) => releases.map((release) => ({ ...cache, [name]: release })));
+    };
+    for (const namespace of namespaces) {
+      const newest = facts.layersIn(facts.history.current, namespace);
+      const own = classes.filter((name) => facts.setup.classes[name] === namespace);
+      const isValid =
+        newest !== undefined && facts.classesAccept(own, namespace, facts.version(namespace, newest));
+      permit(namespace, [state.cache[namespace], state.loaded[namespace], ...(isValid ? [newest.own] : [])]);
+    }
+    permit('base', [state.cache.base, state.loaded.base, facts.history.current.base]);
+    return caches.map((cache) => ({ cache, loaded: {}, followed: {} }));
+  }
+
+  private advance(next: (state: State) => readonly State[]): void {
+    const states = this.states.flatMap(next).flatMap((state) => this.saved(state));
+    this.states = [...new Map(states.map((state) => [JSON.stringify(state), state])).values()];
+  }
+
+  /**
+   * The cache has what the process runs, and one copy of the base for all dependents. While a dependent is rejected,
+   * that copy can be any release with which the rejected dependents could start.
+   */
+  private saved(state: State): readonly State[] {
+    const { facts } = this;
+    const running = followedIn(state).map(([namespace, followed]) => {
+      const versions = [followed.kept, ...Object.values(followed.alone)];
+      const oldest = versions.reduce((left, right) =>
+        right.own + right.base < left.own + left.base ? right : left,
+      );
+      return { namespace, followed, oldest };
+    });
+    const cache = {
+      ...state.cache,
+      ...Object.fromEntries(running.map((one) => [one.namespace, one.oldest.own])),
+    };
+    const dependents = running.filter(({ namespace }) => facts.isDependent(namespace));
+    if (dependents.length === 0) return [{ ...state, cache }];
+    const rejected = dependents.filter(({ namespace, followed }) => facts.isRejected(namespace, followed));
+    const others = rejected.flatMap(({ followed }) =>
+      [followed.received.base, state.cache.base ?? []].flat(),
+    );
+    const bases = [...new Set([...dependents.map(({ oldest }) => oldest.base), ...others])];
+    const usable = bases.filter((base) =>
+      rejected.every(
+        ({ namespace, followed, oldest }) =>
+          base === oldest.base ||
+          [oldest, facts.version(namespace, oldest)].some((version) =>
+            facts.classesAccept(followed.classes, namespace, { ...version, base }),
+          ),
+      ),
+    );
+    return (usable.length > 0 ? usable : bases).map((base) => ({ ...state, cache: { ...cache, base } }));
+  }
+}
