@@ -69,7 +69,8 @@ export class Application {
     const options = { report: true, overrideFile, start: { up }, restartOnly };
     if (host === 'nest') return this.startNest(options, classes);
     this.connect(options);
-    await this.register(classes);
+    if (host === 'client') return this.register(classes);
+    for (const name of classes) await this.register([name]);
   }
 
   /** Subscribes before the classes have values, so that it also sees what a start emits. */

@@ -79,7 +79,7 @@ class ScenarioGenerator {
     this.unregistered = this.classes;
     return {
       kind: 'start',
-      host: this.pick(['client', 'client', 'nest']),
+      host: this.pick(['client', 'client', 'script', 'nest']),
       up,
       cache: this.chance(0.12) ? 'lost' : 'kept',
       classes: this.nextClasses(),

@@ -8,6 +8,10 @@ export class History {
   private readonly releases: Documents[] = [];
   current: Releases = {};
 
+  get newest(): number {
+    return this.releases.length;
+  }
+
   add(documents: Documents): void {
     const release = this.releases.push(documents);
     this.current = {

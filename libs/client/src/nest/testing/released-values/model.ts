@@ -11,16 +11,16 @@ import { register } from './start-rules.js';
 export class Model {
   states: readonly State[] = [{ cache: {}, loaded: {}, followed: {} }];
   private isUp = false;
-  /** The contents of the store that the process has missed during an outage. */
-  private missed: Releases[] = [];
+  /** The releases of the current outage. */
+  private readonly missed: number[] = [];
 
   constructor(private readonly facts: Facts) {}
 
   /** Call this after the release was added to the history. */
   release(): void {
-    const { current } = this.facts.history;
+    const { current, newest } = this.facts.history;
     if (this.facts.isOnline) this.advance((state) => this.receive(state, current));
-    else this.missed.push(current);
+    else this.missed.push(newest);
   }
 
   override(namespace: Namespace, values: Values): void {
@@ -32,11 +32,9 @@ export class Model {
     this.facts.isOnline = false;
   }
 
-  /** A watch that resumes can deliver the missed releases one by one, or only their result. */
   recovery(): void {
     this.facts.isOnline = true;
-    for (const releases of this.missed.splice(0))
-      this.advance((state) => [state, ...this.receive(state, releases)]);
+    this.states = this.catchUp(this.states, this.missed.splice(0));
     this.release();
   }
 
@@ -50,7 +48,10 @@ export class Model {
       return [{ cache: loaded, loaded, followed: {} }];
     });
     this.isUp = false;
-    this.register(classes, host === 'nest' ? [serviceNamespace] : []);
+    // A process that starts during an outage reads only the newest releases afterwards.
+    this.missed.length = 0;
+    if (host === 'script') this.registerInOrder(classes);
+    else this.register(classes, host === 'nest' ? [serviceNamespace] : []);
     this.isUp = up === 'auto';
   }
 
@@ -67,10 +68,39 @@ export class Model {
     );
   }
 
+  private registerInOrder(classes: readonly ClassName[]): void {
+    const exited: State[] = [];
+    for (const name of classes) {
+      this.register([name]);
+      exited.push(...this.states.filter((state) => followedIn(state).length === 0));
+      this.states = this.states.filter((state) => !exited.includes(state));
+    }
+    this.states = [...this.states, ...exited];
+  }
+
+  /**
+   * Each document has its own watch. After an outage, the watches resume in any order, and each can deliver the missed
+   * releases one by one, or only their result.
+   */
+  private catchUp(states: readonly State[], missed: readonly number[]): readonly State[] {
+    const { history } = this.facts;
+    const later = missed.flatMap((release) => {
+      const names = history.names(release);
+      const canFollow = (other: number): boolean =>
+        other > release || !history.names(other).some((name) => names.includes(name));
+      const releases = Object.fromEntries(names.map((name) => [name, release]));
+      const received = this.successors(states, (state) => this.receive(state, releases));
+      return this.catchUp(received, missed.filter(canFollow));
+    });
+    return distinct([...states, ...later]);
+  }
+
   private receive(state: State, releases: Releases): readonly State[] {
-    const received = mapFollowed(state, (namespace, followed) => [
-      { ...followed, received: this.facts.layersIn(releases, namespace) ?? followed.received },
-    ]);
+    const received = mapFollowed(state, (namespace, followed) => {
+      const { own, base } = followed.received;
+      const layers = this.facts.layersIn({ [namespace]: own, base, ...releases }, namespace);
+      return [{ ...followed, received: layers ?? followed.received }];
+    });
     return received.flatMap((each) => admit(this.facts, each));
   }
 
@@ -93,8 +123,11 @@ export class Model {
   }
 
   private advance(next: (state: State) => readonly State[]): void {
-    const states = this.states.flatMap(next).flatMap((state) => this.saved(state));
-    this.states = [...new Map(states.map((state) => [JSON.stringify(state), state])).values()];
+    this.states = this.successors(this.states, next);
+  }
+
+  private successors(states: readonly State[], next: (state: State) => readonly State[]): readonly State[] {
+    return distinct(states.flatMap(next).flatMap((state) => this.saved(state)));
   }
 
   /**
@@ -132,4 +165,8 @@ export class Model {
     );
     return (usable.length > 0 ? usable : bases).map((base) => ({ ...state, cache: { ...cache, base } }));
   }
+}
+
+function distinct(states: readonly State[]): readonly State[] {
+  return [...new Map(states.map((state) => [JSON.stringify(state), state])).values()];
 }

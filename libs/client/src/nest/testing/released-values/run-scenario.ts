@@ -92,7 +92,7 @@ function checkSubscribers(setup: Setup, step: Step, before: Observations, effect
   });
   return effects.notifications.flatMap((notification) => [
     ...checkValidity(notification),
-    ...(step.kind === 'recovery'
+    ...(step.kind === 'recovery' || (step.kind === 'start' && step.host === 'script')
       ? checkAgreement(notification, agreeing)
       : checkSingleChange(notification, before, after)),
   ]);

@@ -20,8 +20,11 @@ export type Documents = Readonly<Partial<Record<DocumentName, Values>>>;
 
 export interface Start {
   readonly kind: 'start';
-  /** Only a Nest application has a ConfigService. */
-  readonly host: 'client' | 'nest';
+  /**
+   * A `client` requests its classes together, and a `script` awaits one after the other. Only a Nest application has a
+   * ConfigService.
+   */
+  readonly host: 'client' | 'script' | 'nest';
   readonly up: 'auto' | 'manual';
   readonly cache: 'kept' | 'lost';
   readonly classes: readonly ClassName[];
@@ -60,7 +63,8 @@ export const firstReleases: readonly Documents[] = [
 ];
 
 export function formatValues(values: Values): string {
-  return keys.flatMap((key) => (values[key] === undefined ? [] : `${key}=${values[key]}`)).join(' ');
+  const present = keys.filter((key) => values[key] !== undefined);
+  return present.map((key) => `${key}=${values[key]}`).join(' ');
 }
 
 /** Leaves out the key that can be restart-only. */

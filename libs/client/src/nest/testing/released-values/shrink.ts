@@ -25,7 +25,7 @@ export function* simplifications({ setup, steps }: Scenario): Generator<Scenario
 }
 
 function* simplerSteps(step: Step): Generator<Step> {
-  if (step.kind === 'start' && step.host === 'nest') yield { ...step, host: 'client' };
+  if (step.kind === 'start' && step.host !== 'client') yield { ...step, host: 'client' };
   if ((step.kind === 'start' || step.kind === 'register') && step.classes.length > 1)
     for (const removed of step.classes)
       yield { ...step, classes: step.classes.filter((name) => name !== removed) };
