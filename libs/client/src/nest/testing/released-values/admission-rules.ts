@@ -28,11 +28,11 @@ export function admit(facts: Facts, state: State): readonly State[] {
     const move = moveOf(facts, namespace, followed);
     if (!facts.isRejected(namespace, followed)) return [followed];
     if (!facts.classesAccept(move.classes, namespace, move.to))
-      return overrideKept(facts, namespace, followed);
+      return overrideKept(facts, state, namespace, followed);
     const waits = [waitForClasses(facts, move, moves), waitForValidator(facts, state, moves)];
     return [
       ...(waits.includes('must') ? [] : [{ ...followed, kept: move.to, alone: {} }]),
-      ...(waits.every((wait) => wait === 'no') ? [] : overrideKept(facts, namespace, followed)),
+      ...(waits.every((wait) => wait === 'no') ? [] : overrideKept(facts, state, namespace, followed)),
     ];
   });
 }
@@ -80,10 +80,22 @@ function validatorAcceptsKept(facts: Facts, state: State): boolean {
   return followedIn(state).every(([namespace, { kept }]) => facts.validatorAccepts(namespace, kept));
 }
 
-/** The override file applies to the release that the process keeps, if all validators accept that. */
-function overrideKept(facts: Facts, namespace: Namespace, followed: Followed): readonly Followed[] {
+/**
+ * The override file applies to the release that the process keeps, if all validators accept that. The validator may
+ * reject the file as a whole, for an entry of the other namespace.
+ */
+function overrideKept(
+  facts: Facts,
+  state: State,
+  namespace: Namespace,
+  followed: Followed,
+): readonly Followed[] {
   const kept = facts.version(namespace, followed.kept);
-  if (isSameVersion(kept, followed.kept) || !facts.validatorAccepts(namespace, kept)) return [followed];
-  if (facts.classesAccept(followed.classes, namespace, kept)) return [{ ...followed, kept, alone: {} }];
-  return [followed];
+  const isValid =
+    facts.validatorAccepts(namespace, kept) && facts.classesAccept(followed.classes, namespace, kept);
+  if (isSameVersion(kept, followed.kept) || !isValid) return [followed];
+  const isFileValid = followedIn(state).every(([name, other]) =>
+    facts.validatorAccepts(name, facts.version(name, other.kept)),
+  );
+  return [{ ...followed, kept, alone: {} }, ...(isFileValid ? [] : [followed])];
 }

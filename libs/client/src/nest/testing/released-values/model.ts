@@ -1,4 +1,5 @@
 import { admit } from './admission-rules.js';
+import { afterFailedStart, save } from './cache-rules.js';
 import { type Releases } from './history.js';
 import { type Facts, followedIn, mapFollowed, type State } from './model-state.js';
 import { type ClassName, type Namespace, serviceNamespace, type Start, type Values } from './scenario.js';
@@ -63,7 +64,7 @@ export class Model {
     ];
     this.advance((state) =>
       register(facts, state, { classes, namespaces, isUp }).flatMap(
-        (outcome) => outcome ?? this.exited(state, namespaces, classes),
+        (outcome) => outcome ?? afterFailedStart(facts, state, namespaces, classes),
       ),
     );
   }
@@ -104,66 +105,12 @@ export class Model {
     return received.flatMap((each) => admit(this.facts, each));
   }
 
-  /** A process that fails to start may have cached the documents that nothing has rejected. */
-  private exited(state: State, namespaces: readonly Namespace[], classes: readonly ClassName[]): State[] {
-    const { facts } = this;
-    let caches = [state.cache];
-    const permit = (name: keyof Releases, releases: readonly (number | undefined)[]): void => {
-      caches = caches.flatMap((cache) => releases.map((release) => ({ ...cache, [name]: release })));
-    };
-    for (const namespace of namespaces) {
-      const newest = facts.layersIn(facts.history.current, namespace);
-      const own = classes.filter((name) => facts.setup.classes[name] === namespace);
-      const isValid =
-        newest !== undefined && facts.classesAccept(own, namespace, facts.version(namespace, newest));
-      permit(namespace, [state.cache[namespace], state.loaded[namespace], ...(isValid ? [newest.own] : [])]);
-    }
-    permit('base', [state.cache.base, state.loaded.base, facts.history.current.base]);
-    return caches.map((cache) => ({ cache, loaded: {}, followed: {} }));
-  }
-
   private advance(next: (state: State) => readonly State[]): void {
     this.states = this.successors(this.states, next);
   }
 
   private successors(states: readonly State[], next: (state: State) => readonly State[]): readonly State[] {
-    return distinct(states.flatMap(next).flatMap((state) => this.saved(state)));
-  }
-
-  /**
-   * The cache has what the process runs, and one copy of the base for all dependents. While a dependent is rejected,
-   * that copy can be any release with which the rejected dependents could start.
-   */
-  private saved(state: State): readonly State[] {
-    const { facts } = this;
-    const running = followedIn(state).map(([namespace, followed]) => {
-      const versions = [followed.kept, ...Object.values(followed.alone)];
-      const oldest = versions.reduce((left, right) =>
-        right.own + right.base < left.own + left.base ? right : left,
-      );
-      return { namespace, followed, oldest };
-    });
-    const cache = {
-      ...state.cache,
-      ...Object.fromEntries(running.map((one) => [one.namespace, one.oldest.own])),
-    };
-    const dependents = running.filter(({ namespace }) => facts.isDependent(namespace));
-    if (dependents.length === 0) return [{ ...state, cache }];
-    const rejected = dependents.filter(({ namespace, followed }) => facts.isRejected(namespace, followed));
-    const others = rejected.flatMap(({ followed }) =>
-      [followed.received.base, state.cache.base ?? []].flat(),
-    );
-    const bases = [...new Set([...dependents.map(({ oldest }) => oldest.base), ...others])];
-    const usable = bases.filter((base) =>
-      rejected.every(
-        ({ namespace, followed, oldest }) =>
-          base === oldest.base ||
-          [oldest, facts.version(namespace, oldest)].some((version) =>
-            facts.classesAccept(followed.classes, namespace, { ...version, base }),
-          ),
-      ),
-    );
-    return (usable.length > 0 ? usable : bases).map((base) => ({ ...state, cache: { ...cache, base } }));
+    return distinct(states.flatMap(next).flatMap((state) => save(this.facts, state)));
   }
 }
 

@@ -19,10 +19,19 @@ export function predict(facts: Facts, state: State, hasService: boolean): Predic
     prediction[`current(${namespace}).release`] = [String(followed.kept.own)];
     prediction[`current$(${namespace})`] = kept;
 
-    const status = facts.isRejected(namespace, followed) ? 'rejected' : 'applied';
+    const isRejected = facts.isRejected(namespace, followed);
     const versions = [followed.kept, ...Object.values(followed.alone)];
-    prediction[`status$(${namespace})`] = versions.map(({ own }) => `${status} ${own}`);
-    if (facts.isOnline) prediction[`report(${namespace})`] = reports(facts, namespace, followed);
+    // The validator rejects all documents together, so its rejection can also be reported for a current namespace.
+    const rejections = isRejected || !validatorAcceptsAll(facts, state) ? versions : [];
+    prediction[`status$(${namespace})`] = [
+      ...(isRejected ? [] : [`applied ${followed.kept.own}`]),
+      ...rejections.map(({ own }) => `rejected ${own}`),
+    ];
+    if (facts.isOnline)
+      prediction[`report(${namespace})`] = [
+        ...(isRejected ? [] : [appliedReport(facts, namespace, followed)]),
+        ...rejectedReports(followed, rejections),
+      ];
 
     const document = emittedDocument(facts, state, namespace, followed);
     if (document === undefined) continue;
@@ -33,17 +42,24 @@ export function predict(facts: Facts, state: State, hasService: boolean): Predic
   return prediction;
 }
 
+function appliedReport(facts: Facts, namespace: Namespace, { kept, startup }: Followed): string {
+  const needsRestart = startup !== undefined && startup.port !== facts.values(namespace, kept).port;
+  return `applied ${kept.own} on base ${kept.base}${needsRestart ? ', restart needed' : ''}`;
+}
+
 /** A rejection names the oldest release that a reader has. */
-function reports(facts: Facts, namespace: Namespace, followed: Followed): readonly string[] {
-  const { received, kept, alone, startup } = followed;
-  if (!facts.isRejected(namespace, followed)) {
-    const needsRestart = startup !== undefined && startup.port !== facts.values(namespace, kept).port;
-    return [`applied ${kept.own} on base ${kept.base}${needsRestart ? ', restart needed' : ''}`];
-  }
-  const versions = [kept, ...Object.values(alone)];
+function rejectedReports({ received }: Followed, versions: readonly Version[]): readonly string[] {
+  const isOlder = (left: Version, right: Version): boolean =>
+    left.own <= right.own && left.base <= right.base && left.own + left.base < right.own + right.base;
   return versions
-    .filter(({ own, base }) => !versions.some((other) => other.own < own && other.base <= base))
+    .filter((version) => !versions.some((other) => isOlder(other, version)))
     .map(({ own, base }) => `rejected ${received.own}, running ${own} on base ${base}`);
+}
+
+function validatorAcceptsAll(facts: Facts, state: State): boolean {
+  return followedIn(state).every(([name, { received, kept }]) =>
+    [facts.version(name, received), kept].every((version) => facts.validatorAccepts(name, version)),
+  );
 }
 
 /** `document$` and `snapshot$` emit what a class rejects, unless the validator or a group of documents keeps it out. */
@@ -56,9 +72,7 @@ function emittedDocument(
   if (!facts.isRejected(namespace, followed)) return followed.kept;
   const newest = facts.version(namespace, followed.received);
   const isGrouped = [newest.own, newest.base].some((release) => facts.history.names(release).length > 1);
-  const isValid = followedIn(state).every(([name, { received, kept }]) =>
-    [facts.version(name, received), kept].every((version) => facts.validatorAccepts(name, version)),
-  );
+  const isValid = validatorAcceptsAll(facts, state);
   return isValid && !isGrouped && !facts.classesAccept(followed.classes, namespace, newest)
     ? newest
     : undefined;

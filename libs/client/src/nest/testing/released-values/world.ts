@@ -127,7 +127,7 @@ export class World {
     try {
       await this.finish(registration);
     } catch (error) {
-      if (!(error instanceof ConfigInvalidError || error instanceof ConfigUnavailableError)) throw error;
+      if (!isConfigError(error)) throw error;
       this.error = error;
       await this.stop();
     }
@@ -156,6 +156,11 @@ export class World {
     const entry = await this.inspector.kv.get(instanceKey({ env: 'dev', app: 'shop', instance: 'pod-1' }));
     return entry === null ? undefined : decodeInstance(entry.text);
   }
+}
+
+function isConfigError(error: unknown): error is Error {
+  if (error instanceof AggregateError) return error.errors.every(isConfigError);
+  return error instanceof ConfigInvalidError || error instanceof ConfigUnavailableError;
 }
 
 function formatReport(report: AppliedRelease | undefined): string {
