@@ -19,6 +19,8 @@ export interface Move {
   readonly classes: readonly ClassName[];
   readonly from: Layers;
   readonly to: Version;
+  /** The versions of the classes that have fallen back alone. */
+  readonly alone?: readonly Layers[];
 }
 
 /** The permitted states after releases have arrived, or the override file has changed. */
@@ -37,15 +39,28 @@ export function admit(facts: Facts, state: State): readonly State[] {
   });
 }
 
-export function moveOf(facts: Facts, namespace: Namespace, { classes, kept, received }: Followed): Move {
-  return { namespace, classes, from: kept, to: facts.version(namespace, received) };
+export function moveOf(
+  facts: Facts,
+  namespace: Namespace,
+  { classes, kept, received, alone }: Followed,
+): Move {
+  return {
+    namespace,
+    classes,
+    from: kept,
+    to: facts.version(namespace, received),
+    alone: Object.values(alone),
+  };
 }
 
 /** A release is whole: a namespace does not apply its part of a release while a class rejects another part. */
 export function waitForClasses(facts: Facts, move: Move, moves: readonly Move[]): Wait {
   const other = moves.find(({ namespace }) => namespace !== move.namespace);
   if (other === undefined || facts.classesAccept(other.classes, other.namespace, other.to)) return 'no';
-  return waitFor(facts, move, other);
+  const wait = waitFor(facts, move, other);
+  // A release that only one class lacks is no longer whole, whether or not the namespace waits.
+  const isLackedAlone = other.alone?.some((from) => waitFor(facts, move, { ...other, from }) !== 'no');
+  return wait === 'no' && isLackedAlone === true ? 'may' : wait;
 }
 
 /** Only the newest release of a document counts, so a later release of one namespace does not wait. */
@@ -58,9 +73,12 @@ export function waitFor(facts: Facts, move: Move, rejected: Move): Wait {
   if (move.to.own !== move.from.own && lacks(move.to.own)) return 'must';
   if (move.to.base === move.from.base || !lacks(move.to.base)) return 'no';
   if (facts.history.names(move.to.base).length > 1) return 'must';
-  // A class that rejects its namespace for another reason has not rejected the release of the base.
+  // If the namespace is also rejected with the old base, the new base is not the cause.
   const withOldBase = { ...rejected.to, base: rejected.from.base };
-  return facts.classesAccept(rejected.classes, rejected.namespace, withOldBase) ? 'must' : 'may';
+  const isValid =
+    facts.classesAccept(rejected.classes, rejected.namespace, withOldBase) &&
+    facts.validatorAccepts(rejected.namespace, withOldBase);
+  return isValid ? 'must' : 'may';
 }
 
 /**

@@ -1,4 +1,11 @@
-import { moveOf, type Wait, waitFor, waitForClasses, waitForValidator } from './admission-rules.js';
+import {
+  type Move,
+  moveOf,
+  type Wait,
+  waitFor,
+  waitForClasses,
+  waitForValidator,
+} from './admission-rules.js';
 import {
   type Facts,
   type Followed,
@@ -16,26 +23,38 @@ export interface Registration {
   readonly isUp: boolean;
 }
 
+interface Context {
+  readonly facts: Facts;
+  /** The namespaces that the process requests for the first time. */
+  readonly added: readonly Namespace[];
+  readonly isUp: boolean;
+}
+
 /** Undefined stands for a registration that fails. */
 type Outcome = State | undefined;
 
 /** The permitted outcomes of a registration. Classes that are requested together can register in any order. */
-export function register(facts: Facts, state: State, registration: Registration): readonly Outcome[] {
-  const added = registration.namespaces.filter((namespace) => state.followed[namespace] === undefined);
-  const mayReturn = (namespace: Namespace): boolean => !registration.isUp || added.includes(namespace);
-  const addClasses = (outcome: Outcome, classes: readonly ClassName[]): readonly Outcome[] => {
+export function register(
+  facts: Facts,
+  state: State,
+  { classes, namespaces, isUp }: Registration,
+): readonly Outcome[] {
+  const added = namespaces.filter((namespace) => state.followed[namespace] === undefined);
+  const context = { facts, added, isUp };
+  const addClasses = (outcome: Outcome, remaining: readonly ClassName[]): readonly Outcome[] => {
     if (outcome === undefined) return [outcome];
-    if (classes.length === 0) return [withStartupValues(facts, outcome)];
-    return classes.flatMap((name) => {
-      const rest = classes.filter((other) => other !== name);
-      return addClass(facts, outcome, name, mayReturn).flatMap((next) => addClasses(next, rest));
+    if (remaining.length === 0) return [withStartupValues(facts, outcome)];
+    return remaining.flatMap((name) => {
+      const rest = remaining.filter((other) => other !== name);
+      return addClass(context, outcome, name).flatMap((next) => addClasses(next, rest));
     });
   };
-  return request(facts, state, added).flatMap((outcome) => addClasses(outcome, registration.classes));
+  return request(context, state).flatMap((outcome) => addClasses(outcome, classes));
 }
 
 /** Chooses the first version of each namespace, before any of its classes has seen it. */
-function request(facts: Facts, state: State, added: readonly Namespace[]): readonly Outcome[] {
+function request(context: Context, state: State): readonly Outcome[] {
+  const { facts, added } = context;
   let requested = state;
   for (const namespace of added) {
     const received = facts.layersIn(facts.isOnline ? facts.history.current : state.loaded, namespace);
@@ -52,28 +71,26 @@ function request(facts: Facts, state: State, added: readonly Namespace[]): reado
     // Without a cache, a namespace cannot wait for another one, because it would have no values.
     const forClasses = cached === undefined ? 'no' : waitForClasses(facts, move, moves);
     const versions = choices(forValidator, [cached], choices(forClasses, [cached], [to]));
-    outcomes = outcomes.flatMap((outcome) =>
-      versions.map((kept) => {
-        const followed = outcome?.followed[namespace];
-        return outcome && followed && kept && withFollowed(outcome, namespace, { ...followed, kept });
-      }),
-    );
+    const startWith = (outcome: Outcome, kept: Version | undefined): readonly Outcome[] => {
+      const followed = outcome?.followed[namespace];
+      if (outcome === undefined || followed === undefined || kept === undefined) return [undefined];
+      const started = withFollowed(outcome, namespace, { ...followed, kept });
+      return facts.validatorAccepts(namespace, to)
+        ? [started]
+        : returnOther(context, started, { ...move, from: kept });
+    };
+    outcomes = outcomes.flatMap((outcome) => versions.flatMap((kept) => startWith(outcome, kept)));
   }
   return outcomes;
 }
 
-function addClass(
-  facts: Facts,
-  state: State,
-  name: ClassName,
-  mayReturn: (namespace: Namespace) => boolean,
-): readonly Outcome[] {
+function addClass(context: Context, state: State, name: ClassName): readonly Outcome[] {
+  const { facts } = context;
   const namespace = facts.setup.classes[name] as Namespace;
   const before = state.followed[namespace] as Followed;
   const followed = { ...before, classes: [...before.classes, name] };
-  const registered = withFollowed(state, namespace, followed);
   const accepts = (version: Version): boolean => facts.classesAccept([name], namespace, version);
-  if (accepts(followed.kept)) return [registered];
+  if (accepts(followed.kept)) return [withFollowed(state, namespace, followed)];
 
   const alone = (version: Version): State =>
     withFollowed(state, namespace, { ...followed, alone: { ...followed.alone, [name]: version } });
@@ -82,31 +99,27 @@ function addClass(
   // The class may be the only one that accepts the newest release.
   const ahead = accepts(newest) && facts.validatorAccepts(namespace, newest) ? [alone(newest)] : [];
   if (cached === undefined || !accepts(cached)) return [undefined, ...ahead];
-  if (!mayReturn(namespace)) return [alone(cached), ...ahead];
-  if (!facts.classesAccept(followed.classes, namespace, cached)) return [alone(cached), ...ahead];
-  return returnToCache(facts, registered, namespace, cached, mayReturn);
+  const rejected = { namespace, classes: followed.classes, from: cached, to: followed.kept };
+  if (mayReturn(context, namespace) && facts.classesAccept(followed.classes, namespace, cached))
+    return returnOther(context, withFollowed(state, namespace, returnedTo(followed, cached)), rejected);
+  // A namespace that is requested with the class has served nothing yet, so it may fall back too.
+  return [alone(cached), ...returnOther({ ...context, isUp: true }, alone(cached), rejected), ...ahead];
 }
 
-/** The other namespace returns too, if it has applied a part of the rejected release. */
-function returnToCache(
-  facts: Facts,
-  state: State,
-  namespace: Namespace,
-  cached: Version,
-  mayReturn: (namespace: Namespace) => boolean,
-): readonly State[] {
-  const followed = state.followed[namespace] as Followed;
-  const returned = withFollowed(state, namespace, returnedTo(followed, cached));
-  const [name, other] = followedIn(state).find(([each]) => each !== namespace) ?? [];
-  if (name === undefined || other === undefined || !mayReturn(name)) return [returned];
-  const otherCached = cachedVersion(facts, state, name);
-  if (otherCached === undefined || !facts.classesAccept(other.classes, name, otherCached)) return [returned];
-  const wait = waitFor(
-    facts,
-    { namespace: name, classes: other.classes, from: otherCached, to: other.kept },
-    { namespace, classes: followed.classes, from: cached, to: followed.kept },
-  );
-  return choices(wait, [withFollowed(returned, name, returnedTo(other, otherCached))], [returned]);
+/** A late class never rolls back what a process serves. */
+function mayReturn({ added, isUp }: Context, namespace: Namespace): boolean {
+  return !isUp || added.includes(namespace);
+}
+
+/** The other namespace returns to the cache too, if it has applied a part of the rejected release. */
+function returnOther(context: Context, state: State, rejected: Move): readonly State[] {
+  const { facts } = context;
+  const [namespace, other] = followedIn(state).find(([name]) => name !== rejected.namespace) ?? [];
+  if (namespace === undefined || other === undefined || !mayReturn(context, namespace)) return [state];
+  const cached = cachedVersion(facts, state, namespace);
+  if (cached === undefined || !facts.classesAccept(other.classes, namespace, cached)) return [state];
+  const wait = waitFor(facts, { namespace, classes: other.classes, from: cached, to: other.kept }, rejected);
+  return choices(wait, [withFollowed(state, namespace, returnedTo(other, cached))], [state]);
 }
 
 /** A rejected release leaves no trace, so it does not supply the restart-only values either. */
