@@ -88,7 +88,7 @@ export class ClientConfigs implements Configs {
     if (isUpManual(options?.start)) context.phase.defer();
     this.validators = new Validators(context.clock, secrets, context.phase);
     this.settings = options && settingsOf(options, context.warn);
-    this.startup = new StartupValues(this.settings);
+    this.startup = new StartupValues(this.settings, (name) => this.reading?.reader.startupView(name));
     this.outcomes = new Outcomes({
       clock: context.clock,
       phase: context.phase,
@@ -136,9 +136,7 @@ export class ClientConfigs implements Configs {
       ...context,
       ...parts,
       classes: this.classes,
-      find: (name) => this.reading?.reader.requested(name),
-      fallback: () => this.reading?.reader.lastRun?.fallback,
-      failedStart: () => this.reading?.reader.failedStart?.isActive === true,
+      reader: () => this.reading?.reader,
     });
     this.forJobs = new ConfigForJobs({
       ...parts,

@@ -39,6 +39,8 @@ export interface DocumentLayers {
   /** The value of a variable that takes precedence over a released path. */
   readonly localValue?: ((name: string, path: string) => string | undefined) | undefined;
   readonly source: ConfigSource;
+  /** Set when the documents are those from which this process has its variables. They count as cached. */
+  readonly isStartup?: true;
   readonly freshness: ConfigFreshness;
   /** Opens sealed values. */
   readonly secrets: SecretOpening;
@@ -174,6 +176,19 @@ function revisionOf({ release, below, revision, pinned }: DocumentLayers): Revis
 /** Every document behind a view: the namespace's own one first, then those that it extends. */
 export function documentsOf(parts: DocumentLayers | undefined): DocumentLayers['below'] {
   return parts?.release === undefined ? [] : [{ name: parts.name, release: parts.release }, ...parts.below];
+}
+
+/** The documents that a view does not have. */
+export function changedSince(
+  view: DocumentView | undefined,
+  parts: DocumentLayers | undefined,
+): DocumentLayers['below'] {
+  return documentsOf(parts).filter(({ name, release }) => release.modRevision !== revisionIn(view, name));
+}
+
+/** The revision of one document of a view; 0n without it. */
+export function revisionIn(view: DocumentView | undefined, name: string): Revision {
+  return documentsOf(inputsOf(view)).find((document) => document.name === name)?.release.modRevision ?? 0n;
 }
 
 /** The names of the namespaces that a release extends. */
