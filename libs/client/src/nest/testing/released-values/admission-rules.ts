@@ -109,6 +109,8 @@ function overrideKept(
   followed: Followed,
 ): readonly Followed[] {
   const kept = facts.version(namespace, followed.kept);
+  if (Object.keys(followed.alone).length > 0 && !facts.classesAccept(followed.classes, namespace, kept))
+    return overrideSeparately(facts, namespace, followed);
   const isValid =
     facts.validatorAccepts(namespace, kept) && facts.classesAccept(followed.classes, namespace, kept);
   if (isSameVersion(kept, followed.kept) || !isValid) return [followed];
@@ -116,4 +118,27 @@ function overrideKept(
     facts.validatorAccepts(name, facts.version(name, other.kept)),
   );
   return [{ ...followed, kept, alone: {} }, ...(isFileValid ? [] : [followed])];
+}
+
+/** After a class has fallen back alone, the process keeps several releases. The file may apply to each of them. */
+function overrideSeparately(facts: Facts, namespace: Namespace, followed: Followed): readonly Followed[] {
+  const permitted = (classes: readonly ClassName[], version: Version): readonly Version[] => {
+    const edited = facts.version(namespace, version);
+    const isValid =
+      facts.classesAccept(classes, namespace, edited) && facts.validatorAccepts(namespace, edited);
+    return isValid ? [version, edited] : [version];
+  };
+  const together = followed.classes.filter((name) => followed.alone[name] === undefined);
+  let outcomes: readonly Followed[] = permitted(together, followed.kept).map((kept) => ({
+    ...followed,
+    kept,
+  }));
+  for (const name of followed.classes) {
+    const version = followed.alone[name];
+    if (version === undefined) continue;
+    outcomes = outcomes.flatMap((outcome) =>
+      permitted([name], version).map((each) => ({ ...outcome, alone: { ...outcome.alone, [name]: each } })),
+    );
+  }
+  return outcomes;
 }

@@ -34,8 +34,12 @@ export async function runScenario({ setup, steps }: Scenario): Promise<Failure |
       const differences = model.states.map((state) =>
         compare(predict(facts, state, world.hasService), effects),
       );
+      // A state in which the process has exited predicts little, so it would always be the closest.
+      const comparable = differences.filter((each) => !each.some((line) => line.startsWith('process ')));
       model.states = model.states.filter((_, at) => differences[at]?.length === 0);
-      const closest = differences.reduce((left, right) => (right.length < left.length ? right : left));
+      const closest = (comparable.length > 0 ? comparable : differences).reduce((left, right) =>
+        right.length < left.length ? right : left,
+      );
       const problems =
         closest.length > 0
           ? closest
