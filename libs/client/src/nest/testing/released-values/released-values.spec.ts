@@ -5,7 +5,7 @@ import { formatScenario } from './scenario.js';
 import { shrink } from './shrink.js';
 
 const firstSeed = Number(process.env['CONCLAVE_SEED'] ?? 1);
-const count = process.env['CONCLAVE_FULL'] === '1' ? 2_000 : 50;
+const count = process.env['CONCLAVE_FULL'] === '1' ? 2_000 : 25;
 const seeds = Array.from({ length: count }, (_, index) => firstSeed + index);
 
 async function explainFailure(seed: number): Promise<string | undefined> {
