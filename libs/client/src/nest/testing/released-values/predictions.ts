@@ -62,7 +62,7 @@ function validatorAcceptsAll(facts: Facts, state: State): boolean {
   );
 }
 
-/** `document$` and `snapshot$` emit what a class rejects, unless the validator or a group of documents keeps it out. */
+/** `document$` and `snapshot$` emit what a class rejects, unless the validator or another namespace keeps it out. */
 function emittedDocument(
   facts: Facts,
   state: State,
@@ -72,8 +72,16 @@ function emittedDocument(
   if (!facts.isRejected(namespace, followed)) return followed.kept;
   const newest = facts.version(namespace, followed.received);
   const isGrouped = [newest.own, newest.base].some((release) => facts.history.names(release).length > 1);
+  const isBaseHeld =
+    newest.base !== followed.kept.base &&
+    followedIn(state).some(
+      ([name, other]) =>
+        name !== namespace &&
+        facts.isDependent(name) &&
+        !facts.classesAccept(other.classes, name, facts.version(name, other.received)),
+    );
   const isValid = validatorAcceptsAll(facts, state);
-  return isValid && !isGrouped && !facts.classesAccept(followed.classes, namespace, newest)
+  return isValid && !isGrouped && !isBaseHeld && !facts.classesAccept(followed.classes, namespace, newest)
     ? newest
     : undefined;
 }

@@ -119,7 +119,12 @@ function returnOther(context: Context, state: State, rejected: Move): readonly S
   const cached = cachedVersion(facts, state, namespace);
   if (cached === undefined || !facts.classesAccept(other.classes, namespace, cached)) return [state];
   const wait = waitFor(facts, { namespace, classes: other.classes, from: cached, to: other.kept }, rejected);
-  return choices(wait, [withFollowed(state, namespace, returnedTo(other, cached))], [state]);
+  // Nothing has rejected a release that was replaced before the process requested the rejected namespace.
+  const isSameRelease = [other.kept.own, other.kept.base].some(
+    (release) => release !== 0 && [rejected.to.own, rejected.to.base].includes(release),
+  );
+  const returned = withFollowed(state, namespace, returnedTo(other, cached));
+  return choices(wait === 'must' && !isSameRelease ? 'may' : wait, [returned], [state]);
 }
 
 /** A rejected release leaves no trace, so it does not supply the restart-only values either. */
