@@ -121,8 +121,10 @@ function overrideOfKept({
   };
   const accepted = namespace.accepted && edited(namespace.accepted);
   if (accepted === undefined) return undefined;
-  const { values } = convert(namespace, ({ view }) =>
-    view === namespace.accepted ? accepted : (edited(view) ?? view),
-  );
+  // A class that has fallen back alone joins the others if it can.
+  const values =
+    convert(namespace, () => accepted).values ??
+    convert(namespace, ({ view }) => (view === namespace.accepted ? accepted : (edited(view) ?? view)))
+      .values;
   return values && { accepted, values };
 }

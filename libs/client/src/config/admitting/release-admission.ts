@@ -2,6 +2,7 @@ import { type BatchCause } from '../../watch/revision-batch.js';
 import { type ConfigSettings, shownName } from '../model/config-options.js';
 import { type DocumentView } from '../model/document-view.js';
 import {
+  changedSince,
   type DocumentLayers,
   documentOrRefusal,
   inputsOf,
@@ -121,6 +122,8 @@ export class ReleaseAdmission {
       const accepted = namespace === rejected ? cached : fallback(namespace.name);
       const parts = namespace.decided;
       if (accepted === undefined || parts === undefined) return [];
+      // The cache may have nothing older for another part of the release.
+      if (namespace !== rejected && changedSince(accepted, parts).length === 0) return [];
       const { values } = convert(namespace, () => accepted, true);
       const refusal = namespace === rejected ? namespace.refusal : togetherWith(name, reason, parts);
       return [{ namespace, parts, refusal, accepted, values }];

@@ -106,13 +106,24 @@ export function shardedRuleOf(row: StoredRow): ShardedRule | undefined {
 
 /** The namespaces that were released together with this row; empty when the row cannot be read. */
 export function groupOf(row: StoredRow): readonly string[] {
+  return headOf(row)?.group.map(formatRef) ?? [];
+}
+
+/** The namespaces that the release of this row extends; empty when the row cannot be read. */
+export function basesOf(row: StoredRow): readonly string[] {
+  return headOf(row)?.extends.map(formatRef) ?? [];
+}
+
+function headOf(row: StoredRow): CurrentRow | undefined {
   try {
     const key = parseKey(row.key);
-    const head: CurrentRow | undefined =
-      key?.kind === 'current' ? currentOf(row) : key?.kind === 'gray' ? grayOf(row, key.rule) : undefined;
-    return head === undefined ? [] : head.group.map(formatRef);
+    return key?.kind === 'current'
+      ? currentOf(row)
+      : key?.kind === 'gray'
+        ? grayOf(row, key.rule)
+        : undefined;
   } catch (error) {
-    if (error instanceof ConfigModelError) return [];
+    if (error instanceof ConfigModelError) return undefined;
     throw error;
   }
 }

@@ -4,7 +4,14 @@ import { type Clock, type Timer } from '../../base/runtime.js';
 import { type CacheOwner, endpointsAfter, whyForeign } from '../../cache/cache-owner.js';
 import { type CachedState, type CacheStore } from '../../cache/cache-store.js';
 import { type ConfigSettings } from '../model/config-options.js';
-import { chooseRelease, groupOf, nameOf, type StoredRow, type StoredRows } from './release-choice.js';
+import {
+  basesOf,
+  chooseRelease,
+  groupOf,
+  nameOf,
+  type StoredRow,
+  type StoredRows,
+} from './release-choice.js';
 import { correctionsOf, loadRelease, type LoadedRelease } from './release-content.js';
 
 /** The cached state of one namespace. */
@@ -282,7 +289,7 @@ export function inScope(
 /**
  * Adds the saved namespaces that this program does not use: those of an earlier run, or of another program. A
  * namespace is left out if something newer was released together with it, because the cache would then mix
- * two releases.
+ * two releases. So is a namespace that extends it, which would start without the inherited values.
  */
 function withUnused(used: Namespaces, saved: Namespaces): Namespaces {
   const all = new Map(used);
@@ -294,6 +301,9 @@ function withUnused(used: Namespaces, saved: Namespaces): Namespaces {
     );
     if (!isOutdated) all.set(name, rows);
   }
+  const isLeftOut = (base: string): boolean => saved.has(base) && !all.has(base);
+  for (const [name, rows] of saved)
+    if (!used.has(name) && [...rows.values()].flatMap(basesOf).some(isLeftOut)) all.delete(name);
   return all;
 }
 
