@@ -9,7 +9,7 @@ import {
 } from './argument-checks.js';
 import { ApplicationPhase, attachSteps } from './base/application-phase.js';
 import { Backoff, type BackoffOptions, defaultBackoff } from './base/backoff.js';
-import { manyListenersController, settledWithin } from './base/cancellation.js';
+import { abortable, manyListenersController, settledWithin } from './base/cancellation.js';
 import { type ConnectionState } from './base/connection-state.js';
 import { type Duration, durationMs } from './base/duration.js';
 import { ClosedError, InvalidArgumentError, UnavailableError } from './base/errors.js';
@@ -26,10 +26,12 @@ import { telemetryOf } from './base/telemetry.js';
 import { type TransportFactory } from './base/transport.js';
 import { OptionWarnings } from './base/unknown-options.js';
 import { AcquisitionGate } from './concurrency/claims/acquisition-gate.js';
+import { type CloseTimes, closeTimes, drainAndClose } from './concurrency/claims/closing.js';
 import { type ConcurrencyContext } from './concurrency/claims/context.js';
 import { attachLog, CoordinationLog } from './concurrency/claims/coordination-log.js';
 import { ExitClaims } from './concurrency/claims/exit-claims.js';
 import { LocalQueues } from './concurrency/claims/local-queue.js';
+import { LiveLeadership } from './concurrency/elections/live-leadership.js';
 import { Elections, Locks } from './concurrency/locks.js';
 import { lockedFunctionsEnded } from './concurrency/locks/live-lock-handle.js';
 import { QueueHeads } from './concurrency/claims/queue-head.js';
@@ -39,6 +41,7 @@ import { SessionPool } from './concurrency/claims/session-pool.js';
 import { type ConfigOptions } from './config/model/config-options.js';
 import { processRequests } from './requests/process-requests.js';
 import { ClientConfigs, type ConfigContext } from './config/client-configs.js';
+import { internalsOf } from './config/config-internals.js';
 import { type Configs } from './config/configs.js';
 import { type Kv } from './kv/kv.js';
 import { type Leases } from './lease/leases.js';
@@ -84,7 +87,10 @@ export interface ClientOptions extends NetworkOptions, MigrationOptions {
 }
 
 export interface CloseOptions {
-  /** The time limit for functions under a lock to end, and for the release of locks and leases; default 5 s. */
+  /**
+   * The time limit for the work of lock holders, leaders and jobs, and for the release of locks and leases. Without it,
+   * a leader gets 5 s, and 1 s more for the release. Default: 5 s.
+   */
   readonly drain?: Duration;
   /**
    * Set it after a fatal error: the instance is listed as missing, and a rollout counts a crash. Default:
@@ -135,14 +141,11 @@ export interface ConclaveClient extends AsyncDisposable {
   stopAcquiring(): void;
   /**
    * Cancels all waits, releases locks and leaderships, revokes the leases and closes the connection. The signals of
-   * locks abort at once, but each lock is kept until its function has ended, except the caller's. It takes at most
-   * `drain`, and never rejects.
+   * locks abort at once, but each lock is kept until its function has ended, except the caller's. Leaders resign, and
+   * resources stay usable until the work has ended. It takes at most `drain`, and never rejects.
    */
   close(options?: CloseOptions): Promise<void>;
 }
-
-/** The part of the drain of `close` that is reserved for the release. */
-const releaseMs = 1_000;
 
 /** The clock of this process. Its timers keep no caller's context, and only the client's holds keep the process running. */
 const backgroundClock: Clock = {
@@ -256,9 +259,11 @@ export class StoreClient implements ConclaveClient {
   private readonly phase = new ApplicationPhase();
   /** Aborts at the end of `close`, whereas `closing` aborts at its beginning. */
   private readonly disconnected = new Stop();
+  private readonly drained = new Stop();
   private readonly context: ConcurrencyContext & {
     readonly phase: ApplicationPhase;
     readonly time: StoreTime;
+    readonly drained: Stop;
   };
   /** `config`, with the members that only the client calls. */
   private readonly configs: ClientConfigs;
@@ -320,7 +325,7 @@ export class StoreClient implements ConclaveClient {
       stopAcquiring: () => this.closeGates(stoppedError()),
       lockedFunctionsEnded: () => lockedFunctionsEnded(this.context),
       detachWaits: () => this.acquiring.detach(),
-      exit: () => this.context.exitClaims.exit(),
+      exit: () => this.context.exitClaims.exit(() => undefined),
       signal: () => end.signal(),
       reportExit: (code) => end.callsAtExit(code),
     });
@@ -349,6 +354,7 @@ export class StoreClient implements ConclaveClient {
   ): StoreClient['context'] {
     const { clock, random } = this.runtime;
     const log = new CoordinationLog(scopes, clock);
+    const warned = new Set<string>();
     return {
       ...access.absolute,
       leases: access.leases,
@@ -359,10 +365,15 @@ export class StoreClient implements ConclaveClient {
       newBackoff: () => new Backoff(backoff, random),
       random,
       host: this.host,
+      warnOnce: (topic, warning) => {
+        if (warned.has(topic)) return;
+        warned.add(topic);
+        this.host.warn(warning);
+      },
       outage: this.outage,
       sessions: new SessionPool(this.background.leases, this.host, log),
       queues: new LocalQueues(this.host),
-      exitClaims: new ExitClaims(this.network.onExit),
+      exitClaims: new ExitClaims(this.host, this.network.onExit),
       heads: new QueueHeads(),
       queueWatches: new QueueWatches(this.background.absolute.watches, clock),
       closing: this.closing.signal,
@@ -370,6 +381,7 @@ export class StoreClient implements ConclaveClient {
       phase: this.phase,
       time: new StoreTime(clock, this.network.time),
       open: new ChurnSet(),
+      drained: this.drained,
     };
   }
 
@@ -433,7 +445,13 @@ export class StoreClient implements ConclaveClient {
 
   close(options: CloseOptions = {}): Promise<void> {
     this.optionWarnings.check('client.close()', options, closeNames);
-    this.closed ??= this.shutDown(durationMs(options.drain ?? '5s', 'drain'), options);
+    if (this.closed !== undefined) return this.closed;
+    const leads = [...this.context.open.keys()].some((item) => item instanceof LiveLeadership);
+    const times = closeTimes(options.drain, leads);
+    // The listeners that the shutdown calls may close the client again, so the promise must exist before it begins.
+    let begin: (shutdown: Promise<void>) => void = () => undefined;
+    this.closed = new Promise((resolve) => (begin = resolve));
+    begin(this.shutDown(times, options));
     return this.closed;
   }
 
@@ -441,13 +459,14 @@ export class StoreClient implements ConclaveClient {
     return this.close();
   }
 
-  private async shutDown(drainMs: number, options: CloseOptions): Promise<void> {
+  private async shutDown(times: CloseTimes, options: CloseOptions): Promise<void> {
     if (options.crashed !== true) this.phase.stop();
     this.closing.abort(new ClosedError());
     this.closeGates(new ClosedError());
     await heldUntil(this.host, () =>
-      settledWithin(this.runtime.clock, drainMs, this.giveBack(drainMs, options)),
+      settledWithin(this.runtime.clock, times.totalMs, this.giveBack(times, options)),
     );
+    this.drained.abort(new ClosedError());
     this.network.close();
     // If the drain has run out, this ends the leases locally, and with them every wait for a release.
     void this.closeLeases();
@@ -455,10 +474,13 @@ export class StoreClient implements ConclaveClient {
     this.holds.end();
   }
 
-  private async giveBack(drainMs: number, { crashed = false }: CloseOptions): Promise<void> {
-    const workMs = drainMs - Math.min(releaseMs, drainMs / 2);
+  private async giveBack(times: CloseTimes, { crashed = false }: CloseOptions): Promise<void> {
+    const { drained, closed } = drainAndClose([...this.context.open.keys()], times);
+    const lastUse = abortable(drained, this.drained).catch(() => undefined);
+    internalsOf(this.configs)?.resources.keepUntil(lastUse);
     await Promise.allSettled([
-      ...[...this.context.open.keys()].map((item) => item.close(workMs)),
+      lastUse.then(() => this.drained.abort(new ClosedError())),
+      closed,
       this.configs.close({ crashed }),
     ]);
     await this.context.sessions.close();

@@ -15,6 +15,8 @@ export {
   type ClientWarning,
   type ConnectionWarning,
   type HoldingWarning,
+  type LeaderWarning,
+  type LockWarning,
   type JobWarning,
   type OptionWarning,
   type ScopeWarning,

@@ -1,6 +1,7 @@
 import { hostname } from 'node:os';
 import { type ConfigWarning } from './config-warning.js';
 import { type LeaseId } from './entry.js';
+import { type ExitObstacle, isExiting } from './exit/process-exit.js';
 import { CountedHold, type Holder } from './process-hold.js';
 import { onProcessIdle } from './process-idle.js';
 import { type RequestSource } from './request-source.js';
@@ -15,6 +16,8 @@ export type ClientWarning =
   | WatchWarning
   | HoldingWarning
   | JobWarning
+  | LeaderWarning
+  | LockWarning
   | OptionWarning
   | ScopeWarning
   | SemaphoreWarning;
@@ -68,6 +71,23 @@ export interface JobWarning {
   readonly code: 'job-problem';
   readonly message: string;
   readonly name: string;
+}
+
+/** A leader's function has thrown the loss error of its own leadership, as `assertHeld` does in an outage. */
+export interface LeaderWarning {
+  readonly code: 'leader-interrupted';
+  readonly message: string;
+  /** The name of the election. */
+  readonly name: string;
+}
+
+export interface LockWarning {
+  readonly code:
+    /** A locked function has returned a stream, a generator or an Observable, whose work runs without the lock. */
+    | 'work-outlives-lock'
+    /** The process exits without releasing a lock or leadership that has `releaseOnExit: true`. */
+    | 'exit-release-skipped';
+  readonly message: string;
 }
 
 /** An option has no effect, because it is misspelled or belongs to another function. */
@@ -126,13 +146,20 @@ export interface Host extends Holder {
  * Calls `abandon` when the process exits, and sends the encoded transactions that it returns. Returns a function that
  * cancels this.
  */
-export type OnExit = (abandon: () => readonly Uint8Array[]) => () => void;
+export type OnExit = (abandon: (obstacle: ExitObstacle) => readonly Uint8Array[]) => () => void;
 
 const processHold = new CountedHold(keepProcess);
 
+function emitWarning({ message, code }: ClientWarning): void {
+  const type = 'ConclaveWarning';
+  // Node.js emits a warning in the next tick, which an exiting process does not have.
+  if (isExiting()) process.emit('warning', Object.assign(new Error(message), { name: type, code }));
+  else process.emitWarning(message, { type, code });
+}
+
 export const nodeHost: Host = {
   identity: `${hostname()}:${process.pid}`,
-  warn: (warning) => process.emitWarning(warning.message, { type: 'ConclaveWarning', code: warning.code }),
+  warn: emitWarning,
   exit: (code) => process.exit(code),
   hold: () => processHold.hold(),
   onIdle: onProcessIdle,

@@ -1,8 +1,10 @@
+import { inspect } from 'node:util';
 import { multiLockSegment, semaphoreSegment } from '@conclave/config-model';
 import { type Duration } from '../base/duration.js';
 import { leaseTimes } from '../lease/leases.js';
 import { type Target } from './claims/acquisition.js';
 import { type ConcurrencyContext } from './claims/context.js';
+import { type ReleaseOnExit } from './claims/exit-claims.js';
 import { Election, type ElectionOptions } from './elections/election.js';
 import { LiveSession } from './claims/live-session.js';
 import { lockNames } from './locks/lock-names.js';
@@ -165,6 +167,21 @@ function newClaimId(session: LiveSession): string {
 
 type QueueKind = 'locks' | 'rwlocks' | 'elections';
 
+function releaseOnExitOf(
+  { warnOnce }: ConcurrencyContext,
+  { session, releaseOnExit: given }: LockOptions,
+  byDefault: boolean,
+): ReleaseOnExit {
+  // The application may resume its own session in another process.
+  if (session !== undefined) return false;
+  const value: unknown = given ?? byDefault;
+  if (typeof value === 'boolean' || value === 'always') return value;
+  const option = 'releaseOnExit';
+  const message = `${option}: is ${inspect(value)}, which counts as ${Boolean(value)}; use true, false or 'always'`;
+  warnOnce(option, { code: 'unknown-option', message, place: 'a lock or election', option });
+  return Boolean(value);
+}
+
 function target(
   context: ConcurrencyContext,
   kind: QueueKind,
@@ -187,8 +204,7 @@ function target(
     places: 1,
     localQueue: `${owner} ${prefix}`,
     reentry: options.reentry ?? 'refuse',
-    // The application may resume its own session in another process.
-    releaseOnExit: options.session === undefined && (options.releaseOnExit ?? kind === 'elections'),
+    releaseOnExit: releaseOnExitOf(context, options, kind === 'elections'),
     value: options.value ?? context.host.identity,
     ttlMs,
     marginMs,

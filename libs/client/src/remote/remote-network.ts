@@ -144,7 +144,10 @@ export function remoteNetwork(
   const discovery = discoveryOf(options, runtime, connection, cluster);
   const route = (): ExitRoute => exitRoute(connection, tokens, tls);
   const onExit: OnExit = (abandon) =>
-    sendAtExit(() => ({ ...route(), sequences: abandon().map((message) => [{ path: txnPath, message }]) }));
+    sendAtExit((obstacle) => ({
+      ...route(),
+      sequences: abandon(obstacle).map((message) => [{ path: txnPath, message }]),
+    }));
   const network: ClientNetwork = {
     connection$: connection.state$,
     cluster,

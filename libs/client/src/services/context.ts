@@ -3,6 +3,8 @@ import { type Backoff } from '../base/backoff.js';
 import { type Host } from '../base/host.js';
 import { type Clock, type Runtime } from '../base/runtime.js';
 import { type StoreTime } from '../base/store-time.js';
+import { type StopSignal } from '../base/stop.js';
+import { type Closable } from '../concurrency/claims/closing.js';
 import { type CoordinationLog } from '../concurrency/claims/coordination-log.js';
 import { type Scopes } from '../concurrency/claims/scopes.js';
 import { type Kv } from '../kv/kv.js';
@@ -29,5 +31,7 @@ export interface ServiceContext {
   readonly closing: AbortSignal;
   readonly phase: ApplicationPhase;
   /** Everything that must be released before the client closes. */
-  readonly open: ChurnSet<{ close(workMs: number): Promise<void> }>;
+  readonly open: ChurnSet<Closable>;
+  /** Aborts when the work that `close` waits for has ended, or its time has passed. */
+  readonly drained: StopSignal;
 }

@@ -6,6 +6,7 @@ import { type Duration } from '../base/duration.js';
 import { InvalidArgumentError } from '../base/errors.js';
 import { heldUntil } from '../base/process-hold.js';
 import { type Clock } from '../base/runtime.js';
+import { whenAborted } from '../base/stop.js';
 import { explained } from '../concurrency/claims/permission-error.js';
 import { type Location, type MigrationOptions } from '../concurrency/claims/scopes.js';
 import { type Lease } from '../lease/lease.js';
@@ -165,7 +166,7 @@ export class Schedules {
   }
 
   private async markAt({ prefix, former }: Location, ttl: Duration): Promise<Lease | null> {
-    const { leases, open } = this.context;
+    const { leases, drained } = this.context;
     const lease = await leases.grant({ ttl });
     const keys = { key: `${prefix}running`, twin: former === undefined ? undefined : `${former}running` };
     try {
@@ -173,13 +174,14 @@ export class Schedules {
       if (outcome.kind === 'taken') return await lease.revoke().then(() => null);
       // The response may have taken longer than the lease's term.
       if (!lease.isAlive()) throw lease.signal.reason as Error;
+      throwIfCancelled(drained);
     } catch (error) {
       void lease.revoke();
       throw error;
     }
-    const marker = { close: () => Promise.resolve(lease.abandon()) };
-    open.add(marker);
-    lease.signal.addEventListener('abort', () => open.delete(marker), { once: true });
+    // A run that outlasts the drain of `close` keeps its marker, so the client must not revoke this lease.
+    const forget = whenAborted(drained, () => lease.abandon());
+    lease.signal.addEventListener('abort', forget, { once: true });
     return lease;
   }
 

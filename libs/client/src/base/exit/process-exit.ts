@@ -4,8 +4,11 @@ import { mayHaveThreads, trackThreadStarts } from './application-threads.js';
 import { mayHaveChildProcesses } from './child-processes.js';
 import { type ExitBatch, sendFromThread } from './exit-thread.js';
 
+/** Returns why a holder's work could continue after the exit, or undefined if that is ruled out. */
+export type ExitObstacle = () => string | undefined;
+
 /** Marks a client's handles as lost, and returns the deletions of their keys. */
-type Abandon = () => ExitBatch;
+type Abandon = (obstacle: ExitObstacle) => ExitBatch;
 
 type Report = (code: number) => readonly ExitBatch[];
 
@@ -16,15 +19,12 @@ const reports = new Set<Report>();
 const passed = new WeakSet<object>();
 let stopListening: (() => void) | undefined;
 
-/**
- * Sends the function's transactions when the process exits, unless work could continue in a child process or thread.
- * Returns a function that cancels this.
- */
+/** Sends the function's transactions when the process exits. Returns a function that cancels this. */
 export function sendAtExit(abandon: Abandon): () => void {
   return register(clients, abandon);
 }
 
-/** Like {@link sendAtExit}, but also with child processes and threads, because a report protects no work. */
+/** Like {@link sendAtExit}, for the calls that report the exit. */
 export function reportAtExit(report: Report): () => void {
   return register(reports, report);
 }
@@ -60,9 +60,13 @@ function stayLast(event: string | symbol, listener: object): void {
   });
 }
 
+export function isExiting(): boolean {
+  return Reflect.get(process, '_exiting') === true;
+}
+
 function onExit(code: number): void {
   // Libraries and tests also emit this event in a process that continues.
-  if (Reflect.get(process, '_exiting') !== true) return;
+  if (!isExiting()) return;
   try {
     // An earlier listener can have changed the code.
     const reported = [...reports].flatMap((report) => report(Number(process.exitCode ?? code)));
@@ -73,12 +77,25 @@ function onExit(code: number): void {
 }
 
 function releases(): readonly ExitBatch[] {
+  if (clients.size === 0) return [];
+  // The search takes time, so it runs only if a client needs it. It precedes that client's abort listeners.
+  let search: { readonly obstacle: string | undefined } | undefined;
+  const obstacle: ExitObstacle = () => (search ??= { obstacle: findObstacle() }).obstacle;
   try {
-    if (clients.size === 0 || mayHaveThreads() || mayHaveChildProcesses()) return [];
-    return keepingExitCode(() => [...clients].map((abandon) => abandon()));
+    const batches = keepingExitCode(() => [...clients].map((abandon) => abandon(obstacle)));
+    return batches.filter(({ sequences }) => sequences.length > 0);
   } catch {
-    // Work may continue, so the keys expire with their leases.
+    // The keys expire with their leases, and the exit is still reported.
     return [];
+  }
+}
+
+function findObstacle(): string | undefined {
+  try {
+    if (mayHaveThreads()) return 'a worker thread of the application or of a library could continue the work';
+    return mayHaveChildProcesses() ? 'a child process could continue the work' : undefined;
+  } catch (error) {
+    return `worker threads and child processes cannot be listed (${(error as Error).message})`;
   }
 }
 

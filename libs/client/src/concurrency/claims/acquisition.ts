@@ -8,6 +8,7 @@ import { AcquisitionStop } from './acquisition-stop.js';
 import { Claim, StandBack } from './claim.js';
 import { type ClaimKeys, claimKeys } from './claim-keys.js';
 import { type ConcurrencyContext } from './context.js';
+import { type ReleaseOnExit } from './exit-claims.js';
 import { holdsAlready } from './held-chain.js';
 import { isHeldLocally, isUnanswered, placeAfterOccupant } from './local-holders.js';
 import { type QueueTicket, type Turn } from './local-queue.js';
@@ -61,7 +62,7 @@ export interface Target {
   /** The prefix of readers' keys, for a read-write lock. */
   readonly readers?: string;
   readonly reentry: 'refuse' | 'wait';
-  readonly releaseOnExit: boolean;
+  readonly releaseOnExit: ReleaseOnExit;
   readonly ttlMs: number;
   readonly marginMs: number;
   /** The session that the caller passed; undefined for the client's shared session with this TTL. */
@@ -77,11 +78,8 @@ export interface Acquired {
   readonly done: () => void;
 }
 
-/**
- * A caller that gives up gets its error after at most this many milliseconds, even if its key is not deleted
- * yet.
- */
-const cleanUpGraceMs = 1_000;
+/** A caller gets its result or error after at most this many milliseconds, even if its key is not deleted yet. */
+export const cleanUpGraceMs = 1_000;
 
 /**
  * Makes the function that acquires a target, and resolves with the result of `own`. It waits in the local queue, then
@@ -273,7 +271,7 @@ class Acquisition {
       place.leave();
       throw error;
     }
-    if (this.target.releaseOnExit) this.context.exitClaims.add(claim);
+    this.context.exitClaims.add(claim, this.target.releaseOnExit);
     const done = (): void => {
       this.context.exitClaims.delete(claim);
       place.leave();

@@ -1,6 +1,6 @@
 import { type ChurnSet } from '../../base/churn-map.js';
 import { type Backoff } from '../../base/backoff.js';
-import { type Host } from '../../base/host.js';
+import { type ClientWarning, type Host } from '../../base/host.js';
 import { type Clock, type Runtime } from '../../base/runtime.js';
 import { type StoreOutage } from '../../base/store-outage.js';
 import { type Kv } from '../../kv/kv.js';
@@ -8,6 +8,7 @@ import { type TxnBuilder } from '../../kv/txn.js';
 import { type ClientLeases } from '../../lease/client-leases.js';
 import { type Watches } from '../../watch/watches.js';
 import { type AcquisitionStop } from './acquisition-stop.js';
+import { type Closable } from './closing.js';
 import { type CoordinationLog } from './coordination-log.js';
 import { type ExitClaims } from './exit-claims.js';
 import { type LocalQueues } from './local-queue.js';
@@ -31,6 +32,8 @@ export interface ConcurrencyContext {
   readonly newBackoff: () => Backoff;
   readonly random: Runtime['random'];
   readonly host: Host;
+  /** Reports a warning, unless the client has reported one with this topic. */
+  readonly warnOnce: (topic: string, warning: ClientWarning) => void;
   readonly outage: StoreOutage;
   readonly sessions: SessionPool;
   readonly queues: LocalQueues<AcquisitionStop>;
@@ -46,8 +49,4 @@ export interface ConcurrencyContext {
   readonly acquiring: AcquisitionGate;
   /** Everything that is held or being cleaned up. `close` of the client waits for it. */
   readonly open: ChurnSet<Closable>;
-}
-
-export interface Closable {
-  close(workMs: number): Promise<void>;
 }

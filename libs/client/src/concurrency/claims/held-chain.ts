@@ -13,6 +13,8 @@ export interface HeldLink {
    */
   readonly owner: object;
   readonly held: { isHeld(): boolean };
+  /** Identifies the call of a leader's function that the chain comes from. */
+  readonly call?: object | undefined;
 }
 
 interface Chain extends HeldLink {
@@ -48,6 +50,14 @@ export function heldByChain(type: HeldLink['type'], name: string | undefined): H
     if (link.type === type && (name === undefined || link.name === name)) return link.held;
   }
   return undefined;
+}
+
+/** The calls under this handle that the caller comes from, the innermost first. */
+export function callsInChain(held: HeldLink['held']): readonly object[] {
+  const calls: object[] = [];
+  for (let link = storage().getStore(); link !== undefined; link = link.outer)
+    if (link.held === held && link.call !== undefined) calls.push(link.call);
+  return calls;
 }
 
 /** True when the caller runs under this very handle. */

@@ -13,6 +13,7 @@ import { compare, type Comparison, op } from '../../kv/operations.js';
 import { type TxnBuilder, type TxnResult } from '../../kv/txn.js';
 import { type WatchSignal } from '../../watch/resuming-watch.js';
 import { type Claim } from './claim.js';
+import { type DrainTimes } from './closing.js';
 import { type ConcurrencyContext } from './context.js';
 import { type Fence, type FencingToken } from '../fencing/fence.js';
 import { type HeldLink, runHolding } from './held-chain.js';
@@ -32,6 +33,17 @@ export interface HeldKind {
   lost(message: string, reason: LossReason): ConclaveError;
 }
 
+/** A time at which a hold ends although its lease is alive. */
+export interface HoldLimit {
+  /** On the monotonic clock. */
+  readonly at: number;
+  /** The option that has set the limit, for messages. */
+  readonly option: 'maxHold' | 'drain';
+  readonly reason: LossReason;
+  /** Ends the hold. */
+  reached(): void;
+}
+
 const watchAgainMs = 5_000;
 
 function unwatched(what: string, key: string, cause: unknown): ClientWarning {
@@ -44,8 +56,10 @@ function unwatched(what: string, key: string, cause: unknown): ClientWarning {
 }
 
 /**
- * Invariants: it ends once, by release or by loss, and never begins again. After the end its place in the
- * local queue is free, its watch is closed, and it no longer uses its session.
+ * A granted claim. Its one deadline is the earlier of the session's and of its {@link HoldLimit}.
+ *
+ * Invariants: it ends once, by release or by loss, and never begins again. It keeps its place in the local queue and
+ * its use of the session until its keys are deleted or lost, because the next local caller would adopt them.
  */
 export abstract class HeldClaim implements Held {
   /** The signal is made on first use, because short holders rarely read it. It is an own property, so `{ ...handle }` has it. */
@@ -70,6 +84,11 @@ export abstract class HeldClaim implements Held {
   private isInUse = true;
   private over: 'released' | LossReason | undefined;
   private releasing: Promise<void> | undefined;
+  /** Set once the keys are being deleted, or are lost. */
+  private deletion: Promise<void> | undefined;
+  private leaseValidity: Exclude<Validity, { kind: 'lost' }> | undefined;
+  private limit: HoldLimit | undefined;
+  private limitTimer: Timer | undefined;
   /** The functions of {@link runWithin}. */
   protected readonly functions: SessionWork;
 
@@ -92,11 +111,12 @@ export abstract class HeldClaim implements Held {
   begin(): this {
     const { session } = this.claim;
     this.context.open.add(this);
-    this.context.exitClaims.setHandle(this.claim, this);
+    this.context.exitClaims.granted(this.claim, this);
     this.subscriptions.push(
       session.state$.subscribe((state) => {
-        if (state.kind === 'lost') this.lose(state.reason);
-        else this.tell({ kind: state.kind === 'alive' ? 'held' : 'suspect', deadline: state.deadline });
+        if (state.kind === 'lost') return this.lose(state.reason);
+        this.leaseValidity = { kind: state.kind === 'alive' ? 'held' : 'suspect', deadline: state.deadline };
+        this.emitValidity();
       }),
     );
     // If the session was already lost, this has ended before the timer could be set.
@@ -148,8 +168,13 @@ export abstract class HeldClaim implements Held {
   }
 
   runWithin<T>(fn: () => T): T {
+    return this.runInCall(undefined, fn);
+  }
+
+  /** @param call see {@link HeldLink.call}. */
+  protected runInCall<T>(call: object | undefined, fn: () => T): T {
     const { keys, clusterId } = this.claim;
-    const link = { type: this.kind.type, clusterId, owner: this.context, held: this };
+    const link = { type: this.kind.type, clusterId, owner: this.context, held: this, call };
     const result = runHolding(
       keys.map(({ name, prefix }) => ({ ...link, name, prefix })),
       fn,
@@ -162,13 +187,31 @@ export abstract class HeldClaim implements Held {
   }
 
   remainingMs(): number {
-    return this.isHeld() ? this.claim.session.remainingMs() : 0;
+    return this.isHeld() ? Math.max(0, Math.min(this.claim.session.remainingMs(), this.untilLimitMs())) : 0;
   }
 
+  /** Reads the clock, because timers may be late. After the deadline, the hold has ended when this returns. */
   isHeld(): boolean {
-    // Checking the session reads the clock. If the term is over, this is marked as lost before the method
-    // returns.
-    return this.over === undefined && this.claim.session.isAlive();
+    if (this.over !== undefined || !this.claim.session.isAlive()) return false;
+    if (this.untilLimitMs() > 0) return true;
+    this.limit?.reached();
+    return false;
+  }
+
+  private untilLimitMs(): number {
+    return this.limit === undefined ? Infinity : this.limit.at - this.context.clock.monotonic();
+  }
+
+  /** Replaces the limit. Undefined leaves only the session's deadline. */
+  protected setLimit(limit: HoldLimit | undefined): void {
+    if (this.over !== undefined || limit?.at === this.limit?.at) return;
+    this.limitTimer?.cancel();
+    this.limit = limit;
+    if (limit !== undefined)
+      this.limitTimer = this.context.clock.setTimer(Math.max(0, this.untilLimitMs()), () => {
+        if (this.isHeld()) limit.reached();
+      });
+    this.emitValidity();
   }
 
   /** True while the store has a key of this holder under one of the prefixes, as far as this process can know. */
@@ -183,10 +226,15 @@ export abstract class HeldClaim implements Held {
     const leastMs = durationMs(minRemaining, 'minRemaining');
     const remainingMs = this.remainingMs();
     if (remainingMs > 0 && remainingMs >= leastMs) return;
+    // The deadline can have passed between two readings of the clock.
+    this.isHeld();
     if (this.over === 'released') throw new NotHeldError(`${this.kind.what} was released`);
     if (this.over !== undefined) throw this.lossError(this.over);
     const message = `${this.kind.what} is valid for only ${remainingMs} ms, and ${leastMs} ms are needed`;
-    throw this.kind.lost(message, 'lease-expired-local');
+    const { limit } = this;
+    if (limit === undefined || this.untilLimitMs() > remainingMs)
+      throw this.lost(message, 'lease-expired-local');
+    throw this.lost(`${message}; its ${limit.option} ends then`, limit.reason);
   }
 
   async guardTxn(build: (txn: TxnBuilder) => TxnBuilder, options?: CallOptions): Promise<TxnResult> {
@@ -231,19 +279,18 @@ export abstract class HeldClaim implements Held {
     };
   }
 
-  /**
-   * Ends this because the client closes. Code that still runs under it sees a loss; the key is deleted in the
-   * store.
-   */
+  /** Lets the work under this hold finish, because the client closes. Resolves when the keys may be deleted. */
+  abstract drain(times: DrainTimes): Promise<unknown>;
+
+  /** Deletes the keys now. Code that still runs under this hold sees a loss. */
   async close(): Promise<void> {
-    this.lose('closed');
-    await heldUntil(this.context.host, () => this.claim.withdraw());
+    this.end('closed');
+    await heldUntil(this.context.host, () => this.deleteKeys());
   }
 
   /** Ends this because the process exits. The caller deletes the keys. */
   abandon(): void {
-    // The local place stays taken, or the next caller would adopt the key that is about to be deleted.
-    this.lose('closed', new Promise(() => undefined));
+    this.end('closed');
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -271,8 +318,8 @@ export abstract class HeldClaim implements Held {
     return this.claim.keys.map(({ key }) => compare.createRevision(key).equals(this.token));
   }
 
-  /** @param withdrawn settles when the keys are deleted, if that is deferred. */
-  protected lose(reason: LossReason, withdrawn?: Promise<void>): void {
+  /** Reports a loss to the holder, but keeps the keys until {@link deleteKeys}, so that its work can end first. */
+  protected end(reason: LossReason): void {
     if (this.over !== undefined) return;
     this.over = reason;
     this.stopListening();
@@ -283,23 +330,46 @@ export abstract class HeldClaim implements Held {
       this.loss.abort(this.lossError(reason));
       this.ended(reason);
     });
+  }
+
+  /** Ends this because its session or one of its keys is gone. */
+  private lose(reason: LossReason): void {
+    if (this.over !== undefined) return;
+    this.end(reason);
     // When one of several keys was deleted, the others would block their queues for as long as the session lives.
-    // The next local caller may use the same keys, so it has to wait for their deletion.
-    if (withdrawn !== undefined) void withdrawn.then(this.onOver);
-    else if (this.claim.keys.length > 1) void this.claim.withdraw().then(this.onOver);
-    else this.onOver();
+    if (this.claim.keys.length > 1) void this.deleteKeys();
+    else if (this.deletion === undefined) {
+      this.deletion = Promise.resolve();
+      this.leave();
+    }
+  }
+
+  protected get keepsKeys(): boolean {
+    return this.deletion === undefined;
+  }
+
+  /** Idempotent; never rejects. */
+  protected deleteKeys(): Promise<void> {
+    if (this.deletion !== undefined) return this.deletion;
+    this.context.exitClaims.released(this.claim);
+    this.deletion = this.claim.withdraw().then(() => this.leave());
+    return this.deletion;
+  }
+
+  private leave(): void {
+    this.context.open.delete(this);
+    this.context.exitClaims.delete(this.claim);
+    this.onOver();
   }
 
   private async finish(): Promise<void> {
-    if (this.over !== undefined) return;
     // The clock decides here too: an expired lock is reported as lost, not as released.
     if (!this.isHeld()) return;
     this.over = 'released';
     this.stopListening();
     this.validity.complete();
-    await this.claim.withdraw();
+    await this.deleteKeys();
     this.ended('released');
-    this.onOver();
   }
 
   private onOwnKey(signal: WatchSignal): void {
@@ -313,15 +383,22 @@ export abstract class HeldClaim implements Held {
   }
 
   protected lossError(reason: LossReason): ConclaveError {
-    return this.kind.lost(`${this.kind.what} is lost: ${reason}`, reason);
+    return this.lost(`${this.kind.what} is lost: ${reason}`, reason);
   }
 
-  private tell(validity: Validity): void {
-    if (this.over === undefined) this.validity.next(validity);
+  protected lost(message: string, reason: LossReason): ConclaveError {
+    return this.kind.lost(message, reason);
+  }
+
+  private emitValidity(): void {
+    const { leaseValidity: validity, limit } = this;
+    if (this.over !== undefined || validity === undefined) return;
+    const isLimited = limit !== undefined && limit.at < validity.deadline;
+    this.validity.next(isLimited ? { kind: validity.kind, deadline: limit.at } : validity);
   }
 
   private stopListening(): void {
-    this.context.open.delete(this);
+    this.limitTimer?.cancel();
     this.watchTimer?.cancel();
     this.ownKeyWatch?.unsubscribe();
     for (const subscription of this.subscriptions) subscription.unsubscribe();

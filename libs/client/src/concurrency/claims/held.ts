@@ -47,8 +47,8 @@ export interface Held extends AsyncDisposable {
   runWithin<T>(fn: () => T): T;
   readonly leaseId: LeaseId;
   /**
-   * For how many more milliseconds this is guaranteed to be held, or 0. It reads the clock, so a late timer does not
-   * affect it.
+   * For how many more milliseconds this is guaranteed to be held, or 0. That includes `maxHold`, and the `drain` of a
+   * resigning leader. It reads the clock, so a late timer does not affect it.
    */
   remainingMs(): number;
   isHeld(): boolean;

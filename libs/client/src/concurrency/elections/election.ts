@@ -30,10 +30,11 @@ export type ElectionOptions = Omit<LockOptions, 'value' | 'releaseOnExit'> & {
   /** The value that observers see for this candidate. Default: host and process ID. */
   readonly value?: Value;
   /**
-   * Leaves the election when the process exits, also after an uncaught error, so that the next candidate need not wait
-   * for the TTL. It has no effect with `session`. Default: true.
+   * Resigns when the process exits, also after an uncaught error, so that the next candidate need not wait for the TTL.
+   * `'always'` declares that no thread or child process continues the work, and on Linux also covers `kill -9`. It has
+   * no effect with `session`. Default: true.
    */
-  readonly releaseOnExit?: boolean;
+  readonly releaseOnExit?: boolean | 'always';
 };
 
 export interface CampaignOptions extends AcquireOptions {
@@ -124,7 +125,8 @@ export class Election {
 
   /**
    * Campaigns, and runs the function while this process is the leader. If leadership is lost, it campaigns again by
-   * default. Runs never overlap. When the function returns as the leader, the process resigns and the call resolves.
+   * default, also when the function throws the loss error of its own `leadership`, as `assertHeld` does in an
+   * outage. Runs never overlap. When the function returns as the leader, the process resigns and the call resolves.
    * It also resolves when the leader's client closes, whereas a follower gets a ClosedError.
    *
    * The function should finish its work when `leadership.stopping` aborts. The leader's key is deleted only after the

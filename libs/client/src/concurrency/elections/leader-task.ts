@@ -1,11 +1,20 @@
-import { abortable, cancellationOf, pause, settledWithin } from '../../base/cancellation.js';
-import { durationMs } from '../../base/duration.js';
-import { LeadershipLostError, type LossReason } from '../../base/errors.js';
-import { whenAborted } from '../../base/stop.js';
+import { abortable, cancellationOf, settledWithin } from '../../base/cancellation.js';
+import { LeadershipLostError } from '../../base/errors.js';
+import { type ClientWarning } from '../../base/host.js';
 import { type ConcurrencyContext } from '../claims/context.js';
+import {
+  Campaign,
+  type CampaignSettings,
+  campaignSettings,
+  type Candidate,
+  type Sequel,
+  type Term,
+  type TermEnd,
+} from './campaign.js';
 import { type Election } from './election.js';
 import { type Leadership } from './leadership.js';
-import { cooldownMs, type ParticipateOptions } from './participation.js';
+import { type LiveLeadership } from './live-leadership.js';
+import { type ParticipateOptions } from './participation.js';
 
 export interface RunAsLeaderOptions extends Omit<ParticipateOptions, 'eligible$'> {
   /**
@@ -21,11 +30,29 @@ export interface RunAsLeaderOptions extends Omit<ParticipateOptions, 'eligible$'
   readonly onLost?: 'restart' | 'throw' | 'exit';
 }
 
-type Outcome = { readonly kind: 'returned' } | { readonly kind: 'threw'; readonly error: unknown };
+/** How one call of the function has ended. */
+type Outcome =
+  /** It has returned as the leader, and was not asked to stop. */
+  | { readonly kind: 'completed' }
+  /** It has returned after `stopping` aborted. */
+  | { readonly kind: 'stopped' }
+  /** An error after the leadership's `signal` has aborted is mostly a result of that. */
+  | { readonly kind: 'threw'; readonly error: unknown; readonly isAfterLoss: boolean }
+  /** It has thrown the loss error of its own leadership. */
+  | { readonly kind: 'lost'; readonly error: LeadershipLostError };
+
+/** The warning for a leader's function that has thrown the loss error of its own leadership. */
+export function interruptionWarning(title: string, name: string, error: Error): ClientWarning {
+  return {
+    code: 'leader-interrupted',
+    message: `${title} has ended with a loss error, so this process stops leading '${name}': ${error.message}`,
+    name,
+  };
+}
 
 /** A function that runs while this process leads. Invariant: it runs at most once at a time. */
-export class LeaderTask {
-  private readonly drainMs: number;
+export class LeaderTask implements Candidate {
+  private readonly settings: CampaignSettings;
 
   constructor(
     private readonly election: Election,
@@ -34,108 +61,96 @@ export class LeaderTask {
     private readonly options: RunAsLeaderOptions,
     private readonly marginMs: number,
   ) {
-    this.drainMs = durationMs(options.drain ?? '5s', 'drain');
-    cooldownMs(options.cooldown, context.random);
+    this.settings = campaignSettings(options);
   }
 
   /**
    * Campaigns and runs the function, until it returns or throws while it leads, the signal aborts, or a loss
    * ends it.
    */
-  async run(): Promise<void> {
-    const { value, signal } = this.options;
-    for (;;) {
-      const leadership = await this.election.campaign({
-        ...(value === undefined ? {} : { value }),
-        ...(signal === undefined ? {} : { signal }),
-      });
-      const { clock, random, closing } = this.context;
-      if ((await this.lead(leadership)) || closing.aborted) return;
-      await abortable(pause(clock, cooldownMs(this.options.cooldown, random), closing), signal);
+  run(): Promise<void> {
+    return new Campaign(this.election, this.context, this.settings, this, this.options.signal).run();
+  }
+
+  lead(leadership: LiveLeadership): Term {
+    const finished = leadership.perform(() => this.call(leadership));
+    return { finished, conclude: (resigned, end) => this.conclude(leadership, finished, resigned, end) };
+  }
+
+  private async call(leadership: LiveLeadership): Promise<Outcome> {
+    try {
+      await this.fn(leadership);
+      // The clock decides: a function that returns after a long stall may have outlived its leadership.
+      return { kind: leadership.isHeld() && !leadership.stopping.aborted ? 'completed' : 'stopped' };
+    } catch (error) {
+      if (!leadership.isOwnLoss(error))
+        return { kind: 'threw', error, isAfterLoss: leadership.signal.aborted };
+      this.context.host.warn(interruptionWarning('the function of runAsLeader', this.election.name, error));
+      return { kind: 'lost', error };
     }
   }
 
-  /**
-   * Runs the function for one leadership. Returns true when the function is done, false when it should lead
-   * again.
-   */
-  private async lead(leadership: Leadership): Promise<boolean> {
-    const work = leadership.runWithin(() => Promise.resolve().then(() => this.fn(leadership)));
-    const outcome: Promise<Outcome> = work.then(
-      () => ({ kind: 'returned' }),
-      (error: unknown) => ({ kind: 'threw', error }),
-    );
-    leadership.waitUntil(outcome);
-    const end = await Promise.race([outcome, leadership.done, this.aborted(leadership)]);
-    if (end === 'aborted') return this.cancelled(leadership, outcome);
-    // The clock decides: a function that returns after a long stall may have outlived its leadership.
-    const isHeld = leadership.isHeld();
-    if (typeof end === 'object') {
-      const wasAsked = leadership.stopping.aborted;
-      if (isHeld) await leadership.resign();
-      if (end.kind === 'threw' && (isHeld || wasAsked)) throw end.error;
-      // The leadership was resigned while the function ran. The function runs again at the next election.
-      if (isHeld) return !wasAsked;
+  private async conclude(
+    leadership: Leadership,
+    finished: Promise<Outcome>,
+    resigned: Promise<void>,
+    end: TermEnd,
+  ): Promise<Sequel> {
+    if (end === 'cancelled') return this.cancelled(finished, resigned);
+    const outcome = await ifSettled(finished);
+    const loss: unknown = leadership.signal.reason;
+    if (outcome?.kind === 'threw' && !outcome.isAfterLoss) {
+      await resigned;
+      throw outcome.error;
     }
-    const how = await leadership.done;
-    if (how === 'resigned') return this.settledBeforeNext(outcome);
-    // The lost session is revoked only when its leaderships have resigned and their functions have settled.
-    void leadership.resign();
-    return this.lost(how, outcome);
+    if (loss instanceof LeadershipLostError && outcome?.kind !== 'completed') {
+      const message = `the leadership is lost (${loss.lossReason}) while its function ran`;
+      return this.followOnLost(new LeadershipLostError(message, loss.lossReason), finished);
+    }
+    await resigned;
+    if (outcome?.kind === 'lost') return this.followOnLost(outcome.error, finished);
+    // After a resignation while the function ran, it runs again at the next election.
+    return outcome?.kind === 'completed' ? 'end' : 'again';
   }
 
-  private aborted(leadership: Leadership): Promise<'aborted'> {
-    const { signal } = this.options;
-    return new Promise((resolve) => {
-      if (signal === undefined) return;
-      const onAbort = (): void => resolve('aborted');
-      if (signal.aborted) return onAbort();
-      void leadership.done.then(whenAborted(signal, onAbort));
-    });
+  private async cancelled(finished: Promise<Outcome>, resigned: Promise<void>): Promise<never> {
+    const { signal = AbortSignal.abort(), onLost = 'restart' } = this.options;
+    await resigned;
+    const outcome = await ifSettled(finished);
+    if (outcome?.kind === 'threw' || (outcome?.kind === 'lost' && onLost !== 'restart')) throw outcome.error;
+    throw cancellationOf(signal);
   }
 
-  private async cancelled(leadership: Leadership, outcome: Promise<Outcome>): Promise<never> {
-    await leadership.resign({ drain: this.drainMs });
-    const end = await Promise.race([outcome, Promise.resolve(undefined)]);
-    if (end?.kind === 'threw') throw end.error;
-    throw cancellationOf(this.options.signal ?? AbortSignal.abort());
-  }
-
-  private async lost(reason: LossReason, outcome: Promise<Outcome>): Promise<false> {
+  private async followOnLost(error: LeadershipLostError, finished: Promise<Outcome>): Promise<Sequel> {
     const { onLost = 'restart' } = this.options;
-    const { clock, host } = this.context;
-    const error = new LeadershipLostError(
-      `the leadership is lost (${reason}) while its function ran`,
-      reason,
-    );
+    const { clock, host, closing } = this.context;
     switch (onLost) {
       case 'restart':
         // A client that closes has already waited for the function.
-        return this.context.closing.aborted ? false : this.settledBeforeNext(outcome);
+        if (!closing.aborted) await this.settledBeforeNext(finished);
+        return 'again';
       case 'throw':
-        await settledWithin(clock, this.drainMs, outcome);
+        await settledWithin(clock, this.settings.drainMs, finished);
         throw error;
-      case 'exit': {
-        let settled = false;
-        void outcome.then(() => (settled = true));
-        await settledWithin(clock, this.marginMs, outcome);
-        if (!settled) host.exit(1);
+      case 'exit':
+        await settledWithin(clock, this.marginMs, finished);
+        if ((await ifSettled(finished)) === undefined) host.exit(1);
         throw error;
-      }
     }
   }
 
-  /**
-   * Waits until the function has settled, before it may lead again. An error that it throws after the end of
-   * its leadership is passed on.
-   */
-  private async settledBeforeNext(outcome: Promise<Outcome>): Promise<false> {
+  /** Waits until the function has settled, before it may lead again. After an abort, it waits at most for the drain. */
+  private async settledBeforeNext(finished: Promise<Outcome>): Promise<void> {
     try {
-      await abortable(outcome, this.options.signal);
-      return false;
+      await abortable(finished, this.options.signal);
     } catch (error) {
-      await settledWithin(this.context.clock, this.drainMs, outcome);
+      await settledWithin(this.context.clock, this.settings.drainMs, finished);
       throw error;
     }
   }
+}
+
+/** Undefined while the function runs. */
+function ifSettled(finished: Promise<Outcome>): Promise<Outcome | undefined> {
+  return Promise.race([finished, Promise.resolve(undefined)]);
 }

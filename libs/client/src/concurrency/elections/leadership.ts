@@ -12,7 +12,7 @@ export interface ResignOptions {
    * other etcd clients ignore it. Default: the next candidate.
    */
   readonly to?: string;
-  /** How long work passed to `waitUntil` may take, up to the local lease deadline. Default: 5 s. */
+  /** How long work passed to `waitUntil` may take, up to the local lease deadline. Default: the `drain` of `runAsLeader` or `participate`, or 5 s. */
   readonly drain?: Duration;
 }
 
@@ -26,8 +26,8 @@ export interface LeadershipRecord {
 /** The leadership of an election, held by this process. `await using` resigns it. */
 export interface Leadership extends Held {
   /**
-   * Resolves with the reason when leadership ends. The reason is `closed` if the client closed, or the work did not
-   * finish within the drain time. Never rejects.
+   * Resolves with the reason when leadership ends. The reason is `closed` if the work did not finish within the drain
+   * time, or if the client closed and knew of no work to wait for. Never rejects.
    */
   readonly done: Promise<LossReason | 'resigned'>;
   /**
@@ -44,12 +44,17 @@ export interface Leadership extends Held {
    * @throws FencedOffError (rejects) when another candidate leads; MaybeAppliedError when the response was lost.
    */
   proclaim(value: Value, options?: CallOptions): Promise<void>;
-  /** Makes `resign` wait until this work has settled, within its limits. After a loss, it delays revoking the lease. */
+  /**
+   * Makes a resignation wait until this work has settled, also one that has already begun. After a loss, it delays
+   * revoking the lease.
+   */
   waitUntil(work: Promise<unknown>): void;
   /**
    * Waits for the leader's work to finish, then transfers leadership to the next candidate. The wait is limited by
    * `drain`, and by the local lease deadline at the time of this call. After that, `signal` aborts and leadership ends
    * anyway. Idempotent: the options of the first call apply.
+   *
+   * In the leader's own function, the call waits only for other work. The key stays until that function has ended.
    *
    * @throws InvalidArgumentError (rejects) when `drain` is not a valid duration. It rejects for no other reason.
    */

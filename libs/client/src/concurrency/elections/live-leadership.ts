@@ -1,7 +1,8 @@
-import { settledWithin } from '../../base/cancellation.js';
+import { abortable } from '../../base/cancellation.js';
 import { durationMs } from '../../base/duration.js';
 import {
   CancelledError,
+  type ConclaveError,
   InvalidArgumentError,
   LeadershipLostError,
   type LossReason,
@@ -11,9 +12,14 @@ import { type CallOptions } from '../../base/kv-store.js';
 import { heldUntil } from '../../base/process-hold.js';
 import { op } from '../../kv/operations.js';
 import { type FencingToken } from '../fencing/fence.js';
+import { type DrainTimes } from '../claims/closing.js';
+import { callsInChain } from '../claims/held-chain.js';
 import { HeldClaim, type HeldKind } from '../claims/held-claim.js';
 import { readQueuesAtOnce } from '../claims/queue-entries.js';
+import { LeaderWork } from './leader-work.js';
 import { type Leadership, type ResignOptions, type LeadershipRecord } from './leadership.js';
+
+export const defaultDrainMs = 5_000;
 
 /** The words for messages about a leadership. */
 export class LeadershipKind implements HeldKind {
@@ -29,14 +35,26 @@ export class LeadershipKind implements HeldKind {
 }
 
 /**
- * Invariant: `stop` aborts as soon as the leadership resigns or is lost. `done` settles after that.
+ * A leadership and its one drain, which every way to resign uses: `resign()`, a campaign that ends, and `close()`.
+ *
+ * Invariants: `stop` aborts as soon as the leadership resigns or is lost, and `done` settles after that. While a
+ * resigning leader has work, the end of the drain is its limit.
  */
 export class LiveLeadership extends HeldClaim implements Leadership {
+  /** The drain of a resignation that names none. */
+  drainMs: number = defaultDrainMs;
   private settle: (how: LossReason | 'resigned') => void = () => undefined;
   private readonly stop = new AbortController();
-  private readonly work = new Set<Promise<unknown>>();
+  private readonly work = new LeaderWork();
   private readonly lastSteps: (() => Promise<unknown>)[] = [];
-  private resigning: Promise<void> | undefined;
+  private readonly lossErrors = new WeakSet<object>();
+  /** On the monotonic clock. Undefined until the leader resigns. */
+  private drainEndsAt: number | undefined;
+  private drained: Promise<void> = Promise.resolve();
+  private onResigned: () => void = () => undefined;
+  private readonly resigned = new Promise<void>((resolve) => {
+    this.onResigned = resolve;
+  });
 
   readonly done: Promise<LossReason | 'resigned'> = new Promise((resolve) => {
     this.settle = resolve;
@@ -54,12 +72,39 @@ export class LiveLeadership extends HeldClaim implements Leadership {
   }
 
   waitUntil(work: Promise<unknown>): void {
-    const settled: Promise<unknown> = work.then(
-      () => this.work.delete(settled),
-      () => this.work.delete(settled),
-    );
-    this.work.add(settled);
-    void this.claim.session.work.track(settled);
+    this.endWith(this.work.begin(), work);
+    this.limitWork();
+  }
+
+  /** Runs one of the leader's own functions. A resignation waits for it, except inside that function. */
+  perform<T>(fn: () => Promise<T>): Promise<T> {
+    const call = this.work.begin();
+    this.limitWork();
+    const running = this.runInCall(call, async () => fn());
+    this.endWith(call, running);
+    return running;
+  }
+
+  private endWith(item: object, work: Promise<unknown>): void {
+    const end = (): void => this.work.end(item);
+    void this.claim.session.work.track(work.then(end, end));
+  }
+
+  /** True when the caller comes from a function of {@link perform} that has not settled. */
+  isCalledFromWork(): boolean {
+    const [call] = callsInChain(this);
+    return call !== undefined && this.work.has(call);
+  }
+
+  /** Returns a `runWithin` whose functions belong to the current call of {@link perform}. */
+  withinThisCall(): <T>(fn: () => T) => T {
+    const [call] = callsInChain(this);
+    return (fn) => this.runInCall(call, fn);
+  }
+
+  /** True for an error with which this handle has reported that it is lost, or has too little time left. */
+  isOwnLoss(error: unknown): error is LeadershipLostError {
+    return error instanceof LeadershipLostError && this.lossErrors.has(error);
   }
 
   /** Adds a step to a resignation. It follows the work of {@link waitUntil} within the same drain, while the key is held. */
@@ -68,10 +113,38 @@ export class LiveLeadership extends HeldClaim implements Leadership {
   }
 
   async resign(options: ResignOptions = {}): Promise<void> {
-    const drainMs = durationMs(options.drain ?? '5s', 'drain');
+    const ownCalls = callsInChain(this).filter((call) => this.work.has(call));
+    const resigned = this.stepDown(options);
+    await (ownCalls.length === 0 ? resigned : Promise.race([resigned, this.work.othersEnded(ownCalls)]));
+  }
+
+  /**
+   * Like {@link resign}, but it waits for all work, whatever its caller is.
+   *
+   * @throws InvalidArgumentError when `drain` is not a valid duration.
+   */
+  stepDown({ drain, to }: ResignOptions = {}): Promise<void> {
+    const drainMs = durationMs(drain ?? this.drainMs, 'drain');
     this.endUse();
-    this.resigning ??= heldUntil(this.context.host, () => this.drainAndGo(drainMs, options.to));
-    return this.resigning;
+    if (this.drainEndsAt === undefined) {
+      this.beginDrain(drainMs);
+      this.handOver(to);
+    }
+    return this.resigned;
+  }
+
+  drain({ leaderMs }: DrainTimes): Promise<unknown> {
+    if (this.drainEndsAt === undefined) {
+      this.endUse();
+      this.beginDrain(Math.min(this.drainMs, leaderMs));
+      // The client knows of no work to wait for, so only the signal can stop what the application does as the leader.
+      if (!this.hasWork) this.end('closed');
+      this.handOver(undefined);
+    } else {
+      this.drainEndsAt = Math.min(this.drainEndsAt, this.context.clock.monotonic() + leaderMs);
+      this.limitWork();
+    }
+    return this.drained;
   }
 
   record(): LeadershipRecord {
@@ -83,35 +156,61 @@ export class LiveLeadership extends HeldClaim implements Leadership {
     return { leaseId: this.leaseId, key: this.key, token: this.token };
   }
 
-  /** Ends the leadership because the client closes. Work of {@link waitUntil} may finish first. */
-  override close(): Promise<void> {
-    return this.needsDrain ? this.resign() : super.close();
+  override async close(): Promise<void> {
+    await this.drain({ lockMs: 0, leaderMs: Infinity });
+    await this.resigned;
   }
 
   override [Symbol.asyncDispose](): Promise<void> {
     return this.resign();
   }
 
-  private get needsDrain(): boolean {
-    return this.work.size + this.lastSteps.length > 0;
+  private get hasWork(): boolean {
+    return !this.work.isIdle || this.lastSteps.length > 0;
   }
 
-  private async drain(): Promise<void> {
-    await Promise.all(this.work);
-    if (!this.isHeld()) return;
-    await Promise.allSettled(this.lastSteps.map((step) => step()));
-    this.lastSteps.length = 0;
+  private beginDrain(drainMs: number): void {
+    // Reading the remaining time can report a loss, whose listeners may resign again.
+    this.drainEndsAt = this.context.clock.monotonic();
+    this.drainEndsAt += Math.min(drainMs, this.remainingMs());
+    this.limitWork();
+    this.abortStopping(new CancelledError(`${this.key} resigns`));
   }
 
-  private async drainAndGo(drainMs: number, to: string | undefined): Promise<void> {
-    const limitMs = Math.min(drainMs, this.remainingMs());
-    this.end(new CancelledError(`${this.key} resigns`));
-    if (this.needsDrain && this.isHeld()) {
-      await settledWithin(this.context.clock, limitMs, Promise.race([this.drain(), this.done]));
-      if (this.needsDrain) return super.close();
+  private limitWork(): void {
+    const at = this.drainEndsAt;
+    if (at === undefined || !this.hasWork) return;
+    this.setLimit({ at, option: 'drain', reason: 'closed', reached: () => this.end('closed') });
+  }
+
+  /** Resolves when no work is left, including work that has begun meanwhile, or when the leadership has ended. */
+  private async finishWork(): Promise<void> {
+    while (this.isHeld() && this.hasWork) {
+      this.limitWork();
+      await Promise.race([this.work.idle(), this.done]);
+      if (this.work.isIdle && this.isHeld())
+        for (const step of this.lastSteps.splice(0)) this.waitUntil(step());
     }
-    if (to !== undefined && this.isHeld()) await this.cede(to).catch(() => undefined);
+    // The work has ended in time, so the drain does not limit the transfer.
+    this.setLimit(undefined);
+  }
+
+  private handOver(to: string | undefined): void {
+    const { host } = this.context;
+    // Once the session has ended, the key expires with it, so a pending request is not worth waiting for.
+    void heldUntil(host, () => abortable(this.drainAndDelete(to), this.claim.session.signal)).then(
+      this.onResigned,
+      this.onResigned,
+    );
+  }
+
+  private async drainAndDelete(to: string | undefined): Promise<void> {
+    // A hold that `close()` has ended waits too, so that an exit in the same tick still follows `releaseOnExit`.
+    if (this.hasWork || !this.isHeld()) await (this.drained = this.finishWork());
+    if (to !== undefined && this.keepsKeys) await this.cede(to).catch(() => undefined);
+    while (this.hasWork && this.isHeld()) await (this.drained = this.finishWork());
     await this.giveBack();
+    await this.deleteKeys();
   }
 
   /**
@@ -120,7 +219,7 @@ export class LiveLeadership extends HeldClaim implements Leadership {
    */
   private async cede(to: string): Promise<void> {
     const { keys } = this.claim;
-    const timeoutMs = Math.max(1, this.remainingMs());
+    const timeoutMs = Math.max(1, this.claim.session.remainingMs());
     const prefixes = keys.map(({ prefix }) => prefix);
     const candidates = await readQueuesAtOnce(this.context.kv, prefixes, { timeoutMs });
     const heir = candidates.find(
@@ -130,15 +229,34 @@ export class LiveLeadership extends HeldClaim implements Leadership {
     const notes = keys.flatMap(({ cession }) =>
       cession === undefined ? [] : [op.put(cession, String(heir.token), { lease: heir.leaseId })],
     );
-    await this.guardOwn((txn) => txn.do(...notes), { timeoutMs });
+    // The key is still there when the drain has passed, although the handle no longer counts as held.
+    await this.context.kv
+      .txn()
+      .if(...this.isMine())
+      .do(...notes)
+      .commit({ timeoutMs });
+  }
+
+  protected override lost(message: string, reason: LossReason): ConclaveError {
+    const error = super.lost(message, reason);
+    this.lossErrors.add(error);
+    return error;
   }
 
   protected override ended(how: 'released' | LossReason): void {
-    this.end(this.signal.aborted ? this.signal.reason : new CancelledError(`${this.key} resigned`));
+    this.abortStopping(this.signal.aborted ? this.signal.reason : new CancelledError(`${this.key} resigned`));
     this.settle(how === 'released' ? 'resigned' : how);
   }
 
-  private end(reason: unknown): void {
+  private abortStopping(reason: unknown): void {
     if (!this.stop.signal.aborted) this.stop.abort(reason);
   }
+}
+
+/** Runs one of a leader's own functions, also for a leadership from another copy of the SDK. */
+export function performAsLeader<T>(leadership: Leadership, fn: () => Promise<T>): Promise<T> {
+  if (leadership instanceof LiveLeadership) return leadership.perform(fn);
+  const running = leadership.runWithin(fn);
+  leadership.waitUntil(running);
+  return running;
 }

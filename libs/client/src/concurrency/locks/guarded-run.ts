@@ -27,8 +27,8 @@ export async function runGuarded<T>(
     });
   work.catch(() => undefined);
   const loss = await endOrLoss(clock, held, work, graceMs);
-  // The function's own error is mostly a result of the abort.
-  if (loss !== undefined && held.signal.reason instanceof HoldLimitError) {
+  // The function's own error is mostly a result of the abort. A blocked event loop may have delayed the limit's timer.
+  if (!held.isHeld() && held.signal.reason instanceof HoldLimitError) {
     const cause = running ? undefined : await errorOf(work);
     throw new HoldLimitError(what, running, { cause });
   }
@@ -37,7 +37,6 @@ export async function runGuarded<T>(
     throw new LockLostError(`${what} is lost (${reason}) and its function still runs`, reason, true);
   }
   const result = await work;
-  // A blocked event loop may have delayed every timer, so the clock is checked once more.
   held.assertHeld();
   return result;
 }

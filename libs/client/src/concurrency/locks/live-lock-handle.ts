@@ -1,11 +1,7 @@
 import { settledWithin } from '../../base/cancellation.js';
-import {
-  type ConclaveError,
-  type HoldLimitError,
-  LockLostError,
-  type LossReason,
-} from '../../base/errors.js';
+import { type ConclaveError, HoldLimitError, LockLostError, type LossReason } from '../../base/errors.js';
 import { watchOwnKeyAfterMs } from '../claims/claim.js';
+import { type DrainTimes } from '../claims/closing.js';
 import { type ConcurrencyContext } from '../claims/context.js';
 import { isInChain } from '../claims/held-chain.js';
 import { HeldClaim, type HeldKind } from '../claims/held-claim.js';
@@ -26,6 +22,8 @@ export class LockKind implements HeldKind {
 
 export class LiveLockHandle extends HeldClaim implements LockHandle {
   private limitError: HoldLimitError | undefined;
+  /** Set at `maxHold`. It resolves when the keys are deleted. */
+  private passedOn: Promise<void> | undefined;
 
   get names(): readonly string[] {
     return this.claim.names;
@@ -40,31 +38,35 @@ export class LiveLockHandle extends HeldClaim implements LockHandle {
     return this.functions.isIdle || isInChain(this) ? undefined : this.functions.idle();
   }
 
-  override close(workMs = 0): Promise<void> {
-    return this.functionsEnded() === undefined ? super.close() : this.endAfterFunctions('closed', workMs);
+  /** Aborts the signal at once, but keeps the keys while a function runs, so that the next holder does not overlap. */
+  async drain({ lockMs }: DrainTimes): Promise<void> {
+    const functionsEnded = this.functionsEnded();
+    this.end('closed');
+    if (functionsEnded !== undefined && this.keepsKeys)
+      await settledWithin(this.context.clock, lockMs, functionsEnded);
   }
 
-  /** Ends a hold at its `maxHold`. Its loss reason is an existing one, because applications list all of them. */
-  endAtLimit(error: HoldLimitError, graceMs: number): Promise<void> {
-    this.limitError = error;
-    return this.endAfterFunctions('revoked', graceMs);
+  /** Ends the hold after `limitMs`. Its keys are deleted when its functions have ended, or `graceMs` later. */
+  limitHold(what: string, limitMs: number, graceMs: number): void {
+    const { clock } = this.context;
+    // The loss reason is an existing one, because applications list all of them.
+    const reason = 'revoked';
+    const reached = (): void => {
+      this.limitError = new HoldLimitError(what);
+      this.passedOn = settledWithin(clock, graceMs, this.functions.idle()).then(() => this.deleteKeys());
+      this.end(reason);
+    };
+    this.setLimit({ at: clock.monotonic() + limitMs, option: 'maxHold', reason, reached });
+  }
+
+  /** Like {@link release}, and also waits for the deletion after `maxHold`. The function itself must not await it. */
+  releaseAfterFunction(): Promise<void> {
+    const released = this.release();
+    return this.passedOn ?? released;
   }
 
   protected override lossError(reason: LossReason): ConclaveError {
     return this.limitError ?? super.lossError(reason);
-  }
-
-  /** Aborts the signal at once, but keeps the key for at most `graceMs`, so that the next holder does not overlap. */
-  private endAfterFunctions(reason: LossReason, graceMs: number): Promise<void> {
-    const { clock, open } = this.context;
-    const withdrawn = settledWithin(clock, graceMs, this.functions.idle()).then(async () => {
-      await this.claim.withdraw();
-      open.delete(this);
-    });
-    this.lose(reason, withdrawn);
-    // A client that closes meanwhile must not revoke the lease under the function.
-    open.add(this);
-    return withdrawn;
   }
 
   /** Makes this client's attempts without a wait await the release, instead of finding the lock busy. */

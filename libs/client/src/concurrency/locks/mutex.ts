@@ -1,5 +1,5 @@
 import { Observable } from 'rxjs';
-import { HoldLimitError } from '../../base/errors.js';
+import { settledWithin } from '../../base/cancellation.js';
 import { type Duration, durationMs } from '../../base/duration.js';
 import { type Value } from '../../base/key-range.js';
 import { heldWhileSubscribed } from '../../base/process-hold.js';
@@ -7,6 +7,7 @@ import {
   acquirer,
   type AcquireOptions,
   type Acquired,
+  cleanUpGraceMs,
   type Target,
   tryAcquire,
 } from '../claims/acquisition.js';
@@ -21,6 +22,7 @@ import { queueLengthOf, type QueueReading } from '../claims/queue-entries.js';
 import { type MigrationOptions } from '../claims/scopes.js';
 import { isHeldLocally } from '../claims/local-holders.js';
 import { defaultAbortGraceMs, maxHoldMsOf } from './hold-limit.js';
+import { lazyResultWarning, lazyKindOf } from './lazy-results.js';
 import { type Session } from '../claims/session.js';
 
 export interface LockOptions extends MigrationOptions {
@@ -43,10 +45,11 @@ export interface LockOptions extends MigrationOptions {
    */
   readonly reentry?: 'refuse' | 'wait';
   /**
-   * Releases the lock when the process exits, also after an uncaught error. A query that was already sent can then
-   * overlap with the next holder. It has no effect with `session`. Default: false.
+   * Releases a held lock when the process exits, also after an uncaught error. A query that was already sent can then
+   * overlap with the next holder. `'always'` declares that no thread or child process continues the work, and on Linux
+   * also covers `kill -9`. It has no effect with `session`. Default: false.
    */
-  readonly releaseOnExit?: boolean;
+  readonly releaseOnExit?: boolean | 'always';
 }
 
 export interface RunOptions extends AcquireOptions {
@@ -128,7 +131,8 @@ export class DistributedMutex {
 
   /**
    * Acquires the lock, runs the function with its handle, and releases the lock. The function should pass
-   * `handle.signal` to cancellable work, and call `handle.assertHeld()` before each side effect.
+   * `handle.signal` to cancellable work, and call `handle.assertHeld()` before each side effect. The call waits at most
+   * 1 s for the release, which then continues in the background.
    *
    * @throws (rejects) the function's error; LockLostError when the lock was lost while the function ran, even if it
    * returned normally. `stillRunning` is true if the function did not finish within `abortGrace` after the loss.
@@ -167,18 +171,18 @@ export class DistributedMutex {
     limitMs: number | undefined,
   ): Promise<T> {
     const release = this.context.host.hold?.();
-    let passedOn: Promise<void> | undefined;
-    const onLimit = (): void => {
-      if (handle.isHeld()) passedOn = handle.endAtLimit(new HoldLimitError(this.kind.what), graceMs);
-    };
-    const limit = limitMs === undefined ? undefined : this.context.clock.setTimer(limitMs, onLimit);
-    const work = () => runGuarded(this.context.clock, handle, this.kind.what, () => fn(handle), graceMs);
+    const { clock, host, warnOnce } = this.context;
+    const { what } = this.kind;
+    if (limitMs !== undefined) handle.limitHold(what, limitMs, graceMs);
+    const work = () => runGuarded(clock, handle, what, () => fn(handle), graceMs);
     try {
-      return await tracedHolding(this.context.host.telemetry, handle, this.name, work);
+      const result = await tracedHolding(host.telemetry, handle, this.name, work);
+      const lazyKind = lazyKindOf(result);
+      if (lazyKind !== undefined)
+        warnOnce(lazyKind, lazyResultWarning(`the function under ${what}`, lazyKind));
+      return result;
     } finally {
-      limit?.cancel();
-      await handle.release();
-      if (passedOn !== undefined) await passedOn;
+      await settledWithin(clock, cleanUpGraceMs, handle.releaseAfterFunction());
       release?.();
     }
   }

@@ -2,6 +2,7 @@ import { NotLeaderError } from '../../base/errors.js';
 import { type Clock } from '../../base/runtime.js';
 import { defaultAbortGraceMs } from '../../concurrency/locks/hold-limit.js';
 import { type Leadership } from '../../concurrency/elections/leadership.js';
+import { LiveLeadership, performAsLeader } from '../../concurrency/elections/live-leadership.js';
 import { namesOf } from '../../base/unknown-options.js';
 import { type MarkedParameters } from '../methods/marked-parameters.js';
 import {
@@ -54,7 +55,8 @@ const optionNames = namesOf<LeaderOnlyOptions>()({ onFollower: true, connection:
  * Runs an async method only while this instance is the leader. {@link LeaderSignal} passes it a signal that aborts when
  * it should stop. A resigning leader waits for the method, up to the drain time. If leadership ends before the method
  * has settled, the call rejects with LeadershipLostError, even if the method returned normally. All this also
- * covers an Observable that the method resolves to, until it ends.
+ * covers an Observable that the method resolves to, until it ends. While a leader resigns, the method runs only when
+ * the leader's unfinished work calls it.
  *
  * @throws InvalidArgumentError, when the class is declared, for a method that does not return a promise.
  */
@@ -71,7 +73,7 @@ export function LeaderOnly(election: string, options: LeaderOnlyOptions = {}): D
   return (target, key, descriptor) => {
     const guarded = withConnections(connection, async (call, connections, site) => {
       const { roles, work } = applicationOf(connections);
-      const { leadership, leader } = roles.join(election, connection);
+      const { leadershipOfCaller: leadership, leader } = roles.join(election, connection);
       if (leadership !== undefined) {
         const clock = clockOf(connections.options(connection));
         return withHeldResult(site, (keep) =>
@@ -104,9 +106,10 @@ function keeping(
   const abort = (reason: Error): void => unsubscribed.abort(reason);
   const proceed = async (): Promise<unknown> => {
     const { stopping } = hold.held;
+    const within = hold.held instanceof LiveLeadership ? hold.held.withinThisCall() : undefined;
     const signal = site.parameters.length === 0 ? stopping : AbortSignal.any([stopping, unsubscribed.signal]);
     const result = await call.proceed({ leaderSignal: signal, stopSignal: signal });
-    return keep(result, { ...hold, abort, graceMs: defaultAbortGraceMs });
+    return keep(result, { ...hold, abort, within, graceMs: defaultAbortGraceMs });
   };
   return { ...call, proceed };
 }
@@ -116,18 +119,16 @@ function keeping(
  *
  * @throws LeadershipLostError (rejects) when the leadership ended before the method has settled.
  */
-export async function underLeadership(
+export function underLeadership(
   leadership: Leadership,
   call: MethodCall,
   more: MarkedParameters = {},
 ): Promise<unknown> {
   const { stopping } = leadership;
-  const running = leadership.runWithin(() =>
-    call.proceed({ ...more, leaderSignal: stopping, stopSignal: stopping }),
-  );
-  leadership.waitUntil(running);
-  const result = await running;
-  // A blocked event loop may have delayed every timer, so the clock is checked once more.
-  leadership.assertHeld();
-  return result;
+  return performAsLeader(leadership, async () => {
+    const result = await call.proceed({ ...more, leaderSignal: stopping, stopSignal: stopping });
+    // A blocked event loop may have delayed every timer, so the clock is checked once more.
+    leadership.assertHeld();
+    return result;
+  });
 }

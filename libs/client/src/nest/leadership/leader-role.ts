@@ -56,6 +56,13 @@ export class LeaderRole {
     return current === undefined || current.stopping.aborted || !current.isHeld() ? undefined : current;
   }
 
+  /** Like {@link leadership}, but a resigning leader still has it for calls from its own unsettled work. */
+  get leadershipOfCaller(): Leadership | undefined {
+    const { current } = this;
+    const isOwnWork = current instanceof LiveLeadership && current.isCalledFromWork() && current.isHeld();
+    return isOwnWork ? current : this.leadership;
+  }
+
   /**
    * True when the participation still counts as the leader although the deadline has passed. That happens
    * when the event loop was blocked.
@@ -116,10 +123,15 @@ export class LeaderRole {
     this.isOver = true;
     this.retry?.cancel();
     if (this.current === undefined) return this.participation?.unsubscribe();
-    // `waitUntil` would delay `@OnDeposed` until the drain is over.
-    if (this.current instanceof LiveLeadership) this.current.finishWith(() => this.mayGo);
-    else this.current.waitUntil(this.mayGo);
-    this.resigning = this.current.resign({ drain: this.surroundings.drainMs });
+    const { current } = this;
+    if (current instanceof LiveLeadership) {
+      // `waitUntil` would delay `@OnDeposed` until the drain is over.
+      current.finishWith(() => this.mayGo);
+      this.resigning = current.stepDown();
+    } else {
+      current.waitUntil(this.mayGo);
+      this.resigning = current.resign({ drain: this.surroundings.drainMs });
+    }
   }
 
   /** Resigns. Resolves when every handler has been called. */

@@ -49,7 +49,7 @@ function handler<News>(
 /**
  * Calls the method with the Leadership each time this instance is elected. A resigning leader waits for the method, up
  * to the drain time. If the method fails, the instance resigns in favor of a waiting candidate. If there is none, it
- * stays the leader.
+ * stays the leader. After the loss error of its own Leadership, as from `assertHeld`, it resigns and campaigns again.
  *
  * @example
  * ```ts

@@ -1,8 +1,10 @@
 import { settledWithin } from '../../base/cancellation.js';
 import { type Clock } from '../../base/runtime.js';
 import { type Leadership } from '../../concurrency/elections/leadership.js';
-import { LiveLeadership } from '../../concurrency/elections/live-leadership.js';
+import { interruptionWarning } from '../../concurrency/elections/leader-task.js';
+import { LiveLeadership, performAsLeader } from '../../concurrency/elections/live-leadership.js';
 import { logFailure } from '../methods/log-failure.js';
+import { logger } from '../module/logger.js';
 import { type ApplicationWork, warnOfUnfinished } from '../shutdown/application-work.js';
 
 /** What a listener needs from the application. */
@@ -58,10 +60,9 @@ export class RoleListener {
   private async lead(leadership: Leadership): Promise<void> {
     if (leadership.stopping.aborted || !leadership.isHeld()) return;
     const { clock, drainMs, work } = this.surroundings;
-    const elected = leadership.runWithin(() => this.tell('elected', leadership));
-    leadership.waitUntil(elected);
     let deposed: Promise<void> | undefined;
     this.beforeHandover(leadership, () => (deposed = this.tell('deposed', 'resigned')));
+    const elected = this.tell('elected', leadership);
     const how = await leadership.done;
     // A shutdown names all unfinished work by itself.
     if (how === 'closed' && !work.stopping.aborted) warnOfUnfinished([...this.running], drainMs);
@@ -82,20 +83,31 @@ export class RoleListener {
    * method.
    */
   private async tell(event: RoleEvent, news: Leadership | string): Promise<void> {
-    const handlers = this.instance as Record<string, (news: unknown) => unknown>;
     await Promise.all(
-      this.methods[event].map(async (method) => {
-        const title = `${this.instance.constructor.name}.${method}`;
-        this.running.add(title);
-        try {
-          await this.surroundings.work.track(Promise.resolve(handlers[method]?.(news)), title);
-        } catch (error) {
-          logFailure(`${title}, on being ${event} in '${this.election}'`, error);
-          if (typeof news === 'object' && news.isHeld() && !news.stopping.aborted) this.failed(title, error);
-        } finally {
-          this.running.delete(title);
-        }
+      this.methods[event].map((method) => {
+        const call = (): Promise<void> => this.call(method, event, news);
+        return typeof news === 'object' ? performAsLeader(news, call) : call();
       }),
     );
+  }
+
+  private async call(method: string, event: RoleEvent, news: Leadership | string): Promise<void> {
+    const handlers = this.instance as Record<string, (news: unknown) => unknown>;
+    const title = `${this.instance.constructor.name}.${method}`;
+    this.running.add(title);
+    try {
+      await this.surroundings.work.track(Promise.resolve(handlers[method]?.(news)), title);
+    } catch (error) {
+      if (news instanceof LiveLeadership && news.isOwnLoss(error)) {
+        logger.warn(interruptionWarning(title, this.election, error).message);
+        // If the leadership survived, the instance would lead without the method's work.
+        void news.stepDown();
+        return;
+      }
+      logFailure(`${title}, on being ${event} in '${this.election}'`, error);
+      if (typeof news === 'object' && news.isHeld() && !news.stopping.aborted) this.failed(title, error);
+    } finally {
+      this.running.delete(title);
+    }
   }
 }

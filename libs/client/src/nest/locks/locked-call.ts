@@ -1,10 +1,11 @@
 import { isConclaveError } from '../../base/errors.js';
 import { type Clock } from '../../base/runtime.js';
 import { isUnanswered } from '../../concurrency/claims/local-holders.js';
+import { lazyKindOf, lazyResultWarning } from '../../concurrency/locks/lazy-results.js';
 import { LiveLockHandle } from '../../concurrency/locks/live-lock-handle.js';
 import { type DistributedMutex, isHeldByClient, type LockHandle } from '../../concurrency/locks/mutex.js';
 import { type KeepHold } from '../methods/held-result.js';
-import { type MethodCall } from '../methods/wrapped-method.js';
+import { type MethodCall, type MethodSite } from '../methods/wrapped-method.js';
 import { logger } from '../module/logger.js';
 import { waitOfRequest } from './request-end.js';
 import { type LockPlan } from './with-lock.js';
@@ -12,6 +13,7 @@ import { type LockPlan } from './with-lock.js';
 interface CallContext {
   readonly stopping: AbortSignal;
   readonly clock: Clock;
+  readonly site: MethodSite;
   readonly keep: KeepHold;
   /** Called when the work has succeeded, before the release. */
   readonly onResult: () => void;
@@ -19,6 +21,8 @@ interface CallContext {
 
 /** How long the store may take to answer the check whether it can be reached, in milliseconds. */
 const probeMs = 2_000;
+
+const warned = new WeakSet<MethodSite>();
 
 /**
  * One call of a method under its lock. Invariant: `hasBegun` is true from the moment at which the method is
@@ -37,7 +41,8 @@ export class LockedCall {
   async run(): Promise<unknown> {
     const { signal, forget } = waitOfRequest(this.call.args);
     const options = { ...this.plan.run, ...(signal === undefined ? {} : { signal }) };
-    const locked = async (held: LockHandle): Promise<unknown> => {
+    // The result is wrapped, or the SDK would repeat the warning about it without the method's name.
+    const locked = async (held: LockHandle): Promise<{ readonly result: unknown }> => {
       forget();
       const { clock, keep, onResult } = this.context;
       const abort = (reason: Error): void => {
@@ -50,10 +55,11 @@ export class LockedCall {
         graceMs: options.abortGrace,
       });
       onResult();
-      return result;
+      this.warnIfLazy(result);
+      return { result };
     };
     try {
-      return await this.mutex.run(locked, options);
+      return (await this.mutex.run(locked, options)).result;
     } catch (error) {
       // The method itself may throw the same kinds of errors. Those are passed on.
       if (this.hasBegun || !isConclaveError(error)) throw error;
@@ -62,6 +68,14 @@ export class LockedCall {
     } finally {
       forget();
     }
+  }
+
+  private warnIfLazy(result: unknown): void {
+    const { site } = this.context;
+    const kind = lazyKindOf(result);
+    if (kind === undefined || warned.has(site)) return;
+    warned.add(site);
+    logger.warn(lazyResultWarning(site.title, kind).message);
   }
 
   private proceed(handle: LockHandle | undefined): Promise<unknown> {

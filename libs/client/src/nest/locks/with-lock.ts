@@ -53,9 +53,10 @@ export interface WithLockOptions extends MigrationOptions {
   readonly reentry?: 'refuse' | 'wait';
   /**
    * Releases the lock when the process exits, also after an uncaught error. A query that was already sent can then
-   * overlap with the next holder. Default: false.
+   * overlap with the next holder. `'always'` declares that no thread or child process continues the work, and on Linux
+   * also covers `kill -9`. Default: false.
    */
-  readonly releaseOnExit?: boolean;
+  readonly releaseOnExit?: boolean | 'always';
   /** Uses the name without a scope or key prefix, as `etcdctl lock NAME` does. Default: false. */
   readonly raw?: boolean;
   /** The name of the connection; default `default`. */
@@ -94,6 +95,8 @@ const optionNames = namesOf<Omit<WithLockOptions, 'name'>>()({
 /**
  * Runs an async method under a distributed lock. Across all instances, one call runs at a time, in request order. The
  * lock is released when the method's promise settles. If it resolves to an Observable, the lock is held until that ends.
+ * A stream or generator that it returns runs without the lock. Put this decorator above a transaction's, so that the
+ * commit precedes the release.
  *
  * {@link HeldLock} passes the lock's handle to the method, and {@link StopSignal} a signal that aborts when it should
  * stop. `currentLock()` returns the handle in any function that the method calls. If the lock is lost, the signals
@@ -169,6 +172,7 @@ export function WithLock(
         const running = new LockedCall(mutex, plan, call, {
           stopping: work.stopping,
           clock,
+          site,
           keep,
           onResult,
         }).run();

@@ -17,6 +17,8 @@ export interface Hold {
   readonly graceMs: number;
   /** Aborts the method's signals, but keeps the lock or leadership. */
   readonly abort: (reason: Error) => void;
+  /** Runs the subscription as a part of the method's call. Default: `held.runWithin`. */
+  readonly within?: (<T>(fn: () => T) => T) | undefined;
 }
 
 /** Takes the result of a method, and settles when its hold may end. */
@@ -76,14 +78,14 @@ class HeldSource {
   }
 
   subscribe(subscriber: Subscriber<unknown>): void {
-    const { held } = this.hold;
+    const { held, within = (fn) => held.runWithin(fn) } = this.hold;
     if (this.rejection !== undefined) throw this.rejection;
     held.assertHeld();
     this.timer.cancel();
     this.running.add(subscriber);
     // `firstValueFrom` unsubscribes just before a source completes, which needs no abort.
     subscriber.add(() => inMicrotask(() => this.abortIfAbandoned()));
-    const subscription = held.runWithin(() =>
+    const subscription = within(() =>
       this.source$.subscribe({
         next: (value) => {
           if (held.isHeld()) subscriber.next(value);

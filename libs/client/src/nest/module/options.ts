@@ -62,8 +62,11 @@ export interface RoleOptions {
   readonly ttl?: Duration;
   /** The pause before campaigning again. Default: 1 s. */
   readonly cooldown?: Duration;
-  /** Leaves the election when the process exits, also after an uncaught error. Default: true. */
-  readonly releaseOnExit?: boolean;
+  /**
+   * Resigns when the process exits, also after an uncaught error. `'always'` declares that no thread or child process
+   * continues the work, and on Linux also covers `kill -9`. Default: true.
+   */
+  readonly releaseOnExit?: boolean | 'always';
   /**
    * The URL that `LeaderGuard` redirects to while this instance leads. A function is called at each election.
    * Default: none (observers see host and process ID).

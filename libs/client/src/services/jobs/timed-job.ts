@@ -115,7 +115,7 @@ export class TimedJob implements ScheduledJob {
     this.parts.context.open.delete(this);
   }
 
-  close(): Promise<void> {
+  drain(): Promise<void> {
     return this.stop();
   }
 
