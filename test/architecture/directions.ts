@@ -57,10 +57,20 @@ const concurrencyDirections: readonly Direction[] = ['fencing', 'claims', 'locks
 const sdkDirections: readonly Direction[] = [
   { folder: `${sdk}/base`, mayImport: [], packages: [protocol, model, 'rxjs', 'node:'] },
   { folder: `${sdk}/telemetry`, mayImport: sdkFolders('base'), packages: [protocol, 'rxjs'] },
+  { folder: `${sdk}/handover`, mayImport: sdkFolders('base'), packages: [protocol, 'node:'] },
   {
     folder: `${sdk}/remote`,
-    mayImport: sdkFolders('base', 'telemetry'),
-    packages: [protocol, grpc, 'rxjs', 'node:fs/promises', 'node:tls', 'node:util', buffer],
+    mayImport: sdkFolders('base', 'telemetry', 'handover'),
+    packages: [
+      protocol,
+      grpc,
+      'rxjs',
+      'node:fs/promises',
+      'node:tls',
+      'node:util',
+      'node:worker_threads',
+      buffer,
+    ],
   },
   { folder: `${sdk}/process`, mayImport: sdkFolders('base'), packages: [model, 'node:'] },
   { folder: `${sdk}/requests`, mayImport: sdkFolders('base', 'process'), packages: [model, 'node:'] },

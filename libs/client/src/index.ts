@@ -14,6 +14,7 @@ export * from './base/errors.js';
 export {
   type ClientWarning,
   type ConnectionWarning,
+  type HandoverWarning,
   type HoldingWarning,
   type JobWarning,
   type OptionWarning,

@@ -12,6 +12,7 @@ export type ClientWarning =
   | KeepAliveWarning
   | ConfigWarning
   | ConnectionWarning
+  | HandoverWarning
   | WatchWarning
   | HoldingWarning
   | JobWarning
@@ -26,6 +27,12 @@ export interface KeepAliveWarning {
   readonly leaseId: LeaseId;
   /** How late the keep-alive was sent, in milliseconds. */
   readonly delayMs: number;
+}
+
+/** With `releaseOnExit: 'always'`, the keys of this process would still last for their TTL if it were killed. */
+export interface HandoverWarning {
+  readonly code: 'handover-unavailable';
+  readonly message: string;
 }
 
 export interface ConnectionWarning {

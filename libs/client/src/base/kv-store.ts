@@ -127,6 +127,12 @@ export interface KvStore {
     observer: StreamObserver<etcdserverpb.LeaseKeepAliveResponse>,
   ): RequestStream<etcdserverpb.LeaseKeepAliveRequest>;
 
+  /**
+   * Shortens the pauses between connection attempts until the returned function is called, because a lock or a
+   * leadership depends on the connection. It can be absent.
+   */
+  expediteReconnection?(): () => void;
+
   /** Hot. Emits each time the store was replaced. */
   readonly replaced$: Observable<StoreReplacement>;
 }

@@ -4,7 +4,7 @@ import { ConclaveError } from '../base/errors.js';
 import { type ClientWarning, type Host, nodeHost } from '../base/host.js';
 import { type KeyNamespace } from '../base/key-range.js';
 import { type CallOptions, type KvStore } from '../base/kv-store.js';
-import { heldUntil } from '../base/process-hold.js';
+import { heldUntil, type Release } from '../base/process-hold.js';
 import { type Clock } from '../base/runtime.js';
 import { readTtl } from './adoption.js';
 import { LeaseTerm, type Stamp, stampOf } from './lease-term.js';
@@ -48,7 +48,7 @@ export class ClientLeases implements Leases {
     const answer = await this.store.leaseGrant({ TTL: BigInt(Math.ceil(ttlMs / 1_000)), ID: 0n }, options);
     // If the call was retried, `sent` is earlier than the answered request. That only shortens the first
     // term.
-    return this.keepAlive(answer.ID, marginMs, sent, answer.TTL);
+    return this.keepAlive(answer.ID, answer.header?.cluster_id ?? 0n, marginMs, sent, answer.TTL);
   }
 
   async adopt(id: LeaseId, options: Pick<LeaseOptions, 'margin'> & CallOptions = {}): Promise<LiveLease> {
@@ -59,7 +59,7 @@ export class ClientLeases implements Leases {
     }
     const ttlMs = Number(ttlSeconds) * 1_000;
     const { marginMs } = leaseTimes({ ttl: ttlMs, margin: options.margin ?? defaultMarginMs(ttlMs) });
-    return this.keepAlive(id, marginMs, sent, ttlSeconds);
+    return this.keepAlive(id, 0n, marginMs, sent, ttlSeconds);
   }
 
   async grantOnce(ttl: Duration, options: CallOptions = {}): Promise<LeaseId> {
@@ -72,10 +72,21 @@ export class ClientLeases implements Leases {
     return [...this.alive].reduce((ms, lease) => Math.min(ms, lease.remainingMs()), Infinity);
   }
 
-  private keepAlive(id: LeaseId, marginMs: number, sent: Stamp, ttlSeconds: bigint): LiveLease {
+  /** See {@link KvStore.expediteReconnection}. */
+  expediteReconnection(): Release {
+    return this.store.expediteReconnection?.() ?? (() => undefined);
+  }
+
+  private keepAlive(
+    id: LeaseId,
+    clusterId: bigint,
+    marginMs: number,
+    sent: Stamp,
+    ttlSeconds: bigint,
+  ): LiveLease {
     const term = new LeaseTerm(this.clock, marginMs, sent, Number(ttlSeconds) * 1_000);
     const release = this.host.hold?.();
-    const lease = new LiveLease(this.store, this.clock, id, term, {
+    const lease = new LiveLease(this.store, this.clock, id, clusterId, term, {
       ended: (ended) => {
         release?.();
         this.onEnded(ended);

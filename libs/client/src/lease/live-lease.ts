@@ -11,6 +11,8 @@ import { type Lease, type LeaseState } from './lease.js';
 const retryMs = 500;
 /** A keep-alive costs a quorum round, so a new holder causes none within this fraction of the TTL after the last one. */
 const freshFraction = 0.02;
+/** A timer can fire this many milliseconds before its computed time, because of rounding. */
+const roundingMs = 1;
 
 /** A stream of keep-alives. `sent` is the time at which the unanswered request was sent. */
 interface Renewals {
@@ -36,9 +38,10 @@ export interface LeaseEvents {
 }
 
 /**
- * A lease that is kept alive by a request every TTL/3, on a stream of its own.
+ * A lease that is kept alive on a stream of its own. It is renewed every TTL/3, and every TTL/10 while it has a claim,
+ * so that a holder enters an outage with most of its term left.
  *
- * When the next request is due and the last one has no response, a second stream is opened next to the first, which
+ * When a request has had no response for TTL/3, a second stream is opened next to the first, which
  * stays open for TTL/3 more. Some proxies always respond that late, and a response counts from the sending of its own
  * request.
  *
@@ -59,6 +62,8 @@ export class LiveLease implements Lease {
   private keepsProcess = false;
   private sentAt = -Infinity;
   private beatAt = 0;
+  /** True when a new holder wants a renewal before the interval has passed. */
+  private isRenewalWanted = false;
   /**
    * The time at which the timer fires: when the next request is due, or at the end of the term if that is
    * sooner.
@@ -71,6 +76,8 @@ export class LiveLease implements Lease {
     private readonly store: KvStore,
     private readonly clock: Clock,
     readonly id: LeaseId,
+    /** The cluster that granted the lease; 0n for an adopted lease. */
+    readonly clusterId: bigint,
     private readonly term: LeaseTerm,
     private readonly events: LeaseEvents,
   ) {
@@ -105,15 +112,17 @@ export class LiveLease implements Lease {
     return this.loss;
   }
 
-  /** Keeps the process running until `unhold`. */
+  /** Counts a claim until `unhold`. Meanwhile the process keeps running, and the lease is renewed more often. */
   hold(): void {
     this.holders += 1;
     if (this.holders > 1 || this.loss !== undefined) return;
     // A new holder should get a fresh term, so a request is sent now, unless one is under way or was just sent.
     const now = this.clock.monotonic();
     const isFresh = this.current?.sent !== undefined || now - this.sentAt < freshFraction * this.ttlMs;
+    this.isRenewalWanted ||= !isFresh;
+    const wantedAt = isFresh ? Math.max(now, this.sentAt + this.intervalMs()) : now;
     // A timer that is due stays. Holders that follow each other closely would otherwise put it off for ever.
-    if (!isFresh && this.beatAt > now) this.wake(0);
+    if (this.beatAt > wantedAt + (isFresh ? roundingMs : 0)) this.wake(wantedAt - now);
     else if (!this.keepsProcess) this.wake(Math.max(0, this.beatAt - now));
   }
 
@@ -157,7 +166,14 @@ export class LiveLease implements Lease {
   }
 
   private intervalMs(): number {
-    return this.term.grantedMs / 3;
+    return this.term.grantedMs / (this.holders > 0 ? 10 : 3);
+  }
+
+  /** The time until the next request is due. A pending request has TTL/3 for its response, whatever the interval is. */
+  private untilNextRequestMs(): number {
+    if (this.current === undefined || this.isRenewalWanted) return 0;
+    const periodMs = this.current.sent === undefined ? this.intervalMs() : this.term.grantedMs / 3;
+    return this.sentAt + periodMs - this.clock.monotonic();
   }
 
   private wake(delayMs: number): void {
@@ -170,6 +186,8 @@ export class LiveLease implements Lease {
   }
 
   private beat(): void {
+    const earlyMs = this.untilNextRequestMs();
+    if (earlyMs > roundingMs && this.isAlive()) return this.wake(Math.min(earlyMs, this.intervalMs()));
     const lateMs = this.clock.monotonic() - this.dueAt;
     const isCovered = this.standby?.wasActive(lateMs) === true && this.isAlive();
     if (lateMs > this.term.grantedMs / 6 && !isCovered) this.events.starved(lateMs);
@@ -181,6 +199,7 @@ export class LiveLease implements Lease {
       this.overdue.requests.doubt?.();
       this.current = undefined;
     }
+    this.isRenewalWanted = false;
     this.current ??= this.open();
     this.current.sent = stampOf(this.clock);
     this.sentAt = this.current.sent.monotonicMs;

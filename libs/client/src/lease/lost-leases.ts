@@ -37,10 +37,16 @@ export class LostLeases {
       this.stop.abort();
       this.stop = new AbortController();
     });
-    for (let delayMs = lease.graceMs(); ; delayMs = retryMs) {
-      await pause(this.clock, delayMs, signal).catch(() => undefined);
-      await idle();
-      if (signal.aborted || (await this.attempt(lease.id, signal)) === 'done') return;
+    // Other processes wait for the keys of this lease.
+    const release = this.store.expediteReconnection?.();
+    try {
+      for (let delayMs = lease.graceMs(); ; delayMs = retryMs) {
+        await pause(this.clock, delayMs, signal).catch(() => undefined);
+        await idle();
+        if (signal.aborted || (await this.attempt(lease.id, signal)) === 'done') return;
+      }
+    } finally {
+      release?.();
     }
   }
 

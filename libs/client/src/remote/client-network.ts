@@ -2,6 +2,7 @@ import { type ClusterTime } from '@conclave/protocol';
 import { type Observable } from 'rxjs';
 import { type ConnectionState } from '../base/connection-state.js';
 import { type ExitRoute } from '../base/exit/exit-thread.js';
+import { type Handover } from '../base/handover.js';
 import { type OnExit } from '../base/host.js';
 import { type ClusterApi } from './cluster/cluster.js';
 
@@ -18,6 +19,8 @@ export interface ClientNetwork {
   readonly onExit?: OnExit | undefined;
   /** How that thread reaches the store. */
   readonly exitRoute?: (() => ExitRoute) | undefined;
+  /** Absent when the client does not end together with a process of its own. */
+  readonly handover?: Handover | undefined;
   ready(signal: AbortSignal | undefined): Promise<void>;
   close(): void;
 }

@@ -193,6 +193,10 @@ export class RemoteKvStore implements KvStore {
     return this.renewals.join(observer);
   }
 
+  expediteReconnection(): () => void {
+    return this.connection.pauses.expedite();
+  }
+
   private examined(observer: StreamObserver<pb.WatchResponse>): DeniedWatch {
     // A transaction without operations needs a valid token and no permission.
     return new DeniedWatch(observer, this.tokens, () => this.txn(pb.TxnRequest.create()));

@@ -1,4 +1,5 @@
 import { isObservable, type Observable } from 'rxjs';
+import { isMainThread } from 'node:worker_threads';
 import { type BackoffOptions } from '../base/backoff.js';
 import { abortable } from '../base/cancellation.js';
 import { type Duration, durationMs } from '../base/duration.js';
@@ -9,6 +10,8 @@ import { sendAtExit } from '../base/exit/process-exit.js';
 import { type Host, type OnExit } from '../base/host.js';
 import { type Runtime } from '../base/runtime.js';
 import { type TlsOptions, type TransportFactory, type TransportOptions } from '../base/transport.js';
+import { LocalHandover } from '../handover/local-handover.js';
+import { TmpfsFolder } from '../handover/tmpfs-folder.js';
 import { methodLabel, observedTransports } from '../telemetry/observed-transport.js';
 import { type Credentials, credentialsOf } from './auth/credentials.js';
 import { Tokens } from './auth/tokens.js';
@@ -82,6 +85,7 @@ export interface RemoteOptions extends NetworkOptions {
   /** The CA certificates (PEM) to trust unless `tls` names others. */
   readonly defaultCa?: string | undefined;
   readonly [fromUrl]?: boolean;
+  readonly retry?: { readonly max?: Duration };
   readonly transport?: TransportFactory;
   readonly config?: ReadsConfiguration | undefined;
 }
@@ -119,6 +123,7 @@ export function remoteNetwork(
     transports: observedTransports(transport, host.telemetry, clock),
     runtime,
     backoff,
+    hasExplicitMax: options.retry?.max !== undefined,
     leaseRemainingMs,
     dialTimeoutMs: positive(options.dialTimeout ?? '2s', 'dialTimeout'),
     keepalive: keepaliveOf(options),
@@ -145,23 +150,29 @@ export function remoteNetwork(
   const route = (): ExitRoute => exitRoute(connection, tokens, tls);
   const onExit: OnExit = (abandon) =>
     sendAtExit(() => ({ ...route(), sequences: abandon().map((message) => [{ path: txnPath, message }]) }));
+  const requireLeader = options.requireLeader ?? true;
+  const store = new RemoteKvStore(connection, caller, tokens, { requireLeader, clock });
+  const isReal = background && given === grpcTransport;
+  // The end of a worker thread would look like the end of its process.
+  const handover =
+    isReal && isMainThread ? new LocalHandover({ folder: new TmpfsFolder(), store, clock, warn }) : undefined;
   const network: ClientNetwork = {
     connection$: connection.state$,
     cluster,
     // Only a client with the system clock has holds. A simulated clock differs from the members' on purpose.
     time: background ? () => requestClusterTime(caller) : undefined,
     username: credentials !== undefined && 'username' in credentials ? credentials.username : undefined,
-    ...(background && given === grpcTransport && { onExit, exitRoute: route }),
+    ...(isReal && { onExit, exitRoute: route, handover }),
     ready: async (signal) => {
       await abortable(connection.acquire(), signal);
     },
     close: () => {
       discovery?.stop();
+      handover?.close();
       connection.close();
     },
   };
-  const requireLeader = options.requireLeader ?? true;
-  return { store: new RemoteKvStore(connection, caller, tokens, { requireLeader, clock }), network };
+  return { store, network };
 }
 
 function discovers(options: RemoteOptions): boolean {

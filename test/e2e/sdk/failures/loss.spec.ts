@@ -9,8 +9,8 @@ import { monotonicMs } from '../../../robustness/mutual-exclusion/monotonic.js';
 
 const sharedMember = shareMembers();
 
-/** The next keep-alive is a third of this time away. So another event must report the loss. */
-const ttlMs = 60_000;
+/** The next keep-alive is a tenth of this time away. So another event must report the loss. */
+const ttlMs = 200_000;
 
 describe.each(targets)('a holder from which %s takes the lock away', (kind) => {
   async function held(fixture: Fixture) {
@@ -24,7 +24,7 @@ describe.each(targets)('a holder from which %s takes the lock away', (kind) => {
     await fixture.client().leases.revoke(handle.leaseId);
     // A keep-alive of the acquisition may still be under way, and report the loss first.
     expect(['key-deleted', 'revoked']).toContain(await belief.lost);
-    expect(belief.toldAt - revokedAt).toBeLessThan(ttlMs / 3);
+    expect(belief.toldAt - revokedAt).toBeLessThan(ttlMs / 10);
     expect(handle.signal.reason).toMatchObject({ code: 'lock-lost' });
     expect(handle.isHeld()).toBe(false);
     await expect(handle.guardTxn((txn) => txn)).rejects.toMatchObject({ code: 'lock-lost' });
@@ -38,7 +38,7 @@ describe.each(targets)('a holder from which %s takes the lock away', (kind) => {
     const deletedAt = monotonicMs();
     await other.kv.delete(handle.key);
     expect(await belief.lost).toBe('key-deleted');
-    expect(belief.toldAt - deletedAt).toBeLessThan(ttlMs / 3);
+    expect(belief.toldAt - deletedAt).toBeLessThan(ttlMs / 10);
     const next = await waiting;
     await handle.release();
     await next.verify();

@@ -85,7 +85,7 @@ describe('runAsLeader', () => {
     await world.clock.advance(1_000);
     world.store.partition();
     stop.abort();
-    await world.clock.advance(6_999);
+    await world.clock.advance(7_899); // the last keep-alive was sent at 0.9 s
     expect(work.leadership?.signal.aborted).toBe(false);
     await world.clock.advance(1);
     expect(work.leadership?.signal.aborted).toBe(true);

@@ -18,10 +18,10 @@ describe('mutex: belief and time', () => {
   it('P1 stops believing at the sending of the last acknowledged keep-alive + TTL - margin, partition or not', async () => {
     const world = new FakeWorld();
     const handle = await world.client().locks.mutex('m', { ttl: '9s', margin: '1s' }).acquire();
-    await world.clock.advance(4_000); // keep-alives were sent at 0 s and 3 s
+    await world.clock.advance(4_000); // the last keep-alive was sent at 3.6 s
     world.store.partition();
-    expect(handle.remainingMs()).toBe(7_000);
-    await world.clock.advance(6_999);
+    expect(handle.remainingMs()).toBe(7_600);
+    await world.clock.advance(7_599);
     expect(handle.isHeld()).toBe(true);
     expect(handle.signal.aborted).toBe(false);
     await world.clock.advance(1);

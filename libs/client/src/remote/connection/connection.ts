@@ -1,7 +1,6 @@
 import { addressNumber } from '@conclave/protocol';
 import { BehaviorSubject, type Observable } from 'rxjs';
-import { Backoff, type BackoffOptions } from '../../base/backoff.js';
-import { abortable, pause } from '../../base/cancellation.js';
+import { abortable } from '../../base/cancellation.js';
 import { type ConnectionState } from '../../base/connection-state.js';
 import { type Failure } from '../../base/error-mapping.js';
 import { ClosedError, UnavailableError } from '../../base/errors.js';
@@ -11,22 +10,16 @@ import { type Dialled, Dialer, type DialerOptions, type DialLimits, type LinkEve
 import { type DiscoveredMembers, Endpoints } from './endpoints.js';
 import { checkFailover } from './failover-check.js';
 import { type Link } from './link.js';
+import { RoundPauses, type RoundPausesOptions } from './round-pauses.js';
 import { StoreIdentity } from './store-identity.js';
 import { ThawCheck } from './thaw-check.js';
 
-export interface ClusterConnectionOptions extends DialerOptions {
+export interface ClusterConnectionOptions extends DialerOptions, RoundPausesOptions {
   readonly endpoints: readonly string[] | Observable<readonly string[]>;
-  readonly backoff: BackoffOptions;
-  /** The time until the client loses a lease unless it reconnects. */
-  readonly leaseRemainingMs: () => number;
 }
 
 /** A link that stayed in use for this long was a success, even if its member had no leader at first. */
 const provenAfterMs = 1_000;
-/** A pause must leave time to connect, log in and renew a lease, so it takes at most this part of what remains. */
-const pausePerLeaseRemaining = 1 / 4;
-/** Leases that are about to expire must not cause a burst of attempts. */
-const pauseLimitMinMs = 500;
 
 /**
  * The client's connection to the cluster: at most one link to one member at a time. It dials on first use,
@@ -40,8 +33,8 @@ export class ClusterConnection {
   readonly identity = new StoreIdentity();
   /** Opens connections to members. */
   readonly dialer: Dialer;
+  readonly pauses: RoundPauses;
   private readonly endpoints: Endpoints;
-  private readonly backoff: Backoff;
   private readonly states = new BehaviorSubject<ConnectionState>({ kind: 'idle' });
   readonly state$: Observable<ConnectionState> = this.states.asObservable();
   private readonly stop = new AbortController();
@@ -65,7 +58,7 @@ export class ClusterConnection {
 
   constructor(private readonly options: ClusterConnectionOptions) {
     this.dialer = new Dialer(options);
-    this.backoff = new Backoff(options.backoff, options.runtime.random);
+    this.pauses = new RoundPauses(options);
     this.endpoints = new Endpoints(options.endpoints, options.runtime.random, () => this.onListChanged());
   }
 
@@ -168,7 +161,7 @@ export class ClusterConnection {
     if (link !== this.link) return;
     this.setLink(undefined);
     // Clients often connect during an election. Otherwise each failover would double the pause of the next.
-    if (this.options.runtime.clock.monotonic() - this.connectedAt >= provenAfterMs) this.backoff.reset();
+    if (this.options.runtime.clock.monotonic() - this.connectedAt >= provenAfterMs) this.pauses.reset();
     this.endpoints.failed(link.endpoint);
     this.suspend(error);
     link.retire();
@@ -280,14 +273,13 @@ export class ClusterConnection {
 
   private async waitForRound(suspended: boolean): Promise<void> {
     const { clock } = this.options.runtime;
-    const limitMs = Math.max(pauseLimitMinMs, this.options.leaseRemainingMs() * pausePerLeaseRemaining);
-    const delayMs = this.backoff.next(limitMs);
+    const delayMs = this.pauses.next();
     if (!suspended) {
-      const attempt = this.backoff.attempt + 1;
+      const attempt = this.pauses.attempt + 1;
       const nextRetryAt = clock.wall() + delayMs;
       this.states.next({ kind: 'connecting', attempt, nextRetryAt, lastError: this.lastError });
     }
-    await pause(clock, delayMs, this.stop.signal);
+    await this.pauses.wait(delayMs, this.stop.signal);
   }
 
   private failureAfter(rounds: number): { readonly lastError?: Error } {
@@ -352,7 +344,7 @@ export class ClusterConnection {
     this.dialing = undefined;
     // A connection to a member without a leader is not yet a success, so the pauses before the next rounds go
     // on growing.
-    if (kind === 'usable') this.backoff.reset();
+    if (kind === 'usable') this.pauses.reset();
     if (kind === 'foreign') this.identity.adopt(clusterId, 0n);
     // The revision in a status is that of the member itself, which may lag. So it may raise the newest
     // revision seen, but a lower one means nothing.
