@@ -374,6 +374,7 @@ export class StoreClient implements ConclaveClient {
       sessions: new SessionPool(this.background.leases, this.host, log),
       queues: new LocalQueues(this.host),
       exitClaims: new ExitClaims(this.host, this.network.onExit),
+      handover: this.network.handover,
       heads: new QueueHeads(),
       queueWatches: new QueueWatches(this.background.absolute.watches, clock),
       closing: this.closing.signal,

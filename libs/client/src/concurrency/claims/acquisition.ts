@@ -1,11 +1,12 @@
 import { inThisContext } from '../../base/async-context.js';
-import { pause, settledWithin } from '../../base/cancellation.js';
+import { abortable, settledWithin } from '../../base/cancellation.js';
 import { type Duration, durationMs } from '../../base/duration.js';
 import { DeadlockError, isConclaveError, LeaseExpiredError, LockTimeoutError } from '../../base/errors.js';
+import { type Listing } from '../../base/handover.js';
 import { type Value } from '../../base/key-range.js';
 import { heldUntil } from '../../base/process-hold.js';
 import { AcquisitionStop } from './acquisition-stop.js';
-import { Claim, StandBack } from './claim.js';
+import { Claim, pauseBeforeRetry, StandBack } from './claim.js';
 import { type ClaimKeys, claimKeys } from './claim-keys.js';
 import { type ConcurrencyContext } from './context.js';
 import { type ReleaseOnExit } from './exit-claims.js';
@@ -154,10 +155,12 @@ async function takeTurn(
   { place, stop, onQueued }: Turn<AcquisitionStop>,
 ): Promise<Acquired> {
   const release = context.host.hold?.();
+  const endWait = context.sessions.beginWait();
   try {
     return await new Acquisition(context, target, stop).contendUntilOwner(place, onQueued);
   } finally {
     stop.leave();
+    endWait();
     release?.();
   }
 }
@@ -228,8 +231,9 @@ class Acquisition {
     const backoff = this.context.newBackoff();
     for (;;) {
       try {
-        const acquired = await this.contend(place, async (claim) => {
+        const acquired = await this.contend(place, async (claim, listing) => {
           if (await claim.enqueue(this.stop)) return true;
+          listing?.setRevision(claim.token);
           refuseDeadlock(this.context, this.target, claim.clusterId);
           // A late request may have left a key of a retired session ahead of this claim. That key stays until the
           // session's last claim ends, so this claim would wait for itself.
@@ -243,7 +247,7 @@ class Acquisition {
       }
       // The failed claim has given up its place in the local queue. The caller takes a new place after the
       // pause.
-      await pause(this.context.clock, backoff.next(), this.stop);
+      await pauseBeforeRetry(this.context, backoff, this.stop);
       ({ place } = await enter(this.context, this.target, this.stop, onQueued));
     }
   }
@@ -257,7 +261,7 @@ class Acquisition {
   /** Makes one claim. If anything goes wrong, its key is withdrawn and its places are given back. */
   private async contend(
     place: QueueTicket,
-    take: (claim: Claim) => Promise<boolean>,
+    take: (claim: Claim, listing: Listing | undefined) => Promise<boolean>,
   ): Promise<Acquired | null> {
     const { session: own, location, further, value, onOtherLimit } = this.target;
     let claim: Claim;
@@ -272,23 +276,38 @@ class Acquisition {
       throw error;
     }
     this.context.exitClaims.add(claim, this.target.releaseOnExit);
+    const listing = this.list(claim);
     const done = (): void => {
+      listing?.remove();
       this.context.exitClaims.delete(claim);
       place.leave();
       claim.session.unuse();
     };
     try {
-      if (!(await take(claim))) {
+      if (listing !== undefined) await abortable(listing.ready, this.stop);
+      if (!(await take(claim, listing))) {
         if (claim.mayHaveKeys) await this.cleanUp(claim, done);
         else done();
         return null;
       }
+      listing?.setRevision(claim.token);
       this.confirm(claim);
       return { claim, done };
     } catch (error) {
       await this.cleanUp(claim, done);
       throw withGrant(error, this.context.scopes, location, further);
     }
+  }
+
+  /** Lets the other processes of this machine delete the keys after any end of this one. It precedes the put. */
+  private list({ session, keys }: Claim): Listing | undefined {
+    if (this.target.releaseOnExit !== 'always') return undefined;
+    const { lease, leaseId } = session;
+    return this.context.handover?.list({
+      clusterId: lease.clusterId,
+      leaseId,
+      keys: keys.map(({ key }) => key),
+    });
   }
 
   /**

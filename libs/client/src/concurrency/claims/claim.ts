@@ -1,5 +1,6 @@
 import { blockingClaims, semaphoreLimitOf } from '@conclave/config-model';
 import { EMPTY, filter, firstValueFrom, merge, mergeMap, type Observable, takeUntil } from 'rxjs';
+import { type Backoff } from '../../base/backoff.js';
 import { abortable, cancellationOf, pause, throwIfCancelled } from '../../base/cancellation.js';
 import { type Entry } from '../../base/entry.js';
 import { asConclaveError } from '../../base/error-mapping.js';
@@ -255,7 +256,6 @@ export class Claim {
     // The delete would be denied too, for as long as the session lives.
     if (this.wasDenied && !this.mayHaveKeys) return;
     if (this.unknownPuts > 0) this.session.retire();
-    const { clock } = this.context;
     const backoff = this.context.newBackoff();
     while (this.session.isAlive()) {
       try {
@@ -264,7 +264,7 @@ export class Claim {
         return;
       } catch {
         // Deleting again does no harm: the condition names the create revision of this claim's key.
-        await pause(clock, backoff.next(), this.session.signal).catch(() => undefined);
+        await pauseBeforeRetry(this.context, backoff, this.session.signal).catch(() => undefined);
       }
     }
   }
@@ -340,7 +340,7 @@ export class Claim {
         this.wasDenied = error.reason === 'PermissionDenied';
         if (error.code !== 'maybe-applied' && !error.retryable) throw error;
       }
-      await pause(this.context.clock, backoff.next(), stop);
+      await pauseBeforeRetry(this.context, backoff, stop);
     }
   }
 
@@ -410,6 +410,16 @@ export class Claim {
     const reason = this.session.lease.lossReason ?? 'lease-expired-server';
     return new LeaseExpiredError(`the session of ${this.key} is lost: ${reason}`, reason);
   }
+}
+
+/** In an outage an attempt sends nothing and waits for the connection, so a growing pause would only delay the claim. */
+export function pauseBeforeRetry(
+  { clock, outage }: ConcurrencyContext,
+  backoff: Backoff,
+  stop: StopSignal,
+): Promise<void> {
+  if (outage.error() !== undefined) backoff.reset();
+  return pause(clock, backoff.next(), stop);
 }
 
 /** Calls `tell` only when the count differs from the last one. */

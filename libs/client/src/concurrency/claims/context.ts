@@ -1,5 +1,6 @@
 import { type ChurnSet } from '../../base/churn-map.js';
 import { type Backoff } from '../../base/backoff.js';
+import { type Handover } from '../../base/handover.js';
 import { type ClientWarning, type Host } from '../../base/host.js';
 import { type Clock, type Runtime } from '../../base/runtime.js';
 import { type StoreOutage } from '../../base/store-outage.js';
@@ -38,6 +39,8 @@ export interface ConcurrencyContext {
   readonly sessions: SessionPool;
   readonly queues: LocalQueues<AcquisitionStop>;
   readonly exitClaims: ExitClaims;
+  /** Absent if no other process can release the claims of this one. */
+  readonly handover: Handover | undefined;
   readonly heads: QueueHeads;
   readonly queueWatches: QueueWatches;
   /** Aborts with a ClosedError when the client closes. */

@@ -1,5 +1,5 @@
 import { abortable } from '../../base/cancellation.js';
-import { type Holder } from '../../base/process-hold.js';
+import { type Holder, type Release } from '../../base/process-hold.js';
 import { type StopSignal } from '../../base/stop.js';
 import { type ClientLeases } from '../../lease/client-leases.js';
 import { type CoordinationLog } from './coordination-log.js';
@@ -41,6 +41,11 @@ export class SessionPool {
       granting.catch(() => undefined);
     }
     return abortable(granting, signal);
+  }
+
+  /** Shortens the pauses between connection attempts while a claim waits. Call the result when the wait ends. */
+  beginWait(): Release {
+    return this.leases.expediteReconnection();
   }
 
   private async grant(name: string, ttlMs: number, marginMs: number): Promise<LiveSession> {
