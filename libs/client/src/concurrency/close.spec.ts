@@ -1,3 +1,4 @@
+import { CronTime } from 'cron';
 import { describe, expect, it } from 'vitest';
 import { pause } from '../base/cancellation.js';
 import { FakeWorld } from '../testing/fake-client.js';
@@ -43,6 +44,37 @@ describe('client.close()', () => {
     expect(next.settled).toBe(false);
     await clock.advance(1);
     expect([next.value?.isHeld(), closed.settled]).toEqual([true, true]);
+  });
+
+  it('starts no function without its lock, at whatever moment of the grant it begins', async () => {
+    for (let ticks = 0; ticks < 80; ticks += 1) {
+      const world = new FakeWorld();
+      const client = world.client();
+      let keysAtEnd: number | undefined;
+      const work = async (): Promise<void> => {
+        await pause(world.clock, 100);
+        keysAtEnd = world.store.keys().length;
+      };
+      outcomeOf(client.locks.mutex('m').run(work));
+      for (let tick = 0; tick < ticks; tick += 1) await Promise.resolve();
+      void client.close();
+      await world.clock.advance(100);
+      expect([keysAtEnd ?? 1, world.store.keys()]).toEqual([1, []]);
+    }
+  });
+
+  it.each([
+    [4_900, []],
+    [5_100, ['schedules/sync/running']],
+  ])("after a job's run of %d ms, leaves the markers %j", async (runMs, markers) => {
+    const world = new FakeWorld();
+    const client = world.client();
+    const options = { parser: CronTime, schedule: { expression: '*/10 * * * * *' }, waitForCompletion: true };
+    client.schedules.job('sync', () => pause(world.clock, runMs), options);
+    await world.clock.advance(10_000);
+    void client.close();
+    await world.clock.advance(6_000);
+    expect(world.store.keys().filter((key) => key.endsWith('/running'))).toEqual(markers);
   });
 
   it("waits for other functions, but not for the caller's or for a bare handle", async () => {

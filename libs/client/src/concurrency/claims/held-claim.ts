@@ -123,6 +123,8 @@ export abstract class HeldClaim implements Held {
     if (this.over !== undefined) this.stopListening();
     else if (this.kind.watchAfterMs === 0) this.watchOwnKey();
     else this.watchTimer = this.context.clock.setTimer(this.kind.watchAfterMs, () => this.watchOwnKey());
+    // A client that began to close during the grant does not know this hold, and would revoke the lease under it.
+    if (this.context.closing.aborted) void this.close();
     return this;
   }
 

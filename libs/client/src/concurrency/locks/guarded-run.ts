@@ -20,8 +20,13 @@ export async function runGuarded<T>(
   graceMs: number,
 ): Promise<T> {
   let running = true;
+  const begin = (): Promise<T> => {
+    // The client may have closed since the grant.
+    held.assertHeld();
+    return fn();
+  };
   const work = held
-    .runWithin(() => Promise.resolve().then(fn))
+    .runWithin(() => Promise.resolve().then(begin))
     .finally(() => {
       running = false;
     });
