@@ -1,0 +1,92 @@
+import { type Leadership, LeadershipLostError } from '@conclave/client';
+import { type Application } from './application.js';
+import { type Hold } from './holds.js';
+import { ApplicationError } from './world.js';
+
+export interface Term {
+  readonly title: string;
+  readonly election: string;
+  readonly ttlMs: number;
+  /** The drain of the call that has campaigned. */
+  readonly drainMs: number;
+  /** True when the SDK itself calls the function, as `runAsLeader` does. */
+  readonly isOwnFunction: boolean;
+}
+
+/** What a leader does in one leadership. */
+export class LeaderWork {
+  private readonly hold: Hold;
+  private drainMs: number;
+
+  constructor(
+    private readonly application: Application,
+    private readonly leadership: Leadership,
+    private readonly term: Term,
+  ) {
+    const { world } = application;
+    const access = { names: [term.election], kind: 'exclusive' } as const;
+    this.hold = application.adopt(world.granted(term.title, access, leadership, term.ttlMs), 'leadership');
+    this.drainMs = term.drainMs;
+    leadership.stopping.addEventListener('abort', () => this.onStopping());
+  }
+
+  private onStopping(): void {
+    const { world } = this.application;
+    if (this.leadership.stopping.reason instanceof LeadershipLostError)
+      return world.note(`${this.term.title} is lost`);
+    world.note(`${this.term.title} drains`);
+    this.hold.limitTo(world.now + this.drainMs);
+    this.hold.mayEndAt(world.now + world.leaseLeftMs(this.term.ttlMs));
+  }
+
+  /** Works until `stopping` aborts or it has taken `steps`, and then takes a last step. */
+  run(steps: number): Promise<void> {
+    const { application, leadership, hold } = this;
+    const { world } = application;
+    return application.work(hold, async () => {
+      // The caller passes this work to `waitUntil` first.
+      await Promise.resolve();
+      for (let step = 0; step < steps && !leadership.stopping.aborted; step += 1) {
+        if (!world.isCalm) await this.step();
+        else await world.sleep(2_000);
+      }
+      if (world.isCalm) return;
+      if (world.draw.chance(0.6)) await application.step(hold);
+      if (world.draw.chance(0.4)) this.inBackground();
+      if (world.draw.chance(0.05)) throw new ApplicationError('planted');
+    });
+  }
+
+  private async step(): Promise<void> {
+    const { application, hold } = this;
+    const { draw } = application.world;
+    if (draw.chance(0.1)) this.inBackground();
+    if (draw.chance(0.02)) await application.close(hold);
+    else if (draw.chance(0.06)) await this.resign();
+    else await application.step(hold);
+  }
+
+  private inBackground(): void {
+    const { application, leadership, hold } = this;
+    application.world.note(`${this.term.title} calls waitUntil`);
+    leadership.waitUntil(application.work(hold, () => application.step(hold)));
+  }
+
+  private async resign(): Promise<void> {
+    const { application, leadership, hold, term } = this;
+    const { world } = application;
+    const options = {
+      drain: world.draw.pick([undefined, 0, 8_000]),
+      to: world.draw.pick([undefined, 'p0', 'p1']),
+    };
+    const title = world.begin(`${term.title} resign`, options);
+    this.drainMs = options.drain ?? term.drainMs;
+    const [began, isAlone] = [world.runningMs, hold.working === 1];
+    const resigned = world.track(title, leadership.resign(options));
+    // The SDK cannot know that a call comes from the work of `waitUntil`, which would then wait for itself.
+    if (!term.isOwnFunction) return;
+    await resigned;
+    if (isAlone && world.runningMs > began + 1)
+      world.fail('own resignation', `${title} has waited for its caller`);
+  }
+}
