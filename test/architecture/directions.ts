@@ -42,7 +42,7 @@ const configDirections: readonly Direction[] = [
   }));
 
 const concurrencyBase = sdkFolders('base', 'kv', 'lease', 'watch');
-const concurrencyPackages = [model, 'rxjs', 'node:async_hooks', buffer];
+const concurrencyPackages = [model, 'rxjs', 'node:async_hooks', 'node:stream', 'node:util', buffer];
 
 /** Each folder of `concurrency/` may import from those before it. */
 const concurrencyDirections: readonly Direction[] = ['fencing', 'claims', 'locks', 'elections']

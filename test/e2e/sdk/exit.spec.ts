@@ -41,6 +41,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 interface Scenario {
   readonly node?: readonly string[];
   readonly options?: ClientOptions;
+  readonly releaseOnExit?: 'always';
   /** Code that runs before the SDK is loaded. */
   readonly before?: string;
   /** Code that runs after the election. */
@@ -62,7 +63,8 @@ const crashed = { code: 1, errors: expect.stringContaining('Error: planted') };
 const released = { ...crashed, isReleased: true };
 const kept = { ...crashed, isReleased: false };
 
-function programOf({ before = '', leading = '', last = '' }: Scenario, options: ClientOptions): string {
+function programOf(scenario: Scenario, options: ClientOptions): string {
+  const { before = '', leading = '', last = '', releaseOnExit } = scenario;
   return `
     import { spawn } from 'node:child_process';
     import { once } from 'node:events';
@@ -74,7 +76,7 @@ function programOf({ before = '', leading = '', last = '' }: Scenario, options: 
     ${before};
     const sdk = await import('./sdk.cjs');
     const client = sdk.createClient(options);
-    const leadership = await client.elections.election('e', { ttl: '5m' }).campaign();
+    const leadership = await client.elections.election('e', ${JSON.stringify({ ttl: '5m', releaseOnExit })}).campaign();
     ${leading};
     setTimeout(() => {
       client.connection$.subscribe(({ endpoint }) => writeSync(1, endpoint)).unsubscribe();
@@ -128,6 +130,11 @@ describe('a leader that exits', () => {
 
   it.each<[string, Scenario]>([
     ['an unhandled rejection', { last: "return Promise.reject(new Error('planted'))" }],
+    ['an exit listener that closes the client', { leading: "process.on('exit', () => client.close())" }],
+    [
+      "a thread, a child process and releaseOnExit: 'always'",
+      { ...withThread, last: child, releaseOnExit: 'always' },
+    ],
     ['an abort listener that exits', { leading: 'leadership.signal.onabort = () => process.exit(0)' }],
     ["the threads of a loader and of the SDK's preload", withInfrastructure],
     [
@@ -151,6 +158,18 @@ describe('a leader that exits', () => {
     ['threads forbidden', { node: [process.execPath, permission, '--allow-fs-read=*', ...network] }],
   ])('keeps its key and reports the crash, with %s', async (_, scenario) => {
     expect(await crashLeader(await sharedMember('conclave'), scenario)).toEqual(kept);
+  });
+
+  it('reports why it keeps its key, and still deletes the key of a waiter', async () => {
+    const fixture = await sharedMember('conclave');
+    const lock = fixture.client().locks.mutex('busy');
+    await using _held = await lock.acquire();
+    const leading = `const lock = client.locks.mutex('busy');
+      lock.acquire();
+      while ((await lock.queue()).length < 2);`;
+    const { errors, isReleased } = await crashLeader(fixture, { ...withThread, leading });
+    expect(errors).toMatch(/exit-release-skipped.*elections\/e\/.*worker thread.*releaseOnExit: 'always'/);
+    expect([isReleased, (await lock.queue()).length]).toEqual([false, 1]);
   });
 
   it.skipIf(!existsSync(node24))("recognizes the application's threads on Node.js 24", async () => {

@@ -25,8 +25,9 @@ export class HoldCallers {
   readonly process: WorkerProcess;
   private readonly who: string;
   private readonly open = new Set<Turn>();
-  /** The values of all claims that an exit may delete. */
-  private readonly releasable = new Set<string>();
+  private readonly taken: Turn[] = [];
+  /** The values of the claims with `releaseOnExit`. */
+  private readonly optedIn = new Set<string>();
   private turns = 0;
 
   constructor(
@@ -51,10 +52,13 @@ export class HoldCallers {
   }
 
   exit(draw: Draw): void {
-    const { parts, who, releasable } = this;
+    const { parts, who, optedIn } = this;
     const { check, planted, count } = parts;
     parts.schedule.note(`${who} exits`);
-    const turns = [...this.open].filter((turn) => releasable.has(turn.who));
+    // The option applies only to running work. An exit may delete any other key, and must delete those that wait.
+    const unprotected = this.taken.filter((turn) => optedIn.has(turn.who) || turn.hold?.isWorking !== true);
+    const releasable = new Set(unprotected.map((turn) => turn.who));
+    const turns = [...this.open].filter((turn) => optedIn.has(turn.who) || turn.hold === undefined);
     const holds = turns.flatMap(({ hold }) => (hold?.believes() === true ? [hold] : []));
     const due = check.trustedKeys(turns.map((turn) => turn.who));
     const requests = this.process.exit().map((request) => planted?.exitRequest?.(request) ?? request);
@@ -78,6 +82,7 @@ export class HoldCallers {
       const turn: Turn = { name, who, draw };
       await this.process.pause(draw.below(2 * profile.thinkMs));
       this.open.add(turn);
+      this.taken.push(turn);
       let options: TurnOptions | undefined;
       try {
         options = await this.optionsOf(turn);
@@ -101,7 +106,7 @@ export class HoldCallers {
     const options = { raw: true, ...(releaseOnExit !== undefined && { releaseOnExit }) };
     if (name !== '/limited' && draw.chance(0.15))
       return { ...options, session: await this.process.client.locks.session({ ttl }) };
-    if (releaseOnExit ?? name === '/leader') this.releasable.add(who);
+    if (releaseOnExit ?? name === '/leader') this.optedIn.add(who);
     return { ...options, ttl };
   }
 

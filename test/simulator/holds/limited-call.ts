@@ -11,12 +11,17 @@ const behaviors = ['quick', 'ends at the limit', 'ends in the grace', 'ends late
 /** Separates a check from the SDK's timer for the same moment. */
 const toleranceMs = 1;
 
+/** How long `run` waits for the release. */
+const releaseWaitMs = 1_000;
+
 /** One call of `mutex.run` with `maxHold`. It checks M7 as the function and its caller observe it. */
 export class LimitedCall {
   private readonly behavior: (typeof behaviors)[number];
   private hold: TrackedHold | undefined;
   private isLimited = false;
   private isRunning = true;
+  /** When the function or its grace period has ended. */
+  private endedAt = Infinity;
 
   constructor(
     private readonly parts: HoldParts,
@@ -39,7 +44,9 @@ export class LimitedCall {
         throw this.violation(
           `has ${this.isLimited ? '' : 'not '}reached its limit, but got ${String(error)}`,
         );
-      check.checkReleased(hold);
+      // After that time, the release continues in the background.
+      if (this.process.clock.monotonic() - this.endedAt < releaseWaitMs - toleranceMs)
+        check.checkReleased(hold);
       if (this.isLimited && check.isTrusted(hold.row.lease)) count('limitsOnSharedLease');
     }
     if (error instanceof HoldLimitError)
@@ -55,6 +62,7 @@ export class LimitedCall {
     this.write(held, guardedKeyOf(name), `${held.token}`);
     await (this.behavior === 'hangs' ? new Promise(() => undefined) : process.pause(this.durationMs()));
     this.isRunning = false;
+    this.endedAt = Math.min(this.endedAt, process.clock.monotonic());
     this.checked(() => parts.check.workEnded(hold));
     if (!held.signal.aborted) return;
     this.write(held, lateKey, hold.who);
@@ -93,6 +101,7 @@ export class LimitedCall {
     if (this.isLimited && clock.monotonic() < limitAt - toleranceMs)
       throw this.violation('was aborted before its limit');
     this.write(hold.held, lateKey, hold.who);
+    this.endedAt = Math.min(this.endedAt, clock.monotonic() + holds.graceMs);
     if (holds.graceMs === 0) check.workEnded(hold);
     else clock.setTimer(holds.graceMs - toleranceMs, () => check.workEnded(hold));
   }

@@ -47,6 +47,43 @@ describe('the exit of a process', () => {
     expect(await keysAfter(world, exit(client))).toEqual([leadership.key]);
   });
 
+  it('deletes a waiting or released lock without the option, also with an own session', async () => {
+    const world = new FakeWorld();
+    const held = await world.client().locks.mutex('busy').acquire();
+    const client = world.client();
+    outcomeOf(client.locks.mutex('busy').acquire());
+    outcomeOf(client.locks.mutex('busy', { session: await client.locks.session() }).acquire());
+    const released = await client.locks.mutex('m').acquire();
+    await world.clock.settle();
+    world.store.delayRequest('txn');
+    void released.release();
+    await world.clock.settle();
+    expect(world.store.keys()).toHaveLength(4);
+    expect(await keysAfter(world, exit(client))).toEqual([held.key]);
+  });
+
+  it.each([true, false])('follows releaseOnExit: %s after an unawaited close()', async (releaseOnExit) => {
+    const world = new FakeWorld();
+    const client = world.client();
+    const hang = (): Promise<void> => new Promise(() => undefined);
+    await client.locks.mutex('handle', { releaseOnExit }).acquire();
+    await client.elections.election('handle', { releaseOnExit }).campaign();
+    outcomeOf(client.locks.mutex('function', { releaseOnExit }).run(hang));
+    outcomeOf(client.elections.election('function', { releaseOnExit }).runAsLeader(hang));
+    await world.clock.settle();
+    void client.close();
+    expect(exit(client)).toHaveLength(releaseOnExit ? 4 : 0);
+  });
+
+  it('warns once of a value that is no option', () => {
+    const world = new FakeWorld();
+    const { locks } = world.client();
+    for (const name of ['a', 'b']) locks.mutex(name, { releaseOnExit: 'Always' as 'always' });
+    expect(world.warnings.map(({ message }) => message)).toEqual([
+      "releaseOnExit: is 'Always', which counts as true; use true, false or 'always'",
+    ]);
+  });
+
   it('keeps a newer key with the same name and lease', async () => {
     const world = new FakeWorld();
     const client = world.client();

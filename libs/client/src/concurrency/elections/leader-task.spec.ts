@@ -221,6 +221,34 @@ describe('runAsLeader', () => {
     expect(result).toEqual({ settled: true, value: undefined });
   });
 
+  it.each(['restart', 'throw', 'exit'] as const)(
+    'resigns, warns and follows onLost: %s when the function throws its own loss error',
+    async (onLost) => {
+      const world = new FakeWorld();
+      const terms: Leadership[] = [];
+      const fn = async (leadership: Leadership): Promise<void> => {
+        if (terms.push(leadership) === 1) leadership.assertHeld('1m');
+        await leadership.done;
+      };
+      const result = outcomeOf(world.client().elections.election('e').runAsLeader(fn, { onLost }));
+      await world.clock.advance(2_000);
+      expect(await terms[0]?.done).toBe('resigned');
+      expect(world.warnings).toMatchObject([{ code: 'leader-interrupted', name: 'e' }]);
+      expect([terms.length, result.error?.name, world.exits]).toEqual(
+        onLost === 'restart' ? [2, undefined, []] : [1, 'LeadershipLostError', []],
+      );
+    },
+  );
+
+  it('rejects with the loss error of another leadership', async () => {
+    const world = new FakeWorld();
+    const { elections } = world.client();
+    const other = await elections.election('other').campaign();
+    const result = elections.election('e').runAsLeader(async () => other.assertHeld('1m'));
+    await expect(result).rejects.toBeInstanceOf(LeadershipLostError);
+    expect(world.warnings).toEqual([]);
+  });
+
   it('P16 refuses to campaign for what the same chain of calls leads', async () => {
     const world = new FakeWorld();
     const election = world.client().elections.election('e');

@@ -184,6 +184,46 @@ describe('taking part in an election', () => {
     expect(watcher.state).toEqual({ role: 'follower', leader: null });
   });
 
+  it('P20 follows the latest eligibility when several values arrive in one tick', async () => {
+    const world = new FakeWorld();
+    const eligible$ = new BehaviorSubject(false);
+    const watcher = new Watcher(world.client().elections.election('e'), { eligible$ });
+    for (const values of [
+      [true, false],
+      [true, false, true],
+      [false, true],
+      [true, false],
+    ]) {
+      await world.clock.settle();
+      for (const value of values) eligible$.next(value);
+      await world.clock.advance(2_000);
+      expect([watcher.state?.role, world.store.keys().length]).toEqual(
+        eligible$.value ? ['leader', 1] : ['follower', 0],
+      );
+    }
+  });
+
+  it.each(['unconnected', 'ineligible', 'candidate', 'leader', 'cooling down', 'cut-off leader'])(
+    'completes before close() resolves: %s',
+    async (situation) => {
+      const world = new FakeWorld();
+      const client = world.client();
+      if (situation === 'candidate') await world.client().elections.election('e').campaign();
+      if (situation === 'unconnected') world.store.partition();
+      const eligible$ = new BehaviorSubject(situation !== 'ineligible');
+      const watcher = new Watcher(client.elections.election('e'), { eligible$, cooldown: '1m' });
+      await world.clock.settle();
+      if (situation === 'cooling down') await watcher.leadership.resign();
+      if (situation === 'cut-off leader') world.store.partition();
+      const completed = client
+        .close()
+        .then(() => world.clock.settle())
+        .then(() => watcher.completed);
+      await world.clock.advance(situation === 'cut-off leader' ? 6_000 : 0);
+      expect(await completed).toBe(true);
+    },
+  );
+
   it('P19 lets the work of an unsubscribed leader end before its key goes', async () => {
     const world = new FakeWorld();
     const watcher = new Watcher(world.client().elections.election('e'));

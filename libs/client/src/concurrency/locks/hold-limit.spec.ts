@@ -1,6 +1,8 @@
 import { CronTime } from 'cron';
+import { firstValueFrom } from 'rxjs';
 import { describe, expect, it } from 'vitest';
 import { pause } from '../../base/cancellation.js';
+import { HoldLimitError } from '../../base/errors.js';
 import { type JobRun } from '../../services/jobs/job-runner.js';
 import { FakeWorld } from '../../testing/fake-client.js';
 import { outcomeOf } from '../../testing/outcome.js';
@@ -37,6 +39,52 @@ describe('maxHold', () => {
     expect(next.value?.token).toBeGreaterThan(handle.token);
     await other.verify();
   });
+
+  it('is a part of the deadline, and promises no time beyond it', async () => {
+    const { clock, handle } = await limited(60_000);
+    await clock.advance(9_000);
+    expect(handle.remainingMs()).toBe(1_000);
+    expect(await firstValueFrom(handle.validity$)).toEqual({ kind: 'held', deadline: 10_000 });
+    handle.assertHeld('1s');
+    expect(() => handle.assertHeld('10s')).toThrow(/only 1000 ms.*its maxHold ends then/);
+    expect(handle.isHeld()).toBe(true);
+  });
+
+  it.each<[string, (handle: LockHandle) => unknown]>([
+    ['isHeld', (handle) => handle.isHeld()],
+    ['remainingMs', (handle) => handle.remainingMs()],
+    ['assertHeld', (handle) => expect(() => handle.assertHeld()).toThrow(HoldLimitError)],
+    ['guardTxn', (handle) => outcomeOf(handle.guardTxn((txn) => txn))],
+  ])(
+    'P2 aborts when %s reads the clock before the timer fires, and still deletes the key',
+    async (_, check) => {
+      const { world, clock, handle, result } = await limited(12_000);
+      clock.stall(10_000);
+      check(handle);
+      expect(handle.signal.reason).toBeInstanceOf(HoldLimitError);
+      await clock.advance(1_999);
+      expect(world.store.keys()).toEqual([handle.key]);
+      await clock.advance(1);
+      expect([world.store.keys(), result.error?.name]).toEqual([[], 'HoldLimitError']);
+    },
+  );
+
+  it.each([undefined, new Error('mine')])(
+    'fails a function that blocks past it, with the cause %s',
+    async (cause) => {
+      const world = new FakeWorld();
+      const block = (): Promise<void> => {
+        world.clock.stall(2_000);
+        return cause === undefined ? Promise.resolve() : Promise.reject(cause);
+      };
+      const error = await world
+        .client()
+        .locks.mutex('m')
+        .run(block, { maxHold: '1s' })
+        .catch((thrown: Error) => thrown);
+      expect([error?.name, error?.cause, world.store.keys()]).toEqual(['HoldLimitError', cause, []]);
+    },
+  );
 
   it('leaves shorter work alone', async () => {
     const { clock, handle, result } = await limited(9_999);

@@ -61,6 +61,19 @@ describe('a resource', () => {
     expect([await operation, log.at(-1), previous()]).toEqual(['one', 'dispose one', ['db.password closed']]);
   });
 
+  it.each([
+    [1_000, ['create one', 'use one', 'dispose one']],
+    [60_000, ['create one', 'dispose one']],
+  ])("stays usable while close() waits for a leader's work of %d ms", async (workMs, expected) => {
+    const { client, resource } = await start();
+    const work = (): Promise<void> =>
+      sleep(workMs).then(() => resource.use((password) => void log.push(`use ${password}`)));
+    void client.elections.election('e').runAsLeader(work);
+    await center.clock.settle();
+    await Promise.all([client.close(), center.clock.advance(5_000)]);
+    expect(log).toEqual(expected);
+  });
+
   it('ends a hold at the deadline, and says so', async () => {
     const { resource, previous } = await start({ drain: '2s' });
     const { signal } = resource.hold();

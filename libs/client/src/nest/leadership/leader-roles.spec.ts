@@ -1,4 +1,6 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { Injectable } from '@nestjs/common';
+import { defer, firstValueFrom } from 'rxjs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { UnauthorizedError } from '../../base/errors.js';
 import { type Leadership } from '../../concurrency/elections/leadership.js';
@@ -116,6 +118,65 @@ describe('a voluntary handover', () => {
     await world.clock.advance(61_000);
     expect(told).toEqual(['worker 1 down: resigned', 'worker 2 up', 'worker 2 is up']);
     expect(world.logs.has('warn Worker.down did not finish within the drain')).toBe(true);
+  });
+});
+
+describe('a leader that drains', () => {
+  const after = (ms: number) => new Promise<void>((resolve) => world.clock.setTimer(ms, resolve));
+
+  @Injectable()
+  class Outbox {
+    leadership: Leadership | undefined;
+    /** Calls a function in the async context of `@OnElected`, like a timer that it has started. */
+    inTimer: <T>(fn: () => T) => T = (fn) => fn();
+
+    @OnElected('outbox')
+    elected(leadership: Leadership): void {
+      this.leadership = leadership;
+      this.inTimer = AsyncLocalStorage.snapshot();
+    }
+
+    @LeaderOnly('outbox')
+    async run<T>(work: () => T | Promise<T>): Promise<T | undefined> {
+      return work();
+    }
+  }
+
+  it('admits @LeaderOnly calls only from its unsettled calls', async () => {
+    const module = await world.start({ providers: [Outbox] });
+    const outbox = module.get(Outbox);
+    const send = (): Promise<string | undefined> => outbox.run(() => 'sent');
+    const flushed = outcomeOf(outbox.run(() => after(1_000).then(send)));
+    const source$ = await outbox.run(() => defer(() => after(2_000).then(send)));
+    const streamed = outcomeOf(firstValueFrom(source$!));
+    const closed = module.close();
+    await world.clock.advance(500);
+    expect(outbox.leadership?.stopping.aborted).toBe(true);
+    expect([await send(), await outbox.inTimer(send)]).toEqual([undefined, undefined]);
+    await world.clock.advance(1_500);
+    expect([flushed.value, streamed.value]).toEqual(['sent', 'sent']);
+    await closed;
+  });
+
+  it('keeps its key for a method that resigns, without waiting for that method', async () => {
+    const outbox = (await world.start({ providers: [Outbox] })).get(Outbox);
+    const { leadership } = outbox;
+    const keys = await outbox.run(() => leadership!.resign().then(() => world.store.keys()));
+    expect([keys, await leadership!.done]).toEqual([[leadership!.key], 'resigned']);
+  });
+
+  it('campaigns again after @OnElected has thrown its own loss error', async () => {
+    class Asserting {
+      terms = 0;
+      @OnElected('outbox')
+      elected(leadership: Leadership): void {
+        if (++this.terms === 1) leadership.assertHeld('1m');
+      }
+    }
+    const module = await world.start({ providers: [Asserting] });
+    await world.clock.advance(2_000);
+    expect(module.get(Asserting).terms).toBe(2);
+    expect(world.logs.has('warn Asserting.elected has ended with a loss error')).toBe(true);
   });
 });
 

@@ -1,0 +1,135 @@
+import { describe, expect, it } from 'vitest';
+import { pause } from '../../base/cancellation.js';
+import { FakeWorld } from '../../testing/fake-client.js';
+import { outcomeOf } from '../../testing/outcome.js';
+import { type RunAsLeaderOptions } from './leader-task.js';
+import { type Leadership } from './leadership.js';
+
+type Work = (leadership: Leadership, sleep: (ms: number) => Promise<void>) => Promise<void>;
+
+const hang: Work = () => new Promise(() => undefined);
+
+/** A leader with a lease of 54 s, and the candidates `second` and `third` behind it. */
+async function leading(work: Work, options: RunAsLeaderOptions = {}) {
+  const world = new FakeWorld();
+  const { clock } = world;
+  const client = world.client();
+  const terms: Leadership[] = [];
+  const fn = (leadership: Leadership): Promise<void> => {
+    terms.push(leadership);
+    return work(leadership, (ms) => pause(clock, ms));
+  };
+  const result = outcomeOf(client.elections.election('e', { ttl: '60s' }).runAsLeader(fn, options));
+  await clock.settle();
+  const [second, third] = ['second', 'third'].map((value) =>
+    outcomeOf(world.client().elections.election('e').campaign({ value })),
+  );
+  await clock.settle();
+  return { world, clock, client, leadership: terms[0]!, result, second: second!, third: third! };
+}
+
+describe("a leader's drain", () => {
+  it.each([
+    ['20s', '25s', 20_000],
+    ['20s', '3s', 2_000],
+    ['2s', '25s', 2_000],
+    ['2m', '2m', 54_000],
+    ['20s', undefined, 5_000],
+    [undefined, undefined, 5_000],
+  ] as const)(
+    'P19 with a drain of %s and of %s at close(), keeps the key for %d ms',
+    async (drain, closeDrain, keptMs) => {
+      const { clock, client, leadership, result, second } = await leading(hang, { drain });
+      const closed = outcomeOf(client.close({ drain: closeDrain }));
+      expect(leadership.remainingMs()).toBe(keptMs);
+      await clock.advance(keptMs - 1);
+      expect([leadership.stopping.aborted, leadership.signal.aborted, second.settled]).toEqual([
+        true,
+        false,
+        false,
+      ]);
+      await clock.advance(1);
+      expect([leadership.signal.aborted, second.settled, closed.settled]).toEqual([true, true, true]);
+      expect(result).toEqual({ settled: true, value: undefined });
+    },
+  );
+
+  it('is shortened by a later close()', async () => {
+    const { clock, client, leadership, second } = await leading(hang, { drain: '20s' });
+    void leadership.resign();
+    await clock.advance(6_000);
+    void client.close({ drain: '3s' });
+    await clock.advance(1_999);
+    expect(second.settled).toBe(false);
+    await clock.advance(1);
+    expect(second.settled).toBe(true);
+  });
+
+  it('gets 1 s for the release after the default of 5 s', async () => {
+    const { world, clock, client } = await leading(hang);
+    world.store.partition();
+    const closed = outcomeOf(client.close());
+    await clock.advance(5_999);
+    expect(closed.settled).toBe(false);
+    await clock.advance(1);
+    expect(closed.settled).toBe(true);
+  });
+
+  it('P19 waits for work that is added after it began', async () => {
+    const { clock, leadership, second } = await leading(async (own, sleep) => {
+      await sleep(1_000);
+      own.waitUntil(sleep(1_000).then(() => own.waitUntil(sleep(1_000))));
+    });
+    void leadership.resign();
+    await clock.advance(2_999);
+    expect([leadership.isHeld(), second.settled]).toEqual([true, false]);
+    await clock.advance(1);
+    expect([await leadership.done, second.settled]).toEqual(['resigned', true]);
+  });
+
+  it.each([
+    [1_000, 3_000, 'resigned'],
+    [60_000, 8_000, 'closed'],
+  ])(
+    'lets a function resign and work for %d ms more, and transfers after %d ms',
+    async (restMs, keptMs, how) => {
+      let resignedAt: number | undefined;
+      const work: Work = async (own, sleep) => {
+        own.waitUntil(sleep(2_000));
+        await sleep(1_000);
+        await own.resign({ to: 'third' });
+        resignedAt = clock.monotonic();
+        await sleep(restMs);
+      };
+      const { clock, leadership, second, third } = await leading(work, { drain: '7s' });
+      await clock.advance(keptMs - 1);
+      expect([resignedAt, leadership.isHeld(), third.settled]).toEqual([2_000, true, false]);
+      await clock.advance(1);
+      expect([await leadership.done, second.settled, third.settled]).toEqual([how, false, true]);
+    },
+  );
+
+  it('waits at close() for work that a listener of stopping adds', async () => {
+    const world = new FakeWorld();
+    const client = world.client();
+    const leadership = await client.elections.election('e').campaign();
+    leadership.stopping.addEventListener('abort', () => leadership.waitUntil(pause(world.clock, 1_000)));
+    void client.close();
+    await world.clock.advance(999);
+    expect([leadership.isHeld(), world.store.keys()]).toEqual([true, [leadership.key]]);
+    await world.clock.advance(1);
+    expect(await leadership.done).toBe('resigned');
+  });
+
+  it('aborts the signal at close() of a leader whose work is unknown', async () => {
+    const world = new FakeWorld();
+    const client = world.client();
+    const leadership = await client.elections.election('e').campaign();
+    await client.close();
+    expect([leadership.signal.aborted, await leadership.done, world.store.keys()]).toEqual([
+      true,
+      'closed',
+      [],
+    ]);
+  });
+});
