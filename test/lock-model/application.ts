@@ -62,7 +62,7 @@ export class Application {
     };
     switch (world.draw.pick(['assert', 'assert', 'remaining', 'write', 'sleep'] as const)) {
       case 'assert': {
-        const ms = world.draw.pick([500, 1_000, 3_000]);
+        const ms = world.draw.pick([500, 1_000, 3_000, 5_000]);
         held.assertHeld(ms);
         return promise(ms);
       }

@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import { CancelledError, isConclaveError } from './errors.js';
-import { type Clock } from './runtime.js';
-import { Stop, type StopSignal, whenAborted } from './stop.js';
+import { type Clock, type Timer } from './runtime.js';
+import { type StopSignal, whenAborted } from './stop.js';
 
 /**
  * The error that a wait ends with when its signal aborts: the SDK's own reason, or a CancelledError around
@@ -77,10 +77,13 @@ export async function pauseWithoutStalls(
 
 /** Resolves when the promise settles or after `limitMs`, whichever is first; never rejects. */
 export async function settledWithin(clock: Clock, limitMs: number, promise: Promise<unknown>): Promise<void> {
-  const stop = new Stop();
-  const limit = pause(clock, limitMs, stop).catch(() => undefined);
-  await Promise.race([promise.catch(() => undefined), limit]);
-  stop.abort();
+  // Every run under a lock waits here, so this avoids a cancelled pause, whose error costs a stack trace.
+  let timer: Timer | undefined;
+  await new Promise<unknown>((resolve) => {
+    timer = clock.setTimer(limitMs, () => resolve(undefined));
+    promise.then(resolve, resolve);
+  });
+  timer?.cancel();
 }
 
 /** Every waiting call listens to this signal, so a large number of listeners is no leak. */

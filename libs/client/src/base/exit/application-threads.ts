@@ -1,5 +1,6 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { type Worker } from 'node:worker_threads';
+import { CountedHold } from '../process-hold.js';
 import { exitThreadName } from './exit-thread.js';
 
 interface ThreadInfo {
@@ -24,10 +25,14 @@ function onThread(message: unknown): void {
   starting.add(worker.once('online', forget).once('exit', forget));
 }
 
-/** Lets {@link mayHaveThreads} see threads that are still starting. Returns a function that ends this. */
-export function trackThreadStarts(): () => void {
+const tracking = new CountedHold(() => {
   subscribe('worker_threads', onThread);
   return () => void unsubscribe('worker_threads', onThread);
+});
+
+/** Lets {@link mayHaveThreads} see threads that are still starting. Returns a function that ends this. */
+export function trackThreadStarts(): () => void {
+  return tracking.hold();
 }
 
 /**

@@ -1,6 +1,6 @@
 import { isMainThread } from 'node:worker_threads';
 import { inMicrotask } from '../runtime.js';
-import { mayHaveThreads, trackThreadStarts } from './application-threads.js';
+import { mayHaveThreads } from './application-threads.js';
 import { mayHaveChildProcesses } from './child-processes.js';
 import { type ExitBatch, sendFromThread } from './exit-thread.js';
 
@@ -43,12 +43,8 @@ function register<T>(set: Set<T>, item: T): () => void {
 }
 
 function listen(): () => void {
-  const stopTracking = trackThreadStarts();
   process.on('exit', onExit).on('newListener', stayLast);
-  return () => {
-    stopTracking();
-    process.off('exit', onExit).off('newListener', stayLast);
-  };
+  return () => void process.off('exit', onExit).off('newListener', stayLast);
 }
 
 /** The application's `exit` listeners may still do a holder's work, so they run before the release. */

@@ -1,4 +1,5 @@
 import { ChurnMap } from '../../base/churn-map.js';
+import { trackThreadStarts } from '../../base/exit/application-threads.js';
 import { encodedTxn, type UnsentTxn } from '../../base/exit/encoded-txn.js';
 import { type ExitObstacle } from '../../base/exit/process-exit.js';
 import { type Host, type OnExit } from '../../base/host.js';
@@ -33,6 +34,7 @@ const namedKeysMax = 3;
 export class ExitClaims {
   private readonly claims = new ChurnMap<ExitClaim, Entry>();
   private stopListening: (() => void) | undefined;
+  private stopTracking: (() => void) | undefined;
 
   constructor(
     private readonly host: Pick<Host, 'warn'>,
@@ -43,6 +45,8 @@ export class ExitClaims {
   add(claim: ExitClaim, releaseOnExit: ReleaseOnExit): void {
     this.claims.set(claim, { releaseOnExit });
     this.stopListening ??= this.onExit?.((obstacle) => this.exit(obstacle));
+    // Only this value depends on threads, and tracking them would slow down every other lock.
+    if (releaseOnExit === true && this.onExit !== undefined) this.stopTracking ??= trackThreadStarts();
   }
 
   /** Has no effect on a claim that was not added, such as a resumed leadership. */
@@ -61,7 +65,8 @@ export class ExitClaims {
     this.claims.delete(claim);
     if (this.claims.size > 0) return;
     this.stopListening?.();
-    this.stopListening = undefined;
+    this.stopTracking?.();
+    this.stopListening = this.stopTracking = undefined;
   }
 
   /**
