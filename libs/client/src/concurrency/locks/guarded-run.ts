@@ -20,20 +20,23 @@ export async function runGuarded<T>(
   graceMs: number,
 ): Promise<T> {
   let running = true;
-  const begin = (): Promise<T> => {
-    // The client may have closed since the grant.
-    held.assertHeld();
-    return fn();
-  };
-  const work = held
-    .runWithin(() => Promise.resolve().then(begin))
-    .finally(() => {
+  let hasEndedHeld = false;
+  const work = held.runWithin(async () => {
+    try {
+      await Promise.resolve();
+      // The client may have closed since the grant.
+      held.assertHeld();
+      return await fn();
+    } finally {
       running = false;
-    });
-  work.catch(() => undefined);
+      // A blocked event loop may have delayed every timer, so the clock decides. A later loss does not affect the result.
+      hasEndedHeld = held.isHeld();
+    }
+  });
   const loss = await endOrLoss(clock, held, work, graceMs);
-  // The function's own error is mostly a result of the abort. A blocked event loop may have delayed the limit's timer.
-  if (!held.isHeld() && held.signal.reason instanceof HoldLimitError) {
+  if (hasEndedHeld) return work;
+  // The function's own error is mostly a result of the abort.
+  if (held.signal.reason instanceof HoldLimitError) {
     const cause = running ? undefined : await errorOf(work);
     throw new HoldLimitError(what, running, { cause });
   }
