@@ -14,7 +14,10 @@ export * from './base/errors.js';
 export {
   type ClientWarning,
   type ConnectionWarning,
+  type HandoverWarning,
   type HoldingWarning,
+  type LeaderWarning,
+  type LockWarning,
   type JobWarning,
   type OptionWarning,
   type ScopeWarning,

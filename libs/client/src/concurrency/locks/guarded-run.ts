@@ -20,15 +20,23 @@ export async function runGuarded<T>(
   graceMs: number,
 ): Promise<T> {
   let running = true;
-  const work = held
-    .runWithin(() => Promise.resolve().then(fn))
-    .finally(() => {
+  let hasEndedHeld = false;
+  const work = held.runWithin(async () => {
+    try {
+      await Promise.resolve();
+      // The client may have closed since the grant.
+      held.assertHeld();
+      return await fn();
+    } finally {
       running = false;
-    });
-  work.catch(() => undefined);
+      // A blocked event loop may have delayed every timer, so the clock decides. A later loss does not affect the result.
+      hasEndedHeld = held.isHeld();
+    }
+  });
   const loss = await endOrLoss(clock, held, work, graceMs);
+  if (hasEndedHeld) return work;
   // The function's own error is mostly a result of the abort.
-  if (loss !== undefined && held.signal.reason instanceof HoldLimitError) {
+  if (held.signal.reason instanceof HoldLimitError) {
     const cause = running ? undefined : await errorOf(work);
     throw new HoldLimitError(what, running, { cause });
   }
@@ -37,7 +45,6 @@ export async function runGuarded<T>(
     throw new LockLostError(`${what} is lost (${reason}) and its function still runs`, reason, true);
   }
   const result = await work;
-  // A blocked event loop may have delayed every timer, so the clock is checked once more.
   held.assertHeld();
   return result;
 }
