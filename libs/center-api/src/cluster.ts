@@ -34,6 +34,8 @@ export interface PrefixUsage {
   readonly prefix: string;
   /** The approximate size of those keys and their history. */
   readonly bytes: number;
+  /** True if a write was rejected in the last minute because this prefix fills the store. No app is marked for that. */
+  readonly isLimited?: boolean;
 }
 
 /** The storage usage by app. */

@@ -34,10 +34,11 @@ export function UsageByApp({ usage }: { readonly usage: StoreUsage }): ReactElem
               {shown.map((each) => (
                 <UsageRow key={JSON.stringify([each.env, each.app])} usage={each} />
               ))}
-              {prefixes.map(({ prefix, bytes }) => (
-                <tr key={prefix}>
+              {prefixes.map(({ prefix, bytes, isLimited = false }) => (
+                <tr key={prefix} className={isLimited ? 'wrong' : undefined}>
                   <td>
-                    <code>{prefix}</code> <span className="chip">{say('usageUnknownWriter')}</span>
+                    <code>{prefix}</code> <span className="chip">{say('usageUnknownWriter')}</span>{' '}
+                    {isLimited && <span className="chip bad">{say('usageLimited')}</span>}
                   </td>
                   <td data-label={say('storage')} colSpan={4}>
                     {formatBytes(bytes, language)}

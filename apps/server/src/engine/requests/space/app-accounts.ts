@@ -2,6 +2,12 @@
 const tokenName = /^([^@/:]+)@([^@/:]+)\/[a-z0-9]+$/;
 const cachedUsersMax = 20_000;
 
+/** The time and the cost of a rejected write. */
+export interface Rejection {
+  readonly at: number;
+  readonly bytes: number;
+}
+
 /** What one app uses in one environment, as this member knows it. */
 export class AppAccount {
   /** Its keys and their history. */
@@ -19,9 +25,8 @@ export class AppAccount {
   recentBytes = 0;
   writesPerSecond = 0;
   bytesPerSecond = 0;
-  rejectedAt = -Infinity;
-  /** The cost of the last rejected write. */
-  rejectedBytes = 0;
+  /** The last write that was rejected for another reason than a heavy prefix. */
+  rejection: Rejection | undefined;
   warnedAt = -Infinity;
   private readonly scope: string;
   private readonly reports: string;

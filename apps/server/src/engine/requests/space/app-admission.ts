@@ -129,10 +129,12 @@ export class AppAdmission {
         ? 'the remaining space is reserved, so an operator must free space or raise --quota-backend-bytes'
         : 'delete keys and wait for a compaction, write less, or raise --quota-backend-bytes';
     const remedy = `${advice ?? action}; see \`conclave config usage\``;
-    account.rejectedBytes = cost;
-    account.rejectedAt = this.parts.clock.now();
-    if (account.rejectedAt - account.warnedAt >= warnEveryMs) {
-      account.warnedAt = account.rejectedAt;
+    const rejection = { at: this.parts.clock.now(), bytes: cost };
+    // Any app that shares a flooded prefix can meet its limit, so the rejection marks only the prefix.
+    if (prefix === undefined) account.rejection = rejection;
+    else this.usage.prefixRejections.set(prefix.key, rejection);
+    if (rejection.at - account.warnedAt >= warnEveryMs) {
+      account.warnedAt = rejection.at;
       this.parts.logger.warn(`rejecting an app's writes: ${cause}; ${remedy}`, {
         app,
         env,

@@ -35,6 +35,9 @@ it('charges no app for a shared prefix after a restart, and still stops its floo
   expect([bytesOf(store, 'chat'), bytesOf(store, 'mail')]).toEqual([0, 0]);
   expect(await store.put('chat', shared('more'), 10_000)).toContain('the prefix shared/ uses');
   expect(await store.put('mail', '/conclave/scopes/dev/mail/k', 10_000)).toBeUndefined();
+  expect(await store.put('mail', shared('letter'), 10_000)).toContain('the prefix shared/ uses');
+  expect(store.usageOf('mail')?.isLimited).toBe(false);
+  expect(store.member.engine!.state.usage().prefixes).toMatchObject([{ isLimited: true }]);
   expect(await store.put('mail', shared('lock'), 100)).toBeUndefined();
   expect(await store.fill('chat', (at) => shared(`small${at}`), 700)).toContain(appLimitMessage);
   expect(store.usedFraction).toBeLessThan(0.93);

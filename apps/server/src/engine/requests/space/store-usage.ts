@@ -2,7 +2,7 @@ import { type AuthState } from '../../auth/auth-state.js';
 import { type Caller } from '../../auth/caller.js';
 import { keyOfKeyValue } from '../../mvcc/key-value.js';
 import { type ChangeSet, type MvccStore } from '../../mvcc/mvcc-store.js';
-import { type AppAccount, AppAccounts } from './app-accounts.js';
+import { type AppAccount, AppAccounts, type Rejection } from './app-accounts.js';
 import { KeyOwners } from './key-owners.js';
 import { LogCursor } from './log-cursor.js';
 import { Reserve } from './reserve.js';
@@ -47,6 +47,8 @@ export class StoreUsage {
   readonly lastReserve: Reserve;
   /** The result of the last scan. */
   owners: KeyOwners;
+  /** The last rejected write to each heavy prefix, by its key. A scan replaces the prefixes themselves. */
+  readonly prefixRejections = new Map<string, Rejection>();
   /** True once the store has had an app token. Other stores are never scanned. */
   hasApps = false;
   /** The bytes of the largest app or prefix at the last tick. */

@@ -1,5 +1,5 @@
 import { type MemberComponents } from '../member-components.js';
-import { type AppAccount } from './app-accounts.js';
+import { type AppAccount, type Rejection } from './app-accounts.js';
 import { GrowthRate } from './growth-rate.js';
 import { nameOf } from './key-owners.js';
 import { type StoreUsage } from './store-usage.js';
@@ -16,10 +16,16 @@ export interface AppReport {
   readonly isLimited: boolean;
 }
 
+export interface PrefixReport {
+  readonly prefix: string;
+  readonly bytes: number;
+  readonly isLimited: boolean;
+}
+
 export interface UsageReport {
   readonly apps: readonly AppReport[];
   /** The bytes whose writer this member does not know. */
-  readonly prefixes: readonly { readonly prefix: string; readonly bytes: number }[];
+  readonly prefixes: readonly PrefixReport[];
   readonly isComplete: boolean;
   readonly compactsEarly: boolean;
   readonly hasRetention: boolean;
@@ -70,12 +76,20 @@ export class UsageReporter {
       prefixes: [...this.usage.owners.prefixes]
         .sort((a, b) => b.bytes - a.bytes)
         .slice(0, prefixesMax)
-        .map((each) => ({ prefix: nameOf(each), bytes: each.bytes })),
+        .map((each) => ({
+          prefix: nameOf(each),
+          bytes: each.bytes,
+          isLimited: this.isLimited(this.usage.prefixRejections.get(each.key), now),
+        })),
       isComplete: this.usage.isComplete,
       compactsEarly: now - compactedEarlyAt < compactsEarlyForMs && this.reaches(compactsEarlyFrom),
       hasRetention: this.hasRetention,
       ...(growthBytesPerSecond === undefined ? {} : { growthBytesPerSecond }),
     };
+  }
+
+  private isLimited(last: Rejection | undefined, now: number): boolean {
+    return last !== undefined && now - last.at < limitedForMs && this.reaches(limitedFrom, last.bytes);
   }
 
   private reaches(fraction: number, addedBytes = 0): boolean {
@@ -103,7 +117,7 @@ export class UsageReporter {
       bytesPerSecond: account.bytesPerSecond,
       connections: connections.get(account) ?? 0,
       watches: watches.get(account) ?? 0,
-      isLimited: now - account.rejectedAt < limitedForMs && this.reaches(limitedFrom, account.rejectedBytes),
+      isLimited: this.isLimited(account.rejection, now),
     }));
   }
 }
