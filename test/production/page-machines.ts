@@ -13,9 +13,10 @@ import { password } from './team.js';
 const tools = {
   // Unpacking the server takes seconds, so install.sh runs npm on one machine, and the others copy the result.
   npm: `PATH=\${PATH#*:}
-    case $* in 'install --global --prefix /usr/local --'*) ;; *) exec npm "$@" ;; esac
+    case $* in 'install --global --prefix /usr/local --'* | 'install --global --prefix /usr/local/conclave-next '*) ;;
+      *) exec npm "$@" ;; esac
     flock "$0" sh -c 'test -d "$0" || npm "$@" --prefix "$0"' "$0-prefix" "$@"
-    cp -a "$0-prefix/." /usr/local`,
+    cp -a "$0-prefix/." "$4"`,
   scp: `for to; do :; done
     case $to in *:) ;; *) exec cp -r "../$(echo "$2" | tr : /)" "$to" ;; esac
     for file; do case $file in -r | *:) ;; *) cp -r "$file" "../\${to%:}/" ;; esac; done`,

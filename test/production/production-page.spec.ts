@@ -132,6 +132,17 @@ describe.skipIf(!canBootMachines)('the production page', { timeout: 600_000 }, (
     await expectInstalledList(['a', 'b', 'c']);
   });
 
+  it('upgrades a member from a separate directory', async () => {
+    const commands = commandsOf('Upgrade');
+    expect(commands.findIndex((line) => line.includes('systemctl stop'))).toBeGreaterThan(
+      commands.findLastIndex((line) => line.includes('npm install')),
+    );
+    await run(...commands);
+    await machines.get('a.example')!.ready!();
+    await run('sudo test -x /usr/local/conclave-previous/bin/conclave # on a.example');
+    await run('conclave --endpoints a.example:2379 put upgraded yes');
+  });
+
   it("does not install another member's folder", async () => {
     await run('scp -r conclave-cluster/members/b a.example:');
     await expect(run('sudo sh b/install.sh # on a.example')).rejects.toThrow('another member is installed');
