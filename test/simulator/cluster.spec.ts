@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { readdirSync, readFileSync } from 'node:fs';
+import { noLifecycleEvents } from './lifecycle/lifecycle-profile.js';
 import { optionsOf, parseScenario } from './scenario.js';
 import { shrink } from './shrink.js';
 import { plantedBugs } from './planted/planted-bugs.js';
@@ -54,6 +55,21 @@ describe('clusters in the simulator', () => {
       if (result.violation !== undefined) expect.fail(reportOf(result));
       changing.push(result);
     }
+  });
+
+  it('finds nothing in the life of a cluster, from one voter to three and back', async () => {
+    const options = optionsFrom('lifecycle');
+    // These seeds have every event between them, except for an undetected old disk that ends a run.
+    const seeds = [3, 9];
+    for (let count = 0; count < (isFull ? 300 : 1); count++) seeds.push(firstSeed + count);
+    const happened = new Set(['undetectedOldDisks']);
+    for (const seed of seeds) {
+      const result = await runSeed(seed, options);
+      if (result.violation !== undefined) expect.fail(reportOf(result));
+      for (const [kind, count] of Object.entries(result.lifecycle))
+        if ((count as number) > 0) happened.add(kind);
+    }
+    expect([...happened].sort()).toEqual(Object.keys(noLifecycleEvents()).sort());
   });
 
   it('has had all kinds of faults there, and work that they could disturb', () => {

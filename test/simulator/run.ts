@@ -1,6 +1,7 @@
 import { type FaultCounts } from './world/storage-faults.js';
 import { type JobCounts } from './checks/job-check.js';
 import { type HoldCounts } from './holds/hold-fleet.js';
+import { type LifecycleCounts } from './lifecycle/lifecycle-profile.js';
 import { type PlantedBug } from './planted/planted-bug.js';
 import { type NetworkCounts } from './network/network-counts.js';
 import { type Profile } from './world/profile.js';
@@ -43,6 +44,7 @@ export interface RunResult {
   readonly workers: WorkerCounts;
   readonly jobs: JobCounts;
   readonly holds: HoldCounts;
+  readonly lifecycle: LifecycleCounts;
   readonly virtualMs: number;
   /** The number of calls that the linearizability checker judged. It knows nothing but these calls. */
   readonly witnessed: number;
@@ -81,6 +83,7 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<R
     workers: world.workforce?.count() ?? world.workerCounts,
     jobs: world.jobs?.count() ?? {},
     holds: world.holds?.count() ?? {},
+    lifecycle: world.lifecycleCounts,
     virtualMs: schedule.now,
     witnessed: world.history.length,
     isUndecided: world.isUndecided,

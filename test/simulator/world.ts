@@ -12,6 +12,7 @@ import { KvClient } from './clients/kv-client.js';
 import { LeaseBook, LeaseClient } from './clients/lease-client.js';
 import { WatchClient } from './clients/watch-client.js';
 import { WitnessClient } from './clients/witness-client.js';
+import { type PeerMessage } from '../../apps/server/src/engine/replica/peer-message.js';
 import { BehaviorSubject } from 'rxjs';
 import { judgeStore, type StoreCall } from '../linearizability/store-checker.js';
 import { FinalChecks } from './final-checks.js';
@@ -19,6 +20,9 @@ import { HoldFleet } from './holds/hold-fleet.js';
 import { drawHolds } from './holds/hold-profile.js';
 import { JobFleet } from './jobs/job-fleet.js';
 import { drawJobs } from './jobs/job-profile.js';
+import { Lifecycle } from './lifecycle/lifecycle.js';
+import { LifecycleCheck, UndetectedOldDisk } from './lifecycle/lifecycle-check.js';
+import { drawLifecycle, noLifecycleEvents } from './lifecycle/lifecycle-profile.js';
 import { DamagedMember } from './liveness/damaged-member.js';
 import { SickMember } from './liveness/sick-member.js';
 import { Network } from './network/network.js';
@@ -49,6 +53,7 @@ export class World {
   readonly oracle: Oracle;
   readonly counts = noFaults();
   readonly networkCounts = noNetworkFaults();
+  readonly lifecycleCounts = noLifecycleEvents();
   readonly schedule: Schedule;
   /** All members that ever existed, by number. */
   readonly members: Member[];
@@ -69,6 +74,9 @@ export class World {
   private readonly network: Network | undefined;
   private readonly sickMember: SickMember | undefined;
   private readonly damage: DamagedMember | undefined;
+  private readonly lifecycleCheck: LifecycleCheck | undefined;
+  private readonly lifecycle: Lifecycle | undefined;
+  private trouble: Trouble | undefined;
   private readonly kvClients: KvClient[];
   private readonly leaseClients: LeaseClient[];
   private readonly witnesses: WitnessClient[];
@@ -92,11 +100,13 @@ export class World {
     const fate = (this.fate = new Fate(seed));
     const { members: count = 1 } = options;
     const drawn = count === 1 ? drawProfile(fate) : drawClusterProfile(fate, count);
-    const profile = (this.profile = { ...drawn, ...options.profile });
-    this.identities = new Identities(count);
+    const life = options.profile?.hasLifecycle === true ? drawLifecycle(fate) : undefined;
+    const profile = (this.profile = { ...drawn, ...life, ...options.profile });
+    this.identities = new Identities(life === undefined ? count : 1);
     const { founders } = this.identities;
     const log = (this.log = new CommittedLog(new Configuration(founders.map(({ id }) => id))));
     this.raftCheck = new RaftCheck(log);
+    this.lifecycleCheck = life && new LifecycleCheck(log, this.lifecycleCounts);
     this.trace = new Trace(options.print);
     const schedule = (this.schedule = new Schedule(fate, this.trace, profile.shufflesTies));
     log.compactsByItself = profile.autoCompactionMs > 0;
@@ -104,7 +114,7 @@ export class World {
       log.historyCheck = new HistoryCheck(schedule, profile.network.clockDrift);
     log.term = () => this.raftCheck.term;
     this.oracle = new Oracle(log, count === 1);
-    this.network = count === 1 ? undefined : this.makeNetwork(count);
+    this.network = count === 1 ? undefined : this.makeNetwork(founders.length);
     this.members = founders.map((identity) => this.makeMember(identity, true));
     const { network } = profile;
     this.leaseCheck = new LeaseCheck(schedule, slackOf(profile), electionMs, network.clockDrift);
@@ -129,6 +139,7 @@ export class World {
     this.auditor = new Auditor(parts, profile.auditEveryMs, 33);
     this.rights = new RightsClient(parts, profile.rightsEveryMs, 34);
     this.administrators = this.makeAdministrators(parts);
+    this.lifecycle = this.makeLifecycle(parts);
     const workerParts = this.workerParts(parts);
     this.workforce = profile.workers.workers > 0 ? new Workforce(workerParts) : undefined;
     const holds = profile.hasHolds === true ? drawHolds(fate) : undefined;
@@ -141,7 +152,16 @@ export class World {
   }
 
   async play(): Promise<void> {
-    const { members, schedule, profile, network } = this;
+    try {
+      await this.playToEnd();
+    } catch (error) {
+      if (!(error instanceof UndetectedOldDisk)) throw error;
+      this.lifecycleCounts.undetectedOldDisks++;
+    }
+  }
+
+  private async playToEnd(): Promise<void> {
+    const { members, schedule, profile } = this;
     for (const member of members) this.begin(member);
     const { configuration } = this.log;
     configuration.onAdded = (id) => this.addLater(id);
@@ -156,18 +176,15 @@ export class World {
     const machines = new MachineTrouble({ ...this, fate: this.fate, profile, operator: this.operator });
     // These faults are scheduled in advance, and could strike a second member while one is sick.
     if (this.sickMember === undefined) machines.start();
-    const trouble = this.makeTrouble();
+    const trouble = (this.trouble = this.makeTrouble());
     trouble?.start();
     configuration.onJoint = (leaving) =>
       trouble?.ambush(members.filter(({ id }) => leaving.has(id)).map(({ number }) => number));
     for (const each of this.administrators) each.start();
     const isWorkDone = (): boolean => this.taken > profile.operations || schedule.now >= profile.lastsMs;
-    await this.until('the operations are done', isWorkDone);
-    schedule.note('nothing breaks any more');
-    trouble?.stop();
+    await (this.lifecycle?.run() ?? this.until('the operations are done', isWorkDone));
+    this.heal();
     for (const each of [...this.administrators, this.auditor, this.rights]) each.stop();
-    if (network !== undefined) network.isCalm = true;
-    for (const member of members) member.calmDown();
     if (this.sickMember !== undefined) await this.sickMember.run();
     this.isCalm = true;
     this.leaseCheck.isLenient = false;
@@ -194,6 +211,13 @@ export class World {
     // No member can serve a watch across a row that all of them have lost.
     for (const client of this.watchClients) client.end();
     await this.damage.damageAll();
+  }
+
+  private heal(): void {
+    this.schedule.note('nothing breaks any more');
+    this.trouble?.stop();
+    if (this.network !== undefined) this.network.isCalm = true;
+    for (const member of this.members) member.calmDown();
   }
 
   /** Checks K1 a second time, only from the calls and answers of clients. */
@@ -227,8 +251,11 @@ export class World {
 
   private makeNetwork(count: number): Network {
     const { fate, schedule, networkCounts: counts, raftCheck } = this;
-    const onSent = (from: number, message: { readonly kind: string; readonly term: number }): void => {
+    const onSent = (from: number, message: PeerMessage): void => {
+      const member = this.members[from - 1];
+      if (member.isExcluded) return;
       try {
+        this.lifecycleCheck?.sent(member, message);
         raftCheck.sent(from, message);
       } catch (error) {
         schedule.fail(error);
@@ -254,7 +281,7 @@ export class World {
       const member = this.makeMember(this.identities.add(id), false);
       members.push(member);
       this.tellEndpoints();
-      if (this.isCalm) member.calmDown();
+      if (this.isCalm || (this.lifecycle !== undefined && network?.isCalm === true)) member.calmDown();
       this.begin(member);
     });
   }
@@ -284,6 +311,7 @@ export class World {
       network,
       clock,
       log,
+      lifecycleCheck: this.lifecycleCheck,
       counts,
       planted: options.planted,
       crashAt: options.crashAt,
@@ -293,7 +321,8 @@ export class World {
   private makeWitnesses(parts: ClientParts): WitnessClient[] {
     const { fate, profile, history, network } = this;
     const isWide = fate.chance(0.5, 'wide witnesses', 0, 0);
-    const clients = network === undefined ? [] : [41, 42, 43];
+    // Their checker cannot follow a history that is cut back.
+    const clients = network === undefined || profile.lifecycle?.recovers === true ? [] : [41, 42, 43];
     return clients.map((client) => new WitnessClient(parts, profile.thinkMs, client, isWide, history));
   }
 
@@ -303,6 +332,15 @@ export class World {
     const all = [31, 32].map((client) => new Administrator(given, client));
     for (const each of all) each.all = all;
     return all;
+  }
+
+  private makeLifecycle(parts: ClientParts): Lifecycle | undefined {
+    const { network, lifecycleCheck: check, lifecycleCounts: counts, raftCheck, auditor } = this;
+    const profile = this.profile.lifecycle;
+    if (profile === undefined || check === undefined) return undefined;
+    if (network === undefined) throw new Error('a lifecycle needs a network; pass --members=3');
+    const heal = (): void => this.heal();
+    return new Lifecycle({ ...parts, profile, counts, check, raftCheck, auditor, network, heal });
   }
 
   private workerParts(parts: ClientParts): WorkforceParts {
@@ -352,6 +390,7 @@ export class World {
   private connectionsBreak(member: Member): void {
     for (const client of this.clients) client.broken(member);
     this.operator.broken(member);
+    this.lifecycle?.broken(member);
     this.workforce?.broken(member);
     this.jobs?.broken(member);
     this.holds?.broken(member);

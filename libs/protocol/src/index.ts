@@ -25,4 +25,5 @@ export { MalformedMessageError } from './wire-reader.js';
 export { hasRandomPassword, withRandomPassword } from './random-password.js';
 export { addressNumber } from './address-number.js';
 export * from './cluster-time.js';
+export { keepQuorumMetadata } from './keep-quorum.js';
 export { learnerFirstMetadata } from './learner-first.js';

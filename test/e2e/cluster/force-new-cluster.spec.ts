@@ -35,7 +35,9 @@ it('a survivor goes on alone with all that was acknowledged, refuses the others,
 
   // A former member that returns is told that it was removed.
   expect(await lost[0]!.startExpectingEnd()).toBe(0);
-  expect(lost[0]!.output).toContain('was removed from the cluster');
+  expect(lost[0]!.output).toMatch(
+    /was removed from the cluster by a forced recovery.* Keep its data directory/,
+  );
 
   // The flag is left over from now on.
   await survivor.stop('SIGTERM');

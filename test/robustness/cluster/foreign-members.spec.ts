@@ -119,7 +119,7 @@ describe('a data directory that is used twice', () => {
     );
     const term = await termOf(loaded.cluster, original);
     await traffic.progress(400, 'writes while a copy runs');
-    const told = /"level":"error".*runs twice: at the peer URLs .*remove its data directory/;
+    const told = /"level":"error".*runs twice: at the peer URLs .*Stop the copy/;
     await vi.waitFor(() => expect(copy.output).toMatch(told), { timeout: 30_000, interval: 50 });
     for (const member of cluster.members.filter((each) => each !== original)) {
       await untilWarned(member, /rejected another member: member [0-9a-f]+ runs twice/);

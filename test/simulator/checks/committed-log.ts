@@ -17,6 +17,7 @@ export const foundingIndex = 1;
 
 /** One entry of the committed log, and the state of the world after it. */
 export interface Committed {
+  readonly kind: Entry['kind'];
   readonly term: number;
   /** The newest term with a leader when the entry was first applied. */
   readonly seenInTerm: number;
@@ -68,7 +69,7 @@ export interface LeaseWatcher {
  * the empty store.
  */
 export class CommittedLog {
-  readonly model = new Model();
+  model = new Model();
   private readonly rights = new RightsLog();
   readonly entries: Committed[] = [];
   readonly leases = new Map<bigint, LeaseLife[]>();
@@ -91,6 +92,7 @@ export class CommittedLog {
     for (let index = 0; index <= foundingIndex; index++) {
       const term = index;
       this.entries.push({
+        kind: 'normal',
         term,
         seenInTerm: term,
         data,
@@ -157,6 +159,18 @@ export class CommittedLog {
     else this.add(entry, result);
   }
 
+  /** Forgets the entries after `last`, which a forced recovery has lost. The world must have no leases or users. */
+  truncateAfter(last: number): void {
+    const kept = this.entries.slice(0, last + 1).map((entry, index) => ({ ...entry, index }));
+    this.entries.length = last + 1;
+    this.model = new Model();
+    for (const entry of kept) {
+      if (entry.kind === 'normal' && entry.data.length > 0)
+        this.model.apply(modelCommand(decodeCommand(entry.data), entry));
+    }
+    this.configuration.rebuild(kept.filter(({ kind, raw }) => kind === 'config' && raw?.error === undefined));
+  }
+
   /** True when the lease was in this state after at least one entry from `first` to `last`. */
   leaseWas(id: bigint, state: 'alive' | 'gone', first: number, last: number): boolean {
     for (let index = first; index <= last; index++) {
@@ -193,6 +207,7 @@ export class CommittedLog {
     const { compacted, isOutOfSpace } = this.model;
     const raw = { ...result, body: Uint8Array.from(joined(result.body)) };
     this.entries.push({
+      kind: entry.kind,
       term: entry.term,
       seenInTerm: this.term(),
       data,

@@ -23,8 +23,18 @@ export class Configuration {
   private outgoing: ReadonlySet<bigint> | undefined;
   private readonly leaving = new Set<bigint>();
 
-  constructor(founders: readonly bigint[]) {
+  constructor(private readonly founders: readonly bigint[]) {
     this.voters = new Set(founders);
+  }
+
+  /** Returns to the result of these changes, without calling back. The last must not begin a joint configuration. */
+  rebuild(changes: readonly { readonly data: Uint8Array; readonly index: number }[]): void {
+    const rebuilt = new Configuration(this.founders);
+    for (const { data, index } of changes) rebuilt.apply(data, index);
+    for (const members of [this.voters, this.learners, this.removed]) members.clear();
+    for (const id of rebuilt.voters) this.voters.add(id);
+    for (const id of rebuilt.learners) this.learners.add(id);
+    for (const [id, index] of rebuilt.removed) this.removed.set(id, index);
   }
 
   /** In a joint configuration, decisions need a majority of the former and of the future voters. */

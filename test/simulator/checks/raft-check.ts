@@ -54,6 +54,18 @@ export class RaftCheck {
     return this.leaders.size;
   }
 
+  /** The member's disk has returned to an earlier state, and with it its term. */
+  forgetTerm(member: number): void {
+    this.terms.delete(member);
+  }
+
+  /** A forced recovery begins another history, which can reuse the terms and indexes of the old one. */
+  reset(): void {
+    this.leader = this.term = this.commit = 0;
+    for (const known of [this.leaders, this.votes, this.terms, this.known, this.sentTerms]) known.clear();
+    this.sentChanges = [];
+  }
+
   /** A message leaves member `from`. */
   sent(from: number, message: { readonly kind: string; readonly term: number }): void {
     if (!isRaft.has(message.kind)) return;

@@ -44,6 +44,11 @@ export class Auditor {
     this.isOver = true;
   }
 
+  /** A forced recovery reuses the revisions that it loses. */
+  forgetHashes(): void {
+    this.hashes.clear();
+  }
+
   broken(member: Member): void {
     this.connection.broken(member);
   }

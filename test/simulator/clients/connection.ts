@@ -87,7 +87,7 @@ export class Connection {
     const { command } = request;
     const { boot } = member;
     if (command !== undefined) log.propose(boot, command.kind, command.payload, invocation);
-    const context = requestContext(user);
+    const context = { ...requestContext(user), allowsLearnerFirst: request.allowsLearnerFirst === true };
     member.enter(() => {
       let isInCall = true;
       method.call(request.bytes, context, (error, response) => {

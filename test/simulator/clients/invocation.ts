@@ -8,6 +8,8 @@ import { type Model } from '../model/model.js';
 export interface Request {
   /** The path of the method. */
   readonly path: string;
+  /** The metadata with which `conclave member add` lets a second voter join as a learner. */
+  readonly allowsLearnerFirst?: boolean;
   readonly bytes: Uint8Array;
   readonly label: string;
   /** For commands: the kind and payload with which the request appears in the log. */

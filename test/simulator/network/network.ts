@@ -1,3 +1,4 @@
+import { type Removal } from '../../../apps/server/src/engine/apply/cluster-state.js';
 import { type PeerMessage } from '../../../apps/server/src/engine/replica/peer-message.js';
 import { type MemberCondition } from '../../../apps/server/src/engine/replica/peer-transport.js';
 import { type Fate } from '../world/fate.js';
@@ -16,7 +17,7 @@ export interface Endpoint {
   sendFailed(member: number): void;
   unreachable(member: number): void;
   /** Another member says that this one was removed. */
-  toldRemoved(): void;
+  toldRemoved(removal: Removal): void;
   reportCondition(respond: (condition: MemberCondition) => void): void;
   takeSnapshot(state: CarriedSnapshot, done: (error: Error | undefined) => void): void;
 }
@@ -129,9 +130,10 @@ export class Network {
   }
 
   /** A removed member learns of its removal when it connects to another one. */
-  tellRemoved(from: number, to: number): void {
+  tellRemoved(from: number, to: number, removal: Removal): void {
     this.later('removal', from, to, `${from} tells ${to} that it was removed`, () => {
-      if (this.link(from, to).cuts + this.link(to, from).cuts === 0) this.endpoints.get(to)?.toldRemoved();
+      if (this.link(from, to).cuts + this.link(to, from).cuts === 0)
+        this.endpoints.get(to)?.toldRemoved(removal);
     });
   }
 

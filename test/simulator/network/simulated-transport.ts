@@ -1,4 +1,5 @@
 import { type Identities } from '../world/identity.js';
+import { type Removal } from '../../../apps/server/src/engine/apply/cluster-state.js';
 import { newestCommandFormat } from '../../../apps/server/src/engine/apply/command.js';
 import { type MemberId } from '../../../apps/server/src/engine/raft/message.js';
 import { type PeerMessage } from '../../../apps/server/src/engine/replica/peer-message.js';
@@ -30,6 +31,8 @@ export interface TransportParts {
   readonly acquainted: readonly MemberId[];
   /** Called when a snapshot at `index` has arrived. */
   readonly onSnapshot: (index: number) => void;
+  /** Called before the engine gets a message. */
+  readonly onArrival: (message: PeerMessage) => void;
 }
 
 /** The transport of one process on the simulated network. */
@@ -40,7 +43,7 @@ export class SimulatedTransport implements PeerTransport, Endpoint {
   onSendFailed: PeerTransport['onSendFailed'];
   onRemoved: PeerTransport['onRemoved'];
 
-  isRemoved: PeerTransport['isRemoved'];
+  removalOf: PeerTransport['removalOf'];
   condition: PeerTransport['condition'];
 
   private received = 0;
@@ -128,7 +131,9 @@ export class SimulatedTransport implements PeerTransport, Endpoint {
 
   arrive(message: PeerMessage): void {
     this.parts.gate.pass(() => {
-      if (this.hears(message.from)) this.onMessage?.(message);
+      if (!this.hears(message.from)) return;
+      this.parts.onArrival(message);
+      this.onMessage?.(message);
     });
   }
 
@@ -136,8 +141,8 @@ export class SimulatedTransport implements PeerTransport, Endpoint {
     this.parts.gate.pass(() => this.hears(this.idOf(member)));
   }
 
-  toldRemoved(): void {
-    this.parts.gate.pass(() => this.onRemoved?.());
+  toldRemoved(removal: Removal): void {
+    this.parts.gate.pass(() => this.onRemoved?.(removal));
   }
 
   takeSnapshot(state: CarriedSnapshot, done: (error: Error | undefined) => void): void {
@@ -182,7 +187,8 @@ export class SimulatedTransport implements PeerTransport, Endpoint {
     const { network, member, identities } = this.parts;
     const isFormer = this.wasRemoved(from);
     const sender = identities.numberOf(from);
-    if (isFormer && sender !== undefined) network.tellRemoved(member, sender);
+    if (isFormer && sender !== undefined)
+      network.tellRemoved(member, sender, this.removalOf?.(from) ?? 'requested');
     if (!isFormer && !this.peers.has(from)) this.strangers.add(from);
     return !isFormer;
   }
@@ -192,7 +198,7 @@ export class SimulatedTransport implements PeerTransport, Endpoint {
   }
 
   private wasRemoved(id: MemberId): boolean {
-    return !this.peers.has(id) && (this.former.has(id) || this.isRemoved?.(id) === true);
+    return !this.peers.has(id) && (this.former.has(id) || this.removalOf?.(id) !== undefined);
   }
 
   private idOf(member: number): MemberId {

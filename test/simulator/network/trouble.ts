@@ -42,7 +42,7 @@ export class Trouble {
     const pause = fate.below(2_000 * profile.troubleEveryMs, 'time to trouble', 0, number) / 1000;
     schedule.after(pause, 'trouble is due', () => {
       if (this.isOver) return;
-      this.make(number);
+      if (this.parts.members.length > 1) this.make(number);
       this.start();
     });
   }

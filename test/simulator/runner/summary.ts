@@ -30,6 +30,7 @@ export class Summary {
     this.count('workers', result.workers);
     this.count('jobs', result.jobs);
     this.count('holds', result.holds);
+    this.count('lifecycle', result.lifecycle);
   }
 
   get failures(): number {

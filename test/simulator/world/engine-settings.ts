@@ -3,6 +3,8 @@ import { type Identity } from './identity.js';
 import { type Profile } from './profile.js';
 
 export const electionMs = 1_000;
+/** A member continues after a failed write there, so it gets no storage faults. */
+export const promotionDirectory = '/promotion';
 
 /** The options of a member's engine. */
 export function engineOptions(profile: Profile, own: Identity, founders: readonly Identity[]): EngineOptions {
@@ -32,5 +34,10 @@ export function engineOptions(profile: Profile, own: Identity, founders: readonl
     walBatchBytes: profile.batchBytes,
     retainedEntries: profile.retainedEntries,
     maxRetainedEntries: 2 * profile.retainedEntries,
+    ...(profile.lifecycle && {
+      promotesLearners: profile.lifecycle.promotion === 'automatic',
+      promotionFile: `${promotionDirectory}/promotion.json`,
+      quarantineFile: '/data/quarantine',
+    }),
   };
 }

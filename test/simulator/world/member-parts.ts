@@ -1,6 +1,7 @@
 import { type Engine } from '../../../apps/server/src/engine/engine.js';
 import { type SimulatedDisk } from '../../../apps/server/src/engine/platform/simulated-disk.js';
 import { type CommittedLog } from '../checks/committed-log.js';
+import { type LifecycleCheck } from '../lifecycle/lifecycle-check.js';
 import { type Network } from '../network/network.js';
 import { type SimulatedTransport } from '../network/simulated-transport.js';
 import { type PlantedBug } from '../planted/planted-bug.js';
@@ -25,6 +26,7 @@ export interface MemberParts {
   readonly network: Network | undefined;
   readonly clock: ClockError;
   readonly log: CommittedLog;
+  readonly lifecycleCheck: LifecycleCheck | undefined;
   readonly counts: FaultCounts;
   readonly planted: PlantedBug | undefined;
   /** The effect of the first crash. Drawn when undefined. */

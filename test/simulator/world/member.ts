@@ -1,7 +1,9 @@
 import { createEngine, type Engine } from '../../../apps/server/src/engine/engine.js';
+import { type QuarantineError } from '../../../apps/server/src/engine/engine-quarantine.js';
 import { type EnginePlatform } from '../../../apps/server/src/engine/engine-storage.js';
 import { quickPasswords } from '../../../apps/server/src/engine/auth/testing/quick-passwords.js';
 import { type Backend } from '../../../apps/server/src/engine/backend/backend.js';
+import { type MemoryBackend } from '../../../apps/server/src/engine/backend/memory-backend.js';
 import { SimulatedDisk, type DiskEffect } from '../../../apps/server/src/engine/platform/simulated-disk.js';
 import { DiskModel } from '../../../apps/server/src/engine/platform/simulated-disk-model.js';
 import { NoPeers, type PeerTransport } from '../../../apps/server/src/engine/replica/peer-transport.js';
@@ -10,7 +12,7 @@ import { checkExpiryTerm } from '../checks/expiry-check.js';
 import { MemberLog } from '../checks/member-log.js';
 import { SimulatedTransport } from '../network/simulated-transport.js';
 import { spoolDirectory } from '../network/state-transfer.js';
-import { engineOptions } from './engine-settings.js';
+import { engineOptions, promotionDirectory } from './engine-settings.js';
 import { watchBoot } from './boot.js';
 import { Gate } from './gate.js';
 import { type MemberParts, type Process } from './member-parts.js';
@@ -21,14 +23,21 @@ import { SimulatedStore, type StoreOwner } from './simulated-store.js';
 import { isNoSpace, StorageFaults } from './storage-faults.js';
 import { gaveUp, Violation } from './violation.js';
 
+export interface DiskSnapshot {
+  readonly files: DiskModel;
+  readonly store: MemoryBackend;
+}
+
 /** One member. This class starts it, breaks it, and starts it again. */
 export class Member {
   wallOffsetMs = 0;
   /**
-   * Why the member never runs again: the cluster removed it, or its disk was lost together with everything
-   * that it had promised.
+   * Why the member is not restarted: the cluster removed it, its disk was lost together with everything that it
+   * had promised, it rejects its outdated disk, or its machine is off.
    */
-  gone: 'removed' | 'wiped' | undefined;
+  gone: 'removed' | 'wiped' | 'quarantined' | 'off' | undefined;
+  /** True when a forced recovery has excluded the member. It has another history, and gets no clients. */
+  isExcluded = false;
   readonly points: CrashPoints;
   readonly faults: StorageFaults;
   readonly log: MemberLog;
@@ -43,6 +52,7 @@ export class Member {
   /** True when the disk was limited while the process ran, even if there is room now. */
   private wasLimited = false;
   private stalls = 0;
+  private forcesNewCluster = false;
   /** Distinguishes the fates of members. */
   private readonly place: number;
 
@@ -118,7 +128,7 @@ export class Member {
   }
 
   start(): void {
-    if (this.gone !== undefined) return;
+    if (this.gone !== undefined || this.process !== undefined) return;
     const { parts } = this;
     const { schedule, fate } = parts;
     const number = this.place + ++this.processes;
@@ -153,7 +163,8 @@ export class Member {
     this.process = process;
     disk.onEffect = () => this.beforeEffect(process);
     disk.faultOf = (effect) => {
-      if (effect.path.startsWith(spoolDirectory)) return undefined;
+      if (effect.path.startsWith(spoolDirectory) || effect.path.startsWith(promotionDirectory))
+        return undefined;
       const fault = this.faults.faultOf(effect, number);
       // A failed write there is not fatal: the snapshot that is copied for another member is dropped.
       if (fault?.kind === 'error' && !effect.path.includes('/spool/')) {
@@ -169,7 +180,8 @@ export class Member {
       parts.isFounder ? parts.identities.founders : [],
     );
     const transport: PeerTransport = process.transport ?? new NoPeers();
-    createEngine(options, this.platform(process), transport).then(
+    const { forcesNewCluster } = this;
+    createEngine({ ...options, forcesNewCluster }, this.platform(process), transport).then(
       (engine) => this.opened(process, engine),
       (error: unknown) => this.refusedToStart(process, error),
     );
@@ -220,6 +232,34 @@ export class Member {
   retire(): void {
     this.gone = 'removed';
     this.crash('stop');
+  }
+
+  switchOff(): void {
+    this.gone ??= 'off';
+    this.crash('power');
+  }
+
+  switchOn(): void {
+    this.gone = undefined;
+    this.start();
+  }
+
+  /** Starts the member with `--force-new-cluster`, until a start has succeeded. */
+  recover(): void {
+    this.forcesNewCluster = true;
+    this.switchOn();
+  }
+
+  /** A snapshot of the running member's disk. */
+  snapshotDisk(): DiskSnapshot {
+    return { files: this.process!.disk.model.clone(), store: this.store.snapshot() };
+  }
+
+  /** The machine restarts with the disk of an earlier time. */
+  restoreDisk({ files, store }: DiskSnapshot): void {
+    this.crash('power');
+    this.files = files;
+    this.store.restore(store);
   }
 
   /** Ends the process in order. */
@@ -274,6 +314,7 @@ export class Member {
       // waits until they call.
       acquainted: this.processes === 1 ? this.acquaintances : [],
       onSnapshot: (index) => this.log.received(index),
+      onArrival: (message) => this.parts.lifecycleCheck?.arrives(this, message),
     });
   }
 
@@ -311,15 +352,21 @@ export class Member {
     return {
       clock: planted?.clock?.(clock) ?? clock,
       disk: planted?.disk?.(disk) ?? disk,
-      random: watchBoot(fate.draw('engine', process.number), (boot) => (process.boot = boot)),
+      random: watchBoot(
+        fate.draw('engine', process.number),
+        (boot) => (process.boot = boot),
+        () => this.forcesNewCluster,
+      ),
       logger: silentLogger,
       passwords: quickPasswords,
       meter: silentMeter,
       openBackend: (directory) => this.openStore(process, directory),
       lockDirectory: () => Promise.resolve({ release: () => Promise.resolve() }),
       onApplied: (entry, result) => {
+        if (this.isExcluded) return;
         const store = process.engine?.snapshotSource.backend;
         this.check(() => {
+          this.parts.lifecycleCheck?.applies(this, entry);
           if (store !== undefined) checkExpiryTerm(entry, this.parts.log, store);
           this.log.appliedEntry(entry, result);
         });
@@ -340,7 +387,7 @@ export class Member {
     };
     const snapshots = { disk, directory, logger: silentLogger };
     const backend = await this.store.open(owner, { clock, snapshots });
-    this.check(() => this.log.restarted(backend.applied.index));
+    if (!this.isExcluded) this.check(() => this.log.restarted(backend.applied.index));
     return backend;
   }
 
@@ -359,11 +406,13 @@ export class Member {
   private opened(process: Process, engine: Engine): void {
     if (process !== this.process) return;
     process.engine = engine;
+    this.forcesNewCluster = false;
+    this.check(() => this.parts.lifecycleCheck?.opened(this));
     this.parts.schedule.note(`${this.prefix}process ${this.processes} has opened its storage`);
     void engine.failed.then((error) => this.failed(process, error));
     // In a cluster, clients connect as soon as the port is open, even without a leader.
     if (this.parts.network === undefined) void engine.ready.then(() => this.ready(process));
-    else this.ready(process);
+    else if (!this.isExcluded) this.ready(process);
   }
 
   private ready(process: Process): void {
@@ -378,7 +427,8 @@ export class Member {
   private failed(process: Process, error: Error): void {
     if (process !== this.process) return;
     this.parts.schedule.note(`${this.prefix}process ${this.processes} gives up: ${error.message}`);
-    if (error.name === 'MemberRemovedError') this.leaves();
+    if (error.name === 'MemberRemovedError') this.leaves(error);
+    else if (this.isQuarantine(error)) this.checkQuarantine(error);
     else if (!this.faults.isFatal) {
       this.parts.schedule.fail(gaveUp('gave up although its storage works', error));
     }
@@ -386,18 +436,35 @@ export class Member {
   }
 
   /** Checks R13: only a removed member ends by itself. */
-  private leaves(): void {
-    const { log, schedule, identity } = this.parts;
+  private leaves(error: Error): void {
+    const { log, schedule, identity, lifecycleCheck } = this.parts;
     this.gone = 'removed';
+    if (this.isExcluded) this.check(() => lifecycleCheck?.excludedMemberExits(this, error));
     if (log.configuration.removed.has(this.id)) return;
     schedule.fail(new Violation('R13', `${identity.name} was not removed, but goes`));
+  }
+
+  /** Other worlds have no old disks, so there a quarantine fails like any other exit. */
+  private isQuarantine(error: unknown): error is QuarantineError {
+    return (
+      this.parts.lifecycleCheck !== undefined && error instanceof Error && error.name === 'QuarantineError'
+    );
+  }
+
+  private checkQuarantine(error: Error): void {
+    this.check(() =>
+      this.parts.lifecycleCheck?.quarantined(this, error, this.faults.isFatal || this.wasLimited),
+    );
   }
 
   private refusedToStart(process: Process, error: unknown): void {
     if (process !== this.process) return;
     const reason = error instanceof Error ? error.message : String(error);
     this.parts.schedule.note(`${this.prefix}process ${this.processes} does not start: ${reason}`);
-    if (!this.makesRoom(error) && !this.faults.isFatal) {
+    if (this.isQuarantine(error)) {
+      this.checkQuarantine(error);
+      this.gone = 'quarantined';
+    } else if (!this.makesRoom(error) && !this.faults.isFatal) {
       this.parts.schedule.fail(gaveUp('does not start again', error));
     }
     this.crash('stop');

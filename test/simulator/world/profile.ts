@@ -1,3 +1,4 @@
+import { type LifecycleProfile } from '../lifecycle/lifecycle-profile.js';
 import { drawNetwork, quietNetwork, type NetworkProfile } from '../network/network-profile.js';
 import { drawWorkers, noWorkers, type WorkerProfile } from '../workers/worker-profile.js';
 import { type Fate } from './fate.js';
@@ -55,6 +56,10 @@ export interface Profile {
   readonly hasSickMember?: boolean;
   /** True when members scan their data, and bits flip after the final checks. No drawn world has that. */
   readonly hasDamage?: boolean;
+  /** True when the cluster begins with one voter, grows, and shrinks again. No drawn world does. */
+  readonly hasLifecycle?: boolean;
+  /** Drawn for a world with `hasLifecycle`. */
+  readonly lifecycle?: LifecycleProfile;
   /** A quota that the load outgrows, so that members compact early. No drawn world has one. */
   readonly quotaBytes?: number;
   /** Watch clients sometimes stop reading for up to this time. */

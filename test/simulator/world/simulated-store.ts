@@ -48,6 +48,16 @@ export class SimulatedStore {
     return this.backend?.applied.index ?? 0;
   }
 
+  /** The flushed rows, for a snapshot of the disk. The store must have been opened. */
+  snapshot(): MemoryBackend {
+    return this.backend!.clone();
+  }
+
+  /** The next process finds these rows. */
+  restore(snapshot: MemoryBackend): void {
+    this.backend = snapshot;
+  }
+
   /**
    * Opens the store of a new process. It holds the state at some boundary between the last flush and the last
    * entry.

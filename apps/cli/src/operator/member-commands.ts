@@ -13,6 +13,11 @@ interface PeerFlags {
   readonly learner?: boolean;
 }
 
+interface UpdateFlags {
+  readonly peerUrls: string[];
+  readonly force?: boolean;
+}
+
 export function addMemberCommands(program: Command, define: DefineCommand): void {
   const member = program.command('member').description('list, add and remove cluster members');
   const peerUrls = ['--peer-urls <list>', 'comma-separated peer URLs of the member', parseList] as const;
@@ -24,7 +29,8 @@ export function addMemberCommands(program: Command, define: DefineCommand): void
   define(member, 'promote', 'promote a learner to a voting member', promote).argument(...idOrName);
   define(member, 'update', 'change the peer URLs of a member', update)
     .argument(...idOrName)
-    .requiredOption(...peerUrls);
+    .requiredOption(...peerUrls)
+    .option('--force', 'update a running voter even if the cluster loses its quorum');
   define(member, 'remove', 'remove a member from the cluster', remove).argument(...idOrName);
   define(program, 'move-leader', 'transfer leadership to another member', moveLeader).argument(...idOrName);
 }
@@ -103,10 +109,22 @@ async function promote(session: OperatorSession, idOrName: string): Promise<void
   session.show({ id: hexId(id) }, [`member ${hexId(id)} promoted`]);
 }
 
-async function update(session: OperatorSession, idOrName: string, { peerUrls }: PeerFlags): Promise<void> {
+async function update(
+  session: OperatorSession,
+  idOrName: string,
+  { peerUrls, force = false }: UpdateFlags,
+): Promise<void> {
   const { id } = await findMember(session, idOrName);
-  await session.client.cluster.call('memberUpdate', { ID: id, peerURLs: peerUrls });
+  const options = force ? {} : await keepQuorum();
+  await session.client.cluster.call('memberUpdate', { ID: id, peerURLs: peerUrls }, options);
   session.show({ id: hexId(id), peerUrls }, [`member ${hexId(id)} updated`]);
+}
+
+/** Makes the server reject an update that would cut off a voter that the quorum needs. */
+async function keepQuorum(): Promise<InternalCallOptions> {
+  const { extraMetadata } = await import('@conclave/client/internal');
+  const { keepQuorumMetadata } = await import('@conclave/protocol');
+  return { [extraMetadata]: { [keepQuorumMetadata]: 'true' } };
 }
 
 async function remove(session: OperatorSession, idOrName: string): Promise<void> {

@@ -113,6 +113,7 @@ export function assemble(
     rejectedLogins: new RejectedLogins(machine.auth, clock),
     keyNotes: new KeyNotes(clients, (lease) => lessor.keysOf(lease)),
     askForClients: (member, request, timeoutMs) => transport.askForClients(member, request, timeoutMs),
+    peers: transport,
     roster,
     usage,
     header: new ResponseHeader(identity.clusterId, memberId, () => replica.term),

@@ -176,6 +176,32 @@ describe('the survivor of three members', () => {
     }
   });
 
+  it('records that the other members were forced out', async () => {
+    const cluster = await TestCluster.found(3);
+    const [left, other] = cluster.followers;
+    for (const member of cluster.members.values()) member.kill();
+    for (const forcesNewCluster of [true, false]) {
+      await cluster.restart(left, { forcesNewCluster });
+      await cluster.answered(cluster.put(left, 'alone'));
+      await left.flush();
+      expect(new ClusterState(left.engine!.snapshotSource.backend).removalOf(other.id)).toBe('forced');
+      left.kill();
+    }
+  });
+
+  it.each([1, 3])('adopts its peer URLs only if they are configured, with %i members', async (size) => {
+    const cluster = await TestCluster.found(size);
+    const left = cluster.member(1n);
+    const peerUrls = ['http://moved:2380'];
+    for (const adoptsPeerUrls of [false, true]) {
+      for (const member of cluster.members.values()) member.kill();
+      await cluster.restart(left, { forcesNewCluster: true, peerUrls, adoptsPeerUrls });
+      await cluster.answered(cluster.put(left, 'alone'));
+      const [{ peerURLs }] = new ClusterState(left.engine!.snapshotSource.backend).members;
+      expect(peerURLs).toEqual(adoptsPeerUrls ? peerUrls : [left.peerUrl]);
+    }
+  });
+
   it('needs data', async () => {
     const cluster = new TestCluster();
     const member = cluster.add(1n, 'http://peer-1');

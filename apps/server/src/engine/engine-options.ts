@@ -45,6 +45,10 @@ export interface EngineOptions {
   readonly forcesNewCluster?: boolean | undefined;
   /** Makes a forced new cluster raise its revision, as after a restore: by an amount, or to the time. */
   readonly forcedBump?: number | 'time' | undefined;
+  /** Makes a forced new cluster register `peerUrls`, because the survivor may have moved. */
+  readonly adoptsPeerUrls?: boolean | undefined;
+  /** Where the member records that its data must not rejoin the cluster. Without it, a restart forgets that. */
+  readonly quarantineFile?: string | undefined;
   /** Rejects to prevent the start. It runs before the log is opened, so no data has changed then. */
   readonly checkCluster?: ((stored: StoredCluster) => Promise<void>) | undefined;
   /** Default: no grace period and no changes. */

@@ -8,6 +8,7 @@ import { flushDurably, found, refound } from './engine-founding.js';
 import { StorageMismatchError } from './engine-errors.js';
 import { forceNewCluster } from './engine-forced-cluster.js';
 import { type EngineOptions, type StoredCluster } from './engine-options.js';
+import { Quarantine } from './engine-quarantine.js';
 import { type Clock } from './platform/clock.js';
 import { type Disk } from './platform/disk.js';
 import { type JsonWebTokens } from './platform/json-web-tokens.js';
@@ -66,7 +67,7 @@ export interface Storage {
  * Opens log and backend and checks that they belong together: the log must begin at or before the backend's
  * applied entry, and end at or behind it. No data is dropped to make them fit.
  *
- * @throws StorageMismatchError, WalError, BackendError, DiskError
+ * @throws StorageMismatchError, QuarantineError, WalError, BackendError, DiskError
  */
 export async function openStorage(options: EngineOptions, platform: EnginePlatform): Promise<Storage> {
   const lock = await platform.lockDirectory(options.directory);
@@ -75,6 +76,8 @@ export async function openStorage(options: EngineOptions, platform: EnginePlatfo
     while (opened.length > 0) await opened.pop()!.close();
   };
   try {
+    const quarantine = new Quarantine(options, platform.disk);
+    if (options.forcesNewCluster !== true) await quarantine.check();
     const backend = await platform.openBackend(`${options.directory}/db`, options.clusterId);
     opened.push(backend);
     checkBeforeStart(backend);
@@ -84,8 +87,10 @@ export async function openStorage(options: EngineOptions, platform: EnginePlatfo
     const identity = { clusterId: options.clusterId, memberId: options.memberId };
     let recovered = await recover(wal, backend, platform, options);
     if (options.forcesNewCluster === true) {
-      recovered = await forceNewCluster(wal, recovered, backend, platform, options.memberId);
+      const peerUrls = options.adoptsPeerUrls === true ? options.peerUrls : undefined;
+      recovered = await forceNewCluster(wal, recovered, backend, platform, options.memberId, peerUrls);
       if (options.forcedBump !== undefined) await prepareRaise(backend, recovered, options.forcedBump);
+      await quarantine.end();
     }
     wal.forgetRecovered();
     return { backend, wal, identity, recovered, close: closeAll };

@@ -8,10 +8,12 @@ import { BackendError } from './backend/backend-error.js';
 import { startError } from './damage/meta-checks.js';
 import { assemble, type ComponentsListener, type EngineComponents } from './engine-components.js';
 import { type EngineOptions } from './engine-options.js';
+import { Quarantine } from './engine-quarantine.js';
 import { observeEngine } from './engine-metrics.js';
 import { openStorage, type EnginePlatform, type Storage } from './engine-storage.js';
 import { rangeBounds } from './mvcc/range-bounds.js';
 import { isDamage } from './mvcc/storage-errors.js';
+import { isHistoryError } from './raft/history-errors.js';
 import { AutoCompaction } from './replica/auto-compaction.js';
 import { type Answerer } from './replica/leader-link.js';
 import { LeaseExpiry } from './replica/lease-expiry.js';
@@ -20,6 +22,7 @@ import { type Replica } from './replica/replica.js';
 import { RestoreCompletion } from './replica/restore-completion.js';
 import { type ServiceCause } from './replica/service-cause.js';
 import { AutoPromotion } from './requests/cluster/auto-promotion.js';
+import { PeerUrlWarning } from './requests/cluster/peer-url-warning.js';
 import { UnstartedVoterWarning } from './requests/cluster/unstarted-voter-warning.js';
 import { type UserRejections } from './requests/auth/rejected-logins.js';
 import { answerMember } from './requests/clients/list-clients.js';
@@ -135,6 +138,7 @@ class RunningEngine implements Engine {
   private readonly autoCompaction: AutoCompaction;
   private readonly promotion: AutoPromotion | undefined;
   private readonly unstartedVoters: UnstartedVoterWarning;
+  private readonly peerUrlWarning: PeerUrlWarning;
   private readonly restore: RestoreCompletion;
   private readonly quota: SpaceQuota;
   private readonly parts: EngineComponents;
@@ -169,6 +173,7 @@ class RunningEngine implements Engine {
     );
     this.promotion = options.promotesLearners === true ? new AutoPromotion(parts) : undefined;
     this.unstartedVoters = new UnstartedVoterWarning(parts, options);
+    this.peerUrlWarning = new PeerUrlWarning(parts, options);
     this.restore = new RestoreCompletion(parts, options.restore);
     this.quota = new SpaceQuota(parts, parts.usage, options);
     this.methods = createMethods(parts, this.quota);
@@ -245,11 +250,18 @@ class RunningEngine implements Engine {
         this.parts.usage.reload();
         if (this.awaitsRestore) clock.defer(() => this.serve());
       },
-      failed: (error) => this.markFailed(error),
+      failed: (error) => this.reportFailure(error),
       answer: (question, reply) => this.answer(question, reply),
       awaitsPromotion: (id) => this.parts.pendingPromotion.learner?.ID === id,
       catchUpWanted: () => this.catchUpLater(),
     };
+  }
+
+  /** The replica has stopped. The process exits after the report, so a quarantine must be durable first. */
+  private reportFailure(error: Error): void {
+    if (!isHistoryError(error)) return this.markFailed(error);
+    const quarantine = new Quarantine(this.options, this.platform.disk);
+    void quarantine.begin(error, this.replica.status.confState).then(this.markFailed);
   }
 
   /** Released SDKs move to another member after "no leader", but not after "unhealthy cluster". */
@@ -298,6 +310,7 @@ class RunningEngine implements Engine {
     keyNotes.tick(clock.now());
     this.quota.tick(clock.now());
     this.unstartedVoters.tick();
+    this.peerUrlWarning.tick();
     if (!roster.hasPeers || !replica.leads) return;
     health.observe(replica.status.progress, clock.now());
     this.promotion?.tick();

@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import { GrpcStatus, type ProtocolError, learnerFirstMetadata } from '@conclave/protocol';
+import { GrpcStatus, type ProtocolError, keepQuorumMetadata, learnerFirstMetadata } from '@conclave/protocol';
 import {
   type GrpcServer,
   type ServerCall,
@@ -79,6 +79,10 @@ class GrpcContext {
 
   get requireLeader(): boolean {
     return this.call.metadata.get('hasleader') === 'true';
+  }
+
+  get keepsQuorum(): boolean {
+    return this.call.metadata.get(keepQuorumMetadata) === 'true';
   }
 
   get allowsLearnerFirst(): boolean {

@@ -1,3 +1,4 @@
+import { isSameUrls } from '../engine/requests/cluster/peer-urls.js';
 import { type HostUrl, parseHostUrl } from './listen-url.js';
 
 /** The peer URLs by member name. Each list is sorted; the names are in the given order. */
@@ -40,9 +41,8 @@ export function sharedUrls(cluster: InitialCluster): readonly string[] {
 
 /** True when two sets of URLs name the same addresses. `localhost` and 127.0.0.1 count as equal. */
 export function sameUrls(left: readonly string[], right: readonly Pick<HostUrl, 'text'>[]): boolean {
-  const resolve = (url: string): string =>
-    url.toLowerCase().replace(/^(https?:\/\/)localhost:/, '$1127.0.0.1:');
-  const a = left.map(resolve).sort();
-  const b = right.map(({ text }) => resolve(text)).sort();
-  return a.length === b.length && a.every((url, index) => url === b[index]);
+  return isSameUrls(
+    left,
+    right.map(({ text }) => text),
+  );
 }

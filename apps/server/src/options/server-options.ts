@@ -42,6 +42,8 @@ export interface ServerOptions extends OptionValues {
    * they include this member.
    */
   readonly initialMembers: InitialCluster;
+  /** False if `initialAdvertisePeerUrls` is only the default. */
+  readonly hasExplicitPeerUrls: boolean;
   /** The size of the store at which writes are refused; undefined without a quota. */
   readonly quotaBytes: number | undefined;
   readonly autoCompaction: AutoCompactionSetting;
@@ -172,6 +174,7 @@ function deriveOptions(values: OptionValues, source: Source): ServerOptions {
     ...deriveRecovery(values, initialMembers, source),
     dataDir,
     initialMembers,
+    hasExplicitPeerUrls: source.given.has('initialAdvertisePeerUrls'),
     quotaBytes: values.quotaBackendBytes < 0 ? undefined : values.quotaBackendBytes || defaultQuotaBytes,
     autoCompaction: deriveAutoCompaction(values, source),
     tls: deriveClientPortTls(values, dataDir),

@@ -321,7 +321,7 @@ describe('refusals between members', () => {
 
   it('a removed member is refused even after a restart, because the replicated state knows it', async () => {
     const [a, b] = [await start(1n), await start(2n)];
-    a.transport.isRemoved = (id) => id === 2n;
+    a.transport.removalOf = (id) => (id === 2n ? 'requested' : undefined);
     b.transport.setPeers(peersOf(a));
     await vi.waitFor(() => expect(b.removals).toBe(1), waiting);
   });

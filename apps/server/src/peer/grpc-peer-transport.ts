@@ -16,10 +16,12 @@ import { type PeerMessage } from '../engine/replica/peer-message.js';
 import {
   type MemberCondition,
   type PeerTransport,
+  type Removal,
   type SnapshotFile,
 } from '../engine/replica/peer-transport.js';
 import { decodeCondition } from './condition-codec.js';
 import { type Introduction, peerPaths } from './introduction.js';
+import { askMembers } from './member-list.js';
 import { type WireMessage } from './message-kinds.js';
 import { defaultLimits, idText, type PeerDependencies, type PeerLimits } from './peer-dependencies.js';
 import { PeerMetrics } from './peer-metrics.js';
@@ -76,8 +78,7 @@ export class GrpcPeerTransport implements PeerTransport, PeerReceiver {
   onAskedForClients: PeerTransport['onAskedForClients'];
   condition: PeerTransport['condition'];
   report: PeerReceiver['report'];
-  /** Set by the replica. Returns true when the replicated state knows the id of a removed member. */
-  isRemoved: ((member: MemberId) => boolean) | undefined;
+  removalOf: PeerTransport['removalOf'];
   /** Set by the replica. Returns the command format of the cluster. */
   commandFormat: (() => number) | undefined;
   private readonly context: PeerDependencies;
@@ -100,6 +101,7 @@ export class GrpcPeerTransport implements PeerTransport, PeerReceiver {
       limits: { ...defaultLimits, ...options.limits },
       clusterId,
       memberId,
+      processId: options.random.uint64(),
       peerUrls,
       tls: tls ?? (() => ({})),
       onDefect,
@@ -171,7 +173,7 @@ export class GrpcPeerTransport implements PeerTransport, PeerReceiver {
       if (id !== this.options.memberId) this.setPeer(id, urls);
     }
     for (const [id, peer] of this.strangers) {
-      if (!this.wasRemoved(id)) continue;
+      if (this.knownRemovalOf(id) === undefined) continue;
       this.strangers.delete(id);
       peer.close();
     }
@@ -198,6 +200,14 @@ export class GrpcPeerTransport implements PeerTransport, PeerReceiver {
       if (error instanceof GrpcError && error.code === GrpcStatus.Unimplemented) return 'unsupported';
       throw error;
     }
+  }
+
+  async respondsAt(member: MemberId, urls: readonly string[], timeoutMs: number): Promise<boolean> {
+    const { context } = this;
+    const views = await Promise.all(
+      urls.map((url) => askMembers(context, url, timeoutMs).catch(() => undefined)),
+    );
+    return views.some((view) => view?.clusterId === context.clusterId && view.memberId === member);
   }
 
   private async call(
@@ -253,12 +263,13 @@ export class GrpcPeerTransport implements PeerTransport, PeerReceiver {
     return this.onMessage !== undefined && !this.isClosed;
   }
 
-  wasRemoved(member: MemberId): boolean {
-    return !this.peers.has(member) && (this.removed.has(member) || this.isRemoved?.(member) === true);
+  knownRemovalOf(member: MemberId): Removal | undefined {
+    if (this.peers.has(member)) return undefined;
+    return this.removalOf?.(member) ?? (this.removed.has(member) ? 'requested' : undefined);
   }
 
-  peerUrlsOf(member: MemberId): readonly string[] | undefined {
-    return this.peers.get(member)?.urls;
+  registeredPeer(member: MemberId): RemotePeer | undefined {
+    return this.peers.get(member);
   }
 
   get neededCommandFormat(): number {
@@ -303,11 +314,11 @@ export class GrpcPeerTransport implements PeerTransport, PeerReceiver {
     if (!this.isClosed) this.onSendFailed?.(member);
   }
 
-  removedBy(member: MemberId): void {
+  removedBy(member: MemberId, removal: Removal): void {
     if (this.isClosed || this.isRemovalTold) return;
     this.isRemovalTold = true;
     this.context.logger.warn('this member was removed from the cluster', { 'told-by': idText(member) });
-    this.onRemoved?.();
+    this.onRemoved?.(removal);
   }
 
   private reach(member: MemberId): RemotePeer | undefined {

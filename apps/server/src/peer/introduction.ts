@@ -2,6 +2,7 @@ import { Buffer } from 'node:buffer';
 import { GrpcStatus, type IncomingMetadata, type MetadataEntries } from '@conclave/grpc';
 import { newestCommandFormat } from '../engine/apply/command.js';
 import { type MemberId } from '../engine/raft/message.js';
+import { type Removal } from '../engine/replica/peer-transport.js';
 import { FieldCursor, FieldWriter, MalformedMessageError } from './byte-fields.js';
 import { type Lane } from './message-kinds.js';
 
@@ -28,6 +29,8 @@ export interface Introduction {
   readonly lane: Lane;
   /** The newest command format that the sender reads. Releases that do not say it read format 1. */
   readonly commandFormat: number;
+  /** A random ID that tells a member from its clone. Releases up to 0.5.0 send none. */
+  readonly processId?: bigint | undefined;
 }
 
 /** Why a member refuses to talk to another one. */
@@ -37,6 +40,7 @@ export type RefusalCause =
   | 'receiver'
   | 'own-id'
   | 'twin'
+  // Only releases up to 0.5.0 send this cause, while they compare two processes with one member ID.
   | 'contested'
   | 'removed'
   | 'starting'
@@ -47,6 +51,8 @@ export interface IntroductionRefusal {
   readonly cause: RefusalCause;
   readonly code: GrpcStatus;
   readonly message: string;
+  /** Only with the cause `removed`. */
+  readonly removal?: Removal;
 }
 
 const urlsMax = 16;
@@ -59,7 +65,9 @@ const names = {
   urls: 'conclave-peer-urls-bin',
   lane: 'conclave-lane',
   commandFormat: 'conclave-command-format',
+  process: 'conclave-process-id',
   refusal: 'conclave-refusal',
+  removal: 'conclave-removal',
 } as const;
 
 /** Encodes the introduction as metadata of a call. */
@@ -72,6 +80,7 @@ export function metadataOf(introduction: Omit<Introduction, 'commandFormat'>): M
     [names.urls]: introduction.peerUrls.map((url) => Buffer.from(url, 'utf8')),
     [names.lane]: introduction.lane,
     [names.commandFormat]: String(newestCommandFormat),
+    ...(introduction.processId !== undefined && { [names.process]: introduction.processId.toString(16) }),
   };
 }
 
@@ -102,7 +111,8 @@ export function introductionOf(metadata: IncomingMetadata): Introduction | Intro
   const peerUrls = urls.map((url) => Buffer.from(url).toString('utf8'));
   const commandFormat = Number(metadata.get(names.commandFormat) ?? 1);
   if (!Number.isSafeInteger(commandFormat)) return refusal('malformed', 'the command format is not a number');
-  return { clusterId, from, to, lane, peerUrls, commandFormat };
+  const processId = idOf(metadata.get(names.process));
+  return { clusterId, from, to, lane, peerUrls, commandFormat, processId };
 }
 
 const codes: Readonly<Record<RefusalCause, GrpcStatus>> = {
@@ -132,8 +142,13 @@ export function isRefusal(value: Introduction | IntroductionRefusal): value is I
 }
 
 /** The trailers of a refused call, which name the cause for programs. */
-export function refusalTrailers(cause: RefusalCause): MetadataEntries {
-  return { [names.refusal]: cause };
+export function refusalTrailers(cause: RefusalCause, removal?: Removal): MetadataEntries {
+  return { [names.refusal]: cause, ...(removal !== undefined && { [names.removal]: removal }) };
+}
+
+/** How this member was removed, according to a refusal with the cause `removed`. */
+export function removalIn(trailers: IncomingMetadata | undefined): Removal {
+  return trailers?.get(names.removal) === 'forced' ? 'forced' : 'requested';
 }
 
 /** The cause for which the other side refused a call. Undefined when the call ended for another reason. */
@@ -168,6 +183,17 @@ export function decodeGreeting(bytes: Uint8Array): Greeting {
   const greeting = { clusterId: cursor.uint64(), memberId: cursor.uint64() };
   cursor.finish();
   return greeting;
+}
+
+/** The response to a probe names the process. Releases up to 0.5.0 send an empty one, and read none. */
+export function encodeProbeResponse(processId: bigint): Uint8Array {
+  const writer = new FieldWriter(8);
+  writer.uint64(processId);
+  return writer.written;
+}
+
+export function processIdIn(probeResponse: Uint8Array): bigint | undefined {
+  return probeResponse.length < 8 ? undefined : new FieldCursor(probeResponse).uint64();
 }
 
 function idOf(text: string | undefined): bigint | undefined {

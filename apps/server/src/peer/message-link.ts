@@ -1,5 +1,6 @@
 import { type ClientStream, type GrpcChannel, type GrpcError, type Timer } from '@conclave/grpc';
 import { type MemberId } from '../engine/raft/message.js';
+import { type Removal } from '../engine/replica/peer-transport.js';
 import { MalformedMessageError } from './byte-fields.js';
 import {
   decodeGreeting,
@@ -8,6 +9,7 @@ import {
   peerPaths,
   type RefusalCause,
   refusalCauseOf,
+  removalIn,
 } from './introduction.js';
 import { encodeBatch } from './message-codec.js';
 import { type Lane, type WireMessage } from './message-kinds.js';
@@ -26,6 +28,8 @@ export interface LinkOwner {
   /** An attempt to connect failed before the member responded. */
   linkFailed(link: MessageLink, url: string, error: Error): void;
   linkRefused(link: MessageLink, cause: RefusalCause, message: string): void;
+  /** The member reports that this one was removed from the cluster. */
+  linkRemoved(removal: Removal): void;
   messageDropped(message: WireMessage): void;
 }
 
@@ -152,12 +156,12 @@ export class MessageLink {
 
   private introduce({ url, channel }: PeerConnection): void {
     const { context, lane, to } = this;
-    const { clusterId, memberId: from, peerUrls, limits, runtime } = context;
+    const { clusterId, memberId: from, processId, peerUrls, limits, runtime } = context;
     this.url = this.urls.indexOf(url);
     this.openChannel = channel;
     this.timer = runtime.after(limits.handshakeTimeoutMs, () => this.stream?.cancel());
     try {
-      const metadata = metadataOf({ clusterId, from, to, peerUrls, lane });
+      const metadata = metadataOf({ clusterId, from, to, peerUrls, lane, processId });
       this.attach(channel.stream(peerPaths.messages, { metadata }));
     } catch (error) {
       // A peer URL of this member is not valid as metadata.
@@ -215,14 +219,16 @@ export class MessageLink {
     const wasReady = this.state === 'ready';
     this.release();
     if (this.isClosed()) return;
-    const cause = error !== undefined && 'metadata' in error ? refusalCauseOf(error.metadata) : undefined;
+    const trailers = error !== undefined && 'metadata' in error ? error.metadata : undefined;
+    const cause = refusalCauseOf(trailers);
     if (!wasReady && cause === undefined && error !== undefined)
       this.owner.linkFailed(this, this.urls[this.url] ?? '', error);
     if (wasReady) this.lost(cause, error?.message ?? 'the member ended the stream');
     else this.failed(error);
     if (this.isClosed()) return;
     if (cause !== undefined) {
-      this.owner.linkRefused(this, cause, error?.message ?? cause);
+      if (cause === 'removed') this.owner.linkRemoved(removalIn(trailers));
+      else this.owner.linkRefused(this, cause, error?.message ?? cause);
       if (!isPassing(cause)) this.delay.refused();
     }
     if (!this.isClosed()) this.connectLater();

@@ -29,6 +29,8 @@ export interface PeerLimits {
   readonly retryFirstMs: number;
   readonly retryLongestMs: number;
   readonly probeIntervalMs: number;
+  /** How long a caller waits for the process at its member's registered URL to respond, before it is accepted. */
+  readonly cloneCheckMs: number;
   /** The bytes of a snapshot in one message. */
   readonly chunkBytes: number;
   /** Either side gives up a transfer that makes no progress for this long. */
@@ -47,6 +49,7 @@ export const defaultLimits: PeerLimits = {
   retryFirstMs: 20,
   retryLongestMs: 1_000,
   probeIntervalMs: 4_000,
+  cloneCheckMs: 2_000,
   chunkBytes: 256 << 10,
   snapshotStallMs: 60_000,
 };
@@ -60,6 +63,8 @@ export interface PeerDependencies {
   readonly limits: PeerLimits;
   readonly clusterId: bigint;
   readonly memberId: MemberId;
+  /** Random at each start and never stored, so that a copy of this member's disk has another one. */
+  readonly processId: bigint;
   /** The URLs at which other members reach this one. */
   readonly peerUrls: readonly string[];
   /**

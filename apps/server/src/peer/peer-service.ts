@@ -3,18 +3,18 @@ import {
   GrpcStatus,
   type Pipe,
   type ServerCall,
-  stallToleranceMs,
   type StreamCall,
   type StreamHandler,
   type UnaryCall,
 } from '@conclave/grpc';
 import { type MemberId } from '../engine/raft/message.js';
-import { type PeerTransport } from '../engine/replica/peer-transport.js';
+import { type PeerTransport, type Removal } from '../engine/replica/peer-transport.js';
 import { MalformedMessageError } from './byte-fields.js';
 import { encodeCondition } from './condition-codec.js';
-import { IncomingStreams, isSameUrls } from './incoming-streams.js';
+import { IncomingStreams } from './incoming-streams.js';
 import {
   encodeGreeting,
+  encodeProbeResponse,
   type Introduction,
   introductionOf,
   isPassing,
@@ -22,22 +22,25 @@ import {
   peerPaths,
   type IntroductionRefusal,
   refusal,
-  type RefusalCause,
   refusalTrailers,
 } from './introduction.js';
 import { decodeBatch } from './message-codec.js';
 import { type WireMessage } from './message-kinds.js';
 import { idText, type PeerDependencies } from './peer-dependencies.js';
+import { type RemotePeer } from './remote-peer.js';
+
+type RegisteredPeer = Pick<RemotePeer, 'urls' | 'knowsOtherProcess' | 'confirmOtherProcess'>;
 
 /** Receives what arrives from other members. */
 export interface PeerReceiver {
   /** True when messages are accepted. */
   readonly isRunning: boolean;
-  wasRemoved(member: MemberId): boolean;
+  /** Undefined unless the member was removed. */
+  knownRemovalOf(member: MemberId): Removal | undefined;
   /** The command format of the cluster. Every member must read it. */
   readonly neededCommandFormat: number;
-  /** The peer URLs of a member in the configuration. Undefined when the configuration does not have it. */
-  peerUrlsOf(member: MemberId): readonly string[] | undefined;
+  /** The connections to a member's registered URLs. Undefined when the configuration does not have it. */
+  registeredPeer(member: MemberId): RegisteredPeer | undefined;
   /**
    * Another member has opened a stream. Returns false when the member is unknown and names no URL at which it
    * can be answered.
@@ -68,7 +71,7 @@ const ignoring: StreamHandler = { message() {}, halfClose() {}, cancel() {} };
  */
 export class PeerService {
   private readonly server: GrpcServer;
-  private readonly incoming: IncomingStreams;
+  private readonly incoming = new IncomingStreams();
   /** Set as soon as the member runs. */
   listMembers: ListMembers = () => Promise.resolve(undefined);
 
@@ -78,12 +81,6 @@ export class PeerService {
   ) {
     const { limits, runtime, onDefect } = context;
     const keepaliveIntervalMs = 2 * limits.keepaliveIntervalMs;
-    this.incoming = new IncomingStreams(
-      () => runtime.now(),
-      // The longest time that a dead connection stays open. That is an interval (or the wait for a ping that
-      // was answered), and then the wait for a ping that was not.
-      keepaliveIntervalMs + 2 * limits.keepaliveTimeoutMs + stallToleranceMs,
-    );
     this.server = new GrpcServer(
       {
         maxReceiveBytes: limits.receiveBytesMax,
@@ -102,7 +99,7 @@ export class PeerService {
     this.server.register(peerPaths.state, { kind: 'stream', open: (call) => this.openSnapshot(call) });
     this.server.register(peerPaths.probe, {
       kind: 'unary',
-      handle: (_, call) => call.respond(new Uint8Array(0)),
+      handle: (_, call) => call.respond(encodeProbeResponse(context.processId)),
     });
     this.server.register(peerPaths.clients, {
       kind: 'unary',
@@ -136,25 +133,53 @@ export class PeerService {
   }
 
   hasStreamFrom(member: MemberId): boolean {
-    return this.incoming.urlsOf(member) !== undefined;
+    return this.incoming.has(member);
   }
 
   /** Ends the streams of members that were removed. The error tells them about their removal. */
   refuseRemoved(): void {
-    const isRemoved = (member: MemberId): boolean => this.host.wasRemoved(member);
-    for (const call of this.incoming.take(isRemoved)) failRefused(call, removedRefusal);
+    for (const member of this.incoming.members) {
+      const problem = this.removalProblemOf(member);
+      if (problem !== undefined) for (const call of this.incoming.take(member)) failRefused(call, problem);
+    }
   }
 
   close(): Promise<void> {
     return this.server.close();
   }
 
+  /**
+   * A clone has its original's member ID and URLs, so only the process ID tells them apart. The process that responds at
+   * the registered URL is the member. A caller waits for a new response from there, because an earlier one may be from
+   * the process that the caller has replaced in a restart.
+   */
   private openMessages(call: StreamCall): StreamHandler {
+    const introduction = introductionOf(call.metadata);
+    if (isRefusal(introduction) || this.addressProblemOf(introduction) !== undefined)
+      return this.acceptMessages(call);
+    const { from, processId } = introduction;
+    const peer = this.host.registeredPeer(from);
+    if (processId === undefined || peer?.knowsOtherProcess(processId) !== true)
+      return this.acceptMessages(call);
+    let handler: StreamHandler | undefined;
+    void peer.confirmOtherProcess(processId).then((isClone) => {
+      if (handler !== undefined) return;
+      if (isClone) this.refuse(call, idText(from), cloneRefusal(from, peer.urls, call.remote.address));
+      else handler = this.acceptMessages(call);
+    });
+    // A member sends no message before the greeting.
+    return {
+      message: (batch) => handler?.message(batch),
+      halfClose: () => handler?.halfClose(),
+      cancel: (...reason) => (handler ??= ignoring).cancel(...reason),
+    };
+  }
+
+  private acceptMessages(call: StreamCall): StreamHandler {
     const introduction = this.admit(call);
     if (introduction === undefined) return ignoring;
-    for (const replaced of this.incoming.add(introduction, call)) {
-      replaced.fail(GrpcStatus.Aborted, 'replaced by a newer stream of the same member');
-    }
+    const replaced = this.incoming.add(introduction, call);
+    replaced?.fail(GrpcStatus.Aborted, 'replaced by a newer stream of the same member');
     call.send(encodeGreeting({ clusterId: this.context.clusterId, memberId: introduction.to }));
     const forget = (): void => {
       this.incoming.delete(introduction, call);
@@ -234,7 +259,12 @@ export class PeerService {
     }
     if (from === memberId)
       return refusal('own-id', `the caller uses the id of this member, ${idText(memberId)}`);
-    return this.host.wasRemoved(from) ? removedRefusal : undefined;
+    return this.removalProblemOf(from);
+  }
+
+  private removalProblemOf(member: MemberId): IntroductionRefusal | undefined {
+    const removal = this.host.knownRemovalOf(member);
+    return removal && { ...refusal('removed', 'the calling member was removed from the cluster'), removal };
   }
 
   private problemOf(introduction: Introduction): IntroductionRefusal | undefined {
@@ -249,35 +279,10 @@ export class PeerService {
       );
     }
     if (!this.host.isRunning) return refusal('starting', 'this member is still starting');
-    const contest = this.contestOf(introduction);
-    if (contest !== undefined) return contest;
     if (!this.host.introduced(introduction)) {
       return refusal('unknown', `member ${idText(from)} is unknown here, and did not send its peer URLs`);
     }
     return undefined;
-  }
-
-  /**
-   * Handles two processes with one id: a data directory was copied, or a member was moved and its former
-   * process still runs. The process at the URLs of the configuration is the member. If neither is there, the
-   * first one counts as long as it is alive.
-   */
-  private contestOf(introduction: Introduction): IntroductionRefusal | undefined {
-    const { from, peerUrls } = introduction;
-    const configured = this.host.peerUrlsOf(from);
-    if (configured !== undefined && isSameUrls(configured, peerUrls)) return undefined;
-    const contest = this.incoming.contest(introduction);
-    if (contest === undefined) return undefined;
-    const id = idText(from);
-    if (contest === 'undecided') return refusal('contested', `member ${id} may still run at other peer URLs`);
-    const there = this.incoming.urlsOf(from)?.join(',') ?? '';
-    return refusal(
-      'twin',
-      `member ${id} runs twice: at the peer URLs ${there} and, with a copy of its data directory, at ` +
-        `${peerUrls.join(',')}, which is rejected. Stop the one at ${peerUrls.join(',')} and remove its data directory. ` +
-        'To add a member, run conclave member add, and start it with an empty directory and ' +
-        `--initial-cluster-state=existing. To move this one, run conclave member update ${id}, and stop the process at ${there}.`,
-    );
   }
 
   private refuse(call: StreamCall, peer: string, problem: IntroductionRefusal): void {
@@ -289,8 +294,17 @@ export class PeerService {
   }
 }
 
-const removedRefusal = refusal('removed', 'the calling member was removed from the cluster');
+function cloneRefusal(member: MemberId, registered: readonly string[], address: string): IntroductionRefusal {
+  const id = idText(member);
+  return refusal(
+    'twin',
+    `member ${id} runs twice: at the peer URLs ${registered.join(',')} and, with a copy of its data directory, on ` +
+      `${address}, which is rejected. Stop the copy. To make it a new member, move its data directory aside, run ` +
+      'conclave member add, and start it with the flags that this prints. To move the member, follow "Move members ' +
+      'to new addresses" in the manual.',
+  );
+}
 
-function failRefused(call: ServerCall, { cause, code, message }: IntroductionRefusal): void {
-  call.fail(code, message, refusalTrailers(cause satisfies RefusalCause));
+function failRefused(call: ServerCall, { cause, code, message, removal }: IntroductionRefusal): void {
+  call.fail(code, message, refusalTrailers(cause, removal));
 }

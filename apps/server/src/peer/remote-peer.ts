@@ -1,7 +1,8 @@
-import { type Timer } from '@conclave/grpc';
+import { type GrpcChannel, type Timer } from '@conclave/grpc';
 import { type MemberId } from '../engine/raft/message.js';
+import { type Removal } from '../engine/replica/peer-transport.js';
 import { ConnectFailures } from './connect-failures.js';
-import { isPassing, metadataOf, peerPaths, type RefusalCause } from './introduction.js';
+import { isPassing, metadataOf, peerPaths, processIdIn, type RefusalCause } from './introduction.js';
 import { laneOf, type WireMessage } from './message-kinds.js';
 import { type LinkOwner, MessageLink } from './message-link.js';
 import { idText, type PeerDependencies } from './peer-dependencies.js';
@@ -12,7 +13,7 @@ export interface PeerEvents {
   unreachable(peer: MemberId): void;
   sendFailed(peer: MemberId): void;
   /** That member says that this member was removed from the cluster. */
-  removedBy(peer: MemberId): void;
+  removedBy(peer: MemberId, removal: Removal): void;
 }
 
 const noBytes = new Uint8Array(0);
@@ -26,6 +27,8 @@ export class RemotePeer implements LinkOwner {
   private currentUrls: readonly string[];
   private probeTimer: Timer | undefined;
   private isFailureTold = false;
+  /** The process that responded to the last probe. It is valid only for the connection of that probe. */
+  private responder: { readonly channel: GrpcChannel; readonly processId: bigint | undefined } | undefined;
   /** The newest command format that the member has said it reads. */
   commandFormat = 1;
 
@@ -94,6 +97,25 @@ export class RemotePeer implements LinkOwner {
     return (await channel.unary(path, request, { metadata, timeoutMs })).message;
   }
 
+  /** True if another process than this one has responded on the open connection. It may have died since. */
+  knowsOtherProcess(processId: bigint): boolean {
+    const { responder } = this;
+    if (responder?.processId === undefined || responder.channel !== this.urgent.channel) return false;
+    return responder.processId !== processId;
+  }
+
+  /** Resolves with true only if another process than this one responds now. */
+  async confirmOtherProcess(processId: bigint): Promise<boolean> {
+    const { channel } = this.urgent;
+    if (channel === undefined) return false;
+    try {
+      await this.identify(channel, this.context.limits.cloneCheckMs);
+      return this.knowsOtherProcess(processId);
+    } catch {
+      return false;
+    }
+  }
+
   close(): void {
     this.probeTimer?.cancel();
     this.urgent.close();
@@ -137,11 +159,11 @@ export class RemotePeer implements LinkOwner {
     if (link === this.urgent) this.failures.failed(url, error);
   }
 
+  linkRemoved(removal: Removal): void {
+    this.events.removedBy(this.id, removal);
+  }
+
   linkRefused(_link: MessageLink, cause: RefusalCause, message: string): void {
-    if (cause === 'removed') {
-      this.events.removedBy(this.id);
-      return;
-    }
     if (isPassing(cause)) return;
     const said = `a member rejects connections from this one: ${message}`;
     // Two processes with one id are an error, because the problem remains until somebody acts.
@@ -170,6 +192,11 @@ export class RemotePeer implements LinkOwner {
     this.instruments.active.set(active.length);
   }
 
+  private async identify(channel: GrpcChannel, timeoutMs: number): Promise<void> {
+    const { message } = await channel.unary(peerPaths.probe, noBytes, { timeoutMs });
+    this.responder = { channel, processId: processIdIn(message) };
+  }
+
   private probe(): void {
     const { runtime, limits } = this.context;
     const channel = this.urgent.channel;
@@ -180,7 +207,7 @@ export class RemotePeer implements LinkOwner {
       if (channel === this.urgent.channel)
         this.probeTimer = runtime.after(limits.probeIntervalMs, () => this.probe());
     };
-    channel.unary(peerPaths.probe, noBytes, { timeoutMs: limits.probeIntervalMs }).then(
+    this.identify(channel, limits.probeIntervalMs).then(
       () => {
         this.instruments.roundTrip.observe((runtime.now() - sentAt) / 1_000);
         again();

@@ -1,24 +1,27 @@
+import { GrpcChannel, nodeRuntime } from '@conclave/grpc';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { type MemberId } from '../engine/raft/message.js';
 import { type GrpcPeerTransportOptions } from './grpc-peer-transport.js';
+import { decodeGreeting, metadataOf, peerPaths } from './introduction.js';
 import { Line } from './testing/line.js';
-import { TestMember } from './testing/test-member.js';
+import { clusterId, TestMember } from './testing/test-member.js';
 
 const waiting = { timeout: 20_000, interval: 5 };
-/**
- * The usual members notice a dead connection after 600 ms of silence. The `patient` ones notice none during a
- * test.
- */
-const vigilant = { keepaliveIntervalMs: 100, keepaliveTimeoutMs: 200, retryLongestMs: 50 };
-const patient = { keepaliveIntervalMs: 600_000, keepaliveTimeoutMs: 600_000, retryLongestMs: 50 };
+/** These members notice no dead connection during a test, and wait for every response of a running process. */
+const patient = {
+  keepaliveIntervalMs: 600_000,
+  keepaliveTimeoutMs: 600_000,
+  retryLongestMs: 50,
+  cloneCheckMs: 600_000,
+};
 const open: { remove?(): Promise<void>; close?(): Promise<void> }[] = [];
 
 afterEach(async () => {
   for (const one of open.splice(0).reverse()) await (one.remove?.() ?? one.close?.());
 });
 
-async function start(id: MemberId, limits: GrpcPeerTransportOptions['limits']): Promise<TestMember> {
-  const member = await TestMember.start(id, { limits });
+async function start(id: MemberId, overrides: Partial<GrpcPeerTransportOptions> = {}): Promise<TestMember> {
+  const member = await TestMember.start(id, { limits: patient, ...overrides });
   open.push(member);
   return member;
 }
@@ -46,55 +49,65 @@ async function speak(caller: TestMember, receiver: TestMember, url = receiver.ur
   }, waiting);
 }
 
-describe('two processes with the id of one member', () => {
-  it('are reported: the second is refused and told what to do, and the first is not affected', async () => {
-    const [a, b, copy] = [await start(1n, vigilant), await start(2n, vigilant), await start(2n, vigilant)];
-    a.transport.setPeers(new Map([[2n, [b.url]]]));
+/** Registers member 2 at this URL. Resolves when the process there has responded to a probe. */
+async function register(receiver: TestMember, url: string): Promise<void> {
+  receiver.transport.setPeers(new Map([[2n, [url]]]));
+  const probes = (): number => receiver.metric('etcd_network_peer_round_trip_time_seconds');
+  await vi.waitFor(() => expect(probes()).toBeGreaterThan(0), waiting);
+}
+
+describe('a second process with the ID of a member', () => {
+  it.each(['the same', 'other'])('is rejected with %s URLs until the first one stops', async (urls) => {
+    const [a, b] = [await start(1n), await start(2n)];
+    const copy = await start(2n, urls === 'other' ? {} : { peerUrls: [b.url] });
+    await register(a, b.url);
     await speak(b, a);
     copy.transport.setPeers(new Map([[1n, [a.url]]]));
     await vi.waitFor(() => expect(said(copy, /runs twice/)).toEqual(['error']), waiting);
-    const text = copy.lines.find(({ message }) => message.includes('runs twice'))?.message;
-    expect(text).toContain(
-      `at the peer URLs ${b.url} and, with a copy of its data directory, at ${copy.url}`,
-    );
-    expect(text).toContain(`Stop the one at ${copy.url} and remove its data directory`);
-    await vi.waitFor(
-      () => expect(said(a, /rejected another member: member 2 runs twice/)).toEqual(['warn']),
-      waiting,
-    );
+    expect(said(copy, new RegExp(`at the peer URLs ${b.url} .* Stop the copy`))).toEqual(['error']);
+    expect(said(a, /rejected another member: member 2 runs twice/)).toEqual(['warn']);
     expect(b.sendFailures).toEqual([]);
     expect([copy.removals, copy.metric('etcd_network_active_peers')]).toEqual([0, 0]);
+    await b.stop();
+    await speak(copy, a);
   });
 
-  it('count as one that came back when the first has died silently', async () => {
-    const [a, b, next] = [await start(1n, vigilant), await start(2n, patient), await start(2n, vigilant)];
-    a.transport.setPeers(new Map([[2n, [b.url]]]));
-    const wire = await line(a);
-    await speak(b, a, wire.url);
+  it('is accepted when the first one is silent, although its connections are still open', async () => {
+    const a = await start(1n, { limits: { ...patient, cloneCheckMs: 50 } });
+    const b = await start(2n);
+    const wire = await line(b);
+    await register(a, wire.url);
+    await speak(b, a);
     wire.silence();
-    await speak(next, a);
-    expect(said(next, /runs twice/)).toEqual([]);
+    await speak(await start(2n, { peerUrls: [b.url] }), a);
     expect(said(a, /runs twice/)).toEqual([]);
   });
 
-  it('are not suspected after a restart at the same URLs, even if connections of the dead process are still open', async () => {
-    const [a, b] = [await start(1n, patient), await start(2n, patient)];
-    const next = await TestMember.start(2n, { limits: patient, peerUrls: [b.url] });
-    open.push(next);
-    const wire = await line(a);
-    await speak(b, a, wire.url);
-    wire.silence();
-    await speak(next, a);
-    expect(a.lines.filter(({ level }) => level !== 'info')).toEqual([]);
+  it('is accepted when it sends no process ID, like an earlier release', async () => {
+    const [a, b] = [await start(1n), await start(2n)];
+    await register(a, b.url);
+    const channel = new GrpcChannel({ target: { host: '127.0.0.1', port: a.port } }, nodeRuntime);
+    open.push(channel);
+    const metadata = metadataOf({ clusterId, from: 2n, to: 1n, peerUrls: [b.url], lane: 'urgent' });
+    const stream = channel.stream(peerPaths.messages, { metadata });
+    const greeting = await new Promise<Uint8Array>((resolve, reject) => {
+      stream.onMessage = (bytes) => resolve(Uint8Array.from(bytes));
+      stream.onEnd = reject;
+    });
+    expect(decodeGreeting(greeting).memberId).toBe(1n);
   });
 
-  it('are judged by the configuration: the process at its URLs replaces the other at once', async () => {
-    const [a, b, moved] = [await start(1n, patient), await start(2n, patient), await start(2n, patient)];
-    a.transport.setPeers(new Map([[2n, [b.url]]]));
+  it('replaces the first one when its URL is registered', async () => {
+    const [a, b, moved] = [await start(1n), await start(2n), await start(2n)];
+    await register(a, b.url);
     await speak(b, a);
     a.transport.setPeers(new Map([[2n, [moved.url]]]));
+    await vi.waitFor(
+      () => expect(a.metric('etcd_network_peer_round_trip_time_seconds')).toBeGreaterThan(1),
+      waiting,
+    );
     await speak(moved, a);
-    await vi.waitFor(() => expect(b.sendFailures).toContain(1n), waiting);
+    await vi.waitFor(() => expect(said(b, /runs twice/)).toEqual(['error']), waiting);
     expect(moved.sendFailures).toEqual([]);
   });
 });

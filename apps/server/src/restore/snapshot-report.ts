@@ -81,7 +81,7 @@ function omittedMembersWarning(plan: RestorePlan, { members }: SnapshotContents)
   if (plan.clusterId === 'new' || omitted.length === 0 || !names.includes(plan.name)) return [];
   return [
     `the backup's cluster also had ${omitted.join(', ')}, which --initial-cluster omits. If the list is outdated, ` +
-      'correct it (`conclave init sync`), empty the data directory and restore again. Members with different ' +
+      'correct it (`conclave init sync`), move the data directory aside and restore again. Members with different ' +
       'lists form separate clusters.',
   ];
 }

@@ -24,6 +24,8 @@ export function engineOptionsOf(
     foundingMembers,
     forcesNewCluster: options.forceNewCluster,
     forcedBump: options.bumpRevision,
+    adoptsPeerUrls: options.hasExplicitPeerUrls,
+    quarantineFile: `${memberDirectory(options.dataDir)}/quarantine`,
     restore: { graceMs: options.restoreGrace, changes: centerChanges },
     peerUrls: options.initialAdvertisePeerUrls.map(({ text }) => text),
     clientUrls,

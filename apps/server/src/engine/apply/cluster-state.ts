@@ -10,7 +10,15 @@ const removedPrefix = 'removed/';
 const alarmPrefix = 'alarm/';
 const versionKey = 'clusterVersion';
 const confStateKey = 'confState';
-const noBytes = new Uint8Array(0);
+
+/** Whether a client requested a member's removal, or a forced recovery excluded the member. */
+export type Removal = 'requested' | 'forced';
+
+/** The values of `removed/<id>`. Releases up to 0.5.0 write only the first, and read neither. */
+const removalRows: Readonly<Record<Removal, Uint8Array>> = {
+  requested: new Uint8Array(0),
+  forced: Uint8Array.of(1),
+};
 
 /** An alarm that a member raised. It stays until an operator disarms it. */
 export interface RaisedAlarm {
@@ -34,7 +42,7 @@ export interface FoundingRow {
  */
 export class ClusterState {
   private readonly memberById = new Map<MemberId, etcdserverpb.Member>();
-  private readonly removedIds = new Set<MemberId>();
+  private readonly removedIds = new Map<MemberId, Removal>();
   private alarmList: RaisedAlarm[] = [];
   private versionText: string | undefined;
   private confStateHeld: ConfState | undefined;
@@ -76,8 +84,9 @@ export class ClusterState {
       const member = etcdserverpb.Member.decode(Buffer.from(value));
       this.memberById.set(member.ID, member);
     });
-    backend.scan('meta', removedPrefix, `${removedPrefix}\xff`, {}, (key) => {
-      this.removedIds.add(BigInt(`0x${key.slice(removedPrefix.length)}`));
+    backend.scan('meta', removedPrefix, `${removedPrefix}\xff`, {}, (key, value) => {
+      const removal = value.length === 0 ? 'requested' : 'forced';
+      this.removedIds.set(BigInt(`0x${key.slice(removedPrefix.length)}`), removal);
     });
     backend.scan('meta', alarmPrefix, `${alarmPrefix}\xff`, {}, (_key, value) => {
       const { memberID, alarm } = etcdserverpb.AlarmMember.decode(Buffer.from(value));
@@ -130,6 +139,11 @@ export class ClusterState {
     return this.removedIds.has(id);
   }
 
+  /** Undefined unless the member was removed. */
+  removalOf(id: MemberId): Removal | undefined {
+    return this.removedIds.get(id);
+  }
+
   /** Adds a member, or replaces its data. */
   setMember(member: etcdserverpb.Member): void {
     assert(!this.removedIds.has(member.ID), 'a removed member does not come back under its id');
@@ -138,11 +152,11 @@ export class ClusterState {
   }
 
   /** Removes a member. Its id can never be used again. */
-  removeMember(id: MemberId): void {
+  removeMember(id: MemberId, removal: Removal): void {
     this.memberById.delete(id);
-    this.removedIds.add(id);
+    this.removedIds.set(id, removal);
     this.backend.delete('meta', memberKey(id));
-    this.backend.put('meta', `${removedPrefix}${idText(id)}`, noBytes);
+    this.backend.put('meta', `${removedPrefix}${idText(id)}`, removalRows[removal]);
   }
 
   /**

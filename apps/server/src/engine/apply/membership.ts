@@ -9,6 +9,12 @@ import { CommandKind, commandKind, commandPayload } from './command.js';
 /** The kinds of commands in config entries. */
 export type MembershipKind = CommandKind.MemberAdd | CommandKind.MemberRemove | CommandKind.MemberPromote;
 
+/**
+ * The member's name in a removal by a forced recovery; other removals have no name. Releases up to 0.5.0 ignore
+ * it. Their rows cannot differ because of that: only the survivor applies the entry, and later members get a snapshot.
+ */
+export const forcedRemovalName = 'forced';
+
 /** The change of one member. */
 export interface MemberChange {
   readonly kind: MembershipKind;
@@ -190,13 +196,13 @@ export class Membership {
       case CommandKind.MemberPromote:
         return cluster.setMember({ ...cluster.member(member.ID)!, isLearner: false });
       case CommandKind.MemberRemove:
-        return cluster.removeMember(member.ID);
+        return cluster.removeMember(member.ID, member.name === forcedRemovalName ? 'forced' : 'requested');
     }
   }
 
   private removeOthers({ voters, learners }: ConfState): void {
     const stay = new Set([...voters, ...learners]);
-    for (const { ID } of this.cluster.members) if (!stay.has(ID)) this.cluster.removeMember(ID);
+    for (const { ID } of this.cluster.members) if (!stay.has(ID)) this.cluster.removeMember(ID, 'requested');
   }
 
   /** All members, encoded as a repeated field of a response. */

@@ -62,7 +62,7 @@ export function damagedFile(path: string, what: string, cause?: Error): BackendE
   return new BackendError(
     'damaged-file',
     `The state file ${path} is damaged: ${what}. Restore the cluster from a snapshot, ` +
-      'or remove this member and add it again with an empty data directory.',
+      'or remove this member, move its data directory aside, and add it again.',
     { cause },
   );
 }

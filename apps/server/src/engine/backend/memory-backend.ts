@@ -12,7 +12,15 @@ import {
 } from './backend.js';
 import { BackendError } from './backend-error.js';
 import { type MemoryBackendOptions, type PendingFlush } from './memory-options.js';
-import { emptyState, encodeRows, type MemoryState, rowBytes, rowsOf, type Undo } from './memory-state.js';
+import {
+  decodeRows,
+  emptyState,
+  encodeRows,
+  type MemoryState,
+  rowBytes,
+  rowsOf,
+  type Undo,
+} from './memory-state.js';
 import { type LoadedSnapshot, type MemoryOwner, MemorySnapshots } from './memory-snapshots.js';
 import { encodeLogKey, mainOfLogKey, subOfLogKey } from './schema.js';
 import { type SortedMapCursor } from './sorted-map.js';
@@ -246,6 +254,13 @@ export class MemoryBackend implements Backend, MemoryOwner {
     this.revert(this.open);
     for (let at = this.steps.length - 1; at >= chosen; at--) this.revert(this.steps[at].undo);
     return new MemoryBackend(options, this.state, candidates[chosen], this.usedBytes, this.installedMark);
+  }
+
+  /** An independent backend with the rows of the last flush, as a snapshot of the disk has them. */
+  clone(): MemoryBackend {
+    const unflushed = [...this.steps.flatMap((step) => step.undo), ...this.open];
+    const { state, usedBytes } = decodeRows(encodeRows(this.state, unflushed), this.path);
+    return new MemoryBackend({}, state, this.flushedMark, usedBytes, this.installedMark);
   }
 
   private revert(undo: readonly Undo[]): void {

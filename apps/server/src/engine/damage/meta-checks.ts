@@ -67,8 +67,8 @@ export function checkBeforeStart(backend: Backend): void {
 export function startError({ path }: Backend, cause: unknown): BackendError {
   return new BackendError(
     'damaged-file',
-    `The state file ${path} is damaged: ${messageOf(cause)}. Nothing was deleted. Remove this member and add it ` +
-      'again with an empty data directory, or restore a backup.',
+    `The state file ${path} is damaged: ${messageOf(cause)}. Nothing was deleted. Remove this member, move its ` +
+      'data directory aside and add it again, or restore a backup.',
     { cause },
   );
 }

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { AssertionError } from '../platform/assert.js';
+import { isHistoryError } from './history-errors.js';
 import { Violation } from './testing/checker.js';
 import { plantedFlaws, type PlantedFlaw } from './testing/planted-flaws.js';
 import { noFigures, type RunFigures } from './testing/run-figures.js';
@@ -57,7 +58,7 @@ function hunt({ plant, host, ignored, seed: first = 1 }: PlantedFlaw): string | 
       try {
         new SimulatedCluster({ seed, members, steps: steps, flaws: host, ignored }).run();
       } catch (error) {
-        if (error instanceof Violation || error instanceof AssertionError)
+        if (error instanceof Violation || error instanceof AssertionError || isHistoryError(error))
           return `seed ${seed}: ${error.message}`;
         throw error;
       }

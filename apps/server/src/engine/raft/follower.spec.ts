@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { ConflictingEntriesError, LostEntriesError } from './history-errors.js';
 import { type Entry, type Message } from './message.js';
 import { type RawNode } from './raw-node.js';
 import { freshNode } from './testing/fresh-node.js';
@@ -72,10 +73,12 @@ describe('a follower', () => {
   it('stops when a leader contradicts a committed entry', () => {
     const node = followerWith(1, 1);
     node.step(append(1, { index: 2, term: 1 }, [], 2));
-    expect(() => node.step(append(3, { index: 1, term: 1 }, entries(2, 2), 2))).toThrow('never replaced');
+    expect(() => node.step(append(3, { index: 1, term: 1 }, entries(2, 2), 2))).toThrow(
+      ConflictingEntriesError,
+    );
     const other = followerWith(1, 1);
     other.step(append(1, { index: 2, term: 1 }, [], 2));
-    expect(() => other.step(append(3, { index: 2, term: 2 }, [], 2))).toThrow('every committed entry');
+    expect(() => other.step(append(3, { index: 2, term: 2 }, [], 2))).toThrow(ConflictingEntriesError);
   });
 
   it('hints at the last index at which the leader can have the same term', () => {
@@ -140,5 +143,63 @@ describe('a pre-candidate', () => {
     node.campaign();
     node.step({ kind: 'heartbeat', from: 2n, to: 1n, term: 4, commit: 0, readSequence: 0 });
     expect(node.status()).toMatchObject({ role: 'follower', leader: 2n, term: 4 });
+  });
+});
+
+describe('a follower whose disk may be outdated', () => {
+  const heartbeat = (term: number, commit: number): Message => {
+    return { kind: 'heartbeat', from: 2n, to: 1n, term, commit, readSequence: 0 };
+  };
+
+  it('takes neither an append nor the heartbeat of a deposed leader as proof of a loss', () => {
+    const node = followerWith(1, 2);
+    node.step(heartbeat(1, 9));
+    node.step(append(2, { index: 9, term: 2 }, [], 9));
+    expect(answers(node)).toMatchObject([{ kind: 'stale-term' }, { kind: 'append-rejection' }]);
+    expect(() => node.step(heartbeat(2, 3))).toThrow(LostEntriesError);
+  });
+
+  it('does not commit entries that were replaced after its disk was copied', () => {
+    const node = followerWith(1, 1, 1);
+    node.step(heartbeat(2, 2));
+    expect(node.status().commit).toBe(0);
+    node.step(append(2, { index: 3, term: 2 }, [], 3));
+    expect(() => node.step(append(2, { index: 2, term: 2 }, [], 3))).toThrow(LostEntriesError);
+  });
+});
+
+describe('a follower whose committed entries differ from those of the leader', () => {
+  function conflictOf(message: Message, compactedTo = 0): unknown {
+    const node = freshNode({ voters: [1n, 2n, 3n] }, { retainedEntries: 0 });
+    node.step(append(2, { index: 0, term: 0 }, entries(1, 1, 2, 2, 2), 4));
+    answers(node);
+    node.applied(4);
+    node.compact(compactedTo);
+    try {
+      return node.step(message);
+    } catch (error) {
+      return error instanceof ConflictingEntriesError ? { isCertain: error.isCommittedByBoth } : error;
+    }
+  }
+
+  it('finds that in the previous entry, in the entries, below its log, and in a snapshot', () => {
+    const confState = {
+      voters: [1n, 2n, 3n],
+      learners: [],
+      outgoing: [],
+      learnersNext: [],
+      autoLeave: false,
+    };
+    const conflicts = [
+      conflictOf(append(3, { index: 3, term: 3 }, [], 3)),
+      conflictOf(append(3, { index: 1, term: 1 }, entries(2, 3, 3, 3, 3), 5)),
+      conflictOf(append(3, { index: 1, term: 1 }, entries(2, 3), 2), 4),
+      conflictOf({ kind: 'snapshot', from: 2n, to: 1n, term: 3, index: 3, snapshotTerm: 3, confState }),
+    ];
+    expect(conflicts).toEqual(Array.from({ length: 4 }, () => ({ isCertain: true })));
+  });
+
+  it('is not certain while the leader has not committed its own entry', () => {
+    expect(conflictOf(append(3, { index: 1, term: 1 }, entries(2, 3), 1))).toEqual({ isCertain: false });
   });
 });

@@ -1,7 +1,8 @@
-import { assert } from '../platform/assert.js';
+import { ConflictingEntriesError, LostEntriesError } from './history-errors.js';
 import {
   type Append,
   type EntryKind,
+  type Heartbeat,
   type MemberId,
   type Message,
   noMember,
@@ -16,6 +17,11 @@ import { type ProposeResult } from './work.js';
 export class Follower implements Role {
   readonly name = 'follower';
   private readonly reads: ReadForward;
+  /**
+   * The highest commit index in a heartbeat of this term. This member has acknowledged the entries up to it, and
+   * they are committed, so an intact disk has them whatever happened since.
+   */
+  private acknowledged = 0;
 
   constructor(private readonly raft: Raft) {
     this.reads = new ReadForward(raft);
@@ -32,14 +38,10 @@ export class Follower implements Role {
         this.heardLeader(message);
         this.append(message);
         break;
-      case 'heartbeat': {
+      case 'heartbeat':
         this.heardLeader(message);
-        this.raft.log.commitTo(message.commit);
-        const { from: to, readSequence } = message;
-        const { id: from, term, outbox } = this.raft;
-        outbox.send({ kind: 'heartbeat-reply', from, to, term, readSequence });
+        this.heartbeat(message);
         break;
-      }
       case 'snapshot':
         this.snapshot(message);
         break;
@@ -132,6 +134,16 @@ export class Follower implements Role {
     this.raft.electionElapsed = 0;
   }
 
+  private heartbeat({ from: to, commit, readSequence }: Heartbeat): void {
+    const { log, outbox, id: from, term } = this.raft;
+    if (commit > log.lastIndex) throw new LostEntriesError(commit);
+    this.acknowledged = Math.max(this.acknowledged, commit);
+    // An old disk can have entries that were replaced since. Only a log that ends in this term is certainly a
+    // prefix of the leader's. Any other log still gets appends, which carry the commit index.
+    if (log.lastTerm === term) log.commitTo(commit);
+    outbox.send({ kind: 'heartbeat-reply', from, to, term, readSequence });
+  }
+
   private append(message: Append): void {
     const { log, unstable, outbox, id: from, term, configuration } = this.raft;
     const { from: to, previousIndex, previousTerm, entries } = message;
@@ -142,6 +154,7 @@ export class Follower implements Role {
       const hint = { hintIndex: 0, hintTerm: 0, needsSnapshot: true };
       return outbox.send({ kind: 'append-rejection', from, to, term, previousIndex, ...hint });
     }
+    this.checkCommitted(message);
     const isForgotten = previousIndex < log.firstIndex - 1;
     if (!isForgotten && !log.matches(previousIndex, previousTerm)) return this.reject(message);
     const replacedFrom = log.appendFromLeader(entries);
@@ -153,10 +166,19 @@ export class Follower implements Role {
     outbox.send({ kind: 'append-reply', from, to, term, index: Math.max(lastSent, log.commit) });
   }
 
+  /** Logs that agree at one entry agree at all earlier ones, so the last committed entry of an append decides. */
+  private checkCommitted({ previousIndex, previousTerm, entries, commit }: Append): void {
+    const { log } = this.raft;
+    const index = Math.min(log.commit, previousIndex + entries.length);
+    if (index < previousIndex) return;
+    const term = index === previousIndex ? previousTerm : entries[index - previousIndex - 1].term;
+    if (log.contradictsCommitted(index, term)) throw new ConflictingEntriesError(index, index <= commit);
+  }
+
   private reject(message: Append): void {
     const { log, outbox, id: from, term } = this.raft;
     const { from: to, previousIndex, previousTerm } = message;
-    assert(previousIndex > log.commit, 'a leader has every committed entry');
+    if (previousIndex <= this.acknowledged) throw new LostEntriesError(previousIndex);
     const hintIndex = log.lastIndexAtMost(previousIndex, previousTerm);
     const hintTerm = log.termAt(hintIndex);
     const hint = { hintIndex, hintTerm, needsSnapshot: false };
@@ -174,6 +196,8 @@ export class Follower implements Role {
    *   member got, and goes on from there.
    */
   private snapshot(message: Snapshot): void {
+    if (this.raft.log.contradictsCommitted(message.index, message.snapshotTerm))
+      throw new ConflictingEntriesError(message.index, true);
     const { log, outbox, id: from, term, isInstalling } = this.raft;
     const { from: to, index, snapshotTerm } = message;
     if (index > log.commit) {

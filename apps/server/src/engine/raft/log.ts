@@ -107,6 +107,15 @@ export class RaftLog {
   }
 
   /**
+   * True when the committed entry at `index` cannot have `term`. Of an entry below the base, it is only known
+   * that its term is at most the base's.
+   */
+  contradictsCommitted(index: number, term: number): boolean {
+    if (index > this.committedIndex) return false;
+    return index < this.baseIndex ? term > this.baseTerm : term !== this.termAt(index);
+  }
+
+  /**
    * True when a candidate whose log ends at `lastIndex` in `lastTerm` may get this member's vote: its last
    * term is later than this log's, or the same with at least as many entries (Raft 5.4.1).
    */

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { LostEntriesError } from './history-errors.js';
 import { type Entry, type Message } from './message.js';
 import { type RaftConfig, type RawNode } from './raw-node.js';
 import { freshNode, restartedNode } from './testing/fresh-node.js';
@@ -119,7 +120,7 @@ describe('RawNode', () => {
   it('stops when it has lost entries that it acknowledged', () => {
     const node = freshNode({ voters: [1n, 2n, 3n] });
     const heartbeat: Message = { kind: 'heartbeat', from: 2n, to: 1n, term: 1, commit: 5, readSequence: 0 };
-    expect(() => node.step(heartbeat)).toThrow('lost or cut');
+    expect(() => node.step(heartbeat)).toThrow(LostEntriesError);
   });
 
   it('probes again when the host reports that messages were lost', () => {

@@ -62,6 +62,9 @@ export class RawNode {
   /**
    * Takes a message from another member. Malformed ones are dropped and counted
    * (`RaftStatus.refusedMessages`).
+   *
+   * @throws LostEntriesError, ConflictingEntriesError when the message shows that this member's disk does not
+   * have the cluster's history. The host must stop the member.
    */
   step(message: Message): void {
     this.raft.step(message);

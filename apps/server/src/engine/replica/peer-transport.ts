@@ -1,5 +1,8 @@
+import { type Removal } from '../apply/cluster-state.js';
 import { type ConfState, type MemberId } from '../raft/message.js';
 import { type PeerMessage } from './peer-message.js';
+
+export { type Removal };
 
 /** A snapshot in a file on this member's disk. */
 export interface SnapshotFile {
@@ -80,7 +83,9 @@ export interface PeerTransport {
   onAskedForClients?: ((request: Uint8Array) => Uint8Array) | undefined;
   /** Resolves with `unsupported` if the member runs an earlier release. Rejects if it does not respond in time. */
   requestCondition(member: MemberId, timeoutMs: number): Promise<MemberCondition | 'unsupported'>;
-  /** Returns this member's response to that request. The engine sets it. */
+  /** Resolves with true if the member responds at one of these URLs in time, whether or not they are registered. */
+  respondsAt?(member: MemberId, urls: readonly string[], timeoutMs: number): Promise<boolean>;
+  /** Returns this member's response to a request for its condition. The engine sets it. */
   condition?: (() => MemberCondition) | undefined;
   /** Called with each message that arrived. Cluster and addressee were checked. The replica sets it. */
   onMessage: ((message: PeerMessage) => void) | undefined;
@@ -94,11 +99,9 @@ export interface PeerTransport {
   /** Called when messages to this member may have been lost. The replica sets it. */
   onSendFailed: ((member: MemberId) => void) | undefined;
   /** Called when the cluster says that this member was removed. The replica sets it. */
-  onRemoved: (() => void) | undefined;
-  /**
-   * Returns true for the id of a removed member. Such a member is refused, and told why. The replica sets it.
-   */
-  isRemoved?: ((member: MemberId) => boolean) | undefined;
+  onRemoved: ((removal: Removal) => void) | undefined;
+  /** Returns how a member was removed, if it was. Such a member is refused, and told why. The replica sets it. */
+  removalOf?: ((member: MemberId) => Removal | undefined) | undefined;
   /** Returns the command format of the cluster. Members that do not read it are refused. The replica sets it. */
   commandFormat?: (() => number) | undefined;
   close(): Promise<void>;

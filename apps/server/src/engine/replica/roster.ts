@@ -1,3 +1,4 @@
+import { type Removal } from '../apply/cluster-state.js';
 import { type StateMachine } from '../apply/state-machine.js';
 import { type Clock } from '../platform/clock.js';
 import { type Logger } from '../platform/logger.js';
@@ -8,6 +9,17 @@ import { type Replica } from './replica.js';
 /** A removed member stays this many times longer when only one voter remains. */
 const witnessFactor = 10;
 
+/** Releases up to 0.5.0 report every removal as requested, so neither text advises deleting the data. */
+const removalTexts: Readonly<Record<Removal, string>> = {
+  requested:
+    '. To rejoin, move its data directory aside, run `conclave member add`, and start with ' +
+    '--initial-cluster-state=existing. If nobody removed it, keep that directory, and follow "A cluster is split" ' +
+    'in the troubleshooting guide.',
+  forced:
+    ' by a forced recovery of another member. Keep its data directory: it may have acknowledged writes that exist ' +
+    'nowhere else. Follow "A cluster is split" in the troubleshooting guide.',
+};
+
 /**
  * Thrown when a member ends because it was removed from its cluster. This is no failure, but the member must
  * not be started again with its data.
@@ -15,11 +27,8 @@ const witnessFactor = 10;
 export class MemberRemovedError extends Error {
   override readonly name = 'MemberRemovedError';
 
-  constructor(member: MemberId) {
-    super(
-      `member ${member.toString(16)} was removed from the cluster. Its data directory can no longer be used: ` +
-        'to rejoin, delete the directory, run `conclave member add`, and start with --initial-cluster-state=existing.',
-    );
+  constructor(member: MemberId, removal: Removal) {
+    super(`member ${member.toString(16)} was removed from the cluster${removalTexts[removal]}`);
   }
 }
 
@@ -43,9 +52,9 @@ export class Roster {
   private isLeaving = false;
 
   constructor(private readonly parts: RosterDependencies) {
-    parts.transport.onRemoved = () => this.removed(0);
+    parts.transport.onRemoved = (removal) => this.removed(0, removal);
     parts.transport.commandFormat = () => parts.machine.chains.format;
-    parts.transport.isRemoved = (member) => parts.machine.cluster.wasRemoved(member);
+    parts.transport.removalOf = (member) => parts.machine.cluster.removalOf(member);
   }
 
   /** The members or their URLs may have changed. */
@@ -61,18 +70,19 @@ export class Roster {
     // Before the first snapshot from the leader, this member knows no others. The transport then uses its own
     // list.
     if (cluster.members.length > 0) transport.setPeers(peers);
-    if (!cluster.wasRemoved(memberId)) return;
+    const removal = cluster.removalOf(memberId);
+    if (removal === undefined) return;
     // The single remaining voter has the change in its log. It can learn only from this member that the
     // change is committed.
     const isLastWitness = replica.status.confState.voters.length === 1;
-    this.removed(isLastWitness ? witnessFactor * lingerMs : lingerMs);
+    this.removed(isLastWitness ? witnessFactor * lingerMs : lingerMs, removal);
   }
 
-  private removed(delayMs: number): void {
+  private removed(delayMs: number, removal: Removal): void {
     if (this.isLeaving) return;
     this.isLeaving = true;
     const { clock, replica, memberId, logger } = this.parts;
-    const error = new MemberRemovedError(memberId);
+    const error = new MemberRemovedError(memberId, removal);
     logger.warn(error.message);
     clock.after(delayMs, () => replica.fail(error));
   }

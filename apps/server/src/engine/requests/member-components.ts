@@ -15,6 +15,7 @@ import { type Compactor } from '../replica/compactor.js';
 import { type LeadershipTransfer } from '../replica/leadership-transfer.js';
 import { type LeaseRenewal } from '../replica/lease-renewal.js';
 import { type MemberHealth } from '../replica/member-health.js';
+import { type PeerTransport } from '../replica/peer-transport.js';
 import { type Replica } from '../replica/replica.js';
 import { type ServiceState } from '../replica/service-state.js';
 import { type WatchHub } from '../watch/watch-hub.js';
@@ -75,6 +76,8 @@ export interface MemberComponents {
    * time, or runs a release that does not know the question.
    */
   readonly askForClients: (member: bigint, request: Uint8Array, timeoutMs: number) => Promise<Uint8Array>;
+  /** Checks whether other members respond. */
+  readonly peers: Pick<PeerTransport, 'requestCondition' | 'respondsAt'>;
   readonly passwords: Passwords;
   /** Undefined when the tokens of this member are simple ones. */
   readonly jsonWebTokens: JsonWebTokens | undefined;

@@ -39,6 +39,8 @@ export interface RequestCaller {
   readonly requireLeader: boolean;
   /** True when `MemberAdd` may add a second voter as a learner (metadata `conclave-learner-first: true`). */
   readonly allowsLearnerFirst?: boolean;
+  /** True when `MemberUpdate` must not cut off a voter that the quorum needs (metadata `conclave-keep-quorum: true`). */
+  readonly keepsQuorum?: boolean;
   /**
    * Called at most once, when the caller has given up (cancellation, deadline, lost connection). The method
    * sets it.

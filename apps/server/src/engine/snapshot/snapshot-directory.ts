@@ -179,7 +179,7 @@ export class SnapshotDirectory {
       'corrupt',
       this.path(pointerName),
       `${this.path(pointerName)} is the pointer to the snapshot in use: ${reason}. Put the data directory back as it was; if it is lost, remove ` +
-        'this member from the cluster and add it again with an empty data directory.',
+        'this member from the cluster, move its data directory aside, and add it again.',
     );
   }
 

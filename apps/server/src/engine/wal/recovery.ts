@@ -79,8 +79,8 @@ export async function recover(
     if (markedLsn === undefined) return undefined;
     throw new WalError(
       'missing segment',
-      `${directory} has a sync mark but no segment: the log was removed. Put it back, or remove this member from the cluster and add it ` +
-        'again with an empty data directory.',
+      `${directory} has a sync mark but no segment: the log was removed. Put it back, or remove this member from the cluster, move its ` +
+        'data directory aside, and add it again.',
     );
   }
   return new Recoverer(disk, directory, owner, segments, markedLsn ?? 0).run(leftovers);
@@ -226,8 +226,8 @@ class Recoverer {
     throw new WalError(
       'missing segment',
       `${joinPath(this.directory, this.segments[0]!.name.name)} starts at index ${this.replay.firstIndex}, but entries before it are not covered by a ` +
-        'snapshot: earlier segments are missing. Put them back; if they are lost, remove this member from the cluster and add it again with an ' +
-        'empty data directory.',
+        'snapshot: earlier segments are missing. Put them back; if they are lost, remove this member from the cluster, move its data ' +
+        'directory aside, and add it again.',
     );
   }
 

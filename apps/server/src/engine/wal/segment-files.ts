@@ -74,7 +74,7 @@ function checkSequence(directory: string, names: readonly SegmentName[]): void {
       throw new WalError(
         'missing segment',
         `${directory} has no segment between ${before.name} and ${name.name}. Put the missing files back; if they are lost, remove ` +
-          'this member from the cluster and add it again with an empty data directory.',
+          'this member from the cluster, move its data directory aside, and add it again.',
       );
     }
   }

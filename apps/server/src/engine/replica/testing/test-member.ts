@@ -139,6 +139,15 @@ export class TestMember {
     };
   }
 
+  /** Takes a snapshot of the disk. The returned function puts it back, after `kill`. */
+  snapshotDisk(): () => void {
+    const [files, store] = [this.disk!.model.clone(), this.store!.clone()];
+    return () => {
+      this.model = files.clone();
+      this.store = store.clone();
+    };
+  }
+
   /** Kills the process. Its written data stays. */
   kill(): void {
     this.disk?.crash();

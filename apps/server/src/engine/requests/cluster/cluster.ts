@@ -6,6 +6,7 @@ import { type UnaryMethod } from '../method.js';
 import { type MethodDefinition } from '../method-definition.js';
 import { withLearnerFirst } from './learner-first.js';
 import { checkChanges } from './members-change.js';
+import { withQuorumGuard } from './update-guard.js';
 import { type MemberComponents } from '../member-components.js';
 import { unary } from '../unary.js';
 
@@ -44,7 +45,7 @@ export const clusterMethods: readonly MethodDefinition[] = [
     path: '/etcdserverpb.Cluster/MemberUpdate',
     json: ['cluster/member/update'],
     ...change,
-    create: changeMethod('member-update'),
+    create: (parts) => withQuorumGuard(parts, changeMethod('member-update')(parts)),
   },
   {
     path: '/etcdserverpb.Cluster/MemberPromote',

@@ -17,3 +17,13 @@ export function normalisedUrls(urls: readonly string[]): string[] {
   if (trimmed.length === 0 || !trimmed.every(isGood)) throw ProtocolError.of('MemberBadURLs');
   return trimmed.sort();
 }
+
+/** True when both lists name the same URLs. `localhost` and 127.0.0.1 are the same. */
+export function isSameUrls(left: readonly string[], right: readonly string[]): boolean {
+  const normal = (urls: readonly string[]): string =>
+    urls
+      .map((url) => url.toLowerCase().replace(/\/$/, '').replace('://localhost:', '://127.0.0.1:'))
+      .sort()
+      .join(' ');
+  return normal(left) === normal(right);
+}

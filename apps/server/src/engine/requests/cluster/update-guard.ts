@@ -1,0 +1,68 @@
+import { etcdserverpb, GrpcStatus, ProtocolError } from '@conclave/protocol';
+import { asProtocolError, decodeRequest } from '../decode.js';
+import { type MemberComponents } from '../member-components.js';
+import { type UnaryMethod } from '../method.js';
+import { unary } from '../unary.js';
+import { isQuorum, votersOf } from './membership.js';
+import { normalisedUrls } from './peer-urls.js';
+
+const responseTimeoutMs = 2_000;
+
+/**
+ * Extends `MemberUpdate`: if the caller requests it, an update that would end the quorum is rejected, because it
+ * could not be undone. The server checks this, because only members have the certificates for peer URLs.
+ */
+export function withQuorumGuard(parts: MemberComponents, memberUpdate: UnaryMethod): UnaryMethod {
+  return unary((bytes, reply, context) => {
+    if (context.keepsQuorum !== true) return memberUpdate.call(bytes, context, reply);
+    const { ID, peerURLs } = decodeRequest(etcdserverpb.MemberUpdateRequest, bytes);
+    const update = { ID, peerURLs: normalisedUrls(peerURLs) };
+    let isCanceled = false;
+    context.onCancel = () => (isCanceled = true);
+    void endsQuorum(parts, update).then((isHarmful) => {
+      try {
+        if (isCanceled) throw ProtocolError.of('Canceled');
+        if (isHarmful) throw quorumNeeds(update);
+        memberUpdate.call(etcdserverpb.MemberUpdateRequest.encode(update).finish(), context, reply);
+      } catch (rejection) {
+        reply(asProtocolError(rejection), undefined);
+      }
+    });
+  });
+}
+
+/** One of two voters can only be moved by updating it while it runs, so smaller clusters are not checked. */
+async function endsQuorum(
+  parts: MemberComponents,
+  { ID, peerURLs }: etcdserverpb.MemberUpdateRequest,
+): Promise<boolean> {
+  const voters = votersOf(parts).map((voter) => voter.ID);
+  if (voters.length < 3 || !voters.includes(ID)) return false;
+  const states = await Promise.all(voters.map((voter) => stateOf(parts, voter)));
+  if (states[voters.indexOf(ID)] === 'silent') return false;
+  const others = voters.filter((voter, at) => voter !== ID && states[at] === 'working');
+  if (isQuorum(others.length, voters.length)) return false;
+  return (await parts.peers.respondsAt?.(ID, peerURLs, responseTimeoutMs)) !== true;
+}
+
+async function stateOf(
+  { identity, peers }: MemberComponents,
+  member: bigint,
+): Promise<'working' | 'impaired' | 'silent'> {
+  if (member === identity.memberId) return 'working';
+  try {
+    const condition = await peers.requestCondition(member, responseTimeoutMs);
+    return condition === 'unsupported' || condition.isWorking ? 'working' : 'impaired';
+  } catch {
+    return 'silent';
+  }
+}
+
+function quorumNeeds({ ID, peerURLs }: etcdserverpb.MemberUpdateRequest): ProtocolError {
+  return ProtocolError.unnamed(
+    GrpcStatus.FailedPrecondition,
+    `conclave: the quorum needs member ${ID.toString(16)}, which is running but does not respond at ` +
+      `${peerURLs.join(',')}; nothing was changed; check the member's name, start the other voters first, ` +
+      'or pass --force to stop all writes until it runs at that URL',
+  );
+}
