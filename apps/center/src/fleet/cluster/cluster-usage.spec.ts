@@ -34,6 +34,11 @@ function statusOf(...reports: Parameters<typeof reported>): ClusterStatus {
   return withUsage(reported(...reports), () => true, true);
 }
 
+it('marks a prefix that any member limits', () => {
+  const prefixes = [{ prefix: 'sessions/', bytes: 900, isLimited: true }];
+  expect(statusOf(900, {}, { prefixes }).usage).toMatchObject({ prefixes, apps: [{ isLimited: false }] });
+});
+
 it('shows the prefixes of unknown writers only to administrators', () => {
   const prefixes = [{ prefix: 'sessions/', bytes: 100 }];
   expect(statusOf(600, { prefixes }).usage).toMatchObject({ prefixes });

@@ -3,6 +3,7 @@ import {
   type ClusterMember,
   type ClusterProblem,
   type ClusterStatus,
+  type PrefixUsage,
   type StoreUsage,
 } from '@conclave/center-api';
 import { decodeSegment } from '@conclave/config-model';
@@ -27,12 +28,13 @@ export function withUsage(
     .sort((a, b) => Number(b.isComplete) - Number(a.isComplete) || Number(b.leads) - Number(a.leads));
   const [best] = reports;
   if (best === undefined) return status;
-  const { isComplete, growthBytesPerSecond, hasRetention, prefixes = [] } = best;
+  const { isComplete, growthBytesPerSecond, hasRetention } = best;
+  const prefixes = mergedPrefixes(reports);
   const all = mergedApps(reports);
   const apps = all.filter(mayView);
   const compactsEarly = reports.some((each) => each.compactsEarly);
-  const keepsUp =
-    compactsEarly && !all.some(({ isLimited }) => isLimited) && !status.problems.some(isNearlyFull);
+  const rejectsWrites = [...all, ...prefixes].some(({ isLimited }) => isLimited === true);
+  const keepsUp = compactsEarly && !rejectsWrites && !status.problems.some(isNearlyFull);
   const fullInSeconds = keepsUp ? undefined : secondsUntilFull(status.members, growthBytesPerSecond);
   return {
     ...status,
@@ -78,6 +80,14 @@ function mergedApps(reports: readonly StoreUsage[]): AppUsage[] {
       isLimited: each.isLimited || first?.isLimited === true,
     });
   }
+  return [...merged.values()].sort((a, b) => b.bytes - a.bytes);
+}
+
+/** Members restart at different times, so another member can limit a prefix whose writers the first one knows. */
+function mergedPrefixes([best, ...others]: readonly StoreUsage[]): PrefixUsage[] {
+  const merged = new Map(best?.prefixes?.map((each) => [each.prefix, each]));
+  for (const each of others.flatMap(({ prefixes = [] }) => prefixes))
+    if (each.isLimited === true) merged.set(each.prefix, each);
   return [...merged.values()].sort((a, b) => b.bytes - a.bytes);
 }
 

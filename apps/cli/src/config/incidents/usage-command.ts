@@ -30,13 +30,19 @@ export async function usage(session: ConfigSession, { env }: { readonly env?: st
     String(each.watches),
     each.isLimited ? 'writes rejected' : 'ok',
   ]);
-  const prefixes = (all.prefixes ?? []).map(({ prefix, bytes }) => [prefix, formatBytes(bytes)]);
+  const prefixes = (all.prefixes ?? []).map(({ prefix, bytes, isLimited }) => [
+    prefix,
+    formatBytes(bytes),
+    isLimited === true ? 'writes rejected' : 'ok',
+  ]);
   session.show({ ...all, apps, databaseBytes, quotaBytes }, () => [
     `store: ${formatBytes(databaseBytes)}${quotaBytes > 0 ? ` of ${formatBytes(quotaBytes)}` : ''}, ${forecast(all)}`,
     ...(rows.length === 0
       ? ['no app that you can view uses the store with an app token']
       : tableLines(['APP', 'ENV', 'SIZE', 'WRITES/S', 'BYTES/S', 'CONNECTIONS', 'WATCHES', 'STATE'], rows)),
-    ...(prefixes.length === 0 ? [] : ['', ...tableLines(['PREFIX (WRITER UNKNOWN)', 'SIZE'], prefixes)]),
+    ...(prefixes.length === 0
+      ? []
+      : ['', ...tableLines(['PREFIX (WRITER UNKNOWN)', 'SIZE', 'STATE'], prefixes)]),
   ]);
   if (!all.isComplete)
     session.terminal.tell('sizes are incomplete: the members are still counting after a restart');
