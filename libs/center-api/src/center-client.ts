@@ -17,6 +17,7 @@ import { type ClusterMetrics, type ClusterStatus } from './cluster.js';
 import { CoordinationClient } from './coordination.js';
 import { ScheduledJobClient } from './scheduled-jobs.js';
 import { type DeclaredKeys } from './declared.js';
+import { CenterError } from './failure.js';
 import { IncidentClient } from './incident-client.js';
 import { type Instance, type Progress } from './instance.js';
 import { LifecycleClient } from './lifecycle-client.js';
@@ -220,8 +221,18 @@ export class CenterClient {
   decideLink(base: NamespaceName, app: string, decision: LinkDecision): Promise<PrivateLink> {
     return this.send('PUT', `${pathOf(base)}/links/${segment(app)}`, { decision });
   }
-  saveDraft(name: NamespaceName, draft: SaveDraft): Promise<DraftDocument> {
-    return this.send('PUT', `${pathOf(name)}/draft`, draft);
+  async saveDraft(name: NamespaceName, draft: SaveDraft): Promise<DraftDocument> {
+    const path = `${pathOf(name)}/draft`;
+    try {
+      return await this.send('PUT', path, draft);
+    } catch (error) {
+      const { seenRelease: _release, keepSecrets: _transfer, ...older } = draft;
+      // Centers up to 0.5.0 reject these fields. They only add protection, so the save works without them.
+      const isUnknown =
+        error instanceof CenterError && /^property (?:seenRelease|keepSecrets) should not exist/.test(error.message);
+      if (!isUnknown) throw error;
+      return this.send('PUT', path, older);
+    }
   }
   /** Changes individual values in the draft, and creates the draft if there is none. */
   editDraft(name: NamespaceName, edit: EditDraft): Promise<DraftDocument> {

@@ -2,23 +2,27 @@ import {
   type ConfigValue,
   type DocumentFormat,
   type DocumentText,
+  isSameOrAbsent as isSame,
   parseRef,
   parseStored,
   plainPath,
   refText,
-  sameValue,
-  sealedTextsIn,
   valuesOf,
 } from '@conclave/config-model';
 import { type CenterClient } from './center-client.js';
 import { changeCount } from './draft-changes.js';
 import { CenterError } from './failure.js';
+import { InheritedSecrets, readInheritance } from './inherited-secrets.js';
+import { hasSecret } from './secret-gaps.js';
+import { type InheritedValue } from './sharing.js';
 import { type Int64, type NamespaceName, type NamespaceState } from './namespace.js';
 
 /** One namespace in two environments. Values are promoted from the source to the target. */
 export interface EnvironmentPair {
   readonly source: NamespaceState;
   readonly target: NamespaceState;
+  /** What the target's draft, or else its release, inherits. Secrets among these values count as the target's. */
+  readonly targetInherited?: readonly InheritedValue[];
 }
 
 /** What the drafts do with something that differs between the releases. */
@@ -36,7 +40,7 @@ export interface ComparedValue extends DraftMarks {
   readonly before?: ConfigValue;
   /** The source's value; absent when it has none. */
   readonly after?: ConfigValue;
-  /** One of the values is or contains a secret. Both are left out, and promoting it needs `secrets`. */
+  /** One of the values, or what the target inherits there, is or contains a secret. Both are left out, and promoting it needs `secrets`. */
   readonly isSecret?: true;
 }
 
@@ -88,22 +92,26 @@ export async function readEnvironments(
     const message = `there is no environment '${env}'; choose one of: ${known.join(', ')}`;
     throw new CenterError({ code: 'not-found', message, field: 'env' });
   }
-  return { source, target };
+  const { inherited } = await readInheritance(center, target, 'draft');
+  return { source, target, ...(inherited.length > 0 && { targetInherited: inherited }) };
 }
 
 /**
- * Compares the current releases. Inherited values are not compared.
+ * Compares the current releases. Inherited values are not compared, but a value that would replace an inherited secret
+ * counts as a secret.
  *
  * @throws ConfigModelError when a release cannot be parsed.
  */
-export function compareReleases({ source, target }: EnvironmentPair): Comparison {
+export function compareReleases({ source, target, targetInherited = [] }: EnvironmentPair): Comparison {
+  const inherited = new InheritedSecrets(targetInherited);
   const [from, to] = [entriesOf(source.current), entriesOf(target.current)];
   const [fromDraft, toDraft] = [draftEntries(source) ?? from, draftEntries(target) ?? to];
   const values = differingKeys(to, from).map((key): ComparedValue => {
     const [after, before] = [from.get(key), to.get(key)];
     const path = (after ?? before)?.path ?? key;
     const marks = marksOf(after?.value, fromDraft.get(key)?.value, before?.value, toDraft.get(key)?.value);
-    if (hasSecret(before?.value) || hasSecret(after?.value)) return { path, isSecret: true, ...marks };
+    const replaced = after && inherited.replacedBy(target.format, path, after.value);
+    if (hasSecret(before?.value) || hasSecret(after?.value) || replaced !== undefined) return { path, isSecret: true, ...marks };
     return { path, ...(before && { before: before.value }), ...(after && { after: after.value }), ...marks };
   });
   const [after, before] = [basesOf(source.current), basesOf(target.current)];
@@ -149,14 +157,6 @@ function marksOf(source: Value, sourceDraft: Value, target: Value, targetDraft: 
     isDraftedInSource: !isSame(source, sourceDraft),
     targetDraft: isSame(targetDraft, target) ? 'unchanged' : changed,
   };
-}
-
-function isSame(a: Value, b: Value): boolean {
-  return a === undefined || b === undefined ? a === b : sameValue(a, b);
-}
-
-function hasSecret(value: Value): boolean {
-  return sealedTextsIn(value).length > 0;
 }
 
 function basesOf(document: { readonly extends: readonly string[] } | null): readonly string[] {

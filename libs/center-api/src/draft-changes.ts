@@ -1,5 +1,5 @@
 import { type ConfigValue, parseRef, refText } from '@conclave/config-model';
-import { type ChangedSetting, type DraftDocument, type EditDraft, type NamespaceState } from './namespace.js';
+import { type ChangedSetting, type DraftDocument, type EditDraft, type NamespaceState, type SaveDraft } from './namespace.js';
 
 export { type ChangedSetting };
 
@@ -33,6 +33,16 @@ export function changeCount({ current, draft }: Documents): number {
   if (draft === null) return 0;
   const count = draft.changes.length + changedSettings({ current, draft }).length;
   return count === 0 && draft.content !== (current?.content ?? '') ? 1 : count;
+}
+
+/**
+ * The fields for saving a whole text, so that the conflicts that its author has not decided remain. Naming only the
+ * current release would resolve them all in favor of the draft, and an invalid draft does not have that release merged in.
+ */
+export function baseForSave({ draft, current }: Documents): Pick<SaveDraft, 'basedOn' | 'seenRelease'> {
+  const release = current?.release ?? '0';
+  if (draft?.problem !== undefined) return { basedOn: draft.basedOn };
+  return draft?.conflicts === undefined ? { basedOn: release } : { basedOn: draft.basedOn, seenRelease: release };
 }
 
 /** An edit in the form that `editDocument` takes. A path that is both removed and set is set. */

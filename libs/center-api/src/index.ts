@@ -18,6 +18,7 @@ export {
   readEnvironments,
 } from './comparison.js';
 export {
+  baseForSave,
   changeCount,
   changedSettings,
   type ChangedSetting,
@@ -26,6 +27,7 @@ export {
 } from './draft-changes.js';
 export * from './evidence-totals.js';
 export * from './failure.js';
+export { InheritedSecrets, readInheritance, withInheritedSecretsKept } from './inherited-secrets.js';
 export * from './instance.js';
 export * from './instance-page.js';
 export { releasedDocument } from './interrupted-write.js';

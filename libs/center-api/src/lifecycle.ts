@@ -27,6 +27,14 @@ export interface DeletedObject {
   /** The earliest time of the purge. Absent while it is suspended. */
   readonly purgeAt?: number;
   readonly suspension?: Suspension;
+  /** The bases that its releases extend, and that were purged after its deletion. A restore does not bring them back. */
+  readonly purgedBases?: readonly PurgedBase[];
+}
+
+/** A namespace whose release extends a purged one. */
+export interface PurgedBase extends NamespaceName {
+  /** As `app/namespace`. */
+  readonly base: string;
 }
 
 /** The object that a clone creates. */

@@ -106,14 +106,17 @@ export interface DraftDocument {
   /** The reason why the draft cannot be released, with line and column. */
   readonly problem?: string;
   /**
-   * Paths that were released with other values after the draft began. They block the release. An edit resolves those
-   * that it names. Saving the whole text resolves all, unless it repeats the draft's `basedOn`.
+   * The changes of newer releases that could not be merged into the draft. They block the release. The empty path stands
+   * for the whole document, with its format and bases. An edit resolves the conflicts at and below the paths that it
+   * names. Saving the whole text resolves all, unless it has `seenRelease` or repeats the draft's `basedOn`.
    */
   readonly conflicts?: readonly ChangedValue[];
   /** The changes that an aborted rollout has returned. A release leaves them out, unless it has `includeAborted`. */
   readonly aborted?: AbortedChanges;
   /** Only in the response to a write: the paths whose plain values were encrypted, because they replace secrets. */
   readonly encrypted?: readonly string[];
+  /** Only in the response to a save with `keepSecrets`: the paths that were left out, so that secrets stay inherited. */
+  readonly keptSecrets?: readonly string[];
 }
 
 /** A namespace in one environment, with everything that an editor shows. */
@@ -127,6 +130,9 @@ export interface NamespaceState extends NamespaceName {
   /** Paths that the app's classes mark as secret. The texts are not masked, so mask these values when you show them. */
   readonly secretPaths?: readonly string[];
 }
+
+/** How values from elsewhere get into a draft. */
+export type Transfer = 'import' | 'promotion';
 
 export interface SaveDraft {
   readonly content: string;
@@ -142,6 +148,16 @@ export interface SaveDraft {
    * The release that was current when the draft was read. Later releases are merged in. Default: the current release.
    */
   readonly basedOn?: Int64;
+  /**
+   * The release that was merged into the draft when it was read. Conflicts with it remain, unless the content changes
+   * their values. It takes precedence over `basedOn`.
+   */
+  readonly seenRelease?: Int64;
+  /**
+   * Keeps the secrets that the draft inherits, also from bases that you cannot view. `import` leaves out empty values
+   * at their paths, and `promotion` all plain values.
+   */
+  readonly keepSecrets?: Transfer;
   /**
    * Another environment. Secrets of its current release that the content contains are encrypted again for this
    * one. It needs the role `revealer` there.

@@ -1,9 +1,11 @@
 import {
   type ConfigValue,
+  copyValues,
   dataKeyIdOf,
   type DocumentText,
-  editDocument,
   familyOf,
+  PathSelection,
+  parseStored,
   plainPath,
   refText,
   sameValue,
@@ -23,10 +25,12 @@ import { type CurrentDocument, type DraftDocument, type NamespaceName, type Save
 
 export interface PromotionOptions {
   /**
-   * Paths of values or of whole maps; default: all. A value that only the target has is deleted when its own
-   * path is listed.
+   * Each path selects everything at and below it, in both environments; default: all. A value that only the target has
+   * is deleted when its own path is listed.
    */
   readonly paths?: readonly string[];
+  /** Lets `paths` select only the values at these paths, and none below them. */
+  readonly exact?: boolean;
   /** Promotes the list of extended namespaces; default: true unless `paths` is given. */
   readonly extends?: boolean;
   /** Also deletes the values within the selection that only the target has. */
@@ -83,11 +87,13 @@ export function planPromotion(pair: EnvironmentPair, options: PromotionOptions =
   const source = entriesOf(release);
   const isEncryptedInSource = ({ path }: ComparedValue): boolean =>
     sealedTextsIn(source.get(plainPath(path))?.value).length > 0;
+  const inherits = ((draft ?? current)?.extends ?? []).length > 0;
   const save = (): SaveDraft => ({
     ...promotedText(pair, release, pending),
     ...(setsBases ? { extends: release.extends } : {}),
     ...(pending.some(isEncryptedInSource) ? { secretsFrom: pair.source.env } : {}),
     ...(options.cleartext === true ? { cleartext: true } : {}),
+    ...(inherits && options.cleartext !== true ? { keepSecrets: 'promotion' } : {}),
     seen: draft?.revision ?? '0',
     basedOn: current?.release ?? '0',
   });
@@ -116,6 +122,16 @@ export async function applyPromotion(
   return save === null ? null : center.saveDraft(target, save);
 }
 
+/** The plan as it was saved. The config center skips the values that would replace secrets of a hidden base. */
+export function withoutKeptSecrets(plan: PromotionPlan, saved: DraftDocument | null): PromotionPlan {
+  const kept = new Set(saved?.keptSecrets?.map(plainPath));
+  const isKept = ({ path }: ComparedValue): boolean => kept.has(plainPath(path));
+  const held = plan.values
+    .filter(isKept)
+    .map(({ path, isDraftedInSource, targetDraft }) => ({ path, isSecret: true as const, isDraftedInSource, targetDraft }));
+  return { ...plan, values: plan.values.filter((value) => !isKept(value)), skipped: [...plan.skipped, ...held] };
+}
+
 function checkedSource(pair: EnvironmentPair): CurrentDocument {
   const { source, target } = pair;
   if (source.current === null) {
@@ -133,7 +149,7 @@ function checkedSource(pair: EnvironmentPair): CurrentDocument {
   if (conflicts.length > 0) {
     const paths = listed(conflicts.map(({ path }) => nameOf(path)));
     const text = `${draftName(pair)} conflicts with a newer release at ${paths}`;
-    throw rejected('conflict', text, 'review and save that draft, or discard it');
+    throw rejected('conflict', text, 'resolve the conflicts of that draft, or discard it');
   }
   const { format } = target.draft ?? target.current ?? source.current;
   if (familyOf(format) !== familyOf(source.current.format)) {
@@ -146,10 +162,10 @@ function checkedSource(pair: EnvironmentPair): CurrentDocument {
 function select(
   pair: EnvironmentPair,
   differences: readonly ComparedValue[],
-  { paths, prune = false, secrets = false, cleartext = false }: PromotionOptions,
+  { paths, exact = false, prune = false, secrets = false, cleartext = false }: PromotionOptions,
 ): Pick<PromotionPlan, 'values' | 'skipped'> {
   const named = new Set(paths?.map(plainPath));
-  const keys = paths && keysAt(pair, named);
+  const keys = paths && (exact ? named : selectionOf(pair, paths));
   const values: ComparedValue[] = [];
   const skipped: ComparedValue[] = [];
   const source = entriesOf(pair.source.current);
@@ -175,17 +191,15 @@ function select(
   return { values, skipped };
 }
 
-/** The released values that the paths select. A path that is a value itself selects nothing below it. */
-function keysAt({ source, target }: EnvironmentPair, paths: ReadonlySet<string>): ReadonlySet<string> {
-  const released = new Set([...entriesOf(source.current).keys(), ...entriesOf(target.current).keys()]);
-  return new Set(
-    [...paths].flatMap((path) => {
-      const keys = released.has(path) ? [path] : [...released].filter((key) => key.startsWith(`${path}.`));
-      if (keys.length > 0) return keys;
-      const problem = `neither '${source.env}' nor '${target.env}' has a released value at '${path}'`;
-      throw rejected('invalid', problem, 'check the path, and name a list as a whole');
-    }),
+function selectionOf({ source, target }: EnvironmentPair, paths: readonly string[]): PathSelection {
+  const releases = [source.current, target.current].flatMap((release) =>
+    release === null ? [] : [parseStored(release.format, release.content).values],
   );
+  const selection = new PathSelection(paths, releases);
+  const [unknown] = selection.unknown;
+  if (unknown === undefined) return selection;
+  const problem = `neither '${source.env}' nor '${target.env}' has a released value at '${unknown}'`;
+  throw rejected('invalid', problem, 'check the path, and name a list as a whole');
 }
 
 function promotedText(
@@ -201,7 +215,7 @@ function promotedText(
   }
   const format = base?.format ?? release.format;
   const edits = new Map(pending.map(({ path }) => [path, source.get(plainPath(path))?.value]));
-  const edited = { format, content: editDocument(format, base?.content ?? '', edits) };
+  const edited = { format, content: copyValues({ format, content: base?.content ?? '' }, release, edits, 'target') };
   // Setting `db` replaces the whole map `db`, with values that were not selected.
   const before = entriesOf(base);
   const selected = new Set(pending.map(({ path }) => plainPath(path)));
@@ -210,7 +224,7 @@ function promotedText(
   );
   if (lost.length === 0) return edited;
   const problem = `the selected values would also replace ${listed(lost.map(nameOf))} in '${pair.target.env}'`;
-  throw rejected('invalid', problem, 'select those paths too, or delete them from the draft first');
+  throw rejected('invalid', problem, 'select those paths too, add --prune, or delete them from the draft first');
 }
 
 /** `db:` and `db: {}` disappear when a value is set below them. */

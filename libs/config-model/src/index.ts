@@ -1,6 +1,18 @@
 export { differenceOf, leafChanges, type ValueChange } from './difference.js';
 export { type DocumentText, notesAfter, valuesOf, wholeDocument } from './drafts/change-notes.js';
 export { type MergeConflict, mergeDrafts, type MergedDraft } from './drafts/merge-drafts.js';
+export { sameBases } from './drafts/merge-bases.js';
+export {
+  documentConflict,
+  type DocumentVersion,
+  type MergedVersion,
+  mergeVersions,
+  sameVersion,
+} from './drafts/merge-versions.js';
+export { isSameOrAbsent, mapsAbove } from './drafts/path-changes.js';
+export { PathSelection } from './drafts/path-selection.js';
+export { takeValues } from './drafts/take-values.js';
+export { copyValues } from './editing/copy-values.js';
 export { type PartialDraft, withoutChanges } from './drafts/without-changes.js';
 export { editDocument } from './editing/edit-document.js';
 export { encodeFileName, isIgnoredName } from './file-names.js';

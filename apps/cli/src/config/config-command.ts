@@ -94,6 +94,8 @@ function addEditing(make: MakeCommand): void {
     .option('--secret <path>', 'encrypt the value from stdin and set it at this path')
     .option(...cleartextFlag)
     .option('--unset <path...>', 'delete these values, maps or list items')
+    .option('--keep-draft <path...>', "resolve these conflicts with the draft's values")
+    .option('--take-release <path...>', "resolve these conflicts with the current release's values")
     .option('--create', 'create the environment, app and namespace if they do not exist')
     .addOption(
       new Option(
@@ -130,7 +132,7 @@ function addReleasing(make: MakeCommand): void {
     publishArguments(make('release', 'release the namespaces that changed, in one transaction', release)),
   )
     .argument('<namespace...>', namespaceHelp)
-    .option('--without <path...>', 'keep the changes at these paths in the draft')
+    .option('--without <path...>', 'keep the changes at and below these paths in the draft')
     .option('--allow-missing-keys <reason>', 'release secrets although instances have not reported their key')
     .option('--include-aborted', 'also release the changes that an aborted rollout returned to the draft')
     .option(

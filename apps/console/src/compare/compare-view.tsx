@@ -65,24 +65,29 @@ function Target({ source, name }: { readonly source: NamespaceState; readonly na
   const { say } = useTexts();
   // Live events cover only the environment of the page, so a cached target may be outdated.
   const { data: target, error, refetch } = useQuery({ ...read.namespace(name), retry: false, staleTime: 0 });
+  const inherits = ((target?.draft ?? target?.current)?.extends ?? []).length > 0;
+  const inherited = useQuery({ ...read.effectiveDraft(name), enabled: inherits, retry: false, staleTime: 0 }).data
+    ?.inherited;
+  const pair = useMemo(
+    () => target && { source, target, ...(inherits && inherited && { targetInherited: inherited }) },
+    [source, target, inherits, inherited],
+  );
   const compared = useMemo(() => {
     try {
-      return {
-        comparison: target && maskedComparison(compareReleases({ source, target }), { source, target }),
-      };
+      return { comparison: pair && maskedComparison(compareReleases(pair), pair) };
     } catch (problem) {
       return { problem };
     }
-  }, [source, target]);
+  }, [pair]);
   if (error instanceof CenterError && error.code === 'forbidden') {
     const role = formatGrant({ role: 'viewer', ...name });
     return <div className="sheet empty">{say('compareDenied', { env: name.env, role })}</div>;
   }
-  if (target === undefined) {
+  if (pair === undefined) {
     return error === null ? <Skeleton /> : <Failure error={error} retry={() => void refetch()} />;
   }
   if (compared.comparison === undefined) return <Failure error={compared.problem} />;
-  return <Differences pair={{ source, target }} comparison={compared.comparison} />;
+  return <Differences pair={pair} comparison={compared.comparison} />;
 }
 
 function Differences({
@@ -167,6 +172,7 @@ function Promote({ pair, rows, obstacle, onSaved }: PromoteProps) {
       const paths = rows.filter(({ id }) => id !== extendsId).map(({ path }) => path);
       const plan = planPromotion(pair, {
         paths,
+        exact: true,
         extends: paths.length < rows.length,
         overwrite,
         secrets: true,
@@ -176,6 +182,7 @@ function Promote({ pair, rows, obstacle, onSaved }: PromoteProps) {
     onSuccess: onSaved,
     onSettled: () => queries.invalidateQueries({ queryKey: ['config'] }),
   });
+  const kept = promoting.data?.keptSecrets;
   const isReady = obstacle === undefined && rows.length > 0 && (conflicts.length === 0 || overwrite);
   return (
     <RequestedDrafts names={[pair.target]}>
@@ -204,6 +211,11 @@ function Promote({ pair, rows, obstacle, onSaved }: PromoteProps) {
       <div className="promote">
         <Failure error={promoting.error} />
       </div>
+      {kept !== undefined && (
+        <div className="notice" role="status">
+          {say('promoteKeptSecrets', { paths: kept.join(say('listSeparator')), env })}
+        </div>
+      )}
       <EncryptedNotice paths={promoting.data?.encrypted} />
     </RequestedDrafts>
   );

@@ -1,5 +1,5 @@
 import './competing-edits.css';
-import { type EditDraft, type NamespaceState, secretPathsOf } from '@conclave/center-api';
+import { type DraftDocument, type EditDraft, type NamespaceState, secretPathsOf } from '@conclave/center-api';
 import {
   type ConfigValue,
   type DocumentText,
@@ -7,6 +7,7 @@ import {
   sealedTextsIn,
   valueAt,
   valuesOf,
+  wholeDocument,
 } from '@conclave/config-model';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { type ReactElement, type ReactNode, useEffect, useMemo, useState } from 'react';
@@ -58,6 +59,10 @@ function Conflicts({ state, button }: Props): ReactElement | null {
   const released = useValues(conflicts && current);
   if (conflicts === undefined || current === null) return null;
   const seenRelease = current.release;
+  const isWhole = (path: string): boolean =>
+    path === wholeDocument && (current.format !== 'text' || draft?.format !== 'text');
+  const settingsOf = ({ format, extends: bases }: Pick<DraftDocument, 'format' | 'extends'>): string =>
+    bases.length === 0 ? format : say('competingSettings', { format, bases: bases.join(say('listSeparator')) });
   return (
     <Choices title={say('competingConflicts', { count: conflicts.length })} count={conflicts.length}>
       {conflicts.slice(0, shownMax).map(({ path }) => (
@@ -65,15 +70,16 @@ function Conflicts({ state, button }: Props): ReactElement | null {
           key={path}
           state={state}
           path={path}
+          {...(isWhole(path) && { name: say('competingWhole'), hint: say('competingWholeHint') })}
           sides={[
             {
               label: say('competingDraft'),
-              value: drafted(path),
+              value: isWhole(path) ? settingsOf(draft!) : drafted(path),
               action: button(say('competingKeep'), { keepDraft: [path], seenRelease }),
             },
             {
               label: say('competingRelease', { number: seenRelease }),
-              value: released(path),
+              value: isWhole(path) ? settingsOf(current) : released(path),
               action: button(say('competingTake'), { takeRelease: [path], seenRelease }),
             },
           ]}
@@ -166,19 +172,27 @@ interface Side {
   readonly action: ReactElement;
 }
 
-function Choice({
-  state,
-  path,
-  sides,
-}: Pick<Props, 'state'> & { readonly path: string; readonly sides: readonly Side[] }): ReactElement {
+interface ChoiceProps extends Pick<Props, 'state'> {
+  readonly path: string;
+  /** The heading; default: the path. */
+  readonly name?: string;
+  readonly hint?: string;
+  readonly sides: readonly Side[];
+}
+
+function Choice({ state, path, name, hint, sides }: ChoiceProps): ReactElement {
   const { say } = useTexts();
+  const heading = name ?? (path || say('text'));
   // Cleartext on one side may be what the other side has encrypted.
   const isSecret = sides.some(
     ({ value }) => sealedTextsIn(value).length > 0 || secretPathsOf(state).hides(path, value),
   );
   return (
-    <div className="competing-choice" role="group" aria-label={path || say('text')}>
-      <strong className="mono">{path || say('text')}</strong>
+    <div className="competing-choice" role="group" aria-label={heading}>
+      <div>
+        <strong className={name === undefined ? 'mono' : undefined}>{heading}</strong>
+        {hint !== undefined && <div className="small dim">{hint}</div>}
+      </div>
       {sides.map(({ label, value, action }) => (
         <div key={label} className="row">
           <div className="grow">

@@ -1,12 +1,13 @@
 import {
+  baseForSave,
   CenterError,
   type DraftDocument,
   type NamespaceName,
   type NamespaceState,
+  type SaveDraft,
 } from '@conclave/center-api';
 import { ConfigModelError, type DocumentFormat, mergeDrafts, valuesOf } from '@conclave/config-model';
 import { center, queries } from '../center.js';
-import { baseForSave } from './draft-base.js';
 import { isTriedAgain } from './not-saved.js';
 import { ownEdits } from './own-edits.js';
 
@@ -21,7 +22,7 @@ const leastMs = 10_000;
 interface Seen {
   readonly revision: string;
   readonly release: string;
-  readonly basedOn: string;
+  readonly base: Pick<SaveDraft, 'basedOn' | 'seenRelease'>;
   readonly content: string;
   readonly format: DocumentFormat;
 }
@@ -37,7 +38,7 @@ export function seenIn(state: NamespaceState): Seen {
   return {
     revision: draft?.revision ?? '0',
     release: current?.release ?? '0',
-    basedOn: baseForSave(state),
+    base: baseForSave(state),
     content: draft?.content ?? current?.content ?? '',
     format,
   };
@@ -144,8 +145,8 @@ export class DraftSaving {
     this.wantsCleartext = false;
     let problem: unknown;
     try {
-      const { revision: seen, basedOn } = this.seen;
-      this.saved(await center().saveDraft(this.name, { content, seen, basedOn, ...cleartext }), content);
+      const { revision: seen, base, format } = this.seen;
+      this.saved(await center().saveDraft(this.name, { content, format, seen, ...base, ...cleartext }), content);
     } catch (error) {
       const isConflict = error instanceof CenterError && error.code === 'conflict';
       problem = isConflict ? await this.merge().catch((reason: unknown) => reason) : error;
@@ -159,9 +160,9 @@ export class DraftSaving {
   }
 
   private saved(draft: DraftDocument, content: string): void {
-    const { revision, format, encrypted } = draft;
+    const { revision, encrypted } = draft;
     ownEdits(this.name, draft.savedBy.name).remember(draft);
-    this.seen = { ...this.seen, revision, format, content };
+    this.seen = { ...this.seen, revision, content };
     this.savedAt = Date.now();
     if (!this.isLeft) this.told.encrypted({ paths: encrypted, storeCleartext: () => this.storeCleartext() });
     void queries.invalidateQueries({ queryKey: ['config'] });

@@ -1,7 +1,7 @@
 import { type DeletedObject, restorableDays } from '@conclave/center-api';
-import { objectName, tombstoneKey } from '@conclave/config-model';
+import { objectName, refText, tombstoneKey } from '@conclave/config-model';
 import { useMutation, useQuery } from '@tanstack/react-query';
-import { useState } from 'react';
+import { type ReactElement, useState } from 'react';
 import { center } from '../center.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { When } from '../parts/when.js';
@@ -34,6 +34,7 @@ export function DeletedPage() {
           {say('restoredObject', { name: objectName(restoring.variables.object) })}
         </p>
       )}
+      {restoring.isSuccess && <PurgedBases deleted={restoring.variables} />}
       {isPending && <Skeleton />}
       {data?.length === 0 && <div className="sheet empty">{say('nothingDeleted')}</div>}
       {data !== undefined && data.length > 0 && (
@@ -51,6 +52,19 @@ export function DeletedPage() {
         </div>
       )}
     </>
+  );
+}
+
+function PurgedBases({ deleted: { purgedBases } }: { readonly deleted: DeletedObject }): ReactElement | null {
+  const { say } = useTexts();
+  if (purgedBases === undefined) return null;
+  const warnings = purgedBases.map((link) => say('purgedBase', { name: refText(link), env: link.env, base: link.base }));
+  return (
+    <div className="notice warn" role="alert">
+      {warnings.map((warning) => (
+        <div key={warning}>{warning}</div>
+      ))}
+    </div>
   );
 }
 

@@ -1,9 +1,8 @@
-import { type NamespaceName, type NamespaceState, type SaveDraft } from '@conclave/center-api';
+import { baseForSave, type NamespaceName, type NamespaceState, type SaveDraft } from '@conclave/center-api';
 import { familyOf, formatRef } from '@conclave/config-model';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { center, queries, read } from '../center.js';
-import { baseForSave } from '../config/draft-base.js';
 import { DescriptionForm } from '../lifecycle/description-form.js';
 import { ownerOf } from '../lifecycle/lifecycle-queries.js';
 import { ObjectPanel } from '../lifecycle/object-actions.js';
@@ -44,7 +43,7 @@ export default function SettingsView({
           ? { content }
           : { format, content: converted(state.format, content, format) }),
         seen: draft?.revision ?? '0',
-        basedOn: baseForSave(state),
+        ...baseForSave(state),
         ...change,
       }),
     onSuccess: () => queries.invalidateQueries({ queryKey: ['config'] }),

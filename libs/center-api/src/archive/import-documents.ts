@@ -11,6 +11,7 @@ import {
   type RejectedDocument,
   rejectionOf,
 } from './import-plan.js';
+import { pathsNotice } from './planned-secrets.js';
 
 export interface ImportOptions {
   /** The environment of documents that do not name one. */
@@ -126,11 +127,16 @@ async function saveDraft(center: CenterClient, document: PlannedDocument): Promi
     ...(cleartext && { cleartext }),
     // Earlier centers do not know the field, and reject the request.
     ...(encrypt.length > 0 && { encrypt }),
+    ...(document.hasHiddenBases && { keepSecrets: 'import' }),
   });
   const encrypted = new Set(draft.encrypted?.map(plainPath));
+  const { keptSecrets: kept = [] } = draft;
+  const keptNotices = pathsNotice('keeps inherited secrets that the file leaves empty', kept);
   return {
     ...document,
+    ...(kept.length > 0 && { keptSecrets: [...(document.keptSecrets ?? []), ...kept] }),
+    notices: [...document.notices, ...keptNotices],
     cleartextSecrets: (document.cleartextSecrets ?? []).filter((path) => !encrypted.has(path)),
-    ...(draft.content === unchanged?.content && { outcome: 'same', notices: unchanged.notices }),
+    ...(draft.content === unchanged?.content && { outcome: 'same', notices: [...unchanged.notices, ...keptNotices] }),
   };
 }

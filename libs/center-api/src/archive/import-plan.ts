@@ -9,11 +9,13 @@ import {
   plainPath,
   refText,
   valuesOf,
+  wholeDocument,
 } from '@conclave/config-model';
 import { allows, type Grant } from '../access.js';
 import { type NamespaceSummary } from '../catalogue.js';
 import { type CenterClient } from '../center-client.js';
 import { CenterError, type FailureCode } from '../failure.js';
+import { InheritedSecrets } from '../inherited-secrets.js';
 import { type NamespaceName, type NamespaceState } from '../namespace.js';
 import { type ArchivedDocument, DocumentRejection, type ListedFile } from './archived-document.js';
 import { type ConvertedDocument, convertDocument } from './convert-document.js';
@@ -60,6 +62,8 @@ export interface PlannedDocument extends Omit<ArchivedDocument, 'env'>, Imported
   readonly basedOn: string;
   /** The bases that the current release does not extend yet. Existing links stay valid. */
   readonly newBases?: readonly string[];
+  /** Present when the draft extends a namespace that the user cannot view. The config center keeps its secrets. */
+  readonly hasHiddenBases?: true;
   /** Present when plain values replace secrets without being encrypted. */
   readonly cleartext?: true;
   /**
@@ -97,6 +101,8 @@ interface Target {
   readonly summary: NamespaceSummary | undefined;
   readonly state: NamespaceState | undefined;
   readonly stored: StoredComparison;
+  readonly inherited: InheritedSecrets;
+  readonly hasHiddenBases: boolean;
 }
 
 const descriptionMax = 1_000;
@@ -185,9 +191,12 @@ async function planDocument(planning: Planning, given: Located): Promise<Planned
   const state = (await names.has(given)) ? await center.namespace({ env, app, namespace }) : undefined;
   const bases = (state?.draft ?? state?.current)?.extends ?? [];
   const formatted = inFormat(withKeptBases(given, bases), state?.format ?? summary?.format);
-  const document = await withIncludedSecrets(center, formatted, state, planning.cleartext);
   const stored = new StoredComparison(center, grants, state, planning.cleartext);
-  const planned = await planDraft(planning, document, { summary, state, stored });
+  const { inherited: values, hasHiddenBases } = await stored.inheritance('draft');
+  const inherited = new InheritedSecrets(values, formatted.extends);
+  const document = withIncludedSecrets(formatted, state, inherited, planning.cleartext);
+  const draft = await planDraft(planning, document, { summary, state, stored, inherited, hasHiddenBases });
+  const planned = hasHiddenBases ? { ...draft, hasHiddenBases } : draft;
   if (!planning.compareReleases) return planned;
   // The planned text has the secrets of the draft, which may differ from those of the release.
   const file = planned.keptSecrets === undefined ? planned : converted(document);
@@ -211,13 +220,14 @@ async function planDraft(planning: Planning, document: Located, target: Target):
     return { ...document, ...seen, notices, outcome: 'same' };
   const file = converted(document);
   if (file.format === 'text' && !matches(file)) checkText(file, document, summary, state);
-  const { notices: secretNotices, encrypts, ...text } = await withSecrets(file, document, state, planning);
+  const { notices: secretNotices, encrypts, ...text } = await withSecrets(file, document, target, planning);
   const { format, content } = text;
   const variables = await compareVariables(document, target);
   const keptNotices = [...notices, ...pathsNotice(keptSecretsNotice, text.keptSecrets ?? [])];
   if (variables === undefined ? matches(text) : variables.state === 'same')
     return { ...document, ...seen, ...text, notices: keptNotices, outcome: 'same' };
   if (!planning.isReadOnly) checkEditor(planning.grants, document);
+  checkKeptSecrets(text.keptSecrets ?? [], state);
   checkStoredSize(content, document.extends ?? there?.extends ?? []);
   if (state === undefined && !planning.isReadOnly) checkCreation(planning, document, summary);
   const saved = { ...document, ...text, ...(format === 'text' ? { extends: [] } : {}) };
@@ -225,7 +235,7 @@ async function planDraft(planning: Planning, document: Located, target: Target):
   notices.push(...secretNotices, ...file.notices, ...changeNotices({ ...file, content }, state));
   notices.push(...baseNotices(saved, there?.extends ?? []), ...variableNotices(saved, there, variables));
   notices.push(...nullNotices(saved));
-  const unchanged = encrypts &&
+  const unchanged = (encrypts || target.hasHiddenBases) &&
     there !== undefined &&
     hasSettings(format) && { unchanged: { content: there.content, notices: keptNotices } };
   const outcome = there === undefined ? 'new' : 'changed';
@@ -263,6 +273,17 @@ function nullNotices(saved: DocumentText): readonly string[] {
     value === null ? [plainPath(path)] : [],
   );
   return pathsNotice('null removes a key, so applications do not receive these', paths);
+}
+
+/** An import resolves all conflicts in favor of the file, but the file says nothing about a secret that it omits. */
+function checkKeptSecrets(kept: readonly string[], state: NamespaceState | undefined): void {
+  const conflict = state?.draft?.conflicts?.find(({ path }) =>
+    kept.some((secret) => path === wholeDocument || `${plainPath(secret)}.`.startsWith(`${plainPath(path)}.`)),
+  );
+  if (conflict === undefined) return;
+  throw new DocumentRejection(
+    `it omits secrets, and the draft's value of ${conflict.path || 'the whole document'} conflicts with a newer release; resolve that conflict, or discard the draft`,
+  );
 }
 
 function checkEditor(grants: readonly Grant[], document: Located): void {

@@ -1,5 +1,5 @@
-import { type DocumentText, isSealed, plainPath, valuesOf, variablesIncluding } from '@conclave/config-model';
-import { type CenterClient } from '../center-client.js';
+import { isSealed, plainPath, valuesOf, variablesIncluding } from '@conclave/config-model';
+import { type InheritedSecrets } from '../inherited-secrets.js';
 import { type NamespaceState } from '../namespace.js';
 import { type ArchivedDocument, DocumentRejection } from './archived-document.js';
 
@@ -19,17 +19,17 @@ export function includersOf(
  * Also encrypts the variables that include a chosen or stored secret, even if they are stored in cleartext today.
  *
  * @param cleartext true when plain values replace the stored secrets without being encrypted.
- * @throws DocumentRejection (rejects) for a reference to a stored secret that the file leaves empty.
+ * @throws DocumentRejection for a reference to a stored secret that the file leaves empty.
  */
-export async function withIncludedSecrets<Document extends ArchivedDocument>(
-  center: CenterClient,
+export function withIncludedSecrets<Document extends ArchivedDocument>(
   document: Document,
   state: NamespaceState | undefined,
+  inherited: InheritedSecrets,
   cleartext: boolean,
-): Promise<Document> {
+): Document {
   const { references, variables, encrypt = [] } = document;
   if (references === undefined || references.size === 0) return document;
-  const stored = state === undefined ? [] : await storedSecrets(center, state);
+  const stored = state === undefined ? [] : storedSecrets(state, inherited);
   for (const name of stored.filter((each) => variables?.get(each) === '')) {
     const [user] = variablesIncluding(references, [name]);
     if (user === undefined) continue;
@@ -42,16 +42,9 @@ export async function withIncludedSecrets<Document extends ArchivedDocument>(
 }
 
 /** The config center also encrypts a value that overrides an inherited secret. */
-async function storedSecrets(center: CenterClient, state: NamespaceState): Promise<readonly string[]> {
-  const { draft, current } = state;
-  const side = draft !== null && draft.problem === undefined ? 'draft' : 'current';
-  const inherits = (state[side]?.extends ?? []).length > 0;
-  const documents: readonly (DocumentText | null)[] = [
-    draft,
-    current,
-    inherits ? await center.effective(state, side) : null,
-  ];
-  return documents
-    .flatMap((document) => [...((document && valuesOf(document)) ?? [])])
-    .flatMap(([path, value]) => (typeof value === 'string' && isSealed(value) ? [plainPath(path)] : []));
+function storedSecrets({ draft, current }: NamespaceState, inherited: InheritedSecrets): readonly string[] {
+  return [
+    ...[draft, current].flatMap((document) => [...((document && valuesOf(document)) ?? [])]),
+    ...inherited.all.map(({ path, value }) => [path, value] as const),
+  ].flatMap(([path, value]) => (typeof value === 'string' && isSealed(value) ? [plainPath(path)] : []));
 }

@@ -1,12 +1,15 @@
 import {
+  dataKeyIdOf,
   type DocumentText,
   exposedValues,
   likelySecrets,
   plainPath,
+  sealedTextsIn,
   valuesOf,
   valuesToEncrypt,
 } from '@conclave/config-model';
 import { secretPathsOf } from '../declared.js';
+import { type InheritedSecrets, withInheritedSecretsKept } from '../inherited-secrets.js';
 import { type NamespaceState } from '../namespace.js';
 import { type ArchivedDocument } from './archived-document.js';
 import { includersOf } from './included-secrets.js';
@@ -15,7 +18,7 @@ import { withOmittedSecrets } from './omitted-secrets.js';
 export interface PlannedSecrets extends DocumentText {
   readonly keptSecrets?: readonly string[];
   readonly cleartext?: true;
-  /** Present when it has more paths than the user chose. */
+  /** Present when it differs from the paths that the user chose. */
   readonly encrypt?: readonly string[];
   readonly cleartextSecrets: readonly string[];
   /** True when the config center will encrypt some values of the text. */
@@ -33,17 +36,22 @@ export const keptSecretsNotice = 'keeps the secrets that the file omits';
 export async function withSecrets(
   file: DocumentText,
   document: ArchivedDocument,
-  state: NamespaceState | undefined,
+  { state, inherited }: { readonly state: NamespaceState | undefined; readonly inherited: InheritedSecrets },
   { cleartext, canEncrypt }: { readonly cleartext: boolean; readonly canEncrypt: () => Promise<boolean> },
 ): Promise<PlannedSecrets> {
-  const { encrypt = [], cleartextSecrets = [] } = document;
+  const { cleartextSecrets = [] } = document;
   const current = state?.current ?? undefined;
   const before = state?.draft?.problem === undefined ? (state?.draft ?? current) : current;
-  const { content, kept, removed } = withOmittedSecrets(file, before);
+  const inheriting = withInheritedSecretsKept(file, inherited, 'import');
+  const { content, removed, ...own } = withOmittedSecrets({ ...file, content: inheriting.content }, before);
+  const kept = [...own.kept, ...inheriting.kept];
+  const leftOut = new Set(inheriting.kept.map(plainPath));
+  const encrypt = (document.encrypt ?? []).filter((path) => !leftOut.has(plainPath(path)));
   const text = { format: file.format, content };
   const places = encrypt.map((path) => ({ path }));
   const chosen = [...exposedValues(text, places).keys()];
-  const replaced = [...valuesToEncrypt(text, before, current).keys()].filter(
+  const overriding = exposedValues(text, placesOf(inherited));
+  const replaced = [...new Map([...valuesToEncrypt(text, before, current), ...overriding]).keys()].filter(
     (path) => !chosen.includes(path),
   );
   const encrypted = new Set([...chosen, ...(cleartext ? [] : replaced)].map(plainPath));
@@ -62,7 +70,7 @@ export async function withSecrets(
   for (const name of including) encrypted.add(name);
   return {
     ...text,
-    ...(recognized.length + including.length > 0 && { encrypt: [...encrypt, ...recognized, ...including] }),
+    ...(recognized.length + including.length + leftOut.size > 0 && { encrypt: [...encrypt, ...recognized, ...including] }),
     ...(kept.length === 0 ? {} : { keptSecrets: kept }),
     ...(cleartext ? { cleartext } : {}),
     cleartextSecrets: [...new Set(exposed.map(plainPath))].filter((path) => !encrypted.has(path)),
@@ -87,6 +95,13 @@ export async function withSecrets(
       ),
     ],
   };
+}
+
+/** The config center cannot encrypt in place of an application that uses its own key. */
+function placesOf({ all }: InheritedSecrets): Parameters<typeof exposedValues>[1] {
+  return all
+    .filter(({ value }) => sealedTextsIn(value).some((text) => dataKeyIdOf(text) !== undefined))
+    .map(({ path, value }) => (Array.isArray(value) ? { path, list: value } : { path }));
 }
 
 /** Adds the variables of a `.env` file that contain a suspected or encrypted value, by reference or literally. */

@@ -24,7 +24,9 @@ export interface SourceLayout {
 const metadataFile = /(?:^|\/)\.(?:conclave\.json|meta(?:data)?\.yml)$/;
 const commonEnv =
   /^(?:dev(?:elop(?:ment)?)?|test(?:ing)?|stag(?:e|ing)|pro(?:d(?:uction)?)?|pre(?:prod)?|local|qa|[fu]at|sit)\d*$/i;
-const nacosGroup = /^(?:[A-Z0-9_-]*GROUP[A-Z0-9_-]*|.+[_-][Gg]roup)$/;
+const nacosDefaultGroup = 'DEFAULT_GROUP';
+const upperCaseGroup = /^[A-Z0-9_-]*GROUP[A-Z0-9_-]*$/;
+const possibleGroup = /.[_-][Gg]roup$/;
 const nacosExportName = /^nacos_config/i;
 
 export function isEnvName(name: string, envs: readonly string[]): boolean {
@@ -77,9 +79,16 @@ function declaredLayout(paths: readonly string[], visible: readonly string[]): S
 
 function detectedKind(visible: readonly string[], nested: readonly string[], name: string): Layout {
   if (visible.some(isApolloDocument)) return 'apollo';
-  const isInGroup = (path: string): boolean => nacosGroup.test(path.split('/').at(-2) ?? '');
+  const folders = nested.map((path) => path.split('/').at(-2) ?? '');
   const isNamedExport = [name, nested[0] ?? ''].some((each) => nacosExportName.test(each));
-  return isNamedExport || nested.some(isInGroup) ? 'nacos' : 'folder';
+  if (isNamedExport || folders.includes(nacosDefaultGroup)) return 'nacos';
+  const group = folders.find((folder) => upperCaseGroup.test(folder) || possibleGroup.test(folder));
+  if (group === undefined) return 'folder';
+  if (folders.every((folder) => upperCaseGroup.test(folder))) return 'nacos';
+  throw invalidSource(
+    `'${group}' may be an app or a Nacos group`,
+    'set the layout (--layout) to folder, or to nacos for a Nacos export',
+  );
 }
 
 function folderLayout(documents: readonly string[], envs: readonly string[] | undefined): SourceLayout {

@@ -11,6 +11,8 @@ import { allows, type Grant } from '../access.js';
 import { type CenterClient } from '../center-client.js';
 import { settingsBetween } from '../draft-changes.js';
 import { CenterError } from '../failure.js';
+import { type Inheritance, InheritedSecrets, readInheritance, withInheritedSecretsKept } from '../inherited-secrets.js';
+import { isBlank } from '../secret-gaps.js';
 import { type NamespaceName, type NamespaceState } from '../namespace.js';
 import { type ArchivedDocument, DocumentRejection } from './archived-document.js';
 import { withOmittedSecrets } from './omitted-secrets.js';
@@ -22,7 +24,7 @@ export interface Comparison {
   /** The paths whose values differ. */
   readonly paths?: readonly string[];
   readonly settings?: readonly ('format' | 'extends')[];
-  /** The paths of the secrets that could not be decrypted. */
+  /** The paths of the secrets that could not be decrypted, and of empty values where a hidden base may have one. */
   readonly uncompared?: readonly string[];
 }
 
@@ -33,6 +35,7 @@ type Side = 'draft' | 'current';
 export class StoredComparison {
   /** By ciphertext. Each decryption is audited, so a secret that the draft shares with the release has only one. */
   private readonly cleartexts = new Map<string, string | undefined>();
+  private readonly inheritances = new Map<Side, Promise<Inheritance>>();
 
   /** @param storesCleartext true when plain values replace secrets without being encrypted. */
   constructor(
@@ -41,6 +44,12 @@ export class StoredComparison {
     private readonly state: NamespaceState | undefined,
     private readonly storesCleartext: boolean,
   ) {}
+
+  inheritance(wanted: Side): Promise<Inheritance> {
+    const side = this.state?.draft === null ? 'current' : wanted;
+    if (!this.inheritances.has(side)) this.inheritances.set(side, readInheritance(this.center, this.state, side));
+    return this.inheritances.get(side)!;
+  }
 
   async compare(file: ComparedFile, side: Side): Promise<Comparison> {
     const { state } = this;
@@ -51,13 +60,20 @@ export class StoredComparison {
       extends: file.extends ?? stored.extends,
     });
     const chosen = new Set(file.encrypt);
-    const changes = changesOf(file, stored, chosen);
+    const { inherited, hasHiddenBases } = await this.inheritance(side);
+    const secrets = new InheritedSecrets(inherited, file.extends);
+    const changes = changesOf(file, stored, secrets, chosen);
     if (changes === undefined) return { state: 'differs' };
     const paths: string[] = [];
     const uncompared: string[] = [];
     for (const change of changes) {
       const isEncrypted = chosen.has(plainPath(change.path)) || !this.storesCleartext;
-      const isSame = isEncrypted && (await this.isSameSecret(state, side, change));
+      const base = secrets.all.find(({ path }) => `${change.path}.`.startsWith(`${path}.`))?.origin;
+      const owner = { env: state.env, app: (base ?? state).app, namespace: (base ?? state).namespace };
+      const mayBeHidden = hasHiddenBases && change.before === undefined && isBlank(change.after);
+      const isSame = mayBeHidden
+        ? undefined
+        : isEncrypted && (await this.isSameSecret(owner, base === undefined ? side : 'current', change));
       if (isSame !== true) (isSame === false ? paths : uncompared).push(plainPath(change.path));
     }
     return {
@@ -70,14 +86,14 @@ export class StoredComparison {
 
   /** Undefined when the stored secret cannot be decrypted. */
   private async isSameSecret(
-    { env, app, namespace }: NamespaceName,
+    owner: NamespaceName,
     side: Side,
     { path, before, after }: ValueChange,
   ): Promise<boolean | undefined> {
     if (typeof before !== 'string' || !isSealed(before)) return false;
     if (after === undefined || typeof after === 'object' || isSealed(String(after))) return false;
     if (!this.cleartexts.has(before))
-      this.cleartexts.set(before, await this.reveal({ env, app, namespace }, side, path));
+      this.cleartexts.set(before, await this.reveal(owner, side, path));
     const cleartext = this.cleartexts.get(before);
     return cleartext === undefined ? undefined : cleartext === String(after);
   }
@@ -99,10 +115,13 @@ export class StoredComparison {
 function changesOf(
   file: DocumentText,
   stored: DocumentText,
+  secrets: InheritedSecrets,
   chosen: ReadonlySet<string>,
 ): readonly ValueChange[] | undefined {
-  const [before, given] = [valuesOf(stored), valuesWithSecrets(file, stored)];
-  if (before === undefined || given === undefined) return undefined;
+  const [own, given] = [valuesOf(stored), valuesWithSecrets(file, stored, secrets)];
+  if (own === undefined || given === undefined) return undefined;
+  const overridden = [...given.keys()].flatMap((path) => secrets.at(path) ?? []);
+  const before = new Map([...own, ...overridden.map(({ path, value }) => [path, value] as const)]);
   const spellings = new Map([...before.keys()].map((path) => [plainPath(path), path]));
   const after = new Map([...given].map(([path, value]) => [spellings.get(plainPath(path)) ?? path, value]));
   // Encrypting a value is a change, even if its cleartext stays the same.
@@ -114,12 +133,13 @@ function changesOf(
   return [...differenceOf(before, after).flatMap(leafChanges), ...encrypted];
 }
 
-function valuesWithSecrets(file: DocumentText, stored: DocumentText): ReturnType<typeof valuesOf> {
+function valuesWithSecrets(file: DocumentText, stored: DocumentText, secrets: InheritedSecrets): ReturnType<typeof valuesOf> {
   try {
     const { format } = file;
-    return valuesOf(file) && valuesOf({ format, content: withOmittedSecrets(file, stored).content });
+    const { content } = withInheritedSecretsKept(file, secrets, 'import');
+    return valuesOf(file) && valuesOf({ format, content: withOmittedSecrets({ format, content }, stored).content });
   } catch (error) {
-    if (error instanceof DocumentRejection) return undefined;
+    if (error instanceof DocumentRejection || error instanceof CenterError) return undefined;
     throw error;
   }
 }

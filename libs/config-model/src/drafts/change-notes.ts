@@ -1,7 +1,8 @@
 import { differenceOf } from '../difference.js';
 import { type DocumentFormat, parseStored } from '../formats/document.js';
 import { type ChangeNote, type ChangeNotes } from '../rows/actor.js';
-import { type ConfigValue, sameValue } from '../value.js';
+import { type ConfigValue } from '../value.js';
+import { isSameOrAbsent } from './path-changes.js';
 
 /** The path of a note that covers a whole document, whose changes are not noted by path. */
 export const wholeDocument = '';
@@ -42,12 +43,8 @@ export function notesAfter(
     differenceOf(base, values).map(({ path }) => {
       if (note.isRotation === true)
         return [path, former?.changes.get(path) ?? former?.changes.get(wholeDocument) ?? note];
-      const kept = isSame(before.get(path), values.get(path)) ? former?.changes.get(path) : undefined;
+      const kept = isSameOrAbsent(before.get(path), values.get(path)) ? former?.changes.get(path) : undefined;
       return [path, kept ?? note];
     }),
   );
-}
-
-function isSame(a: ConfigValue | undefined, b: ConfigValue | undefined): boolean {
-  return a === undefined || b === undefined ? a === b : sameValue(a, b);
 }

@@ -1,60 +1,126 @@
-import { differenceOf, type ValueChange } from '../difference.js';
+import { type ValueChange } from '../difference.js';
+import { AnchoredEdits } from '../editing/anchored-edits.js';
+import { involvesAnchors } from '../editing/copy-values.js';
 import { applyEdits } from '../editing/edit-document.js';
 import { parseStored } from '../formats/document.js';
-import { beginningsOf, plainPath, splitPath } from '../formats/path.js';
-import { type ConfigValue, isTree, sameValue } from '../value.js';
+import { beginningsOf, plainPath } from '../formats/path.js';
+import { type ConfigValue, isTree } from '../value.js';
 import { type DocumentText } from './change-notes.js';
+import { changesByPath, editsFor, isSameOrAbsent, mapsAbove } from './path-changes.js';
+import { takeValues } from './take-values.js';
 
-/** A path that two people changed to different values. */
+/** A path where their change was not merged. */
 export interface MergeConflict {
   readonly path: string;
   readonly mine: ValueChange;
   readonly theirs: ValueChange;
+  /** Set if only they changed the value, and writing it needs more than a change of values in my text. */
+  readonly isUnwritable?: true;
 }
 
 export interface MergedDraft {
-  /** My text with the changes that only they made. Where both changed a path, my value is kept. */
+  /** My text with the changes that only they made. At a conflict, my value is kept. */
   readonly content: string;
   readonly conflicts: readonly MergeConflict[];
 }
 
+/** After this many failed attempts, all remaining changes are conflicts. */
+const attemptsMax = 4;
+
 /**
- * Merges the changes that others made since `base` into my text, path by path.
+ * Merges the changes that others made since `base` into my text, path by path, with their aliases where needed.
+ * Only paths that both sides changed are conflicts.
  *
- * @throws ConfigModelError `invalid-document` when one of the texts cannot be parsed, or when one of their
- * changes cannot be made in my text without changing something else.
+ * @throws ConfigModelError `invalid-document` when one of the texts cannot be parsed, or a path does not fit my text.
  */
 export function mergeDrafts(base: DocumentText, mine: DocumentText, theirs: DocumentText): MergedDraft {
-  const values = ({ format, content }: DocumentText): Values => parseStored(format, content).values;
-  const before = values(base);
-  const changedByMe = changesByPath(before, values(mine));
-  const overlapOf = mine.format === 'properties' ? undefined : overlaps(changedByMe);
-  const conflicts: MergeConflict[] = [];
-  const edits = new Map<string, ValueChange['after']>();
-  for (const [path, change] of changesByPath(before, values(theirs))) {
-    const own = changedByMe.get(path);
-    if (own !== undefined && hasSameOutcome(own, change)) continue;
-    const other = own ?? overlapOf?.(change);
-    if (other === undefined) edits.set(change.path, change.after);
-    else conflicts.push({ path: change.path, mine: other, theirs: change });
-  }
-  return { content: applyEdits(mine.format, mine.content, edits), conflicts };
+  return withTheirValues(mergeValues(base, mine, theirs), mine, theirs, (each) => each.isUnwritable === true);
 }
 
-type Values = ReadonlyMap<string, ConfigValue>;
+/** Resolves some conflicts of a merge in their favor. */
+export function withTheirValues(
+  merged: MergedDraft,
+  { format }: DocumentText,
+  theirs: DocumentText,
+  isTaken: (conflict: MergeConflict) => boolean,
+): MergedDraft {
+  const pathsOf = (conflicts: readonly MergeConflict[]): string[] => conflicts.map(({ path }) => path);
+  const taken = pathsOf(merged.conflicts.filter(isTaken));
+  if (taken.length === 0) return merged;
+  const content = takeValues({ format, content: merged.content }, theirs, taken, pathsOf(merged.conflicts));
+  const differences = changesByPath(parsedValues({ format, content }), parsedValues(theirs));
+  const isOpen = (conflict: MergeConflict): boolean =>
+    !isTaken(conflict) && differences.has(plainPath(conflict.path));
+  return { content, conflicts: merged.conflicts.filter(isOpen) };
+}
 
-/** The changes by unescaped path. Rewriting a dotted key as nested keys does not change its value. */
-function changesByPath(before: Values, after: Values): ReadonlyMap<string, ValueChange> {
-  const changes = new Map<string, ValueChange>();
-  for (const change of differenceOf(before, after)) {
-    const path = plainPath(change.path);
-    // Removals come last, so this is the same path in its new spelling.
-    const respelled = changes.get(path);
-    if (respelled?.after === undefined || change.before === undefined) changes.set(path, change);
-    else if (sameValue(change.before, respelled.after)) changes.delete(path);
-    else changes.set(path, { ...respelled, before: change.before });
+/** Like {@link mergeDrafts}, but a change that needs another alias or merge key is a conflict too. */
+export function mergeValues(base: DocumentText, mine: DocumentText, theirs: DocumentText): MergedDraft {
+  const before = parsedValues(base);
+  const changedByMe = changesByPath(before, parsedValues(mine));
+  const isNested = mine.format !== 'properties';
+  const overlapOf = isNested ? overlaps(changedByMe) : undefined;
+  const conflicts: MergeConflict[] = [];
+  const changes: ValueChange[] = [];
+  for (const [path, change] of changesByPath(before, parsedValues(theirs))) {
+    const own = changedByMe.get(path);
+    if (own !== undefined && isSameOrAbsent(own.after, change.after)) continue;
+    const other = own ?? overlapOf?.(change);
+    if (other === undefined) changes.push(change);
+    else conflicts.push({ path: change.path, mine: other, theirs: change });
   }
-  return changes;
+  // If they replaced a map that I changed, my map stays whole until the conflict is resolved.
+  const contested = new Set(conflicts.map(({ path }) => plainPath(path)));
+  const free = changes.filter(({ path }) => !isNested || !mapsAbove(path).some((map) => contested.has(map)));
+  const { content, failed } = withChanges(mine, theirs, free);
+  return { content, conflicts: [...conflicts, ...failed.map(unwritable)] };
+}
+
+export function unwritable(theirs: ValueChange): MergeConflict {
+  const { path, before } = theirs;
+  return { path, mine: { path, before, after: before }, theirs, isUnwritable: true };
+}
+
+function parsedValues({ format, content }: DocumentText): ReadonlyMap<string, ConfigValue> {
+  return parseStored(format, content).values;
+}
+
+/** Writes those changes that leave all other values, and the anchors that supply them, as they are. */
+function withChanges(
+  mine: DocumentText,
+  theirs: DocumentText,
+  changes: readonly ValueChange[],
+): { readonly content: string; readonly failed: readonly ValueChange[] } {
+  if (!involvesAnchors(mine, theirs))
+    return { content: applyEdits(mine.format, mine.content, editsFor(changes)), failed: [] };
+  const [own, their] = [parsedValues(mine), parsedValues(theirs)];
+  let remaining = changes;
+  for (let attempt = 0; attempt < attemptsMax && remaining.length > 0; attempt += 1) {
+    // They may have kept a value with an override when they changed its anchor.
+    const edits = new AnchoredEdits(mine.content, editsFor(remaining), theirs, ({ path }) =>
+      isSameOrAbsent(own.get(path), their.get(path)) ? 'stays' : undefined,
+    );
+    const { content, wrong, detached } = edits.inPlace();
+    const obstacles = new Set([...wrong.map(({ path }) => path), ...detached].map(plainPath));
+    if (obstacles.size === 0) {
+      const written = new Set(remaining);
+      return { content, failed: changes.filter((change) => !written.has(change)) };
+    }
+    remaining = withoutCauses(remaining, obstacles, own);
+  }
+  return { content: mine.content, failed: changes };
+}
+
+/** Leaves out the changes at the obstacles, or else those that may be the anchors of the values there. */
+function withoutCauses(
+  changes: readonly ValueChange[],
+  obstacles: ReadonlySet<string>,
+  own: ReadonlyMap<string, ConfigValue>,
+): readonly ValueChange[] {
+  const elsewhere = changes.filter(({ path }) => !obstacles.has(plainPath(path)));
+  if (elsewhere.length < changes.length) return elsewhere;
+  const affected = new Set([...obstacles].map((path) => JSON.stringify(own.get(path))));
+  return changes.filter(({ before }) => !affected.has(JSON.stringify(before)));
 }
 
 /** Finds a value of mine that cannot coexist with one of theirs, because one side has a map in its place. */
@@ -75,16 +141,4 @@ function overlaps(mine: ReadonlyMap<string, ValueChange>): (theirs: ValueChange)
       .map((map) => mine.get(map))
       .find((own) => own?.after !== undefined && !isTree(own.after));
   };
-}
-
-/** The unescaped paths of the nested maps that contain a value. */
-function mapsAbove(path: string): readonly string[] {
-  const maps: string[] = [];
-  for (const name of splitPath(path).slice(0, -1))
-    maps.push(maps.length === 0 ? name : `${maps.at(-1)}.${name}`);
-  return maps;
-}
-
-function hasSameOutcome({ after: a }: ValueChange, { after: b }: ValueChange): boolean {
-  return a === undefined || b === undefined ? a === b : sameValue(a, b);
 }

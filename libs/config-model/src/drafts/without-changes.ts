@@ -1,10 +1,12 @@
 import { differenceOf } from '../difference.js';
-import { applyEdits } from '../editing/edit-document.js';
+import { copyValues } from '../editing/copy-values.js';
 import { ConfigModelError, quoted } from '../error.js';
 import { parseStored } from '../formats/document.js';
-import { beginningsOf, plainPath } from '../formats/path.js';
+import { plainPath } from '../formats/path.js';
 import { type ConfigValue, isTree } from '../value.js';
 import { type DocumentText } from './change-notes.js';
+import { editsFor, mapsAbove } from './path-changes.js';
+import { PathSelection } from './path-selection.js';
 
 export interface PartialDraft {
   readonly content: string;
@@ -12,11 +14,12 @@ export interface PartialDraft {
   readonly paths: ReadonlySet<string>;
 }
 
+type Values = ReadonlyMap<string, ConfigValue>;
+
 /**
- * The draft with the current release's values at the given paths. The path of a map excludes all changes in
- * it. A list is a single change.
+ * The draft with the current release's values at and below the given paths. A list is a single change.
  *
- * @throws ConfigModelError `invalid-document` for an unknown path, or if another change would be lost.
+ * @throws ConfigModelError `invalid-document` for an unknown path, or if another change would be lost or split.
  */
 export function withoutChanges(
   draft: DocumentText,
@@ -24,44 +27,49 @@ export function withoutChanges(
   paths: Iterable<string>,
 ): PartialDraft {
   const drafted = parseStored(draft.format, draft.content).values;
-  const released =
-    current === undefined
-      ? new Map<string, ConfigValue>()
-      : parseStored(current.format, current.content).values;
-  const isExcluded = selection([...drafted, ...released], paths);
-  const excluded = differenceOf(drafted, released).filter(({ path }) => isExcluded(path));
-  const edits = new Map(excluded.map(({ path, after }) => [path, after]));
-  const content = applyEdits(draft.format, draft.content, edits);
-  const lost = differenceOf(drafted, parseStored(draft.format, content).values).find(
-    ({ path, before }) => !isExcluded(path) && !isTree(before ?? null),
+  const released: Values = current === undefined ? new Map() : parseStored(current.format, current.content).values;
+  const selection = new PathSelection(paths, [drafted, released]);
+  for (const path of selection.unknown) throw unknownPath(path, [...drafted, ...released]);
+  const differences = differenceOf(drafted, released);
+  const excluded = differences.filter(({ path }) => selection.has(path));
+  const replacedMaps = new Set(
+    differences.flatMap(({ path, before, after }) =>
+      selection.has(path) || isPlaceholder(before ?? after) ? [] : [plainPath(path)],
+    ),
   );
-  if (lost !== undefined) {
-    throw new ConfigModelError(
-      'invalid-document',
-      `excluding these paths would also undo the change of ${quoted(lost.path)}; exclude it too, or edit the draft`,
+  for (const { path } of draft.format === 'properties' ? [] : excluded) {
+    const map = mapsAbove(path).find((each) => replacedMaps.has(each));
+    if (map === undefined) continue;
+    throw invalid(
+      `cannot leave out only ${quoted(path)}: ${quoted(map)} is a map in only one of the draft and the current release; leave out ${quoted(map)}`,
     );
   }
-  return { content, paths: new Set(edits.keys()) };
+  const content = copyValues(draft, current ?? draft, editsFor(excluded), 'source');
+  const lost = differenceOf(drafted, parseStored(draft.format, content).values).find(
+    ({ path, before }) => !selection.has(path) && !isTree(before ?? null),
+  );
+  if (lost !== undefined) {
+    throw invalid(
+      `leaving out these paths would also undo the change of ${quoted(lost.path)}; leave it out too, or edit the draft`,
+    );
+  }
+  return { content, paths: new Set(excluded.map(({ path }) => path)) };
 }
 
-/** As in an edit, a path selects its own value if it has one, and otherwise all values below it. */
-function selection(
-  values: readonly (readonly [string, ConfigValue])[],
-  paths: Iterable<string>,
-): (path: string) => boolean {
-  const leaves = new Set(values.map(([path]) => plainPath(path)));
-  const maps = new Set([...leaves].flatMap(beginningsOf));
-  const selected = new Set([...paths].map(plainPath));
-  for (const path of selected) {
-    if (leaves.has(path) || maps.has(path)) continue;
-    const list = values.find(([at, value]) => Array.isArray(value) && path.startsWith(`${plainPath(at)}.`));
-    const reason =
-      list === undefined
-        ? `the document has no value at ${quoted(path)} to exclude; check the path`
-        : `cannot exclude ${quoted(path)}: a list is released as a whole; exclude ${quoted(list[0])}`;
-    throw new ConfigModelError('invalid-document', reason);
-  }
-  return (path) =>
-    selected.has(plainPath(path)) ||
-    beginningsOf(plainPath(path)).some((prefix) => selected.has(prefix) && !leaves.has(prefix));
+/** `db:` and `db: {}` disappear when a value is set below them. */
+function isPlaceholder(value: ConfigValue | undefined): boolean {
+  return value === undefined || value === null || isTree(value);
+}
+
+function unknownPath(path: string, values: readonly (readonly [string, ConfigValue])[]): ConfigModelError {
+  const list = values.find(([at, value]) => Array.isArray(value) && path.startsWith(`${plainPath(at)}.`));
+  return invalid(
+    list === undefined
+      ? `the document has no value at ${quoted(path)} to leave out; check the path`
+      : `cannot leave out ${quoted(path)}: a list is released as a whole; leave out ${quoted(list[0])}`,
+  );
+}
+
+function invalid(reason: string): ConfigModelError {
+  return new ConfigModelError('invalid-document', reason);
 }

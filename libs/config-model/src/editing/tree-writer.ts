@@ -24,10 +24,12 @@ interface Pairing {
 export class TreeWriter {
   private readonly source: SourceText;
 
+  /** @param detaches true replaces an alias or merge key with its values wherever it prevents a change. */
   constructor(
     private readonly format: 'json' | 'yaml',
     text: string,
     private readonly tree: EditedTree,
+    private readonly detaches = false,
   ) {
     this.source = new SourceText(format === 'json' && text.trim() === '' ? '{}\n' : text);
   }
@@ -97,7 +99,7 @@ export class TreeWriter {
     if (node.kind !== 'map' || !isTree(before) || !isTree(after)) return undefined;
     // A merge key would bring back the keys that a new map omits.
     const dropsMergeKey =
-      !this.tree.isRetained(after) &&
+      (this.detaches || !this.tree.isRetained(after)) &&
       node.entries.some(({ key }) => key === undefined) &&
       Object.keys(before).some((key) => !Object.hasOwn(after, key));
     return dropsMergeKey ? undefined : this.pairMembers(node, before, after);
@@ -145,7 +147,7 @@ export class TreeWriter {
   private overrides(before: ConfigValue | undefined, after: ConfigValue): boolean {
     if (before === undefined) return true;
     if (sameValue(before, after)) return false;
-    if (!isCollection(after) || !this.tree.isRetained(after)) return true;
+    if (this.detaches || !isCollection(after) || !this.tree.isRetained(after)) return true;
     return Object.entries(after).every(([key, value]) => this.overrides(childOf(before, key), value));
   }
 

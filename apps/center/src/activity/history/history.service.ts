@@ -1,6 +1,6 @@
 import { CenterError, type ReleaseDetail, type ReleaseSummary } from '@conclave/center-api';
 import { type Revision } from '@conclave/client';
-import { type ChangeNotes, type NamespaceId, releaseKey, type ReleaseRow } from '@conclave/config-model';
+import { type ChangeNotes, type NamespaceId, plainPath, releaseKey, type ReleaseRow } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { VerdictRows } from '../../fleet/verdict/verdict-rows.js';
 import { Changes } from '../../pipeline/changes/changes.js';
@@ -119,7 +119,8 @@ export class HistoryService {
 
 function hasChanged(notes: ChangeNotes | undefined, text: string): boolean {
   const wanted = text.toLowerCase();
-  return [...(notes?.keys() ?? [])].some((path) => path.toLowerCase().includes(wanted));
+  const spellings = [...(notes?.keys() ?? [])].flatMap((path) => [path, plainPath(path)]);
+  return spellings.some((path) => path.toLowerCase().includes(wanted));
 }
 
 function summaryOf(id: NamespaceId, release: ReleaseHead, inForce: bigint | undefined): ReleaseSummary {

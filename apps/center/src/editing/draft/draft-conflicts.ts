@@ -1,41 +1,99 @@
-import { CenterError, type EditDraft } from '@conclave/center-api';
+import { CenterError, type EditDraft, type SaveDraft } from '@conclave/center-api';
 import {
+  beginningsOf,
+  ConfigModelError,
   type ConfigValue,
+  documentConflict,
   type DocumentText,
+  type DocumentVersion,
   type DraftRow,
   editDocument,
+  isSameOrAbsent,
+  isTree,
   type MergeConflict,
   parseStored,
   plainPath,
-  sameValue,
+  sameVersion,
+  takeValues,
   valueAt,
+  type ValueEdits,
   valuesOf,
+  wholeDocument,
 } from '@conclave/config-model';
 import { currentVersion, type StoredNamespace } from '../../platform/namespace/stored-namespace.js';
 
-/** What a draft row needs to keep the conflicts that an edit does not name. Without any, the draft is simply rebased. */
-export function unresolvedAfter(
+export type DraftBase = Partial<Pick<DraftRow, 'basedOn' | 'unresolved'>>;
+
+/** What a draft row needs to keep conflicts with a release. Without any, the draft is simply based on that release. */
+export function withOpenConflicts(basedOn: bigint, release: bigint, paths: readonly string[]): DraftBase {
+  return paths.length === 0 || release <= basedOn
+    ? { basedOn: release }
+    : { basedOn, unresolved: { release, paths: [...new Set(paths)] } };
+}
+
+/** An edit resolves the conflicts at and below the paths that it names. The others remain. */
+export function baseAfterEdit(
   { draft, current }: StoredNamespace,
   conflicts: readonly MergeConflict[],
+  next: DocumentText,
   chosenPaths: Iterable<string> = [],
-): Partial<Pick<DraftRow, 'basedOn' | 'unresolved'>> {
+): DraftBase {
+  if (draft === undefined || current === undefined || conflicts.length === 0) return {};
   const chosen = new Set([...chosenPaths].map(plainPath));
-  const paths = conflicts.map(({ path }) => path).filter((path) => !chosen.has(plainPath(path)));
-  if (paths.length === 0 || draft === undefined || current === undefined) return {};
-  return { basedOn: draft.row.basedOn, unresolved: { release: current.row.release, paths } };
+  const values = new Map([...(valuesOf(next) ?? [])].map(([path, value]) => [plainPath(path), value]));
+  // Setting `logger` says nothing about a dotted key `logger.db` that remains next to it.
+  const covers = (map: string, path: string): boolean =>
+    chosen.has(map) && (!values.has(path) || !values.has(map) || isTree(values.get(map)!));
+  const isChosen = (path: string): boolean =>
+    chosen.has(path) || beginningsOf(path).some((map) => covers(map, path));
+  const open = conflicts.map(({ path }) => path).filter((path) => !isChosen(plainPath(path)));
+  return withOpenConflicts(draft.row.basedOn, current.row.release, open);
+}
+
+/** The base of a draft whose whole text is saved. With `seenRelease`, it resolves the conflicts whose values it changes. */
+export function baseAfterSave(
+  { draft, current }: StoredNamespace,
+  before: DocumentText & { readonly conflicts?: readonly MergeConflict[] },
+  next: DocumentText,
+  { basedOn, seenRelease }: Pick<SaveDraft, 'basedOn' | 'seenRelease'>,
+): DraftBase {
+  const former = draft?.row;
+  if (former === undefined || seenRelease === undefined) {
+    if (basedOn === undefined) return {};
+    const unresolved = former?.basedOn === BigInt(basedOn) ? former.unresolved : undefined;
+    return { basedOn: BigInt(basedOn), unresolved };
+  }
+  if (BigInt(seenRelease) > (current?.row.release ?? 0n)) {
+    const message = `there is no release ${seenRelease} yet; nothing was saved; reload the draft`;
+    throw new CenterError({ code: 'invalid', message, field: 'seenRelease' });
+  }
+  // An invalid text shows no values, so it decides nothing.
+  const wasValid = valuesOf(before) !== undefined;
+  const paths = wasValid ? (before.conflicts ?? []).map(({ path }) => path) : (former.unresolved?.paths ?? []);
+  const [oldValue, newValue] = [readerOf(before), readerOf(next)];
+  const isDecided = (path: string): boolean =>
+    wasValid && valuesOf(next) !== undefined && !isSameOrAbsent(oldValue(path), newValue(path));
+  const open = paths.filter((path) => !isDecided(path));
+  return withOpenConflicts(former.basedOn, BigInt(seenRelease), open);
 }
 
 /** An unresolved path stays a conflict while the draft and the current release differ there. */
 export function conflictsAt(
   paths: readonly string[],
-  texts: Readonly<Record<'base' | 'draft' | 'current', DocumentText | undefined>>,
+  texts: Readonly<Record<'base' | 'current', DocumentVersion | undefined>> & { readonly draft: DocumentVersion },
 ): readonly MergeConflict[] {
   const [base, draft, current] = [readerOf(texts.base), readerOf(texts.draft), readerOf(texts.current)];
   return paths.flatMap((path) => {
+    if (path === wholeDocument && texts.current !== undefined && !isPlainText(texts.draft, texts.current))
+      return sameVersion(texts.draft, texts.current) ? [] : [documentConflict];
     const [before, mine, theirs] = [base(path), draft(path), current(path)];
-    if (mine === undefined || theirs === undefined ? mine === theirs : sameValue(mine, theirs)) return [];
+    if (isSameOrAbsent(mine, theirs)) return [];
     return [{ path, mine: { path, before, after: mine }, theirs: { path, before, after: theirs } }];
   });
+}
+
+function isPlainText(...documents: readonly DocumentText[]): boolean {
+  return documents.every(({ format }) => format === 'text');
 }
 
 /** @throws CenterError when a choice is ambiguous, or is not about a conflict that the user has seen. */
@@ -68,25 +126,42 @@ function choicesOf({ keepDraft, takeRelease }: EditDraft): readonly string[] {
   return [...(keepDraft ?? []), ...(takeRelease ?? [])];
 }
 
-/** The draft's text with the current release's values at `paths`. Secrets are copied without decryption. */
+/** The draft with the current release's values at `paths`. Secrets are copied without decryption. */
 export function withReleasedValues(
-  draft: DocumentText,
+  draft: DocumentVersion & { readonly conflicts?: readonly MergeConflict[] },
   stored: StoredNamespace,
   paths: readonly string[],
+): DocumentVersion {
+  const current = currentVersion(stored);
+  const version = current !== undefined && paths.includes(wholeDocument) ? current : draft;
+  const { format, content, extends: bases } = version;
+  if (current === undefined || version === current || paths.length === 0)
+    return { format, content, extends: bases };
+  const open = (draft.conflicts ?? []).map(({ path }) => path);
+  return { format, content: takeValues(draft, current, paths, open), extends: bases };
+}
+
+/**
+ * Applies an edit. An alias can prevent setting a value. If the edit sets a conflicting path to the released value,
+ * the draft then gets the release's alias.
+ */
+export function withEdits(
+  draft: DocumentVersion,
+  conflicts: readonly MergeConflict[],
+  stored: StoredNamespace,
+  edits: ValueEdits,
 ): string {
-  if (paths.length === 0) return draft.content;
-  const released = readerOf(currentVersion(stored));
-  const leaves = draft.format === 'properties' ? undefined : valuesOf(draft);
-  // Where the draft has replaced a map with a single value, only the whole map can return.
-  const targetOf = (path: string): string =>
-    [...path.matchAll(/\./g)]
-      .map(({ index }) => path.slice(0, index))
-      .find((parent) => leaves?.has(parent)) ?? path;
-  return editDocument(
-    draft.format,
-    draft.content,
-    new Map(paths.map(targetOf).map((path) => [path, released(path)])),
-  );
+  try {
+    return editDocument(draft.format, draft.content, edits);
+  } catch (error) {
+    const released = readerOf(currentVersion(stored));
+    const open = new Set(conflicts.map(({ path }) => plainPath(path)));
+    const taken = [...edits].flatMap(([path, value]) =>
+      path !== wholeDocument && open.has(plainPath(path)) && isSameOrAbsent(value, released(path)) ? [path] : [],
+    );
+    if (!(error instanceof ConfigModelError) || taken.length === 0) throw error;
+    return editDocument(draft.format, withReleasedValues({ ...draft, conflicts }, stored, taken).content, edits);
+  }
 }
 
 function readerOf(text: DocumentText | undefined): (path: string) => ConfigValue | undefined {

@@ -1,9 +1,10 @@
-import { type EditDraft, type Int64, type SaveDraft } from '@conclave/center-api';
+import { type EditDraft, type Int64, type SaveDraft, type Transfer } from '@conclave/center-api';
 import { type ConfigValue, type DocumentFormat, documentFormats } from '@conclave/config-model';
 import { ApiProperty, ApiPropertyOptional } from '@nestjs/swagger';
 import { IsArray, IsBoolean, IsIn, IsObject, IsOptional, IsString } from 'class-validator';
 import { IsInt64, IsOptionalInt64 } from '../../platform/dto/int64.js';
 
+const transfers: readonly Transfer[] = ['import', 'promotion'];
 const cleartextDescription =
   'Store plain values as they are. By default, one that replaces a secret is encrypted.';
 const encryptDescription =
@@ -32,6 +33,17 @@ export class SaveDraftDto implements SaveDraft {
 
   @IsOptionalInt64('The release that was current when the draft was loaded.')
   readonly basedOn?: Int64;
+
+  @IsOptionalInt64('The release that is merged into the content. Conflicts remain unless their values change.')
+  readonly seenRelease?: Int64;
+
+  @ApiPropertyOptional({
+    enum: transfers,
+    description: 'Keep the inherited secrets that this import leaves empty, or that this promotion replaces.',
+  })
+  @IsOptional()
+  @IsIn(transfers)
+  readonly keepSecrets?: Transfer;
 
   @ApiPropertyOptional({ description: "Encrypt the content's secrets from this environment for the draft." })
   @IsOptional()

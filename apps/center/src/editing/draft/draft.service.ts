@@ -18,10 +18,10 @@ import {
   currentKey,
   type DocumentFormat,
   type DocumentText,
+  type DocumentVersion,
   draftBytesMax,
   draftKey,
   type DraftRow,
-  editDocument,
   editorsOf,
   encodeDraft,
   type NamespaceId,
@@ -51,17 +51,19 @@ import {
 import { KeyedQueue } from '../../platform/runtime/keyed-queue.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
-import { checkChoices, unresolvedAfter, withReleasedValues } from './draft-conflicts.js';
+import { baseAfterEdit, baseAfterSave, checkChoices, withEdits, withReleasedValues } from './draft-conflicts.js';
 import { checkBaseCount, checkLimits, checkSize } from './draft-limits.js';
 import { effectiveDraft, type EffectiveDraft } from './effective-draft.js';
+import { keepInheritedSecrets } from './kept-secrets.js';
 import { encryptReplacedSecrets, withEncryptedPaths } from './replaced-secrets.js';
 import { formatOf, problemOf, publicState, shownCurrent, shownDraft } from './shown-namespace.js';
 import { withVariableText } from './variable-edits.js';
 
+/** Returns the new text, or a whole version if the format or the bases can change too. */
 export type TextChange = (
   before: DocumentText & Pick<DraftRow, 'extends'> & Partial<Pick<EffectiveDraft, 'conflicts'>>,
   stored: StoredNamespace,
-) => string | Promise<string>;
+) => string | Promise<string | DocumentVersion>;
 
 interface NextDraft {
   /** The release that the author saw in force; default: the current one. */
@@ -173,24 +175,25 @@ export class DraftService {
       this.client,
       below.filter((base) => !includesRef(before.extends, base)),
     );
-    const next = { format, content: copied };
+    const inherited = await keepInheritedSecrets(this.client, stored, before, {
+      ...save,
+      format,
+      content: copied,
+      bases: below,
+    });
+    const next = { format, content: inherited.content };
     const { content, encrypted } = await encryptReplacedSecrets(this.secrets, {
       stored,
       before,
       next,
       bases: below,
       cleartext,
-      encrypt: save.encrypt,
+      encrypt: inherited.encrypt,
     });
-    const basedOn = save.basedOn === undefined ? {} : { basedOn: BigInt(save.basedOn) };
-    const former = stored.draft?.row;
-    const unresolved = former?.basedOn === basedOn.basedOn ? former?.unresolved : undefined;
-    const written = await this.write(
-      stored,
-      { format, content, extends: below, unresolved, ...basedOn },
-      principal.actor,
-    );
-    if (written !== undefined) return withEncryptedPaths(written, encrypted);
+    const base = baseAfterSave(stored, before, next, save);
+    const written = await this.write(stored, { format, content, extends: below, ...base }, principal.actor);
+    const kept = inherited.kept.length === 0 ? {} : { keptSecrets: inherited.kept };
+    if (written !== undefined) return { ...withEncryptedPaths(written, encrypted), ...kept };
     await checkNotDeleted(this.client, [id]);
     throw draftMoved(id);
   }
@@ -210,18 +213,18 @@ export class DraftService {
       checkChoices(edit, stored, before.conflicts ?? []);
       const resolved = withReleasedValues(before, stored, edit.takeRelease ?? []);
       const values = await withVariableText(id.namespace, edits, () =>
-        this.withInherited(principal, id, { ...before, content: resolved }),
+        this.withInherited(principal, id, resolved),
       );
-      const next = { format: before.format, content: editDocument(before.format, resolved, values) };
+      const next = { ...resolved, content: withEdits(resolved, before.conflicts ?? [], stored, values) };
       const text = await encryptReplacedSecrets(this.secrets, {
         ...request,
         stored,
         before,
         next,
-        bases: before.extends,
+        bases: next.extends,
       });
       encrypted = text.encrypted;
-      return text.content;
+      return { ...next, content: text.content };
     };
     const chosenPaths = new Set([...setPaths, ...(edit.takeRelease ?? [])]);
     const draft = await this.rewrite(principal, id, change, { chosenPaths });
@@ -266,9 +269,8 @@ export class DraftService {
     const stored = await this.writable(principal, id);
     const draft = await effectiveDraft(this.client, stored);
     const before = draft ?? inForceText(stored);
-    const { format, extends: below } = before;
-    const next = { format, extends: below, content: await editedContent(before, stored, change) };
-    const base = unresolvedAfter(stored, draft?.conflicts ?? [], intent.chosenPaths);
+    const next = await editedVersion(before, stored, change);
+    const base = baseAfterEdit(stored, draft?.conflicts ?? [], next, intent.chosenPaths);
     return this.write(stored, { ...next, ...base, ...intent }, principal.actor);
   }
 
@@ -353,13 +355,16 @@ export class DraftService {
 }
 
 /** @throws ConfigModelError, or CenterError when the draft was already invalid. */
-async function editedContent(
+async function editedVersion(
   before: NextDraft,
   stored: StoredNamespace,
   change: TextChange,
-): Promise<string> {
+): Promise<DocumentVersion> {
   try {
-    return await change(before, stored);
+    const changed = await change(before, stored);
+    return typeof changed === 'string'
+      ? { format: before.format, content: changed, extends: before.extends }
+      : changed;
   } catch (error) {
     const problem = problemOf(before);
     if (problem === undefined || !(error instanceof ConfigModelError)) throw error;

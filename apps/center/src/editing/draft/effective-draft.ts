@@ -2,15 +2,18 @@ import { type ConclaveClient, type Revision } from '@conclave/client';
 import {
   type ChangeNotes,
   ConfigModelError,
-  type DocumentText,
+  documentConflict,
+  type DocumentVersion,
   type DraftRow,
   editDocument,
-  type MergedDraft,
+  type MergedVersion,
   type DocumentFormat,
-  formatRef,
   type MergeConflict,
-  mergeDrafts,
+  mergeVersions,
+  type NamespaceId,
   type NamespaceRef,
+  sameBases,
+  valuesOf,
 } from '@conclave/config-model';
 import {
   currentVersion,
@@ -26,14 +29,14 @@ export interface EffectiveDraft {
   readonly extends: readonly NamespaceRef[];
   readonly content: string;
   readonly changes: ChangeNotes;
-  /** Paths that were released with other values since the draft began. */
+  /** The changes of later releases that the content does not have. */
   readonly conflicts: readonly MergeConflict[];
 }
 
 /**
  * Merges later releases into a draft. The result depends only on the draft and the document in force. So a
- * release that names the revisions of both contains exactly what its author saw. A draft that cannot be
- * merged stays as it is.
+ * release that names the revisions of both contains exactly what its author saw. Whatever cannot be
+ * merged is a conflict.
  */
 export async function effectiveDraft(
   client: Pick<ConclaveClient, 'kv'>,
@@ -54,54 +57,58 @@ export async function effectiveDraft(
 
 async function withLaterReleases(
   client: Pick<ConclaveClient, 'kv'>,
-  { id, current }: StoredNamespace,
+  stored: StoredNamespace,
   row: DraftRow,
   revision: Revision,
 ): Promise<EffectiveDraft> {
   const unmerged = { revision, ...row, conflicts: [] };
-  if (current === undefined || row.basedOn === current.row.release) return unmerged;
-  // Without a merge, a rotated secret may differ from the current one in more than its key.
-  const plain = {
-    ...unmerged,
-    changes: new Map([...row.changes].map(([path, { by, at }]) => [path, { by, at }])),
-  };
+  const current = currentVersion(stored);
+  // A syntax error blocks the release by itself, and the draft is merged once it is corrected.
+  if (current === undefined || row.basedOn === current.release || valuesOf(row) === undefined) return unmerged;
+  return { ...unmerged, ...merged(await baseOf(client, stored.id, row), row, current) };
+}
+
+/** The version that a draft began from; undefined when it is no longer retained. */
+export async function baseOf(
+  client: Pick<ConclaveClient, 'kv'>,
+  id: NamespaceId,
+  { basedOn, format }: Pick<DraftRow, 'basedOn' | 'format'>,
+): Promise<DocumentVersion | undefined> {
   // A draft that began before the first release must not delete that release's values.
-  const empty = { format: row.format, content: row.format === 'json' ? '{}' : '', extends: [] };
-  const base = row.basedOn === 0n ? empty : await readRelease(client, id, row.basedOn);
-  if (base === undefined || base.format !== row.format) return plain;
-  const theirs = { format: current.row.format, content: current.content };
-  const bases = sameExtends(row, base) ? current.row.extends : row.extends;
-  // A rerun pipeline leaves a draft without changes. It must not bring back what a later rollback removes.
-  if (row.content === base.content) return { ...plain, ...theirs, extends: bases };
-  if (row.format !== theirs.format) return plain;
-  try {
-    return { ...unmerged, ...merged(base, row, theirs), extends: bases };
-  } catch (error) {
-    if (error instanceof ConfigModelError) return plain;
-    throw error;
-  }
+  if (basedOn === 0n) return { format, content: format === 'json' ? '{}' : '', extends: [] };
+  return readRelease(client, id, basedOn);
 }
 
 /** A key rotation is no edit, so a newer release of the same path replaces it without a conflict. */
 function merged(
-  base: DocumentText,
+  base: DocumentVersion | undefined,
   draft: DraftRow,
-  current: DocumentText,
-): MergedDraft & Pick<DraftRow, 'changes'> {
+  current: DocumentVersion,
+): MergedVersion & Pick<DraftRow, 'changes'> {
   const { format, changes } = draft;
-  const result = mergeDrafts(base, draft, current);
+  const result = mergeVersions(base, draft, current);
+  if (base === undefined || result.conflicts.includes(documentConflict)) {
+    // Without a merge, a rotated secret may differ from the current one in more than its key.
+    return { ...result, changes: new Map([...changes].map(([path, { by, at }]) => [path, { by, at }])) };
+  }
   const rotated = new Map(
     result.conflicts.flatMap(({ mine: { path, before } }) =>
       changes.get(path)?.isRotation === true ? [[path, before] as const] : [],
     ),
   );
   if (rotated.size === 0) return { ...result, changes };
-  return {
-    ...mergeDrafts(base, { format, content: editDocument(format, draft.content, rotated) }, current),
-    changes: new Map([...changes].filter(([path]) => !rotated.has(path))),
-  };
+  try {
+    const content = editDocument(format, draft.content, rotated);
+    return {
+      ...mergeVersions(base, { ...draft, content }, current),
+      changes: new Map([...changes].filter(([path]) => !rotated.has(path))),
+    };
+  } catch (error) {
+    if (error instanceof ConfigModelError) return { ...result, changes };
+    throw error;
+  }
 }
 
 export function sameExtends(a: Pick<EffectiveDraft, 'extends'>, b: Pick<EffectiveDraft, 'extends'>): boolean {
-  return a.extends.map(formatRef).join() === b.extends.map(formatRef).join();
+  return sameBases(a.extends, b.extends);
 }

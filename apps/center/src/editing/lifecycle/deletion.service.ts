@@ -28,7 +28,7 @@ import { configRoot, instanceRoot, keysIn, rangesOf, releaseRoot } from './objec
 import { PurgeSteps } from './purge-steps.js';
 import { remainingKeysOf } from './remaining-keys.js';
 import { checkNoRollout } from './rollout-check.js';
-import { linksOf, readsOfReport, UsageNames, usagesOf, usageText, withoutDenied } from './usages.js';
+import { linksOf, linksToPurged, readsOfReport, UsageNames, usagesOf, usageText, withoutDenied } from './usages.js';
 
 export const dayMs = 86_400_000;
 const namedMax = 10;
@@ -51,9 +51,16 @@ export class DeletionService {
   async list(principal: Principal): Promise<readonly DeletedObject[]> {
     principal.checkAnyRole();
     const names = new UsageNames(this.client, principal);
-    const { all } = await this.tombstones.read();
-    const visible = all.filter(({ object }) => principal.may('viewer', object));
-    return Promise.all(visible.map(({ object, row }) => shown(object, row, names)));
+    const deletions = await this.tombstones.read();
+    const visible = deletions.all.filter(({ object }) => principal.may('viewer', object));
+    const config = visible.length === 0 ? undefined : await this.rows.view('config');
+    const broken = config === undefined ? [] : linksToPurged(config, deletions);
+    return Promise.all(
+      visible.map(async ({ object, row }) => {
+        const purgedBases = broken.filter((link) => isWithin(object, link));
+        return { ...(await shown(object, row, names)), ...(purgedBases.length > 0 && { purgedBases }) };
+      }),
+    );
   }
 
   /**

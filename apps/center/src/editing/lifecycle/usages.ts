@@ -1,4 +1,4 @@
-import { type Suspension } from '@conclave/center-api';
+import { type PurgedBase, type Suspension } from '@conclave/center-api';
 import { type StateView } from '@conclave/client';
 import {
   type CatalogueObject,
@@ -80,6 +80,17 @@ export function linksOf(config: StateView<LiveRow>, deletions: Deletions): reado
       usage: { ...key.id, uses: formatRef(base) },
       place: { env: key.id.env, ...base },
     }));
+  });
+}
+
+/** The links of deleted namespaces whose bases were purged after that deletion. Only then can a link outlive its base. */
+export function linksToPurged(config: StateView<LiveRow>, deletions: Deletions): readonly PurgedBase[] {
+  return [...config.entries.values()].flatMap(({ value: { key, row } }) => {
+    if (key.kind !== 'current' || !('extends' in row)) return [];
+    const deletedAt = Math.min(...deletions.around(key.id).map((tombstone) => tombstone.row.deletedAt));
+    return row.extends
+      .filter((base) => deletions.lastPurge(base) >= deletedAt)
+      .map((base) => ({ ...key.id, base: formatRef(base) }));
   });
 }
 

@@ -5,13 +5,14 @@ import {
   abortedIn,
   ConfigModelError,
   type ConfigValue,
+  copyValues,
   differenceOf,
-  editDocument,
   editorsOf,
   type NamespaceId,
-  parseReleased,
+  type PartialDraft,
   valuesOf,
   wholeDocument,
+  withoutChanges,
 } from '@conclave/config-model';
 import { effectiveDraft, type EffectiveDraft, sameExtends } from '../../editing/draft/effective-draft.js';
 import { problemOf } from '../../editing/draft/shown-namespace.js';
@@ -51,13 +52,12 @@ export async function planRelease(
   checkSeen(asked, stored);
   if (draft === undefined) return { stored, document: undefined };
   checkReleasable(id, draft);
-  const without = new Set(asked.without);
-  const content = without.size === 0 ? draft.content : withoutPaths(id, draft, stored, without);
+  const { content, paths: without } = withoutPaths(draft, stored, asked.without ?? []);
   const current = currentVersion(stored);
   const planned = { format: draft.format, extends: draft.extends, content };
   if (content === current?.content && draft.format === current.format && sameExtends(draft, current))
     return { stored, document: undefined };
-  const named = without.size === 0 ? {} : { without: [...without] };
+  const named = (asked.without ?? []).length === 0 ? {} : { without: [...new Set(asked.without)] };
   const aborted = abortedIn(stored.draft?.row.aborted, current, planned);
   if (aborted === undefined || includesAborted) {
     const marked = aborted === undefined ? {} : ({ includesAborted: true } as const);
@@ -86,7 +86,7 @@ function withoutAborted(
     const rest = {
       format: planned.format,
       extends: bases,
-      content: editDocument(planned.format, planned.content, edits),
+      content: copyValues(planned, current ?? planned, edits, 'source'),
     };
     const changes = differenceOf(released, valuesOf(rest) ?? released);
     // Removing the last member of an object leaves an empty one, which is no change of a user.
@@ -125,25 +125,15 @@ function documentOf(
   };
 }
 
-/** The draft without its changes at these paths, which get the values in force. */
-function withoutPaths(
-  id: NamespaceId,
-  draft: EffectiveDraft,
-  { current }: StoredNamespace,
-  without: ReadonlySet<string>,
-): string {
-  const drafted = parseReleased(draft.format, draft.content).document.values;
-  const inForce =
-    current === undefined
-      ? new Map<string, ConfigValue>()
-      : parseReleased(current.row.format, current.content).document.values;
-  const unknown = [...without].find((path) => !drafted.has(path) && !inForce.has(path));
-  if (unknown !== undefined) throw failed('invalid', id, `has no value at '${unknown}' to leave out`);
-  return editDocument(
-    draft.format,
-    draft.content,
-    new Map([...without].map((path) => [path, inForce.get(path)])),
-  );
+/** The draft without its changes at and below these paths, which get the current release's values. */
+function withoutPaths(draft: EffectiveDraft, stored: StoredNamespace, paths: readonly string[]): PartialDraft {
+  if (paths.length === 0) return { content: draft.content, paths: new Set() };
+  try {
+    return withoutChanges(draft, currentVersion(stored), paths);
+  } catch (error) {
+    if (!(error instanceof ConfigModelError)) throw error;
+    throw failed('invalid', stored.id, `was not released: ${error.message}`);
+  }
 }
 
 function checkSeen(
@@ -162,9 +152,11 @@ function checkSeen(
 function checkReleasable(id: NamespaceId, draft: EffectiveDraft): void {
   const problem = problemOf(draft);
   if (problem !== undefined) throw failed('invalid', id, `cannot be released: ${problem}`);
-  const paths = draft.conflicts.map(({ path }) => path || 'the text');
+  const paths = draft.conflicts.map(({ path }) => path);
   if (paths.length === 0) return;
-  const message = `conflicts with a newer release at ${paths.join(', ')}; nothing was released; set or unset each of these paths, or choose its value in the console`;
+  const isWhole = paths.includes(wholeDocument);
+  const flags = `--keep-draft or --take-release, followed by ${isWhole ? "''" : 'each path'}`;
+  const message = `conflicts with a newer release ${isWhole ? 'as a whole' : `at ${paths.join(', ')}`}; nothing was released; choose a side in the console, or run \`conclave config set\` with ${flags}`;
   throw failed('conflict', id, message);
 }
 

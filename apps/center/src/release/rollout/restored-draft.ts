@@ -5,24 +5,27 @@ import {
   bytesOf,
   ConfigModelError,
   type ConfigValue,
-  currentKey,
-  decodeCurrent,
   differenceOf,
   documentBytesMax,
+  documentConflict,
+  type DocumentVersion,
   draftBytesMax,
   draftKey,
   type DraftRow,
   editorsOf,
   encodeDraft,
+  type MergedVersion,
+  mergeVersions,
   type NamespaceId,
   valuesOf,
   wholeDocument,
 } from '@conclave/config-model';
-import { sameExtends } from '../../editing/draft/effective-draft.js';
+import { withOpenConflicts } from '../../editing/draft/draft-conflicts.js';
+import { baseOf, effectiveDraft, type EffectiveDraft, sameExtends } from '../../editing/draft/effective-draft.js';
 import { problemOf } from '../../editing/draft/shown-namespace.js';
 import { type DocumentSecrets } from '../../pipeline/keys/document-secrets.js';
 import { changedValues } from '../../platform/namespace/changed-values.js';
-import { currentVersion, readNamespace, readRelease } from '../../platform/namespace/stored-namespace.js';
+import { currentVersion, readNamespace, type StoredNamespace } from '../../platform/namespace/stored-namespace.js';
 import { type StoreClient } from '../../platform/runtime/runtime.js';
 import { mergeWithSecrets } from './secret-merge.js';
 
@@ -53,12 +56,13 @@ export async function restoredDraft(
 ): Promise<Restoration> {
   if (newer !== undefined && problemOf(newer) !== undefined)
     return { problem: 'the newer draft has a syntax error; correct or discard that draft' };
-  const frozen = await rebased(context, id, aborted);
-  const draft = newer === undefined ? frozen : await merged(context, id, frozen, newer);
+  const stored = await readNamespace(context.client, id, { includesDeleted: true });
+  const frozen = await rebased(context, stored, aborted);
+  const draft = newer === undefined ? frozen : await merged(context, stored, { frozen, newer });
   if (draft === undefined)
-    return { problem: 'the newer draft has another format or base release; release or discard that draft' };
-  const marks =
-    rollout === undefined ? undefined : await marksOf(context, id, rollout, { frozen, newer, draft });
+    return { problem: 'the newer draft has an incompatible format or order of bases; release or discard that draft' };
+  const edited = newer && { ...newer, ...versionOf(await withRelease(context.client, stored, newer)) };
+  const marks = rollout === undefined ? undefined : marksOf(stored, rollout, { frozen, newer: edited, draft });
   const marked = marks === undefined ? draft : { ...draft, aborted: marks };
   const row = { key: draftKey(id), value: encodeDraft(marked) };
   if (draft === aborted || (byteLength(draft.content) <= documentBytesMax && bytesOf([row]) <= draftBytesMax))
@@ -72,13 +76,12 @@ export async function restoredDraft(
 }
 
 /** The changes of the restored draft that come from the rollout, and from no newer edit. */
-async function marksOf(
-  { client }: RestoreContext,
-  id: NamespaceId,
+function marksOf(
+  stored: StoredNamespace,
   rollout: string,
   { frozen, newer, draft }: { frozen: DraftRow; newer: DraftRow | undefined; draft: DraftRow },
-): Promise<AbortedChanges | undefined> {
-  const current = currentVersion(await readNamespace(client, id, { includesDeleted: true }));
+): AbortedChanges | undefined {
+  const current = currentVersion(stored);
   const [released, own, edited, restored] = [current, frozen, newer, draft].map(
     (version) => (version && valuesOf(version)) ?? new Map<string, ConfigValue>(),
   );
@@ -94,63 +97,89 @@ async function marksOf(
   return abortedIn({ rollout, paths: listed, ...(hasBases ? { extends: true } : {}) }, current, draft);
 }
 
-/** Without this, the draft would keep its own value at a path that a hotfix changed, and the next release would undo the hotfix. */
-async function rebased(
-  { client, secrets }: RestoreContext,
-  id: NamespaceId,
-  frozen: DraftRow,
-): Promise<DraftRow> {
-  const entry = await client.kv.get(currentKey(id));
-  const basedOn = entry === null ? frozen.basedOn : decodeCurrent(entry.text).release;
-  if (basedOn === frozen.basedOn) return frozen;
-  const [base, current] = await Promise.all([baseOf(client, id, frozen), readRelease(client, id, basedOn)]);
-  if (base === undefined || current?.format !== frozen.format) return frozen;
-  try {
-    const { content, conflicts } = await mergeWithSecrets(secrets, id, { base, newer: current, frozen });
-    const dropped = new Set(conflicts.map(({ path }) => path));
-    const changes = new Map([...frozen.changes].filter(([path]) => !dropped.has(path)));
-    const bases = sameExtends(current, base) ? frozen.extends : current.extends;
-    return { ...frozen, basedOn, content, changes, extends: bases, earlierEditors: editorsOf(frozen) };
-  } catch (error) {
-    if (error instanceof ConfigModelError) return frozen;
-    throw error;
-  }
+/**
+ * Merges the current release into the frozen content, as into any draft. Where both changed a path, the release takes
+ * precedence, so that the next release does not undo a hotfix. What cannot be merged is a conflict.
+ */
+async function rebased(context: RestoreContext, stored: StoredNamespace, frozen: DraftRow): Promise<DraftRow> {
+  const current = currentVersion(stored);
+  if (current === undefined || current.release === frozen.basedOn) return frozen;
+  const base = await baseOf(context.client, stored.id, frozen);
+  const result =
+    base &&
+    (await attempt(context, stored.id, { base, newer: current, frozen }, (release) =>
+      mergeVersions(base, frozen, release, ({ isUnwritable }) => isUnwritable !== true),
+    ));
+  // With its old base, the draft shows the conflicts itself.
+  if (result === undefined) return frozen;
+  const changed = new Set(changedValues(current, result).map(({ path }) => path));
+  return {
+    ...frozen,
+    ...versionOf(result),
+    unresolved: undefined,
+    ...withOpenConflicts(frozen.basedOn, current.release, pathsOf(result)),
+    changes: new Map([...frozen.changes].filter(([path]) => path === wholeDocument || changed.has(path))),
+    earlierEditors: editorsOf(frozen),
+  };
 }
 
-async function baseOf(
-  client: Pick<StoreClient, 'kv'>,
-  id: NamespaceId,
-  { basedOn, format }: DraftRow,
-): Promise<Pick<DraftRow, 'format' | 'content' | 'extends'> | undefined> {
-  return basedOn === 0n
-    ? { format, content: format === 'json' ? '{}' : '', extends: [] }
-    : readRelease(client, id, basedOn);
-}
-
+/** Combines two drafts, which keep their conflicts with the current release. The newer one takes precedence. */
 async function merged(
-  { client, secrets }: RestoreContext,
-  id: NamespaceId,
-  frozen: DraftRow,
-  newer: DraftRow,
+  context: RestoreContext,
+  stored: StoredNamespace,
+  rows: Readonly<Record<'frozen' | 'newer', DraftRow>>,
 ): Promise<DraftRow | undefined> {
-  const base = await baseOf(client, id, frozen);
-  if (base === undefined || newer.format !== frozen.format) return undefined;
+  const { client } = context;
+  const [frozen, newer] = [await withRelease(client, stored, rows.frozen), await withRelease(client, stored, rows.newer)];
+  if ([frozen, newer].some(({ conflicts }) => conflicts.includes(documentConflict))) return undefined;
+  const current = currentVersion(stored);
+  const base = current ?? (await baseOf(client, stored.id, { ...frozen, basedOn: 0n }))!;
+  const result = await attempt(context, stored.id, { base, newer, frozen }, (draft) =>
+    mergeVersions(base, draft, frozen, ({ isUnwritable }) => isUnwritable === true),
+  );
+  if (result === undefined) return undefined;
+  // The note of a rotation says that the value is unchanged, so it must not stay where the rollout's value returns.
+  const returned = new Set(changedValues(newer, result).map(({ path }) => path));
+  const edits = [...newer.changes].filter(([path, note]) => note.isRotation !== true || !returned.has(path));
+  const oldest = rows.frozen.basedOn < rows.newer.basedOn ? rows.frozen : rows.newer;
+  return {
+    ...rows.newer,
+    ...versionOf(result),
+    unresolved: undefined,
+    ...withOpenConflicts(oldest.basedOn, current?.release ?? 0n, [...pathsOf(frozen), ...pathsOf(newer)]),
+    changes: new Map([...frozen.changes, ...edits]),
+    earlierEditors: [...new Set([...editorsOf(rows.frozen), ...editorsOf(rows.newer)])],
+  };
+}
+
+async function withRelease(
+  client: RestoreContext['client'],
+  stored: StoredNamespace,
+  row: DraftRow,
+): Promise<EffectiveDraft> {
+  return (await effectiveDraft(client, { ...stored, draft: { row, revision: 0n } }))!;
+}
+
+/** Undefined when the versions cannot be merged path by path. */
+async function attempt(
+  { secrets }: RestoreContext,
+  id: NamespaceId,
+  versions: Readonly<Record<'base' | 'newer' | 'frozen', DocumentVersion>>,
+  merge: (newer: DocumentVersion) => MergedVersion,
+): Promise<MergedVersion | undefined> {
   try {
-    const { content } = await mergeWithSecrets(secrets, id, { base, newer, frozen });
-    // The note of a rotation says that the value is unchanged, so it must not stay where the rollout's value returns.
-    const returned = new Set(changedValues(newer, { ...newer, content }).map(({ path }) => path));
-    const edits = [...newer.changes].filter(
-      ([path, note]) => note.isRotation !== true || !returned.has(path),
-    );
-    return {
-      ...newer,
-      content,
-      extends: sameExtends(newer, base) ? frozen.extends : newer.extends,
-      changes: new Map([...frozen.changes, ...edits]),
-      earlierEditors: [...new Set([...editorsOf(frozen), ...editorsOf(newer)])],
-    };
+    const result = await mergeWithSecrets(secrets, id, versions, merge);
+    return result.conflicts.includes(documentConflict) ? undefined : result;
   } catch (error) {
     if (error instanceof ConfigModelError) return undefined;
     throw error;
   }
+}
+
+function versionOf({ format, content, extends: bases }: DocumentVersion): DocumentVersion {
+  return { format, content, extends: bases };
+}
+
+function pathsOf({ conflicts }: Pick<MergedVersion, 'conflicts'>): readonly string[] {
+  return conflicts.map(({ path }) => path);
 }

@@ -2,12 +2,12 @@ import {
   type ConfigValue,
   differenceOf,
   type DocumentText,
+  type DocumentVersion,
   editDocument,
   exposedValues,
   type FoundSecret,
   leafChanges,
-  type MergedDraft,
-  mergeDrafts,
+  type MergedVersion,
   type NamespaceId,
   secretsOf,
   type ValueChange,
@@ -17,18 +17,20 @@ import { type DocumentSecrets } from '../../pipeline/keys/document-secrets.js';
 import { newSecrets } from '../../pipeline/keys/namespace-cipher.js';
 
 /**
- * Like `mergeDrafts`, but a key rotation or the encryption of an unchanged value in `newer` is no competing edit.
+ * Runs a merge in which a key rotation or the encryption of an unchanged value in `newer` is no competing edit.
  * The frozen value is kept then, and is encrypted if `newer` has encrypted its path.
+ *
+ * @param merge merges the frozen version with the one that it receives in place of `newer`.
  */
 export async function mergeWithSecrets(
   documents: DocumentSecrets,
   id: NamespaceId,
-  { base, newer, frozen }: Readonly<Record<'base' | 'newer' | 'frozen', DocumentText>>,
-): Promise<MergedDraft> {
-  const { format } = newer;
+  { base, newer, frozen }: Readonly<Record<'base' | 'newer' | 'frozen', DocumentVersion>>,
+  merge: (newer: DocumentVersion) => MergedVersion,
+): Promise<MergedVersion> {
   const competing = new Set(changesOf(base, frozen).map(({ path }) => path));
   const added = newSecrets(newer, base).filter(({ path }) => competing.has(path));
-  if (added.length === 0) return mergeDrafts(base, newer, frozen);
+  if (added.length === 0) return merge(newer);
   const cipher = await documents.forDecrypting(id);
   const cleartextOf = (path: string, value: ConfigValue | undefined): string | undefined =>
     value === undefined || typeof value === 'object'
@@ -43,18 +45,17 @@ export async function mergeWithSecrets(
     });
   const yielding = changesOf(base, newer).filter(keepsValues);
   const content = editDocument(
-    format,
+    newer.format,
     newer.content,
     new Map(yielding.map(({ path, before }) => [path, before])),
   );
-  const merged = mergeDrafts(base, { format, content }, frozen);
+  const merged = merge({ ...newer, content });
   const encrypted = yielding.flatMap(({ path }) => {
     const secrets = secretsOf(newer).filter((secret) => secret.path === path);
     return exposedValues(base, secrets).size > 0 ? secrets : [];
   });
-  const result = { format, content: merged.content };
-  if (exposedValues(result, encrypted).size === 0) return merged;
-  return { ...merged, content: (await documents.forEncrypting(id)).protect(result, encrypted) };
+  if (exposedValues(merged, encrypted).size === 0) return merged;
+  return { ...merged, content: (await documents.forEncrypting(id)).protect(merged, encrypted) };
 }
 
 function changesOf(before: DocumentText, after: DocumentText): readonly ValueChange[] {

@@ -1,6 +1,8 @@
 import {
+  baseForSave,
   CenterError,
   changeCount,
+  changedSettings,
   type DraftDocument,
   editsOf,
   type NamespaceName,
@@ -27,9 +29,11 @@ import {
   changeLines,
   counted,
   effectiveLines,
+  settingEntries,
   settingLines,
 } from '../base/changes.js';
 import { cleartextField, reportEncrypted } from './cleartext.js';
+import { type ConflictChoices, choicesOf, conflictLines } from './conflicts.js';
 import { timedChangeLines, warnOfSet } from '../reading/declared-command.js';
 import { valueIn } from '../reading/get-command.js';
 import { requireEnv } from '../base/known-names.js';
@@ -38,7 +42,7 @@ import { readSecret, saveSecrets } from '../secrets/secret-commands.js';
 import { type ConfigSession } from '../base/session.js';
 import { assignedValue, assignmentOf, namespaceOf } from '../base/words.js';
 
-interface SetOptions {
+interface SetOptions extends ConflictChoices {
   readonly unset?: readonly string[];
   readonly secret?: string;
   readonly cleartext?: boolean;
@@ -51,13 +55,15 @@ export async function set(
   session: ConfigSession,
   ref: string,
   words: readonly string[],
-  { unset = [], secret, cleartext, create = false, format }: SetOptions,
+  { unset = [], secret, cleartext, create = false, format, ...options }: SetOptions,
 ): Promise<void> {
-  if (words.length + unset.length === 0 && secret === undefined) {
+  const choices = choicesOf(options);
+  const named = words.length + unset.length + Object.keys(choices).length;
+  if (named === 0 && secret === undefined) {
     throw new UsageError('nothing to set; pass path=value or --unset path');
   }
   // A word after the path is probably the secret, so the error must not repeat it.
-  if (words.length + unset.length > 0 && secret !== undefined) {
+  if (named > 0 && secret !== undefined) {
     throw new UsageError(
       '--secret sets one value, from stdin; nothing was changed; set other values separately',
     );
@@ -71,6 +77,7 @@ export async function set(
   const edit = {
     set: await valuesToSet(session, name, words),
     remove: unset,
+    ...choices,
     ...cleartextField(cleartext),
   };
   await checkUnset(session, name, unset);
@@ -144,7 +151,7 @@ export async function extend(
   const { draft, current } = await session.center.namespace(name);
   // Saving would confirm the draft's values over those of a newer release.
   if (draft?.problem !== undefined || draft?.conflicts !== undefined) {
-    const message = `the draft of ${ref} is invalid or conflicts with a newer release; nothing was changed; review it with conclave config edit`;
+    const message = `the draft of ${ref} is invalid or conflicts with a newer release; nothing was changed; review it with conclave config diff`;
     throw new CenterError({ code: 'conflict', message });
   }
   await warnOfRequests(session, [name]);
@@ -169,10 +176,10 @@ export async function edit(
     text: draft?.content ?? current?.content ?? '',
     extension: format === 'text' ? 'txt' : format,
   };
-  const seen = { seen: draft?.revision ?? '0', basedOn: current?.release ?? '0' };
+  const seen = { seen: draft?.revision ?? '0', ...baseForSave({ draft, current }) };
   await warnOfRequests(session, [name]);
   const saved = await editAndSave(session.terminal, input, (content) =>
-    session.center.saveDraft(name, { content, ...seen, ...cleartextField(cleartext) }),
+    session.center.saveDraft(name, { content, format, ...seen, ...cleartextField(cleartext) }),
   );
   if (saved === undefined) session.terminal.tell('nothing was changed');
   else showDraft(session, ref, saved);
@@ -220,7 +227,7 @@ export async function diff(
     const isOnlyNotes = lines.length === 0 && changeCount(state) > 0;
     const none = isOnlyNotes ? 'only comments or the order differ' : 'no changes to release';
     const { effective, reach } = lines.length === 0 ? {} : await session.center.effective(state, 'draft');
-    session.show(changes, () => [
+    session.show([...changes, ...settingEntries(changedSettings(state))], () => [
       ...(lines.length === 0 ? [none] : lines),
       ...effectiveLines({ documents: [{ ...state, changes }], effective, reach }, Infinity),
       ...conflictLines(conflicts),
@@ -238,10 +245,11 @@ export async function diff(
   );
   const secrets = secretPathsOf(state, theirs);
   const changes = differenceOf(here!, there!).map((change) => shownChange(change, secrets));
-  session.show(changes, () => [
+  const settings = settingsBetween(state.current, theirs.current);
+  session.show([...changes, ...settingEntries(settings)], () => [
     `${session.env} → ${other}`,
     ...changeLines(changes, Infinity),
-    ...changedSettingLines(settingsBetween(state.current, theirs.current)),
+    ...changedSettingLines(settings),
   ]);
 }
 
@@ -254,8 +262,4 @@ export function showDraft(session: ConfigSession, ref: string, draft: DraftDocum
     ...(draft.problem === undefined ? [] : [`  it cannot be released yet: ${draft.problem}`]),
     ...conflictLines(draft.conflicts),
   ]);
-}
-
-function conflictLines(conflicts: DraftDocument['conflicts'] = []): readonly string[] {
-  return conflicts.map(({ path }) => `  conflict: a newer release also changed '${path}'`);
 }

@@ -10,6 +10,7 @@ import {
   planPromotion,
   type PromotionPlan,
   readEnvironments,
+  withoutKeptSecrets,
 } from '@conclave/center-api';
 import { type Command } from 'commander';
 import { changeLines, changedSettingLines, counted, pathName } from '../base/changes.js';
@@ -92,14 +93,14 @@ export async function promote(
   if (plan.save !== null) await warnOfRequests(session, [namespaceOf(ref, to)]);
   const draft = dryRun ? null : await applyPromotion(session.center, plan);
   if (draft !== null) reportEncrypted(session, draft);
-  const { save, ...result } = maskedComparison(plan, pair);
+  const { save, ...result } = maskedComparison(withoutKeptSecrets(plan, draft), pair);
   const verb = save === null ? 'unchanged' : dryRun ? 'would promote' : 'promoted';
   const lines = differenceLines(result, session.env, to, 'overwrites a change in');
   const others = plan.otherDraftPaths.map(pathName);
   session.show({ ...result, isSaved: draft !== null }, () => [
     `${verb}  ${ref} from '${session.env}' to the draft in '${to}'${save === null ? ': nothing to promote' : ''}`,
     ...lines,
-    ...plan.skipped.map((value) => skippedLine(value, to)),
+    ...result.skipped.map((value) => skippedLine(value, to)),
     ...(others.length === 0 ? [] : [`the draft also changes: ${others.join(', ')}`]),
     ...(draft?.problem === undefined ? [] : [`it cannot be released yet: ${draft.problem}`]),
     ...(dryRun || lines.length === 0 ? [] : [`to release it: conclave config release ${ref} --env ${to}`]),

@@ -5,7 +5,7 @@ import {
   type EnvPolicy,
   type RemainingKeys,
 } from '@conclave/center-api';
-import { type CatalogueObject, type DocumentFormat, objectName, refText } from '@conclave/config-model';
+import { type CatalogueObject, type DocumentFormat, objectName, refText, tombstoneKey } from '@conclave/config-model';
 import { UsageError } from '../../exit-codes.js';
 import { tableLines } from '../../table.js';
 import { counted } from '../base/changes.js';
@@ -224,8 +224,16 @@ export const restore =
   (kind: Kind) =>
   async (session: ConfigSession, name: string): Promise<void> => {
     const object = objectOf(kind, name);
+    const deleted = await session.center.lifecycle.deleted();
+    const { purgedBases } = deleted.find((each) => tombstoneKey(each.object) === tombstoneKey(object)) ?? {};
     await session.center.lifecycle.restore(object);
-    session.show({ object }, () => [`restored ${kind} ${name}`]);
+    session.show({ object, purgedBases }, () => [`restored ${kind} ${name}`]);
+    for (const link of purgedBases ?? []) {
+      session.terminal.tell(
+        `warning: ${refText(link)} in '${link.env}' extends ${link.base}, which was purged, so the values that it inherited ` +
+          'are lost; set them in the namespace, or change its bases with `conclave config extend`',
+      );
+    }
   };
 
 export const purge =

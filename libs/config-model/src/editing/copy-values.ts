@@ -1,0 +1,28 @@
+import { type DocumentText } from '../drafts/change-notes.js';
+import { AnchoredEdits, mayHaveAliases } from './anchored-edits.js';
+import { applyEdits } from './edit-document.js';
+import { type ValueEdits } from './value-edits.js';
+
+/** True if values can only be copied from `source` with regard to YAML anchors. */
+export function involvesAnchors(target: DocumentText, source: DocumentText): boolean {
+  return target.format === 'yaml' && (mayHaveAliases(target) || mayHaveAliases(source));
+}
+
+/**
+ * Writes values that come from `source` into the text of `target`, without changing any other value. It writes no
+ * override that an anchor already supplies.
+ *
+ * @param aliases `source` if both are versions of one document, so that the source's aliases fit the target.
+ * @throws ConfigModelError `invalid-document` when that is impossible.
+ */
+export function copyValues(
+  target: DocumentText,
+  source: DocumentText,
+  edits: ValueEdits,
+  aliases: 'source' | 'target',
+): string {
+  if (edits.size === 0 || !involvesAnchors(target, source))
+    return applyEdits(target.format, target.content, edits);
+  const anchored = new AnchoredEdits(target.content, edits, source);
+  return aliases === 'source' ? anchored.withSourceAliases() : anchored.verified(anchored.inPlace());
+}
