@@ -229,7 +229,8 @@ export class CenterClient {
       const { seenRelease: _release, keepSecrets: _transfer, ...older } = draft;
       // Centers up to 0.5.0 reject these fields. They only add protection, so the save works without them.
       const isUnknown =
-        error instanceof CenterError && /^property (?:seenRelease|keepSecrets) should not exist/.test(error.message);
+        error instanceof CenterError &&
+        /^property (?:seenRelease|keepSecrets) should not exist/.test(error.message);
       if (!isUnknown) throw error;
       return this.send('PUT', path, older);
     }

@@ -111,7 +111,8 @@ export function compareReleases({ source, target, targetInherited = [] }: Enviro
     const path = (after ?? before)?.path ?? key;
     const marks = marksOf(after?.value, fromDraft.get(key)?.value, before?.value, toDraft.get(key)?.value);
     const replaced = after && inherited.replacedBy(target.format, path, after.value);
-    if (hasSecret(before?.value) || hasSecret(after?.value) || replaced !== undefined) return { path, isSecret: true, ...marks };
+    if (hasSecret(before?.value) || hasSecret(after?.value) || replaced !== undefined)
+      return { path, isSecret: true, ...marks };
     return { path, ...(before && { before: before.value }), ...(after && { after: after.value }), ...marks };
   });
   const [after, before] = [basesOf(source.current), basesOf(target.current)];

@@ -1,5 +1,11 @@
 import { type ConfigValue, parseRef, refText } from '@conclave/config-model';
-import { type ChangedSetting, type DraftDocument, type EditDraft, type NamespaceState, type SaveDraft } from './namespace.js';
+import {
+  type ChangedSetting,
+  type DraftDocument,
+  type EditDraft,
+  type NamespaceState,
+  type SaveDraft,
+} from './namespace.js';
 
 export { type ChangedSetting };
 
@@ -42,7 +48,9 @@ export function changeCount({ current, draft }: Documents): number {
 export function baseForSave({ draft, current }: Documents): Pick<SaveDraft, 'basedOn' | 'seenRelease'> {
   const release = current?.release ?? '0';
   if (draft?.problem !== undefined) return { basedOn: draft.basedOn };
-  return draft?.conflicts === undefined ? { basedOn: release } : { basedOn: draft.basedOn, seenRelease: release };
+  return draft?.conflicts === undefined
+    ? { basedOn: release }
+    : { basedOn: draft.basedOn, seenRelease: release };
 }
 
 /** An edit in the form that `editDocument` takes. A path that is both removed and set is set. */

@@ -73,7 +73,9 @@ export class InheritedSecrets {
   replacedBy(format: DocumentFormat, path: string, value: ConfigValue): InheritedValue | undefined {
     const secret = this.at(path);
     if (secret !== undefined || format === 'properties') return secret;
-    const below = isTree(value) ? undefined : (value === null ? this.byPrefix : this.byMap).get(plainPath(path));
+    const below = isTree(value)
+      ? undefined
+      : (value === null ? this.byPrefix : this.byMap).get(plainPath(path));
     return below ?? mapsAbove(path).flatMap((map) => this.byPath.get(map) ?? [])[0];
   }
 }
@@ -113,7 +115,10 @@ function leavesOut(secret: InheritedValue, path: string, value: ConfigValue): bo
   if (!Array.isArray(secret.value) || new SecretGaps().add(secret.value, value, path).isEmpty) return false;
   const changes = leafChanges({ path, before: secret.value, after: value });
   if (changes.every(({ before, after }) => hasSecret(before) && isBlank(after))) return true;
-  throw rejected(`'${path}' would replace an inherited list without its secrets`, 'give each item its secrets');
+  throw rejected(
+    `'${path}' would replace an inherited list without its secrets`,
+    'give each item its secrets',
+  );
 }
 
 function rejected(problem: string, alternative = 'change it with `conclave config set`'): CenterError {

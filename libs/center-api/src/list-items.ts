@@ -21,7 +21,9 @@ const identifyingName = /(?:^id|_id|name|host|url|uri|address|endpoint|server|us
  */
 export function matchItems(before: List, after: List): MatchedItems {
   const secrets = new Set(
-    before.flatMap((item) => leavesOf(item).flatMap(([path, value]) => (isSecret(value) ? [fieldOf(path)] : []))),
+    before.flatMap((item) =>
+      leavesOf(item).flatMap(([path, value]) => (isSecret(value) ? [fieldOf(path)] : [])),
+    ),
   );
   const fieldsOf = (item: ConfigValue): Fields =>
     new Map(
@@ -55,7 +57,9 @@ function tracesOf(old: readonly Fields[], given: readonly Fields[]): readonly (r
   return old.map((fields) =>
     [...fields].flatMap((field) => {
       const key = JSON.stringify(field);
-      return owners.get(key)!.length > 1 ? [] : [{ isString: isString(field[1]), places: places.get(key) ?? [] }];
+      return owners.get(key)!.length > 1
+        ? []
+        : [{ isString: isString(field[1]), places: places.get(key) ?? [] }];
     }),
   );
 }

@@ -87,6 +87,20 @@ describe('a promotion', () => {
     expect(saved({ format: 'text', released: '' }, { format: 'text', released: 'a\n' })?.content).toBe('');
   });
 
+  it('selects everything at and below a path in each environment', () => {
+    const [map, single] = ['db: { host: a }\n', 'db: off\n'];
+    expect(saved(map, single, { paths: ['db'] })?.content).toBe(map);
+    expect(saved(single, map, { paths: ['db'], prune: true })?.content).toBe(single);
+    expect(() => saved(single, map, { paths: ['db'] })).toThrow(/also replace 'db.host'.*--prune/);
+    expect(() => saved(map, single)).toThrow(/also replace 'db'.*--prune/);
+    expect(saved(map, `${single}a: 1\n`, { paths: ['db'], exact: true })?.content).toBe('a: 1\n');
+  });
+
+  it('writes no override that an anchor supplies', () => {
+    const text = (value: number): string => `d: &d\n  x: ${value}\napi:\n  <<: *d\n`;
+    expect(saved(text(2), text(1))?.content).toBe(text(2));
+  });
+
   it('fills an empty map', () => {
     expect(saved('db:\n  host: a\n', 'db:\n')?.content).toBe('db:\n  host: a\n');
   });

@@ -4,6 +4,7 @@ import {
   dataKeyIdOf,
   type DocumentText,
   familyOf,
+  mapsAbove,
   PathSelection,
   parseStored,
   plainPath,
@@ -128,8 +129,17 @@ export function withoutKeptSecrets(plan: PromotionPlan, saved: DraftDocument | n
   const isKept = ({ path }: ComparedValue): boolean => kept.has(plainPath(path));
   const held = plan.values
     .filter(isKept)
-    .map(({ path, isDraftedInSource, targetDraft }) => ({ path, isSecret: true as const, isDraftedInSource, targetDraft }));
-  return { ...plan, values: plan.values.filter((value) => !isKept(value)), skipped: [...plan.skipped, ...held] };
+    .map(({ path, isDraftedInSource, targetDraft }) => ({
+      path,
+      isSecret: true as const,
+      isDraftedInSource,
+      targetDraft,
+    }));
+  return {
+    ...plan,
+    values: plan.values.filter((value) => !isKept(value)),
+    skipped: [...plan.skipped, ...held],
+  };
 }
 
 function checkedSource(pair: EnvironmentPair): CurrentDocument {
@@ -215,16 +225,27 @@ function promotedText(
   }
   const format = base?.format ?? release.format;
   const edits = new Map(pending.map(({ path }) => [path, source.get(plainPath(path))?.value]));
-  const edited = { format, content: copyValues({ format, content: base?.content ?? '' }, release, edits, 'target') };
+  const edited = {
+    format,
+    content: copyValues({ format, content: base?.content ?? '' }, release, edits, 'target'),
+  };
   // Setting `db` replaces the whole map `db`, with values that were not selected.
   const before = entriesOf(base);
   const selected = new Set(pending.map(({ path }) => plainPath(path)));
-  const lost = differingKeys(before, entriesOf(edited)).filter(
+  // Setting `db.host` next to a value `db` would give applications a dotted key instead of the source's map.
+  const maps = pending.flatMap(({ path }) =>
+    format !== 'properties' && source.has(plainPath(path)) ? mapsAbove(path) : [],
+  );
+  const lost = [...new Set([...differingKeys(before, entriesOf(edited)), ...maps])].filter(
     (key) => !selected.has(key) && !isPlaceholder(before.get(key)?.value),
   );
   if (lost.length === 0) return edited;
   const problem = `the selected values would also replace ${listed(lost.map(nameOf))} in '${pair.target.env}'`;
-  throw rejected('invalid', problem, 'select those paths too, add --prune, or delete them from the draft first');
+  throw rejected(
+    'invalid',
+    problem,
+    'select those paths too, add --prune, or delete them from the draft first',
+  );
 }
 
 /** `db:` and `db: {}` disappear when a value is set below them. */

@@ -45,8 +45,11 @@ export class SecretGaps {
       const match = matches.get(at);
       if (match !== undefined) this.add(item, given[match], `${path}.${match}`);
       else if (hasSecret(item)) {
-        const lacksSecret = (place: number): boolean => !new SecretGaps().add(item, given[place], path).isEmpty;
-        (candidates.get(at)?.some(lacksSecret) === true ? this.ambiguous : this.removed).push(`${path}.${at}`);
+        const lacksSecret = (place: number): boolean =>
+          !new SecretGaps().add(item, given[place], path).isEmpty;
+        (candidates.get(at)?.some(lacksSecret) === true ? this.ambiguous : this.removed).push(
+          `${path}.${at}`,
+        );
       }
     }
   }

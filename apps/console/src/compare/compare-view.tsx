@@ -66,8 +66,8 @@ function Target({ source, name }: { readonly source: NamespaceState; readonly na
   // Live events cover only the environment of the page, so a cached target may be outdated.
   const { data: target, error, refetch } = useQuery({ ...read.namespace(name), retry: false, staleTime: 0 });
   const inherits = ((target?.draft ?? target?.current)?.extends ?? []).length > 0;
-  const inherited = useQuery({ ...read.effectiveDraft(name), enabled: inherits, retry: false, staleTime: 0 }).data
-    ?.inherited;
+  const inherited = useQuery({ ...read.effectiveDraft(name), enabled: inherits, retry: false, staleTime: 0 })
+    .data?.inherited;
   const pair = useMemo(
     () => target && { source, target, ...(inherits && inherited && { targetInherited: inherited }) },
     [source, target, inherits, inherited],

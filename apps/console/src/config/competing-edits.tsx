@@ -62,7 +62,9 @@ function Conflicts({ state, button }: Props): ReactElement | null {
   const isWhole = (path: string): boolean =>
     path === wholeDocument && (current.format !== 'text' || draft?.format !== 'text');
   const settingsOf = ({ format, extends: bases }: Pick<DraftDocument, 'format' | 'extends'>): string =>
-    bases.length === 0 ? format : say('competingSettings', { format, bases: bases.join(say('listSeparator')) });
+    bases.length === 0
+      ? format
+      : say('competingSettings', { format, bases: bases.join(say('listSeparator')) });
   return (
     <Choices title={say('competingConflicts', { count: conflicts.length })} count={conflicts.length}>
       {conflicts.slice(0, shownMax).map(({ path }) => (

@@ -146,7 +146,10 @@ export class DraftSaving {
     let problem: unknown;
     try {
       const { revision: seen, base, format } = this.seen;
-      this.saved(await center().saveDraft(this.name, { content, format, seen, ...base, ...cleartext }), content);
+      this.saved(
+        await center().saveDraft(this.name, { content, format, seen, ...base, ...cleartext }),
+        content,
+      );
     } catch (error) {
       const isConflict = error instanceof CenterError && error.code === 'conflict';
       problem = isConflict ? await this.merge().catch((reason: unknown) => reason) : error;

@@ -143,7 +143,9 @@ function Namespace(name: Name) {
           <div className="notice" role="status">
             <strong>{say('conflictTitle')}</strong>
             {say('sentenceGap')}
-            {say('conflictText', { paths: conflicts.map(({ path }) => path || say('competingWhole')).join(say('listSeparator')) })}
+            {say('conflictText', {
+              paths: conflicts.map(({ path }) => path || say('competingWhole')).join(say('listSeparator')),
+            })}
           </div>
         )}
         {state.data.draft?.problem !== undefined && (

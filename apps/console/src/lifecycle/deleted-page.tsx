@@ -58,7 +58,9 @@ export function DeletedPage() {
 function PurgedBases({ deleted: { purgedBases } }: { readonly deleted: DeletedObject }): ReactElement | null {
   const { say } = useTexts();
   if (purgedBases === undefined) return null;
-  const warnings = purgedBases.map((link) => say('purgedBase', { name: refText(link), env: link.env, base: link.base }));
+  const warnings = purgedBases.map((link) =>
+    say('purgedBase', { name: refText(link), env: link.env, base: link.base }),
+  );
   return (
     <div className="notice warn" role="alert">
       {warnings.map((warning) => (

@@ -135,7 +135,8 @@ export const lifecycleZh: Readonly<Record<keyof typeof lifecycleEn, string>> = {
   deletedButUsed: '已删除的{{kind}} {{name}} 仍在使用中',
   restoreObject: '恢复',
   restoredObject: '已恢复 {{name}}。',
-  purgedBase: '{{env}} 中的 {{name}} 继承的 {{base}} 已被彻底清除，继承的配置值已丢失。请在该命名空间中重新设置，或修改继承关系。',
+  purgedBase:
+    '{{env}} 中的 {{name}} 继承的 {{base}} 已被彻底清除，继承的配置值已丢失。请在该命名空间中重新设置，或修改继承关系。',
   'action_env-changed': '修改了环境 {{name}}',
   'action_app-changed': '修改了应用 {{name}}',
   lifecycle_cloned: '将{{kind}} {{source}} 克隆为 {{name}}',

@@ -137,6 +137,9 @@ async function saveDraft(center: CenterClient, document: PlannedDocument): Promi
     ...(kept.length > 0 && { keptSecrets: [...(document.keptSecrets ?? []), ...kept] }),
     notices: [...document.notices, ...keptNotices],
     cleartextSecrets: (document.cleartextSecrets ?? []).filter((path) => !encrypted.has(path)),
-    ...(draft.content === unchanged?.content && { outcome: 'same', notices: [...unchanged.notices, ...keptNotices] }),
+    ...(draft.content === unchanged?.content && {
+      outcome: 'same',
+      notices: [...unchanged.notices, ...keptNotices],
+    }),
   };
 }

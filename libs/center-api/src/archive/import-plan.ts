@@ -278,7 +278,9 @@ function nullNotices(saved: DocumentText): readonly string[] {
 /** An import resolves all conflicts in favor of the file, but the file says nothing about a secret that it omits. */
 function checkKeptSecrets(kept: readonly string[], state: NamespaceState | undefined): void {
   const conflict = state?.draft?.conflicts?.find(({ path }) =>
-    kept.some((secret) => path === wholeDocument || `${plainPath(secret)}.`.startsWith(`${plainPath(path)}.`)),
+    kept.some(
+      (secret) => path === wholeDocument || `${plainPath(secret)}.`.startsWith(`${plainPath(path)}.`),
+    ),
   );
   if (conflict === undefined) return;
   throw new DocumentRejection(

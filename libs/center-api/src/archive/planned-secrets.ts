@@ -70,7 +70,9 @@ export async function withSecrets(
   for (const name of including) encrypted.add(name);
   return {
     ...text,
-    ...(recognized.length + including.length + leftOut.size > 0 && { encrypt: [...encrypt, ...recognized, ...including] }),
+    ...(recognized.length + including.length + leftOut.size > 0 && {
+      encrypt: [...encrypt, ...recognized, ...including],
+    }),
     ...(kept.length === 0 ? {} : { keptSecrets: kept }),
     ...(cleartext ? { cleartext } : {}),
     cleartextSecrets: [...new Set(exposed.map(plainPath))].filter((path) => !encrypted.has(path)),

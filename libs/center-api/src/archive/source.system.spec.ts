@@ -60,6 +60,13 @@ describe('layouts', () => {
     expect(namesOf(await read(empty(paths), options))).toBe(names);
   });
 
+  it('asks for the layout if only a name suggests a Nacos export', async () => {
+    const files = empty(['shop/a.yaml', 'user-group/a.yaml']);
+    await expect(read(files)).rejects.toThrow(/'user-group' may be an app or a Nacos group.*--layout/);
+    expect(namesOf(await read(files, { layout: 'folder' }))).toBe('dev shop/a, dev user-group/a');
+    expect((await read({ ...files, '.metadata.yml': 'metadata: []' })).kind).toBe('nacos');
+  });
+
   it('lists every file that it does not import', async () => {
     const others = ['README.md', 'package.json', 'shop/a.yaml.bak', 'shop/a/b/c.yaml', 'shop/prod/a.yaml'];
     const paths = ['shop/a.yaml', '.git/a', '.git/b', '../x/a.yaml', ...others];

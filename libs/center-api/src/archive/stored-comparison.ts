@@ -11,7 +11,12 @@ import { allows, type Grant } from '../access.js';
 import { type CenterClient } from '../center-client.js';
 import { settingsBetween } from '../draft-changes.js';
 import { CenterError } from '../failure.js';
-import { type Inheritance, InheritedSecrets, readInheritance, withInheritedSecretsKept } from '../inherited-secrets.js';
+import {
+  type Inheritance,
+  InheritedSecrets,
+  readInheritance,
+  withInheritedSecretsKept,
+} from '../inherited-secrets.js';
 import { isBlank } from '../secret-gaps.js';
 import { type NamespaceName, type NamespaceState } from '../namespace.js';
 import { type ArchivedDocument, DocumentRejection } from './archived-document.js';
@@ -47,7 +52,8 @@ export class StoredComparison {
 
   inheritance(wanted: Side): Promise<Inheritance> {
     const side = this.state?.draft === null ? 'current' : wanted;
-    if (!this.inheritances.has(side)) this.inheritances.set(side, readInheritance(this.center, this.state, side));
+    if (!this.inheritances.has(side))
+      this.inheritances.set(side, readInheritance(this.center, this.state, side));
     return this.inheritances.get(side)!;
   }
 
@@ -92,8 +98,7 @@ export class StoredComparison {
   ): Promise<boolean | undefined> {
     if (typeof before !== 'string' || !isSealed(before)) return false;
     if (after === undefined || typeof after === 'object' || isSealed(String(after))) return false;
-    if (!this.cleartexts.has(before))
-      this.cleartexts.set(before, await this.reveal(owner, side, path));
+    if (!this.cleartexts.has(before)) this.cleartexts.set(before, await this.reveal(owner, side, path));
     const cleartext = this.cleartexts.get(before);
     return cleartext === undefined ? undefined : cleartext === String(after);
   }
@@ -133,11 +138,17 @@ function changesOf(
   return [...differenceOf(before, after).flatMap(leafChanges), ...encrypted];
 }
 
-function valuesWithSecrets(file: DocumentText, stored: DocumentText, secrets: InheritedSecrets): ReturnType<typeof valuesOf> {
+function valuesWithSecrets(
+  file: DocumentText,
+  stored: DocumentText,
+  secrets: InheritedSecrets,
+): ReturnType<typeof valuesOf> {
   try {
     const { format } = file;
     const { content } = withInheritedSecretsKept(file, secrets, 'import');
-    return valuesOf(file) && valuesOf({ format, content: withOmittedSecrets({ format, content }, stored).content });
+    return (
+      valuesOf(file) && valuesOf({ format, content: withOmittedSecrets({ format, content }, stored).content })
+    );
   } catch (error) {
     if (error instanceof DocumentRejection || error instanceof CenterError) return undefined;
     throw error;

@@ -106,9 +106,26 @@ describe('a draft without some changes', () => {
   });
 
   it.each([
+    ['c:\n  ttl: 5\n', 'c: false\n', 'c: { ttl: 5 }\n'],
+    ['c: false\n', 'c:\n  ttl: 5\n', 'c: false\n'],
+    ['c: 1\nc.db: 1\n', 'c: 2\nc.db: 2\n', 'c: 1\nc.db: 2\n'],
+    ['c.db: 1\n', 'c.db: 2\n', 'c.db: 1\n'],
+    ['c.db: 1\n', 'c: 2\nc.db: 2\n', 'c.db: 1\n'],
+    ['a: &a 1\nb: &b 2\nc: *a\n', 'a: &a 1\nb: &b 2\nc: *b\n', 'a: &a 1\nb: &b 2\nc: *a\n'],
+  ])('leaves out everything at and below a path: release %j, draft %j', (released, drafted, content) => {
+    expect(withoutChanges(yaml(drafted), yaml(released), ['c']).content).toBe(content);
+  });
+
+  it('rejects an anchor whose followers would change too', () => {
+    const text = (value: number): DocumentText => yaml(`d: &d\n  x: ${value}\napi:\n  <<: *d\n`);
+    expect(() => withoutChanges(text(2), text(1), ['d'])).toThrow("'api.x' would change too");
+    expect(withoutChanges(text(2), text(1), ['d', 'api']).content).toBe(text(1).content);
+  });
+
+  it.each([
     ['typo', "no value at 'typo'"],
-    ['hosts.0', "exclude 'hosts'"],
-    ['db', "would also undo the change of 'db.pool'"],
+    ['hosts.0', "leave out 'hosts'"],
+    ['db.pool', "'db' is a map in only one"],
   ])('rejects %s', (path, message) => {
     expect(() => withoutChanges(draft, current, [path])).toThrow(message);
   });

@@ -4,7 +4,13 @@ import { familyOf, parseStored } from '../formats/document.js';
 import { type DraftRow } from '../rows/draft-row.js';
 import { type DocumentText, wholeDocument } from './change-notes.js';
 import { mergeBaseLists, sameBases } from './merge-bases.js';
-import { type MergeConflict, type MergedDraft, mergeValues, unwritable, withTheirValues } from './merge-drafts.js';
+import {
+  type MergeConflict,
+  type MergedDraft,
+  mergeValues,
+  unwritable,
+  withTheirValues,
+} from './merge-drafts.js';
 import { changesByPath, editsFor } from './path-changes.js';
 
 /** A document with its settings. */

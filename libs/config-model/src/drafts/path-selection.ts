@@ -16,7 +16,9 @@ export class PathSelection {
     const named = new Set([...paths].map(plainPath));
     const unused = new Set(named);
     for (const values of documents) {
-      const leaves = new Set([...values].flatMap(([path, value]) => (isTree(value) ? [] : [plainPath(path)])));
+      const leaves = new Set(
+        [...values].flatMap(([path, value]) => (isTree(value) ? [] : [plainPath(path)])),
+      );
       for (const key of [...values.keys()].map(plainPath)) {
         const maps = beginningsOf(key).filter((prefix) => !leaves.has(prefix));
         for (const path of [key, ...maps].filter((each) => named.has(each))) {

@@ -53,6 +53,8 @@ function changesAt(
 ): readonly ValueChange[] {
   const differing = new Set(differences.map(({ path }) => plainPath(path)));
   const above = (path: string): readonly string[] => (isNested ? mapsAbove(path) : []);
-  const targets = new Set(paths.map((path) => above(path).find((map) => differing.has(map)) ?? plainPath(path)));
+  const targets = new Set(
+    paths.map((path) => above(path).find((map) => differing.has(map)) ?? plainPath(path)),
+  );
   return differences.filter(({ path }) => [plainPath(path), ...above(path)].some((at) => targets.has(at)));
 }

@@ -27,7 +27,8 @@ export function withoutChanges(
   paths: Iterable<string>,
 ): PartialDraft {
   const drafted = parseStored(draft.format, draft.content).values;
-  const released: Values = current === undefined ? new Map() : parseStored(current.format, current.content).values;
+  const released: Values =
+    current === undefined ? new Map() : parseStored(current.format, current.content).values;
   const selection = new PathSelection(paths, [drafted, released]);
   for (const path of selection.unknown) throw unknownPath(path, [...drafted, ...released]);
   const differences = differenceOf(drafted, released);

@@ -156,7 +156,9 @@ export class AnchoredEdits {
 function repeatingOverrides(anchors: YamlAnchors, paths: readonly string[]): readonly string[] {
   if (paths.length === 0) return [];
   const [overrides, named] = [new Set(anchors.overrides), new Set(paths)];
-  const probed = paths.filter((path) => overrides.has(path) && !beginningsOf(path).some((at) => named.has(at)));
+  const probed = paths.filter(
+    (path) => overrides.has(path) && !beginningsOf(path).some((at) => named.has(at)),
+  );
   const values = yamlValues(anchors.without(probed));
   if (values === undefined) return [];
   const changes = differenceOf(parseStored('yaml', anchors.text).values, values);

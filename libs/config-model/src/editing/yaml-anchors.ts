@@ -55,7 +55,11 @@ export class YamlAnchors {
   withAliasesOf(other: YamlAnchors, paths: Iterable<string>): string {
     const source = new SourceText(this.text);
     const copied = new Set<SyntaxEntry>();
-    const copy = (parent: SyntaxNode, own: SyntaxEntry | undefined, theirs: SyntaxEntry | undefined): void => {
+    const copy = (
+      parent: SyntaxNode,
+      own: SyntaxEntry | undefined,
+      theirs: SyntaxEntry | undefined,
+    ): void => {
       const either = own ?? theirs;
       if (either === undefined || copied.has(either)) return;
       copied.add(either);

@@ -29,6 +29,33 @@ export function conflictStories(ui: ProductionConsole): void {
     await team.release('dev', 'billing');
     expect((await team.viewer.namespace(name)).current?.content).toBe('a: 3\nb: 1\nc: 3\nd: 4');
   });
+
+  it('arise when a rollback switches an alias back, and are resolved either way', async () => {
+    const { team, name, edit } = await addBilling(ui.fixture, 'alias');
+    const text = (log: string, alias: string): string =>
+      `log: ${log}\nprimary: &primary\n  host: good\n  port: 5432\nstandby: &standby\n  host: bad\n  port: 5432\ndatabase: *${alias}\n`;
+    const publish = async (content: string): Promise<void> => {
+      await team.editor.saveDraft(name, { content, seen: '0' });
+      await team.release('dev', 'billing');
+    };
+    await publish(text('info', 'primary'));
+    await ui.openAs('alias-editor', '/dev/alias/billing');
+    for (const [button, log, alias] of [
+      ['Take theirs', 'debug', 'primary'],
+      ['Keep mine', 'warn', 'standby'],
+    ] as const) {
+      await publish(text('info', 'standby'));
+      await edit({ log });
+      await team.releaser.rollback(name);
+      await expect(team.release('dev', 'billing')).rejects.toThrow('newer release at database.host');
+      const conflict = choice(ui, 'database.host');
+      expect(await conflict.innerText()).toMatch(/Draft\s+"?bad"?\s+Keep mine\s+Release \d+\s+"?good/);
+      await conflict.getByText(button).click();
+      await conflict.waitFor({ state: 'detached' });
+      await team.release('dev', 'billing');
+      expect((await team.viewer.namespace(name)).current?.content).toBe(text(log, alias));
+    }
+  });
 }
 
 export function overwriteStories(ui: ProductionConsole): void {

@@ -1,6 +1,12 @@
 import { CenterError, type ReleaseDetail, type ReleaseSummary } from '@conclave/center-api';
 import { type Revision } from '@conclave/client';
-import { type ChangeNotes, type NamespaceId, plainPath, releaseKey, type ReleaseRow } from '@conclave/config-model';
+import {
+  type ChangeNotes,
+  type NamespaceId,
+  plainPath,
+  releaseKey,
+  type ReleaseRow,
+} from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { VerdictRows } from '../../fleet/verdict/verdict-rows.js';
 import { Changes } from '../../pipeline/changes/changes.js';

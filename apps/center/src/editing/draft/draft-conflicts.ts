@@ -69,7 +69,9 @@ export function baseAfterSave(
   }
   // An invalid text shows no values, so it decides nothing.
   const wasValid = valuesOf(before) !== undefined;
-  const paths = wasValid ? (before.conflicts ?? []).map(({ path }) => path) : (former.unresolved?.paths ?? []);
+  const paths = wasValid
+    ? (before.conflicts ?? []).map(({ path }) => path)
+    : (former.unresolved?.paths ?? []);
   const [oldValue, newValue] = [readerOf(before), readerOf(next)];
   const isDecided = (path: string): boolean =>
     wasValid && valuesOf(next) !== undefined && !isSameOrAbsent(oldValue(path), newValue(path));
@@ -80,7 +82,9 @@ export function baseAfterSave(
 /** An unresolved path stays a conflict while the draft and the current release differ there. */
 export function conflictsAt(
   paths: readonly string[],
-  texts: Readonly<Record<'base' | 'current', DocumentVersion | undefined>> & { readonly draft: DocumentVersion },
+  texts: Readonly<Record<'base' | 'current', DocumentVersion | undefined>> & {
+    readonly draft: DocumentVersion;
+  },
 ): readonly MergeConflict[] {
   const [base, draft, current] = [readerOf(texts.base), readerOf(texts.draft), readerOf(texts.current)];
   return paths.flatMap((path) => {
@@ -157,10 +161,16 @@ export function withEdits(
     const released = readerOf(currentVersion(stored));
     const open = new Set(conflicts.map(({ path }) => plainPath(path)));
     const taken = [...edits].flatMap(([path, value]) =>
-      path !== wholeDocument && open.has(plainPath(path)) && isSameOrAbsent(value, released(path)) ? [path] : [],
+      path !== wholeDocument && open.has(plainPath(path)) && isSameOrAbsent(value, released(path))
+        ? [path]
+        : [],
     );
     if (!(error instanceof ConfigModelError) || taken.length === 0) throw error;
-    return editDocument(draft.format, withReleasedValues({ ...draft, conflicts }, stored, taken).content, edits);
+    return editDocument(
+      draft.format,
+      withReleasedValues({ ...draft, conflicts }, stored, taken).content,
+      edits,
+    );
   }
 }
 

@@ -34,7 +34,9 @@ export class SaveDraftDto implements SaveDraft {
   @IsOptionalInt64('The release that was current when the draft was loaded.')
   readonly basedOn?: Int64;
 
-  @IsOptionalInt64('The release that is merged into the content. Conflicts remain unless their values change.')
+  @IsOptionalInt64(
+    'The release that is merged into the content. Conflicts remain unless their values change.',
+  )
   readonly seenRelease?: Int64;
 
   @ApiPropertyOptional({

@@ -51,7 +51,13 @@ import {
 import { KeyedQueue } from '../../platform/runtime/keyed-queue.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
-import { baseAfterEdit, baseAfterSave, checkChoices, withEdits, withReleasedValues } from './draft-conflicts.js';
+import {
+  baseAfterEdit,
+  baseAfterSave,
+  checkChoices,
+  withEdits,
+  withReleasedValues,
+} from './draft-conflicts.js';
 import { checkBaseCount, checkLimits, checkSize } from './draft-limits.js';
 import { effectiveDraft, type EffectiveDraft } from './effective-draft.js';
 import { keepInheritedSecrets } from './kept-secrets.js';

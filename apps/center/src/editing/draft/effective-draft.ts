@@ -64,7 +64,8 @@ async function withLaterReleases(
   const unmerged = { revision, ...row, conflicts: [] };
   const current = currentVersion(stored);
   // A syntax error blocks the release by itself, and the draft is merged once it is corrected.
-  if (current === undefined || row.basedOn === current.release || valuesOf(row) === undefined) return unmerged;
+  if (current === undefined || row.basedOn === current.release || valuesOf(row) === undefined)
+    return unmerged;
   return { ...unmerged, ...merged(await baseOf(client, stored.id, row), row, current) };
 }
 

@@ -28,7 +28,15 @@ import { configRoot, instanceRoot, keysIn, rangesOf, releaseRoot } from './objec
 import { PurgeSteps } from './purge-steps.js';
 import { remainingKeysOf } from './remaining-keys.js';
 import { checkNoRollout } from './rollout-check.js';
-import { linksOf, linksToPurged, readsOfReport, UsageNames, usagesOf, usageText, withoutDenied } from './usages.js';
+import {
+  linksOf,
+  linksToPurged,
+  readsOfReport,
+  UsageNames,
+  usagesOf,
+  usageText,
+  withoutDenied,
+} from './usages.js';
 
 export const dayMs = 86_400_000;
 const namedMax = 10;

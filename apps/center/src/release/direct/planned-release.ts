@@ -126,7 +126,11 @@ function documentOf(
 }
 
 /** The draft without its changes at and below these paths, which get the current release's values. */
-function withoutPaths(draft: EffectiveDraft, stored: StoredNamespace, paths: readonly string[]): PartialDraft {
+function withoutPaths(
+  draft: EffectiveDraft,
+  stored: StoredNamespace,
+  paths: readonly string[],
+): PartialDraft {
   if (paths.length === 0) return { content: draft.content, paths: new Set() };
   try {
     return withoutChanges(draft, currentVersion(stored), paths);

@@ -56,6 +56,25 @@ describe('an abort', () => {
     expect(await frozenOf(rollout)).toEqual([undefined, undefined]);
   });
 
+  it('shows a hotfix that cannot be merged as a conflict, also next to a newer draft', async () => {
+    world = await RolloutWorld.open(0);
+    const { drafts, releases, rollbacks } = world.any.center;
+    const text = (version: number, alias: string): string =>
+      `version: ${version}\na: &a {host: good, port: 1}\nb: &b {host: bad, port: 1}\ndb: *${alias}\n`;
+    for (const alias of ['a', 'b']) {
+      await save(text(1, alias));
+      await releases.release(ann, { env: 'prod', documents: [billing] });
+    }
+    await world.rollOut(gray);
+    await world.edit({ newer: 1 }, [billing]);
+    await rollbacks.rollback(ann, billing);
+    await world.conclave.advance('1s');
+    expect((await draftOf())?.conflicts).toMatchObject([{ path: 'db.host', after: 'good' }]);
+    const resolved = await drafts.edit(ann, billing, { takeRelease: ['db.host'] });
+    expect(resolved.content).toBe(`${text(2, 'a')}newer: 1\n`);
+    expect(resolved.aborted?.paths).toEqual(['version']);
+  });
+
   it('keeps content that would make the draft too large', async () => {
     world = await RolloutWorld.open(1);
     await save(`version: 1\n${large('old', 100)}`);

@@ -21,11 +21,20 @@ import {
   wholeDocument,
 } from '@conclave/config-model';
 import { withOpenConflicts } from '../../editing/draft/draft-conflicts.js';
-import { baseOf, effectiveDraft, type EffectiveDraft, sameExtends } from '../../editing/draft/effective-draft.js';
+import {
+  baseOf,
+  effectiveDraft,
+  type EffectiveDraft,
+  sameExtends,
+} from '../../editing/draft/effective-draft.js';
 import { problemOf } from '../../editing/draft/shown-namespace.js';
 import { type DocumentSecrets } from '../../pipeline/keys/document-secrets.js';
 import { changedValues } from '../../platform/namespace/changed-values.js';
-import { currentVersion, readNamespace, type StoredNamespace } from '../../platform/namespace/stored-namespace.js';
+import {
+  currentVersion,
+  readNamespace,
+  type StoredNamespace,
+} from '../../platform/namespace/stored-namespace.js';
 import { type StoreClient } from '../../platform/runtime/runtime.js';
 import { mergeWithSecrets } from './secret-merge.js';
 
@@ -60,9 +69,12 @@ export async function restoredDraft(
   const frozen = await rebased(context, stored, aborted);
   const draft = newer === undefined ? frozen : await merged(context, stored, { frozen, newer });
   if (draft === undefined)
-    return { problem: 'the newer draft has an incompatible format or order of bases; release or discard that draft' };
+    return {
+      problem: 'the newer draft has an incompatible format or order of bases; release or discard that draft',
+    };
   const edited = newer && { ...newer, ...versionOf(await withRelease(context.client, stored, newer)) };
-  const marks = rollout === undefined ? undefined : marksOf(stored, rollout, { frozen, newer: edited, draft });
+  const marks =
+    rollout === undefined ? undefined : marksOf(stored, rollout, { frozen, newer: edited, draft });
   const marked = marks === undefined ? draft : { ...draft, aborted: marks };
   const row = { key: draftKey(id), value: encodeDraft(marked) };
   if (draft === aborted || (byteLength(draft.content) <= documentBytesMax && bytesOf([row]) <= draftBytesMax))
@@ -101,7 +113,11 @@ function marksOf(
  * Merges the current release into the frozen content, as into any draft. Where both changed a path, the release takes
  * precedence, so that the next release does not undo a hotfix. What cannot be merged is a conflict.
  */
-async function rebased(context: RestoreContext, stored: StoredNamespace, frozen: DraftRow): Promise<DraftRow> {
+async function rebased(
+  context: RestoreContext,
+  stored: StoredNamespace,
+  frozen: DraftRow,
+): Promise<DraftRow> {
   const current = currentVersion(stored);
   if (current === undefined || current.release === frozen.basedOn) return frozen;
   const base = await baseOf(context.client, stored.id, frozen);
@@ -130,7 +146,10 @@ async function merged(
   rows: Readonly<Record<'frozen' | 'newer', DraftRow>>,
 ): Promise<DraftRow | undefined> {
   const { client } = context;
-  const [frozen, newer] = [await withRelease(client, stored, rows.frozen), await withRelease(client, stored, rows.newer)];
+  const [frozen, newer] = [
+    await withRelease(client, stored, rows.frozen),
+    await withRelease(client, stored, rows.newer),
+  ];
   if ([frozen, newer].some(({ conflicts }) => conflicts.includes(documentConflict))) return undefined;
   const current = currentVersion(stored);
   const base = current ?? (await baseOf(client, stored.id, { ...frozen, basedOn: 0n }))!;

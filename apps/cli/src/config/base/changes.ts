@@ -143,7 +143,9 @@ export function changedSettingLines(settings: readonly ChangedSetting[] = []): r
 }
 
 /** Settings as entries of a JSON diff. Each has a `path`, because readers of that list expect one. */
-export function settingEntries(settings: readonly ChangedSetting[]): readonly (ChangedValue & ChangedSetting)[] {
+export function settingEntries(
+  settings: readonly ChangedSetting[],
+): readonly (ChangedValue & ChangedSetting)[] {
   return settings.map((each) => ({ path: `(${each.setting})`, ...each }));
 }
 

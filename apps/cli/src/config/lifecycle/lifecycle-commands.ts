@@ -5,7 +5,13 @@ import {
   type EnvPolicy,
   type RemainingKeys,
 } from '@conclave/center-api';
-import { type CatalogueObject, type DocumentFormat, objectName, refText, tombstoneKey } from '@conclave/config-model';
+import {
+  type CatalogueObject,
+  type DocumentFormat,
+  objectName,
+  refText,
+  tombstoneKey,
+} from '@conclave/config-model';
 import { UsageError } from '../../exit-codes.js';
 import { tableLines } from '../../table.js';
 import { counted } from '../base/changes.js';
