@@ -28,14 +28,11 @@ export interface DeletedObject {
   readonly purgeAt?: number;
   readonly suspension?: Suspension;
   /** The bases that its releases extend, and that were purged after its deletion. A restore does not bring them back. */
-  readonly purgedBases?: readonly PurgedBase[];
+  readonly purgedBases?: readonly (NamespaceName & { readonly base: string })[];
 }
 
-/** A namespace whose release extends a purged one. */
-export interface PurgedBase extends NamespaceName {
-  /** As `app/namespace`. */
-  readonly base: string;
-}
+/** A namespace whose release extends the purged `base`, which is named as `app/namespace`. */
+export type PurgedBase = NonNullable<DeletedObject['purgedBases']>[number];
 
 /** The object that a clone creates. */
 export interface Clone extends NewName {

@@ -132,7 +132,7 @@ export interface NamespaceState extends NamespaceName {
 }
 
 /** How values from elsewhere get into a draft. */
-export type Transfer = 'import' | 'promotion';
+export type Transfer = NonNullable<SaveDraft['keepSecrets']>;
 
 export interface SaveDraft {
   readonly content: string;
@@ -157,7 +157,7 @@ export interface SaveDraft {
    * Keeps the secrets that the draft inherits, also from bases that you cannot view. `import` leaves out empty values
    * at their paths, and `promotion` all plain values.
    */
-  readonly keepSecrets?: Transfer;
+  readonly keepSecrets?: 'import' | 'promotion';
   /**
    * Another environment. Secrets of its current release that the content contains are encrypted again for this
    * one. It needs the role `revealer` there.

@@ -25,7 +25,7 @@ export interface DraftToRelease {
    */
   readonly seenDraft?: Int64;
   readonly seenCurrent?: Int64;
-  /** Changed paths to leave out of the release. They stay in the draft. */
+  /** Paths whose changes, at and below them, are left out of the release. They stay in the draft. */
   readonly without?: readonly string[];
 }
 

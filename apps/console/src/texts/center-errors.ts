@@ -51,8 +51,8 @@ const messages: Readonly<Record<string, string>> = {
   'rollout {id} was already … its changes return to the draft': '此灰度已中止，未做任何更改。',
   'the newer draft has a syntax error; correct or discard that draft…':
     '较新的草稿有语法错误。请修正或丢弃该草稿。',
-  'the newer draft has another format or base release; …':
-    '较新的草稿使用了其他格式或基础版本。请发布或丢弃该草稿。',
+  'the newer draft has an incompatible format or order of bases; …':
+    '较新的草稿使用了不兼容的格式或继承顺序。请发布或丢弃该草稿。',
   'together with the newer draft it is too large; …': '与较新的草稿合并后过大。请精简或丢弃该草稿。',
   'together with the current release it is too large; …':
     '与当前版本合并后过大。请发布更短的文档，或回滚到更小的版本。',

@@ -28,6 +28,7 @@ describe('a merge with anchors', () => {
     ['a removed override', defaults(1, '  timeout: 7\n'), defaults(1)],
     ['a new override', defaults(1), defaults(1, '  timeout: 7\n')],
     ['an override that keeps the old default', defaults(1), defaults(10, '  timeout: 1\n')],
+    ['a removed merge key', `${hosts}db:\n  <<: *b\n`, `${hosts}db:\n  host: good\n`],
     ['an alias of a single value', 'a: &a 1\nb: *a\n', 'a: &a 2\nb: *a\n'],
     ['a default of list items', 'd: &d\n  x: 1\nl:\n  - <<: *d\n', 'd: &d\n  x: 2\nl:\n  - <<: *d\n'],
     [
@@ -42,7 +43,6 @@ describe('a merge with anchors', () => {
   it.each([
     ['db: *b\n', 'db: *a\n', ['db.host']],
     ['db:\n  <<: *b\n', 'db:\n  <<: *a\n', ['db.host']],
-    ['db:\n  <<: *b\n', 'db:\n  host: good\n', ['db.port']],
     ['db:\n  host: bad\n  port: 1\n', 'db: *a\n', ['db.host']],
     ['', 'db: *a\n', ['db.host', 'db.port']],
     ['x:\n    db: *b\n', 'x:\n    db:\n      <<: *a\n', ['x.db.host']],

@@ -31,7 +31,7 @@ export interface AnchoredText {
 const rounds = ['plain', 'override', 'override', 'detach', 'detach'] as const;
 
 export function mayHaveAliases({ format, content }: DocumentText): boolean {
-  return format === 'yaml' && content.includes('*');
+  return format === 'yaml' && content.includes('*') && content.includes('&');
 }
 
 /**
