@@ -50,7 +50,7 @@ describe('the CLI', () => {
     return (draft ?? current)?.content;
   };
   const importing = (namespace: string, name: string, content: string, flags = ''): string =>
-    `config import ${join(fixture.folder({ [name]: content }), name)} --app shop --namespace ${namespace}${flags}`;
+    `config import ${join(fixture.folder({ [name]: content }), name)} --app shop${name === '.env' ? ` --namespace ${namespace}` : ''}${flags}`;
   const hosts = (log: string, alias: string): string =>
     `log: ${log}\nprimary: &primary\n  host: good\n  port: 1\nstandby: &standby\n  host: bad\n  port: 1\ndatabase: *${alias}\n`;
 
@@ -103,13 +103,13 @@ describe('the CLI', () => {
     for (const token of ['', 'base-token']) await fixture.run(drift(token));
     expect(await fixture.run(drift('other'), 6)).toContain('differs from the current release in TOKEN');
     const file = 'LOG: debug\nTOKEN: ""\nmail:\nservers:\n  - host: a\n';
-    expect(await fixture.run(importing('env', 'a.yaml', file))).toContain('omits: TOKEN, mail, servers');
+    expect(await fixture.run(importing('env', 'env.yaml', file))).toContain('omits: TOKEN, mail, servers');
     expect(await textOf('shop/env')).toBe('LOG: debug\n');
     for (const [content, problem] of [
       ['mail: false\n', "'mail' would hide the inherited secret 'mail.key'"],
       ['servers:\n  - host: a\n    pool: 1\n', 'an inherited list without its secrets'],
     ] as const)
-      expect(await fixture.run(importing('env', 'a.yaml', content), 2)).toContain(problem);
+      expect(await fixture.run(importing('env', 'env.yaml', content), 2)).toContain(problem);
   });
 
   it('skips an inherited secret in a promotion, and promotes a map over a single value', async () => {
