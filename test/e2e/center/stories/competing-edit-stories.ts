@@ -40,11 +40,11 @@ export function conflictStories(ui: ProductionConsole): void {
     };
     await publish(text('info', 'primary'));
     await ui.openAs('alias-editor', '/dev/alias/billing');
-    for (const [button, log, alias] of [
-      ['Take theirs', 'debug', 'primary'],
-      ['Keep mine', 'warn', 'standby'],
+    for (const [button, released, log, alias] of [
+      ['Take theirs', 'info', 'debug', 'primary'],
+      ['Keep mine', 'debug', 'warn', 'standby'],
     ] as const) {
-      await publish(text('info', 'standby'));
+      await publish(text(released, 'standby'));
       await edit({ log });
       await team.releaser.rollback(name);
       await expect(team.release('dev', 'billing')).rejects.toThrow('newer release at database.host');
