@@ -127,14 +127,12 @@ export async function applyPromotion(
 export function withoutKeptSecrets(plan: PromotionPlan, saved: DraftDocument | null): PromotionPlan {
   const kept = new Set(saved?.keptSecrets?.map(plainPath));
   const isKept = ({ path }: ComparedValue): boolean => kept.has(plainPath(path));
-  const held = plan.values
-    .filter(isKept)
-    .map(({ path, isDraftedInSource, targetDraft }) => ({
-      path,
-      isSecret: true as const,
-      isDraftedInSource,
-      targetDraft,
-    }));
+  const held = plan.values.filter(isKept).map(({ path, isDraftedInSource, targetDraft }) => ({
+    path,
+    isSecret: true as const,
+    isDraftedInSource,
+    targetDraft,
+  }));
   return {
     ...plan,
     values: plan.values.filter((value) => !isKept(value)),
