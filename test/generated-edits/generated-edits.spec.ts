@@ -12,7 +12,7 @@ it(`changes only what each command names, in ${count} seeds`, { timeout: count *
 });
 
 it('notices a center that hides conflicts, with a fixed seed', async () => {
-  const failures = await runSeeds(1, 20, ({ center: { drafts } }) => {
+  const failures = await runSeeds(21, 20, ({ center: { drafts } }) => {
     const read = drafts.read.bind(drafts);
     drafts.read = async (...request) => {
       const state = await read(...request);
