@@ -27,7 +27,12 @@ export interface DeletedObject {
   /** The earliest time of the purge. Absent while it is suspended. */
   readonly purgeAt?: number;
   readonly suspension?: Suspension;
+  /** The bases that its releases extend, and that were purged after its deletion. A restore does not bring them back. */
+  readonly purgedBases?: readonly (NamespaceName & { readonly base: string })[];
 }
+
+/** A namespace whose release extends the purged `base`, which is named as `app/namespace`. */
+export type PurgedBase = NonNullable<DeletedObject['purgedBases']>[number];
 
 /** The object that a clone creates. */
 export interface Clone extends NewName {
