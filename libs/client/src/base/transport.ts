@@ -90,6 +90,8 @@ export interface TransportOptions {
     readonly probeMs?: number;
   };
   readonly tls?: TlsOptions;
+  /** Reads the current certificates, for a connection that replaces one that a proxy has closed routinely. */
+  readonly nextTls?: () => Promise<TlsOptions | undefined>;
   /** The `User-Agent` header, by which servers distinguish clients. */
   readonly userAgent?: string;
   /**

@@ -78,6 +78,7 @@ class GrpcTransport implements Transport {
         userAgent: options.userAgent ?? product,
         // Proxies close connections after a number of requests or minutes. That is no failure of the member.
         replacesDrained: true,
+        nextTls: options.nextTls,
         onAskedToMove: options.onAskedToMove,
         ...(options.onTooManyPings === undefined ? {} : { onTooManyPings: options.onTooManyPings }),
       },

@@ -170,6 +170,7 @@ export function remoteNetwork(
       discovery?.stop();
       handover?.close();
       connection.close();
+      tokens.close();
     },
   };
   return { store, network };

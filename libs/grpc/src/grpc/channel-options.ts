@@ -1,5 +1,5 @@
 import { type ConnectionOptions } from '../http2/options.js';
-import { type ConnectTarget } from '../runtime.js';
+import { type ClientTlsOptions, type ConnectTarget } from '../runtime.js';
 import { type DriveOptions } from '../transport/driven-connection.js';
 import { type ProbeOptions } from '../transport/keepalive.js';
 import { type MetadataEntries } from './metadata.js';
@@ -31,6 +31,11 @@ export interface GrpcChannelOptions {
    * `disconnected` and decides.
    */
   readonly replacesDrained?: boolean;
+  /**
+   * Provides the TLS options of each connection after the first, because certificates are renewed. Calls wait for it.
+   * With undefined, those of `target` apply.
+   */
+  readonly nextTls?: (() => Promise<ClientTlsOptions | undefined>) | undefined;
   /**
    * Called when the server closed a connection because of too many pings. New connections of this channel
    * ping half as often.

@@ -222,6 +222,40 @@ describe('a connection that the server ends without an error', () => {
     expect(states).toEqual(['connecting', 'ready', 'idle', 'connecting', 'ready']);
   });
 
+  it('is replaced with the current TLS options, while calls wait for them', async () => {
+    let provide = (_: { cert: string }): void => {};
+    const { runtime, channel, states, greet } = await served({
+      nextTls: () => new Promise((resolve) => (provide = resolve)),
+    });
+    const certificates: unknown[] = [];
+    const connect = runtime.connect.bind(runtime);
+    runtime.connect = ({ tls, ...target }) => {
+      certificates.push(tls?.cert);
+      return connect(target);
+    };
+    channel.stream('/t.T/Stream');
+    (await greet()).send(goawayFrame(1));
+    await runtime.settle();
+    channel.unary('/t.T/Echo', text('x')).catch(() => {});
+    await runtime.settle();
+    provide({ cert: 'renewed' });
+    await greet();
+    expect(certificates).toEqual([undefined, 'renewed']);
+    expect(channel.openCalls).toBe(1);
+    expect(states).not.toContain('disconnected');
+  });
+
+  it('is not replaced if the channel closes while it waits for the TLS options', async () => {
+    const { runtime, channel, servers, greet } = await served({ nextTls: () => Promise.resolve(undefined) });
+    channel.stream('/t.T/Stream');
+    (await greet()).send(goawayFrame(1));
+    await runtime.settle();
+    channel.unary('/t.T/Echo', text('x')).catch(() => {});
+    void channel.close();
+    await runtime.settle();
+    expect(servers).toHaveLength(1);
+  });
+
   it('has its unprocessed calls started again, except when the server processes none at all', async () => {
     const { runtime, channel, servers, greet } = await served();
     const calls = Array.from({ length: 3 }, () => channel.unary('/t.T/Echo', text('x')));

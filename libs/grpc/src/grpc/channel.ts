@@ -1,7 +1,7 @@
 import { PreparedHeaders } from '../hpack/prepared-headers.js';
 import { ErrorCode } from '../http2/error-code.js';
 import { nodeRuntime } from '../node-runtime.js';
-import { type Runtime } from '../runtime.js';
+import { type ConnectTarget, type Runtime } from '../runtime.js';
 import { GrpcStatus } from '../status.js';
 import { type DriveOptions } from '../transport/driven-connection.js';
 import { type Pipe } from '../transport/pipe.js';
@@ -46,8 +46,8 @@ const preparedPathsMax = 1_024;
  * try another server. With `replacesDrained`, a connection that the server ends without an error is replaced
  * automatically.
  *
- * Invariant: `current` is defined exactly in the states connecting and ready; `waiting` is empty in all
- * others.
+ * Invariant: `current` is defined exactly in the states connecting and ready, except while `nextTls` is
+ * awaited; `waiting` is empty in all others.
  */
 export class GrpcChannel implements ClientConnectionOwner, ClientCallOwner {
   /**
@@ -74,6 +74,7 @@ export class GrpcChannel implements ClientConnectionOwner, ClientCallOwner {
   private readonly connections = new Set<ClientConnection>();
   private connectWaiters: { resolve: () => void; reject: (error: GrpcError) => void }[] = [];
   private goneWaiters: (() => void)[] = [];
+  private hasDialled = false;
   private closedBytesReceived = 0;
   private closedBytesSent = 0;
 
@@ -238,13 +239,24 @@ export class GrpcChannel implements ClientConnectionOwner, ClientCallOwner {
 
   private beginConnect(): void {
     this.setState('connecting', undefined);
+    const { target, nextTls } = this.options;
+    if (!this.hasDialled || nextTls === undefined) return this.dial(target);
+    nextTls().then(
+      (tls) => {
+        if (this.currentState === 'connecting') this.dial(tls === undefined ? target : { ...target, tls });
+      },
+      (cause: unknown) => this.disconnected(cannotConnectError(cause)),
+    );
+  }
+
+  private dial(target: ConnectTarget): void {
+    this.hasDialled = true;
     let pipe: Pipe;
     try {
-      pipe = this.runtime.connect(this.options.target);
+      pipe = this.runtime.connect(target);
     } catch (cause) {
       // A certificate or key is unreadable, or the port is out of range.
-      const message = `cannot connect: ${cause instanceof Error ? cause.message : String(cause)}`;
-      this.disconnected(new GrpcError(GrpcStatus.Unavailable, message, { cause }));
+      this.disconnected(cannotConnectError(cause));
       return;
     }
     const connection = new ClientConnection(this, this.runtime, pipe, this.flusher, this.drive);
@@ -361,6 +373,11 @@ export class GrpcChannel implements ClientConnectionOwner, ClientCallOwner {
 
 function closedError(notSent: boolean): GrpcError {
   return new GrpcError(GrpcStatus.Canceled, 'the channel is closed', { notSent });
+}
+
+function cannotConnectError(cause: unknown): GrpcError {
+  const message = `cannot connect: ${cause instanceof Error ? cause.message : String(cause)}`;
+  return new GrpcError(GrpcStatus.Unavailable, message, { cause });
 }
 
 function disconnectedError(): GrpcError {

@@ -6,7 +6,7 @@ import { InvalidArgumentError } from '../../base/errors.js';
  * With a password, the client authenticates when it connects, and again when the server rejects its auth token as
  * invalid, expired or outdated. Concurrent calls share one authentication, so it cannot loop. With `token`, the client
  * calls that function instead. Functions are called for each authentication, so a changed password or token takes
- * effect.
+ * effect. If a call has not settled after `requestTimeout`, the function is called again, and the first result is used.
  *
  * If the server rejects the credentials, every call fails with UnauthorizedError. The client retries the same
  * credentials after a delay (1 s, doubling up to 30 s), and changed ones immediately.

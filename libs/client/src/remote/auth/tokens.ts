@@ -1,11 +1,12 @@
 import { etcdserverpb as pb, GrpcStatus, protocolErrorNamed } from '@conclave/protocol';
 import { assert } from '../../base/assert.js';
-import { isConclaveError, UnauthorizedError, UnavailableError } from '../../base/errors.js';
+import { UnauthorizedError } from '../../base/errors.js';
 import { type ClientWarning } from '../../base/host.js';
 import { type Clock } from '../../base/runtime.js';
 import { type Metadata, TransportError } from '../../base/transport.js';
 import { type Link } from '../connection/link.js';
-import { type Credentials, type LoginSecret, secretOf, withoutLineEnding } from './credentials.js';
+import { type Credentials, type LoginSecret, withoutLineEnding } from './credentials.js';
+import { SecretCalls } from './secret-calls.js';
 
 const authenticatePath = '/etcdserverpb.Auth/Authenticate';
 const firstHoldMs = 1_000;
@@ -27,7 +28,7 @@ export interface TokensOptions {
   /** The metadata that every call carries. */
   readonly metadata: Metadata;
   readonly clock: Clock;
-  /** Time limit of one login. */
+  /** Time limit of one login, and of the first call of a credential function. */
   readonly timeoutMs: number;
   readonly warn: (warning: ClientWarning) => void;
   /** Called when a login got no answer, even if no call waits for it any more. */
@@ -53,6 +54,7 @@ export class Tokens {
   private proven: Authorization | undefined;
   private issuedAt = 0;
   private renewing: Promise<Authorization> | undefined;
+  private secretCalls: SecretCalls | undefined;
   private refusal: Refusal | undefined;
   private lastRefusedToken: string | undefined;
   private hasWarned = false;
@@ -75,6 +77,16 @@ export class Tokens {
   /** The request of the last successful login, for an exit that cannot await the password. */
   get lastLogin(): Uint8Array | undefined {
     return this.loginRequest;
+  }
+
+  /** Set while a login waits for the application's credential function. */
+  get secretProblem(): string | undefined {
+    return this.secretCalls?.problem;
+  }
+
+  /** Ends a login that waits for the credential function. */
+  close(): void {
+    this.secretCalls?.stop();
   }
 
   /** The authorization in force, if there is one. Without credentials there always is. */
@@ -161,19 +173,15 @@ export class Tokens {
   }
 
   private async askForSecret(): Promise<LoginSecret> {
-    const { credentials } = this.options;
+    const { credentials, clock, timeoutMs } = this.options;
     assert(credentials !== undefined, 'only a client with credentials logs in');
+    if ('username' in credentials && typeof credentials.password === 'string')
+      return { username: credentials.username, text: credentials.password };
+    this.secretCalls = new SecretCalls(credentials, clock, timeoutMs);
     try {
-      return await secretOf(credentials);
-    } catch (cause) {
-      if (isConclaveError(cause)) throw cause;
-      const what = 'token' in credentials ? 'auth.token' : 'auth.password';
-      throw new UnavailableError(
-        `${what} failed: ${cause instanceof Error ? cause.message : String(cause)}`,
-        {
-          cause,
-        },
-      );
+      return await this.secretCalls.secret;
+    } finally {
+      this.secretCalls = undefined;
     }
   }
 

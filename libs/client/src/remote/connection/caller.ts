@@ -297,7 +297,8 @@ export class Caller {
     if (connected !== undefined) {
       const problem =
         this.connection.verification() === undefined
-          ? `authentication at ${connected} timed out; the cluster may have no quorum`
+          ? (this.options.tokens.secretProblem ??
+            `authentication at ${connected} timed out; the cluster may have no quorum`)
           : `${connected} has not responded since this process was frozen or blocked; retry the call`;
       return new TimeoutError(`${path} was not sent: ${problem}`, { endpoint: connected });
     }

@@ -4,11 +4,12 @@ import { abortable } from '../../base/cancellation.js';
 import { type ConnectionState } from '../../base/connection-state.js';
 import { type Failure } from '../../base/error-mapping.js';
 import { ClosedError, UnavailableError } from '../../base/errors.js';
-import { type StopSignal } from '../../base/stop.js';
+import { Stop, type StopSignal } from '../../base/stop.js';
 import { dialRound } from './dial-round.js';
 import { type Dialled, Dialer, type DialerOptions, type DialLimits, type LinkEvents } from './dialer.js';
 import { type DiscoveredMembers, Endpoints } from './endpoints.js';
 import { checkFailover } from './failover-check.js';
+import { searchLeader } from './leader-search.js';
 import { type Link } from './link.js';
 import { RoundPauses, type RoundPausesOptions } from './round-pauses.js';
 import { StoreIdentity } from './store-identity.js';
@@ -48,6 +49,8 @@ export class ClusterConnection {
   private overdue: Link | undefined;
   /** Belongs to the link in use. */
   private thawCheck: ThawCheck | undefined;
+  /** Ends the search for another member behind the address of the link in use. */
+  private search: Stop | undefined;
   private lastError: Error = new UnavailableError('no endpoint was tried yet');
   private listChanged: (() => void) | undefined;
   private readonly events: LinkEvents = {
@@ -123,6 +126,7 @@ export class ClusterConnection {
         return this.drop(link, failure.error);
       case 'unable':
         if (this.endpoints.size > 1) this.drop(link, failure.error);
+        else void this.searchBehindAddress(link, failure.error);
         return;
       case 'silent':
         return this.check(link);
@@ -217,7 +221,20 @@ export class ClusterConnection {
     this.replace(link, next);
   }
 
+  private async searchBehindAddress(link: Link, error: Error): Promise<void> {
+    if (this.search !== undefined) return;
+    const signal = (this.search = new Stop());
+    const dial = (): Promise<Dialled | undefined> => this.bestOf([link.endpoint], signal);
+    const next = await searchLeader(link, { ...this.options, dialer: this.dialer, signal, dial });
+    if (this.search === signal) this.search = undefined;
+    if (next === undefined) return;
+    this.replace(link, next, error);
+    link.abandonRepeatable();
+  }
+
   private setLink(link: Link | undefined): void {
+    this.search?.abort();
+    this.search = undefined;
     this.link = link;
     this.thawCheck?.stop();
     this.thawCheck = link && this.thawCheckOf(link);

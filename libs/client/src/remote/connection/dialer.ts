@@ -53,6 +53,8 @@ export function isBetter(a: Dialled, b: Dialled | undefined): boolean {
   return b === undefined || kinds.indexOf(a.kind) < kinds.indexOf(b.kind);
 }
 
+const txnPath = '/etcdserverpb.KV/Txn';
+
 /** Loopback addresses, where no other machine can listen. */
 const ownMachine = /^(localhost|127\.\d+\.\d+\.\d+|::1)$/;
 
@@ -142,6 +144,21 @@ export class Dialer {
     }
   }
 
+  /** True if the member of the link is a voter with a leader. Never rejects. */
+  async hasLeader(link: Link): Promise<boolean> {
+    const { dialTimeoutMs: timeoutMs, tokens } = this.options;
+    try {
+      const status = await this.probe(link);
+      if (status !== undefined) return status.leader !== 0n && !status.isLearner;
+      // A login needs a leader, so it cannot come first. Members check `hasleader` before the token.
+      const metadata = { ...tokens.metadata, hasleader: 'true' };
+      await link.unary(txnPath, new Uint8Array(), { metadata, timeoutMs });
+      return true;
+    } catch (error) {
+      return error instanceof TransportError && isRefused(error);
+    }
+  }
+
   /** A restarted member knows no token. Discarding it now spares each stream a rejection and a retry delay. */
   private firstProbe(link: Link, timeoutMs: number): Promise<etcdserverpb.StatusResponse | undefined> {
     const { tokens } = this.options;
@@ -167,7 +184,7 @@ export class Dialer {
       keepalive: { ...keepalive, timeMs: this.pingEveryMs },
       onTooManyPings: () => this.pingLess(endpoint),
       ...events,
-      ...(options === undefined ? {} : { tls: options }),
+      ...(options === undefined ? {} : { tls: options, nextTls: () => tls.next() }),
     };
     return new Link(endpoint, transports, transportOptions, runtime.clock);
   }

@@ -20,6 +20,11 @@ const pauseLimitMinMs = 500;
 /** The longest pause while a claim waits, or while a lost lease blocks other clients. */
 const expeditedMaxMs = 1_000;
 
+/** The longest pause that lets a client with this much time left on a lease reconnect in time. */
+export function pauseLimitForLeasesMs(remainingMs: number): number {
+  return Math.max(pauseLimitMinMs, remainingMs * pausePerLeaseRemaining);
+}
+
 /** Decides how long the client pauses between two rounds of connection attempts. */
 export class RoundPauses {
   private readonly backoff: Backoff;
@@ -53,7 +58,7 @@ export class RoundPauses {
 
   /** The length of the next pause, in milliseconds. */
   next(): number {
-    const forLeasesMs = Math.max(pauseLimitMinMs, this.options.leaseRemainingMs() * pausePerLeaseRemaining);
+    const forLeasesMs = pauseLimitForLeasesMs(this.options.leaseRemainingMs());
     return this.backoff.next(Math.min(forLeasesMs, this.isExpedited ? expeditedMaxMs : Infinity));
   }
 
