@@ -16,6 +16,8 @@ export {
   type ConnectionWarning,
   type HandoverWarning,
   type HoldingWarning,
+  type LeaderWarning,
+  type LockWarning,
   type JobWarning,
   type OptionWarning,
   type ScopeWarning,
