@@ -1,5 +1,5 @@
 // A process that reports when it leads, and throws an uncaught error at any message.
-const [store, address, name] = process.argv.slice(2);
+const [store, address, name, releaseOnExit] = process.argv.slice(2);
 
 process.on('disconnect', () => process.exit());
 process.on('message', () => {
@@ -9,7 +9,7 @@ process.on('message', () => {
 if (store === 'conclave') {
   const { createClient } = await import('@conclave/client');
   await createClient({ endpoints: [address] })
-    .elections.election(name)
+    .elections.election(name, releaseOnExit === 'always' ? { releaseOnExit } : {})
     .campaign();
 } else {
   const { Client } = await import('pg');

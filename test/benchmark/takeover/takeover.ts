@@ -16,19 +16,27 @@ interface Store {
   readonly name: 'conclave' | 'postgres';
   readonly address: string;
   /** Resolves when this process leads. */
-  campaign(election: string): Promise<unknown>;
+  campaign(election: string, fault: Fault): Promise<unknown>;
 }
 
 interface Fault {
   readonly name: string;
   readonly atMostMs?: number;
+  readonly releaseOnExit?: 'always';
   inflict(leader: ChildProcess): void;
 }
 
 const faults: readonly Fault[] = [
   { name: 'uncaught error', atMostMs: 1_000, inflict: (leader) => leader.send('throw') },
   { name: 'kill -9', inflict: (leader) => leader.kill('SIGKILL') },
+  {
+    name: "kill -9, with 'always'",
+    releaseOnExit: 'always',
+    atMostMs: 250,
+    inflict: (leader) => leader.kill('SIGKILL'),
+  },
   { name: 'freeze', inflict: (leader) => leader.kill('SIGSTOP') },
+  { name: "freeze, with 'always'", releaseOnExit: 'always', inflict: (leader) => leader.kill('SIGSTOP') },
 ];
 
 /** The time from a leader's fault until its successor leads, next to a PostgreSQL advisory lock. */
@@ -54,7 +62,8 @@ function conclaveStore(fixture: Fixture): Store {
   return {
     name: 'conclave',
     address: fixture.member.url,
-    campaign: (name) => elections.election(name).campaign(),
+    campaign: (name, { releaseOnExit }) =>
+      elections.election(name, releaseOnExit === undefined ? {} : { releaseOnExit }).campaign(),
   };
 }
 
@@ -77,14 +86,14 @@ async function compare(stores: readonly Store[], rounds: number, leaders: ChildP
         const election = String(leaders.length);
         const leader = fork(
           new URL('./candidate.js', import.meta.url),
-          [store.name, store.address, election],
+          [store.name, store.address, election, fault.releaseOnExit ?? ''],
           {
             stdio: 'ignore',
           },
         );
         leaders.push(leader);
         await once(leader, 'message', { signal: AbortSignal.timeout(waitMaxMs) });
-        const time = takeoverMs(store.campaign(election), () => fault.inflict(leader));
+        const time = takeoverMs(store.campaign(election, fault), () => fault.inflict(leader));
         times[at].push(time);
         // Rounds that only wait for a TTL overlap.
         await Promise.race([time, delay(queueMs + (fault.atMostMs ?? 100))]);
