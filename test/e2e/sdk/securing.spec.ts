@@ -11,7 +11,7 @@ import { release } from './release.js';
 
 const { RIGHT } = clientspb.StoreClient_Login;
 const size = process.env['CONCLAVE_FULL'] === '1' ? 60 : 3;
-/** Renewals of a lease come every third of this. */
+/** A lease is renewed at least every third of this. */
 const ttl = '6s';
 
 /** An instance of the app `shop`, with everything that a client can hold. */
@@ -82,13 +82,13 @@ describe.skipIf(!hasProgram('etcdctl'))('a store that is secured while its apps 
     }
   }
 
-  /** Resolves when the lease has more time left than a moment ago. */
-  async function renewed(lease: bigint): Promise<void> {
-    let left = 0n;
-    const grows = async (): Promise<boolean> => {
-      const before = left;
-      left = (await publisher.leases.timeToLive(lease)).remainingSeconds;
-      return before > 0n && left > before;
+  /** Resolves when the lock has more time left than a moment ago. The store's whole seconds are too coarse for that. */
+  async function renewed(lock: NonNullable<Instance['held']>): Promise<void> {
+    let leftMs = Infinity;
+    const grows = (): boolean => {
+      const beforeMs = leftMs;
+      leftMs = lock.remainingMs();
+      return leftMs > beforeMs;
     };
     await expect.poll(grows, { interval: 100, timeout: 10_000 }).toBe(true);
   }
@@ -135,7 +135,7 @@ describe.skipIf(!hasProgram('etcdctl'))('a store that is secured while its apps 
       await expect.poll(() => configured).toEqual(['max: 1', 'max: 2']);
       await expect.poll(() => orders).toEqual(['orders/0', 'orders/1']);
     }
-    await Promise.all(fleet.map(({ held }) => renewed(held!.leaseId)));
+    await Promise.all(fleet.map(({ held }) => renewed(held!)));
     for (const { held, client, name, failures, warnings } of fleet) {
       await held?.verify();
       await client.kv.put(`orders/${name}`, 'own');
