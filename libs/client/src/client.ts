@@ -479,10 +479,13 @@ export class StoreClient implements ConclaveClient {
 
   private async giveBack(times: CloseTimes, { crashed = false }: CloseOptions): Promise<void> {
     const { drained, closed } = drainAndClose([...this.context.open.keys()], times);
-    const lastUse = abortable(drained, this.drained).catch(() => undefined);
-    internalsOf(this.configs)?.resources.keepUntil(lastUse);
+    const workEnded = abortable(drained, this.drained).catch(() => undefined);
+    // A job can outlast the work time, but the resources need the rest of the drain for their disposal.
+    internalsOf(this.configs)?.resources.keepUntil(
+      settledWithin(this.runtime.clock, times.leaderMs, drained),
+    );
     await Promise.allSettled([
-      lastUse.then(() => this.drained.abort(new ClosedError())),
+      workEnded.then(() => this.drained.abort(new ClosedError())),
       closed,
       this.configs.close({ crashed }),
     ]);

@@ -109,6 +109,25 @@ describe("a leader's drain", () => {
     },
   );
 
+  it('transfers to the candidate that the function names during close()', async () => {
+    const { clock, client, second, third } = await leading(async (own, sleep) => {
+      await sleep(1_000);
+      await own.resign({ to: 'third' });
+    });
+    void client.close();
+    await clock.advance(1_000);
+    expect([second.settled, third.settled]).toEqual([false, true]);
+  });
+
+  it('ends runAsLeader at close() although its function hangs after a loss', async () => {
+    const { world, clock, client, leadership, result } = await leading(hang);
+    world.store.deleteKey(leadership.key);
+    await clock.advance(1_000);
+    void client.close();
+    await clock.advance(5_000);
+    expect(result).toEqual({ settled: true, value: undefined });
+  });
+
   it('waits at close() for work that a listener of stopping adds', async () => {
     const world = new FakeWorld();
     const client = world.client();

@@ -139,10 +139,13 @@ export class LeaderTask implements Candidate {
     }
   }
 
-  /** Waits until the function has settled, before it may lead again. After an abort, it waits at most for the drain. */
+  /** Waits until the function has settled, before it may lead again. After an abort or a close, it waits at most for the drain. */
   private async settledBeforeNext(finished: Promise<Outcome>): Promise<void> {
     try {
-      await abortable(finished, this.options.signal);
+      const untilClosed = abortable(finished, this.context.closing).catch(() =>
+        settledWithin(this.context.clock, this.settings.drainMs, finished),
+      );
+      await abortable(untilClosed, this.options.signal);
     } catch (error) {
       await settledWithin(this.context.clock, this.settings.drainMs, finished);
       throw error;

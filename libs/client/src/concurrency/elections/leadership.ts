@@ -52,9 +52,10 @@ export interface Leadership extends Held {
   /**
    * Waits for the leader's work to finish, then transfers leadership to the next candidate. The wait is limited by
    * `drain`, and by the local lease deadline at the time of this call. After that, `signal` aborts and leadership ends
-   * anyway. Idempotent: the options of the first call apply.
+   * anyway. Idempotent: the first call's `drain` applies, and the first `to` that is given before the work ends.
    *
-   * In the leader's own function, the call waits only for other work. The key stays until that function has ended.
+   * In the leader's own function, the call waits only for other work. The key stays until that function has ended. That
+   * includes timers and listeners that the function has started; there, await `done` for the end of the leadership.
    *
    * @throws InvalidArgumentError (rejects) when `drain` is not a valid duration. It rejects for no other reason.
    */

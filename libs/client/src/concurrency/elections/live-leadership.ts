@@ -50,6 +50,8 @@ export class LiveLeadership extends HeldClaim implements Leadership {
   private readonly lossErrors = new WeakSet<object>();
   /** On the monotonic clock. Undefined until the leader resigns. */
   private drainEndsAt: number | undefined;
+  /** The first `to`. A leader often names it only after `stopping` has aborted. */
+  private successor: string | undefined;
   private drained: Promise<void> = Promise.resolve();
   private onResigned: () => void = () => undefined;
   private readonly resigned = new Promise<void>((resolve) => {
@@ -126,9 +128,10 @@ export class LiveLeadership extends HeldClaim implements Leadership {
   stepDown({ drain, to }: ResignOptions = {}): Promise<void> {
     const drainMs = durationMs(drain ?? this.drainMs, 'drain');
     this.endUse();
+    this.successor ??= to;
     if (this.drainEndsAt === undefined) {
       this.beginDrain(drainMs);
-      this.handOver(to);
+      this.handOver();
     }
     return this.resigned;
   }
@@ -139,7 +142,7 @@ export class LiveLeadership extends HeldClaim implements Leadership {
       this.beginDrain(Math.min(this.drainMs, leaderMs));
       // The client knows of no work to wait for, so only the signal can stop what the application does as the leader.
       if (!this.hasWork) this.end('closed');
-      this.handOver(undefined);
+      this.handOver();
     } else {
       this.drainEndsAt = Math.min(this.drainEndsAt, this.context.clock.monotonic() + leaderMs);
       this.limitWork();
@@ -195,19 +198,20 @@ export class LiveLeadership extends HeldClaim implements Leadership {
     this.setLimit(undefined);
   }
 
-  private handOver(to: string | undefined): void {
+  private handOver(): void {
     const { host } = this.context;
     // Once the session has ended, the key expires with it, so a pending request is not worth waiting for.
-    void heldUntil(host, () => abortable(this.drainAndDelete(to), this.claim.session.signal)).then(
+    void heldUntil(host, () => abortable(this.drainAndDelete(), this.claim.session.signal)).then(
       this.onResigned,
       this.onResigned,
     );
   }
 
-  private async drainAndDelete(to: string | undefined): Promise<void> {
+  private async drainAndDelete(): Promise<void> {
     // A hold that `close()` has ended waits too, so that an exit in the same tick still follows `releaseOnExit`.
     if (this.hasWork || !this.isHeld()) await (this.drained = this.finishWork());
-    if (to !== undefined && this.keepsKeys) await this.cede(to).catch(() => undefined);
+    if (this.successor !== undefined && this.keepsKeys)
+      await this.cede(this.successor).catch(() => undefined);
     while (this.hasWork && this.isHeld()) await (this.drained = this.finishWork());
     await this.giveBack();
     await this.deleteKeys();

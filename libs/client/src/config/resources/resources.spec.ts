@@ -1,3 +1,4 @@
+import { CronTime } from 'cron';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { ClosedError } from '../../base/errors.js';
 import { internalsOf } from '../config-internals.js';
@@ -72,6 +73,16 @@ describe('a resource', () => {
     await center.clock.settle();
     await Promise.all([client.close(), center.clock.advance(5_000)]);
     expect(log).toEqual(expected);
+  });
+
+  it('is disposed of within close() although a job outlasts the drain', async () => {
+    const { client } = await start({ dispose: () => sleep(700).then(() => void log.push('disposed')) });
+    const hang = (): Promise<void> => new Promise(() => void log.push('job'));
+    client.schedules.job('sync', hang, { parser: CronTime, schedule: { expression: '* * * * * *' } });
+    await center.clock.advance(1_500);
+    const closed = client.close().then(() => log.push('closed'));
+    await Promise.all([closed, center.clock.advance(6_000)]);
+    expect([...new Set(log)]).toEqual(['create one', 'job', 'disposed', 'closed']);
   });
 
   it('ends a hold at the deadline, and says so', async () => {
