@@ -1,4 +1,4 @@
-import { type ConfigValue, parseRef, refText } from '@conclave/config-model';
+import { type ConfigValue, parseRef, refText, valuesOf } from '@conclave/config-model';
 import {
   type ChangedSetting,
   type DraftDocument,
@@ -43,11 +43,11 @@ export function changeCount({ current, draft }: Documents): number {
 
 /**
  * The fields for saving a whole text, so that the conflicts that its author has not decided remain. Naming only the
- * current release would resolve them all in favor of the draft, and an invalid draft does not have that release merged in.
+ * current release would resolve them all in favor of the draft, and a draft that cannot be parsed does not have that release merged in.
  */
 export function baseForSave({ draft, current }: Documents): Pick<SaveDraft, 'basedOn' | 'seenRelease'> {
   const release = current?.release ?? '0';
-  if (draft?.problem !== undefined) return { basedOn: draft.basedOn };
+  if (draft?.problem !== undefined && valuesOf(draft) === undefined) return { basedOn: draft.basedOn };
   return draft?.conflicts === undefined
     ? { basedOn: release }
     : { basedOn: draft.basedOn, seenRelease: release };

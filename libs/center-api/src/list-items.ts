@@ -11,7 +11,7 @@ export interface MatchedItems {
   readonly candidates: ReadonlyMap<number, readonly number[]>;
 }
 
-const identifyingName = /(?:^id|_id|name|host|url|uri|address|endpoint|server|user)$/i;
+const identifyingName = /(?:^id|_id|^ip|_ip|name|host|url|uri|address|endpoint|server|user)$/i;
 
 /**
  * Finds the items of a list in its new version, so that a password stays with its host.
@@ -74,6 +74,10 @@ function matchByFields(
   const strings = all.filter((name) => old.some((fields) => isString(fields.get(name))));
   const differs = (name: string): boolean => old.some((fields) => fields.get(name) !== old[0]!.get(name));
   const named = all.filter((name) => !name.includes('.', 1) && identifyingName.test(name.slice(1)));
+  // On one host, only the port tells items apart.
+  const ports = named.some(differs) ? [] : all.filter((name) => /^\.port$/i.test(name) && differs(name));
+  const isRenamed = (from: Fields, to: Fields): boolean =>
+    [...named, ...ports].some((name) => from.has(name) && to.has(name) && from.get(name) !== to.get(name));
   const matches = new Map<number, number>();
   const taken = new Set<number>();
   for (const names of [all, strings, all.filter(differs), strings.filter(differs), named]) {
@@ -86,7 +90,7 @@ function matchByFields(
       const isSplit = traces[from!]!.some(
         (trace) => trace.isString && trace.places.length > 0 && !trace.places.includes(to),
       );
-      if (isSplit) continue;
+      if (isSplit || isRenamed(old[from!]!, given[to]!)) continue;
       matches.set(from!, to);
       taken.add(to);
     }

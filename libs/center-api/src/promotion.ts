@@ -7,6 +7,7 @@ import {
   mapsAbove,
   PathSelection,
   parseStored,
+  formatRef,
   plainPath,
   refText,
   sameValue,
@@ -22,6 +23,7 @@ import {
   type EnvironmentPair,
 } from './comparison.js';
 import { CenterError, type FailureCode } from './failure.js';
+import { InheritedSecrets } from './inherited-secrets.js';
 import { type CurrentDocument, type DraftDocument, type NamespaceName, type SaveDraft } from './namespace.js';
 
 export interface PromotionOptions {
@@ -88,7 +90,8 @@ export function planPromotion(pair: EnvironmentPair, options: PromotionOptions =
   const source = entriesOf(release);
   const isEncryptedInSource = ({ path }: ComparedValue): boolean =>
     sealedTextsIn(source.get(plainPath(path))?.value).length > 0;
-  const inherits = ((draft ?? current)?.extends ?? []).length > 0;
+  if (setsBases) checkKeptBases(pair, skipped, release.extends);
+  const inherits = ((setsBases ? release : (draft ?? current))?.extends ?? []).length > 0;
   const save = (): SaveDraft => ({
     ...promotedText(pair, release, pending),
     ...(setsBases ? { extends: release.extends } : {}),
@@ -108,6 +111,27 @@ export function planPromotion(pair: EnvironmentPair, options: PromotionOptions =
       .filter((path) => !selected.has(plainPath(path))),
     save: pending.length > 0 || setsBases ? save() : null,
   };
+}
+
+/** A skipped secret stays only while its base does. Otherwise the target would have no value at all. */
+function checkKeptBases(
+  pair: EnvironmentPair,
+  skipped: readonly ComparedValue[],
+  bases: readonly string[],
+): void {
+  const secrets = new InheritedSecrets(pair.targetInherited ?? []);
+  const lost = skipped.filter(({ path }) => {
+    const origin = secrets.at(path)?.origin;
+    return origin !== undefined && !bases.includes(formatRef(origin));
+  });
+  if (lost.length === 0) return;
+  const paths = listed(lost.map(({ path }) => nameOf(path)));
+  throw rejected(
+    'invalid',
+    `the promotion would remove the base from which ${draftName(pair)} inherits the secret ${paths}`,
+    'set that secret in the target first, or name the paths to promote, which keeps the bases',
+    'extends',
+  );
 }
 
 /**
@@ -242,7 +266,7 @@ function promotedText(
   throw rejected(
     'invalid',
     problem,
-    'select those paths too, add --prune, or delete them from the draft first',
+    'select those paths too, select their map with --prune, or delete them from the draft first',
   );
 }
 

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { type DocumentFormat } from '@conclave/config-model';
+import { type DocumentFormat, parseStored } from '@conclave/config-model';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { type BehaviorFixture, password, useFixture } from '../behavior-fixture.js';
 
@@ -71,6 +71,16 @@ describe('the CLI', () => {
     expect(await textOf(ref)).toBe(hosts('debug', alias));
   });
 
+  it('keeps one value of a switched alias and takes another in one command', async () => {
+    const text = (alias: string): string => hosts('info', alias).replace('bad\n  port: 1', 'bad\n  port: 2');
+    for (const alias of ['primary', 'standby']) await publish(fixture, 'shop/both', text(alias));
+    await fixture.run('config set shop/both log=warn');
+    await fixture.run('config rollback shop/both');
+    await fixture.run('config set shop/both --keep-draft database.host --take-release database.port');
+    const { tree } = parseStored('yaml', (await textOf('shop/both')) ?? '');
+    expect(tree['database']).toEqual({ host: 'bad', port: 1 });
+  });
+
   it.each([
     ['--take-release', 'a: 1\n'],
     ['--keep-draft', 'a=2\nb=1\n'],
@@ -120,6 +130,24 @@ describe('the CLI', () => {
     expect(await textOf('shop/web', 'prod')).toBe('cache: { ttl: 5 }\n');
   });
 
+  it('keeps the secret of a base that a promotion adds, and rejects one that would lose it', async () => {
+    await publish(fixture, 'shop/added', 'TOKEN: dev\nLOG: debug\n', { extends: ['shop/common'] });
+    await publish(fixture, 'shop/added', 'LOG: info\n', { env: 'prod' });
+    await fixture.run('config promote shop/added --to prod');
+    expect(await textOf('shop/added', 'prod')).toBe('LOG: debug\n');
+    await publish(fixture, 'shop/removed', 'TOKEN: dev\n');
+    await publish(fixture, 'shop/removed', 'LOG: info\n', { env: 'prod', extends: ['shop/common'] });
+    expect(await fixture.run('config promote shop/removed --to prod', 2)).toContain('would remove the base');
+  });
+
+  it('leaves out an alias together with the change of its anchor', async () => {
+    await publish(fixture, 'shop/alias', 'p: &p { h: a, n: 1 }\n');
+    await fixture.api.saveDraft(idOf('shop/alias'), { content: 'p: &p { h: a }\ne: *p\nx: 1\n', seen: '0' });
+    await fixture.run('config release shop/alias --without p e');
+    const { current } = await fixture.api.namespace(idOf('shop/alias'));
+    expect(parseStored('yaml', current?.content ?? '').tree).toMatchObject({ p: { h: 'a', n: 1 }, x: 1 });
+  });
+
   it('lists a change of bases in a JSON diff, and finds a dotted key in the history', async () => {
     await publish(fixture, 'shop/logs', 'logger.db: sql\n');
     await fixture.run('config extend shop/logs shop/common');
@@ -157,13 +185,26 @@ describe('the secrets of a hidden base', () => {
     for (const ref of ['shop/imported', 'shop/promoted'])
       await publish(fixture, ref, 'LOG: info\n', { env: 'prod', extends: ['shop/common'] });
     await publish(fixture, 'shop/promoted', 'LOG: debug\nTOKEN: dev\n');
+    await fixture.api.createApp({ name: 'old' });
+    await publish(fixture, 'platform/gone', 'a: 1\n', { env: 'prod' });
+    await publish(fixture, 'old/hidden', 'b: 1\n', { env: 'prod', extends: ['platform/gone'] });
+    await fixture.run('config app delete old');
+    const base = { kind: 'namespace', app: 'platform', namespace: 'gone' } as const;
+    await fixture.api.lifecycle.delete(base);
+    await fixture.api.lifecycle.purge(base);
     await fixture.enableAuthentication({
-      li: ['config:editor:*/shop/imported', 'config:editor:*/shop/promoted'],
+      li: ['config:editor:*/shop/imported', 'config:editor:*/shop/promoted', 'config:viewer:dev/old/main'],
     });
   });
   const asLi = (line: string): Promise<string> => fixture.run(`${line} --user li:${password}`);
   const draftOf = async (ref: string): Promise<string | undefined> =>
     (await fixture.as('li').namespace(idOf(ref, 'prod'))).draft?.content;
+
+  it('do not show among the purged bases of a deleted app', async () => {
+    const listed = await fixture.as('li').lifecycle.deleted();
+    expect(listed).toMatchObject([{ object: { app: 'old' } }]);
+    expect(JSON.stringify(listed)).not.toContain('platform/gone');
+  });
 
   it('stay inherited in an import', async () => {
     const file = join(fixture.folder({ '.env': 'LOG=debug\nTOKEN=\nOTHER=\n' }), '.env');

@@ -4,18 +4,23 @@ import { type Namespace, type RunFixture } from './run-fixture.js';
 
 /**
  * A Nest application for `node -e`, which the test controls through stdin. The first line starts it. It prints each
- * line with the live variable.
+ * line with the live variable. For the namespace `validated`, it has a config class that rejects the mode `invalid`.
  */
 const source = `
   import { createInterface } from 'node:readline';
-  import { ConclaveModule } from '@conclave/client/nest';
+  import { ConclaveModule, ConfigClass, ConfigKey } from '@conclave/client/nest';
   import { Module } from '@nestjs/common';
   import { ConfigModule, ConfigService } from '@nestjs/config';
   import { NestFactory } from '@nestjs/core';
 
   class AppModule {}
   const conclave = ConclaveModule.forRoot({ liveVariables: ['APP_BANNER'] });
-  Module({ imports: [ConfigModule.forRoot({ ignoreEnvFile: true }), conclave] })(AppModule);
+  class Settings {}
+  const parse = (mode) => { if (mode === 'invalid') throw new Error('is invalid'); return mode; };
+  ConfigKey('APP_MODE', { parse })(Settings.prototype, 'mode');
+  ConfigClass({ namespace: process.argv[1] })(Settings);
+  const classes = process.argv[1] === 'validated' ? [ConclaveModule.forFeature([Settings])] : [];
+  Module({ imports: [ConfigModule.forRoot({ ignoreEnvFile: true }), conclave, ...classes] })(AppModule);
 
   console.log('launched', process.env.APP_MODE);
   if (process.env.APP_MODE === 'crash') process.exit(1);
@@ -39,9 +44,14 @@ export async function runApplication(
     CONCLAVE_ENDPOINTS: '',
   };
   const all = ['--pass-credentials', '--restart', '--stagger=0', '--settle=50ms', ...flags];
-  const run = fixture.run(test, all, [process.execPath, '--input-type=module', '-e', source], {
-    environment,
-  });
+  const run = fixture.run(
+    test,
+    all,
+    [process.execPath, '--input-type=module', '-e', source, name.namespace],
+    {
+      environment,
+    },
+  );
   run.child.stdin.write('started\n');
   await run.prints(/^started /m);
   return run;

@@ -300,6 +300,19 @@ describe.concurrent('ConclaveModule under conclave run', () => {
     test.expect((await fixture.center.progress(namespace.name)).restartNeeded).toBeUndefined();
   });
 
+  it('returns to the last good variables when a config class rejects a release', async (test) => {
+    const namespace = await fixture.namespace('validated', 'APP_MODE: one\nAPP_BANNER: first');
+    const run = await runApplication(fixture, test, namespace);
+    await namespace.reports({ applied: 1 });
+    await namespace.release('APP_MODE: invalid\nAPP_BANNER: second');
+    await run.prints('launched invalid');
+    run.child.stdin.write('rejected\n');
+    await run.prints(/launched invalid.*launched one/s);
+    run.child.stdin.write('returned\n');
+    await run.prints('returned first');
+    await namespace.reports({ rejected: 1 });
+  });
+
   it('does not apply a live variable of a release that --check rejects', async (test) => {
     const namespace = await fixture.namespace('live', 'APP_MODE: one\nAPP_BANNER: first');
     const run = await runApplication(fixture, test, namespace, '--check=test "$APP_BANNER" != bad');

@@ -132,7 +132,13 @@ export class CommandInstance {
     // A file follows later releases, so only variables belong to a launch.
     if (plan.variables === undefined || !plan.exportsVariables) return;
     const documents = plan.namespaces.map((name, at) => [name, startupDocuments(views[at])] as const);
-    channel?.announce({ startup: Object.fromEntries(documents) });
+    const earlier = plan.namespaces.map(
+      (name) => this.viewOf(this.accepted, name) ?? this.internals.lastRun(name),
+    );
+    const isEarlier = (view: DocumentView | undefined, at: number): boolean =>
+      view !== undefined && views[at] !== undefined && identityOf(view) !== identityOf(views[at]);
+    const canReturn = plan.restarts && !earlier.includes(undefined) && earlier.some(isEarlier);
+    channel?.announce({ startup: Object.fromEntries(documents), canReturn });
   }
 
   /** A module up to 0.5.0 reads the failed release from the store, and must not take it for its startup values. */

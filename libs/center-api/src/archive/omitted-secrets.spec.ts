@@ -78,6 +78,24 @@ it.each([
     'l.0, l.1',
   ],
   [
+    'two IDs swap their roles',
+    'l: [{ id: 1, role: primary, p: ENC1 }, { id: 2, role: replica, p: ENC2 }]',
+    'l: [{ id: 1, role: replica }, { id: 2, role: primary }]',
+    'l.0, l.1',
+  ],
+  [
+    'two ports of one host swap their roles',
+    'l: [{ host: a, port: 1, role: primary, p: ENC1 }, { host: a, port: 2, role: replica, p: ENC2 }]',
+    'l: [{ host: a, port: 1, role: replica }, { host: a, port: 2, role: primary }]',
+    'l.0, l.1',
+  ],
+  [
+    'another address has the same user',
+    'l: [{ ip: a, user: root, p: ENC1 }, { ip: b, user: admin, p: ENC2 }]',
+    'l: [{ ip: c, user: root }]',
+    'l.0',
+  ],
+  [
     'items differ only in their secrets',
     'l: [{ h: a, p: ENC1 }, { h: a, p: ENC2 }]',
     'l: [{ h: a }]',

@@ -43,6 +43,8 @@ export interface Decisions {
   readonly rejected?: readonly string[];
   /** By namespace: its document and its bases when the command was last started. Absent for wrappers up to 0.5.0. */
   readonly startup?: Readonly<Record<string, readonly StartupDocument[]>>;
+  /** True if the wrapper starts the command again with an earlier release when that start fails. */
+  readonly canReturn?: boolean;
   /** After a failed restart: the paths and values with which the command starts again, by namespace. */
   readonly fallback?: Readonly<Record<string, readonly (readonly [string, unknown])[]>> | undefined;
 }

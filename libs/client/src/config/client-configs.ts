@@ -122,6 +122,7 @@ export class ClientConfigs implements Configs {
       mayCount: settings?.report === true && settings.countRequests,
       isCounting: () => this.reporter.isCounting,
       cacheCandidate: () => this.reading?.reader.cacheCandidate(),
+      lastRun: (name) => this.reading?.reader.lastRunView(name),
       peek: (name) => this.peek(name),
     });
     this.classes = new ClassRefs({

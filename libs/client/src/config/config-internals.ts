@@ -22,6 +22,8 @@ export interface ConfigInternals {
   readonly isCounting: () => boolean;
   /** Caches the releases that a validator is still applying, until it has decided. */
   readonly cacheCandidate: () => void;
+  /** The document of an `app/namespace` with which the previous process has run. */
+  readonly lastRun: (name: string) => DocumentView | undefined;
   /** Like `current`, but it does not declare that the application may read every key. */
   readonly peek: (namespace: string) => DocumentView | undefined;
 }

@@ -103,7 +103,7 @@ describe('docs/guides/nest.md', () => {
 
   it('tells the message of a start that is refused as it is', async () => {
     const center = new FakeCenter();
-    center.publish({ billing: { content: 'retry: { max: 99 }\ncurrency: 5' } });
+    center.publish({ billing: { content: 'retry: { max: 99 }\ncurrency: [EUR]' } });
     const [, message = ''] = /`(the configuration 'billing' was rejected: .*)`/.exec(reference) ?? [];
     await expect(center.client().config.ref(shown.BillingConfig)).rejects.toThrow(message);
     expect(message).not.toBe('');

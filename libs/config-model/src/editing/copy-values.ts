@@ -1,4 +1,5 @@
 import { type DocumentText } from '../drafts/change-notes.js';
+import { ConfigModelError } from '../error.js';
 import { AnchoredEdits, mayHaveAliases } from './anchored-edits.js';
 import { applyEdits } from './edit-document.js';
 import { type ValueEdits } from './value-edits.js';
@@ -24,5 +25,15 @@ export function copyValues(
   if (edits.size === 0 || !involvesAnchors(target, source))
     return applyEdits(target.format, target.content, edits);
   const anchored = new AnchoredEdits(target.content, edits, source);
-  return aliases === 'source' ? anchored.withSourceAliases() : anchored.verified(anchored.inPlace());
+  try {
+    return aliases === 'source' ? anchored.withSourceAliases() : anchored.verified(anchored.inPlace());
+  } catch (error) {
+    if (!(error instanceof ConfigModelError)) throw error;
+    // A plain edit can still succeed, as when it removes the only alias of a changed anchor.
+    try {
+      return applyEdits(target.format, target.content, edits);
+    } catch {
+      throw error;
+    }
+  }
 }

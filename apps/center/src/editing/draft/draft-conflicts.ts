@@ -119,7 +119,7 @@ export function checkChoices(
       throw new CenterError({ code: 'invalid', message });
     }
     if (!open.has(path)) {
-      const message = `the draft has no conflict at '${path}'; nothing was changed; review the draft again`;
+      const message = `the draft has no conflict at '${path}'; nothing was changed; review the draft again, and name each conflict by its full path`;
       throw new CenterError({ code: 'conflict', message });
     }
     named.add(path);

@@ -217,11 +217,15 @@ export class DraftService {
     let encrypted: readonly string[] = [];
     const change: TextChange = async (before, stored) => {
       checkChoices(edit, stored, before.conflicts ?? []);
-      const resolved = withReleasedValues(before, stored, edit.takeRelease ?? []);
+      // A restored alias resolves other conflicts too, which must not include those that the edit keeps.
+      const conflicts = (before.conflicts ?? []).filter(
+        ({ path }) => edit.keepDraft?.includes(path) !== true,
+      );
+      const resolved = withReleasedValues({ ...before, conflicts }, stored, edit.takeRelease ?? []);
       const values = await withVariableText(id.namespace, edits, () =>
         this.withInherited(principal, id, resolved),
       );
-      const next = { ...resolved, content: withEdits(resolved, before.conflicts ?? [], stored, values) };
+      const next = { ...resolved, content: withEdits(resolved, conflicts, stored, values) };
       const text = await encryptReplacedSecrets(this.secrets, {
         ...request,
         stored,

@@ -38,13 +38,11 @@ export async function keepInheritedSecrets(
   const { keepSecrets, content, encrypt, bases } = request;
   const valid = valuesOf(before) === undefined ? currentVersion(stored) : before;
   if (keepSecrets === undefined || valid === undefined) return { content, kept: [], encrypt };
-  const { inherited } = await mergeBases(client, stored.id.env, valid, valid.extends).catch(
-    (error: unknown) => {
-      // No instance can read bases that cannot be merged, and the import may be what repairs them.
-      if (error instanceof ConfigModelError) return { inherited: [] };
-      throw error;
-    },
-  );
+  const { inherited } = await mergeBases(client, stored.id.env, valid, bases).catch((error: unknown) => {
+    // No instance can read bases that cannot be merged, and the import may be what repairs them.
+    if (error instanceof ConfigModelError) return { inherited: [] };
+    throw error;
+  });
   const result = withInheritedSecretsKept(
     request,
     new InheritedSecrets(inherited, bases.map(formatRef)),

@@ -65,7 +65,7 @@ export class DeletionService {
     const broken = config === undefined ? [] : linksToPurged(config, deletions);
     return Promise.all(
       visible.map(async ({ object, row }) => {
-        const purgedBases = broken.filter((link) => isWithin(object, link));
+        const purgedBases = broken.filter((link) => isWithin(object, link) && principal.may('viewer', link));
         return { ...(await shown(object, row, names)), ...(purgedBases.length > 0 && { purgedBases }) };
       }),
     );

@@ -232,11 +232,11 @@ export abstract class HeldClaim implements Held {
     this.isHeld();
     if (this.over === 'released') throw new NotHeldError(`${this.kind.what} was released`);
     if (this.over !== undefined) throw this.lossError(this.over);
-    const message = `${this.kind.what} is valid for only ${remainingMs} ms, and ${leastMs} ms are needed`;
+    const message = `${this.kind.what} is valid for only ${Math.floor(remainingMs)} ms, and ${leastMs} ms are needed`;
     const { limit } = this;
     if (limit === undefined || this.untilLimitMs() > remainingMs)
       throw this.lost(message, 'lease-expired-local');
-    throw this.lost(`${message}; its ${limit.option} ends then`, limit.reason);
+    throw this.lost(`${message}; the option ${limit.option} limits it`, limit.reason);
   }
 
   async guardTxn(build: (txn: TxnBuilder) => TxnBuilder, options?: CallOptions): Promise<TxnResult> {

@@ -46,7 +46,7 @@ describe('maxHold', () => {
     expect(handle.remainingMs()).toBe(1_000);
     expect(await firstValueFrom(handle.validity$)).toEqual({ kind: 'held', deadline: 10_000 });
     handle.assertHeld('1s');
-    expect(() => handle.assertHeld('10s')).toThrow(/only 1000 ms.*its maxHold ends then/);
+    expect(() => handle.assertHeld('10s')).toThrow(/only 1000 ms.*the option maxHold limits it/);
     expect(handle.isHeld()).toBe(true);
   });
 

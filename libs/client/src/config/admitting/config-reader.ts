@@ -217,6 +217,12 @@ export class ConfigReader {
     return parts && documentOrRefusal(parts).view;
   }
 
+  /** The document with which the previous process has run. */
+  lastRunView(name: string): DocumentView | undefined {
+    const parts = this.layers.lastRunParts(name);
+    return parts && documentOrRefusal(parts).view;
+  }
+
   /** The cached document, for a start whose newest release is refused. */
   cachedView(name: string): DocumentView | undefined {
     const parts = this.layers.cachedParts(name);

@@ -201,7 +201,7 @@ export class ReleaseAdmission {
       this.warn(
         namespace,
         (shown) =>
-          `the override file is not applied to '${shown}', because it is also invalid with the last good release; correct the file`,
+          `the change of the override file is not applied to '${shown}', because the result is invalid; the previous overrides stay until you correct the file or the release`,
       );
   }
 

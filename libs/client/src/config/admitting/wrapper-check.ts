@@ -53,6 +53,12 @@ export function awaitWrapperCheck(
   );
 }
 
+/** True if the wrapper has made variables of the newest view, and replaces them if this start fails. */
+export function wrapperCanReturn(reader: ConfigReader, { name, view }: RequestedNamespace): boolean {
+  const startup = reader.settings.wiring.link?.decisions().canReturn === true && reader.startupView(name);
+  return !!startup && view !== undefined && identityOf(startup) === identityOf(view);
+}
+
 /** Undefined while the wrapper has not decided. */
 function verdictOn(
   views: readonly DocumentView[],

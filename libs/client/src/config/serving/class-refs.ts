@@ -11,6 +11,7 @@ import { type ApplicationPhase } from '../../base/application-phase.js';
 import { type ConfigSettings, namespaceName } from '../model/config-options.js';
 import { type RequestedNamespace } from '../admitting/admission-state.js';
 import { type ConfigReader } from '../admitting/config-reader.js';
+import { wrapperCanReturn } from '../admitting/wrapper-check.js';
 import { type ViewChange } from '../admitting/release-admission.js';
 import { LiveConfigRef, type RefSource } from './config-ref.js';
 import { type Declarations } from './declarations.js';
@@ -179,6 +180,11 @@ export class ClassRefs {
       namespace,
       this.isServing && !isFirstReader,
     );
+    // A fallback would leave the rejected values in the variables, which ConfigService reads too.
+    if (reason !== undefined && !this.isServing && wrapperCanReturn(reader, namespace)) {
+      admission.noteStart(name, definition, reason);
+      throw new ConfigInvalidError(view.namespace, namespace.view?.revision ?? 0n, [reason]);
+    }
     // The view may be a fallback from the cache, which no change announces.
     secrets.remember([view], 'applied');
     if (reason !== undefined) admission.rejectAtStart(name, { name: definition.name, reason });
