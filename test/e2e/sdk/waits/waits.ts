@@ -291,6 +291,7 @@ export const others: Readonly<Record<string, string>> = {
   'ClientNetwork.connection$': theirs,
   'ClientNetwork.ready': theirs,
   'Transport.unary': theirs,
+  'TransportOptions.nextTls': theirs,
   'NetworkOptions.endpoints': theirs,
   'ParticipateOptions.eligible$': theirs,
   'RegisterOptions.healthy$': theirs,
