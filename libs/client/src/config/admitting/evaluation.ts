@@ -31,6 +31,8 @@ export interface Decision extends Update {
   readonly values?: ReadonlyMap<RegisteredClass, Converted> | undefined;
 }
 
+type Kept = Pick<Decision, 'accepted' | 'values'>;
+
 /**
  * Evaluates updates against all validators and config classes, and changes nothing. It yields the views that the
  * validators must check, and continues with their violations.
@@ -50,12 +52,21 @@ export function* evaluate(
   if (decisions.every(({ accepted }) => accepted === undefined)) return decisions;
   if (decisions.every(({ accepted }, at) => accepted === validated[at]?.view)) return decisions;
   // Validators compare namespaces, and have not seen the combination that would run.
-  const remaining = yield viewsWith(decisions, 'accepted');
+  let remaining = yield viewsWith(decisions, 'accepted');
   if (remaining.length === 0) return decisions;
-  return decisions.map((decision) => {
-    const isPassing = decision.accepted === decision.view;
-    return isPassing ? refused(decision, remaining) : { ...decision, accepted: undefined, values: undefined };
-  });
+  // An override that makes a kept release invalid must not reject the release of another namespace.
+  const releases = decisions.map((one) =>
+    isOnKeptRelease(one) ? { ...one, accepted: undefined, values: undefined } : one,
+  );
+  if (decisions.some(isOnKeptRelease) && releases.some(({ accepted }) => accepted !== undefined))
+    remaining = yield viewsWith(releases, 'accepted');
+  if (remaining.length === 0) return releases;
+  return releases.map((one) => (one.accepted === undefined ? one : refused(one, remaining)));
+}
+
+/** True if the update is rejected, and the readers get another view of what they have had. */
+export function isOnKeptRelease({ accepted, view }: Decision): boolean {
+  return accepted !== undefined && accepted !== view;
 }
 
 /** Converts a view for all classes of a namespace. The values are undefined if any class rejects its view. */
@@ -96,6 +107,9 @@ function decide(updates: readonly Update[], startupView: StartupView): readonly 
     if (namespace.accepted === undefined) return { ...update, accepted: startupView(namespace.name) };
     const isEdited = isOverrideEdited(parts, inputsOf(namespace.accepted));
     const kept = hasOtherRelease && (isEdited || hasKeptRelease(update)) ? overrideOfKept(update) : undefined;
+    // The override may have let a class that had fallen back alone join the others on this release.
+    if (kept !== undefined && runsInAllClasses(parts, kept))
+      return { namespace, parts, view: kept.accepted, classRejections: [], ...kept };
     // The validators may have rejected only the release of another namespace.
     if (kept !== undefined && hasKeptRelease(update))
       return { namespace, parts, view: kept.accepted, ...kept };
@@ -108,11 +122,13 @@ function hasKeptRelease({ namespace, parts }: Update): boolean {
   return running !== undefined && isSameInput({ ...running, override: parts.override }, parts);
 }
 
+function runsInAllClasses(parts: DocumentLayers, { accepted, values }: Kept): boolean {
+  const isShared = [...(values?.values() ?? [])].every(({ view }) => view === accepted);
+  return isShared && isSameInput(parts, inputsOf(accepted));
+}
+
 /** Applies an edit of the override file to the release that the process keeps, if all classes accept that. */
-function overrideOfKept({
-  namespace,
-  parts: { override },
-}: Update): Pick<Decision, 'accepted' | 'values'> | undefined {
+function overrideOfKept({ namespace, parts: { override } }: Update): Kept | undefined {
   const edited = (view: DocumentView): DocumentView | undefined => {
     const inputs = inputsOf(view);
     return inputs && inputs.override !== override

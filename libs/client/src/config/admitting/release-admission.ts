@@ -21,6 +21,7 @@ import {
   convert,
   type Decision,
   evaluate,
+  isOnKeptRelease,
   isOverrideEdited,
   type Update,
 } from './evaluation.js';
@@ -162,13 +163,19 @@ export class ReleaseAdmission {
     }
     this.validation = undefined;
     for (const state of pending) state.isValidating = false;
-    const first = pending.filter(({ accepted }) => accepted === undefined);
+    const first: readonly RequestedNamespace[] = pending.filter(({ accepted }) => accepted === undefined);
     this.commit(step.value, this.cause, false);
     for (const state of this.context.isServing() ? [] : first) {
       const { name, refusal, accepted } = state;
       if (refusal && accepted && appliedParts(state, accepted, all).length > 0)
         this.returnToCache(name, accepted, true);
     }
+    // The validators may have rejected the other updates only for overrides that have now been replaced.
+    const isEdited = step.value.some((one) => isOnKeptRelease(one) && !first.includes(one.namespace));
+    const rejected = all.flatMap(({ refusal, received }) =>
+      refusal && received?.view ? [received.parts] : [],
+    );
+    if (isEdited && validators.count > 0 && all.length > 1) this.propose(rejected, this.cause, true);
   }
 
   private commit(decisions: readonly Decision[], cause: BatchCause, isReturn: boolean): void {
