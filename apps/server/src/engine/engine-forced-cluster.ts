@@ -40,7 +40,7 @@ const noBytes = new Uint8Array(0);
  * All entries of its log count as committed. Some of the newest may have been acknowledged, although this
  * member never learned that they were committed. Behind them, committed membership changes are added in a new
  * term. They leave a joint configuration, promote this member if it is a learner, and remove all others. They
- * take effect like any change, so former members are refused like removed ones, and learn that it was forced.
+ * take effect like any change, so former members are rejected like removed ones, and learn that it was forced.
  *
  * All of this is a single durable record of the log. So a crash leaves the old log or the new one.
  *

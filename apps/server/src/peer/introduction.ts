@@ -146,7 +146,7 @@ export function refusalTrailers(cause: RefusalCause, removal?: Removal): Metadat
   return { [names.refusal]: cause, ...(removal !== undefined && { [names.removal]: removal }) };
 }
 
-/** How this member was removed, according to a refusal with the cause `removed`. */
+/** How this member was removed, according to a rejection with the cause `removed`. */
 export function removalIn(trailers: IncomingMetadata | undefined): Removal {
   return trailers?.get(names.removal) === 'forced' ? 'forced' : 'requested';
 }

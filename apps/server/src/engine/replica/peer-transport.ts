@@ -100,7 +100,7 @@ export interface PeerTransport {
   onSendFailed: ((member: MemberId) => void) | undefined;
   /** Called when the cluster says that this member was removed. The replica sets it. */
   onRemoved: ((removal: Removal) => void) | undefined;
-  /** Returns how a member was removed, if it was. Such a member is refused, and told why. The replica sets it. */
+  /** Returns how a member was removed, if it was. Such a member is rejected, and told why. The replica sets it. */
   removalOf?: ((member: MemberId) => Removal | undefined) | undefined;
   /** Returns the command format of the cluster. Members that do not read it are refused. The replica sets it. */
   commandFormat?: (() => number) | undefined;

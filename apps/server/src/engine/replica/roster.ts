@@ -13,7 +13,7 @@ const witnessFactor = 10;
 const removalTexts: Readonly<Record<Removal, string>> = {
   requested:
     '. To rejoin, move its data directory aside, run `conclave member add`, and start with ' +
-    '--initial-cluster-state=existing. If nobody removed it, keep that directory, and follow "A cluster is split" ' +
+    '--initial-cluster-state=existing. If no user removed it, keep that directory, and follow "A cluster is split" ' +
     'in the troubleshooting guide.',
   forced:
     ' by a forced recovery of another member. Keep its data directory: it may have acknowledged writes that exist ' +
