@@ -63,7 +63,6 @@ describe('the guide', () => {
       'Connect',
       'Watch',
       'Locks',
-      'Elections',
       'Services and topics',
       'Watches',
       'Schedule claims',

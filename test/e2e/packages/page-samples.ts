@@ -20,6 +20,7 @@ const modulePages = [
   'docs/guides/sdk.md',
   'docs/reference/sdk-behavior.md',
   'docs/guides/locks.md',
+  'docs/guides/elections.md',
   'docs/reference/locks.md',
 ];
 

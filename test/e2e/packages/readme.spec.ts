@@ -1,50 +1,87 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { type ConclaveClient, type ConfigRef } from '@conclave/client';
-import { getConclaveToken } from '@conclave/client/nest';
+import { type ConfigRef } from '@conclave/client';
 import { type Type } from '@nestjs/common';
 import { Test } from '@nestjs/testing';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { codeBlocks, textOf } from '../../docs/markdown.js';
+import { codeBlocks, codeWith, textOf } from '../../docs/markdown.js';
 import { MemberProcess, repositoryRoot } from '../../members/member-process.js';
 import { PageFiles } from '../sdk/page-files.js';
+import { PageProgram } from '../sdk/page-program.js';
+
+interface Billing {
+  readonly config: ConfigRef<{ retryMax: number }>;
+  pay(id: string): Promise<void>;
+}
 
 const patience = { timeout: 30_000 };
 const samplesOf = async (page: string) => (await codeBlocks(page)).map(textOf);
 
-it('runs the configuration, lock and election samples against a member', { timeout: 180_000 }, async () => {
+/** Runs the page's commands that release a value. */
+async function release(member: MemberProcess): Promise<void> {
+  const commands = await codeWith('README.md', 'bin/conclave config set');
+  const env = { PATH: process.env['PATH'], CONCLAVE_CENTER_URL: member.url };
+  await promisify(execFile)('sh', ['-ec', commands], { cwd: repositoryRoot, env });
+}
+
+async function startMember(): Promise<MemberProcess> {
   const member = await MemberProcess.create('conclave');
+  onTestFinished(() => member.remove());
+  await member.start();
+  return member;
+}
+
+it('prints what it shows when two copies of the first program run', { timeout: 180_000 }, async () => {
+  const member = await startMember();
+  // Each pause lasts until the test sends a line, so that the order does not depend on the machine's speed.
+  const code = (await codeWith('README.md', '// worker.mjs')).replace(
+    /^import .* as sleep .*$/m,
+    "const sleep = () => new Promise((resolve) => process.stdin.once('data', resolve));",
+  );
+  const a = new PageProgram(code, member.address, 'A');
+  await a.printed('A holds the lock');
+  const b = new PageProgram(code, member.address, 'B');
+  await Promise.all([a.printed('A sees retry.max=3'), b.printed('B sees retry.max=3')]);
+  expect(b.lines).not.toContain('B holds the lock');
+
+  a.child.stdin!.write('\n');
+  await Promise.all([a.printed('A leads'), b.printed('B holds the lock')]);
+  b.child.stdin!.write('\n');
+  await release(member);
+  await Promise.all([a.printed('A sees retry.max=5'), b.printed('B sees retry.max=5')]);
+  expect(b.lines).not.toContain('B leads');
+
+  a.child.stdin!.end('\n');
+  await b.printed('B leads');
+  b.child.stdin!.end('\n');
+  expect(await Promise.all([a.exitCode, b.exitCode])).toEqual([0, 0]);
+  const shown = await codeWith('README.md', 'A holds the lock');
+  expect([...a.lines, ...b.lines].sort()).toEqual(shown.split('\n').sort());
+});
+
+it('runs the NestJS samples against a member', { timeout: 180_000 }, async () => {
+  const member = await startMember();
   const files = new PageFiles('README.md');
   const log = vi.spyOn(console, 'log').mockReturnValue();
-  onTestFinished(async () => {
+  onTestFinished(() => {
     log.mockRestore();
     files.remove();
-    await member.remove();
   });
-  await member.start();
   files.place((code) => code.replace("['127.0.0.1:2379']", `['${member.address}'], cache: false`));
-  const load = async <T>(file: string, name: string) =>
-    (await files.load<Record<string, Type<T>>>(file))[name]!;
-  const imports = [await load('app.module.ts', 'AppModule')];
-  const app = await (await Test.createTestingModule({ imports }).compile()).init();
+  const { AppModule } = await files.load<{ AppModule: Type }>('app.module.ts');
+  const { Billing } = await files.load<{ Billing: Type<Billing> }>('billing.ts');
+  const app = await (await Test.createTestingModule({ imports: [AppModule] }).compile()).init();
   try {
-    const { config } = app.get(
-      await load<{ config: ConfigRef<{ retryMax: number }> }>('billing.ts', 'Billing'),
-    );
-    expect(config.value.retryMax).toBe(3);
-    const release = (await samplesOf('README.md')).find((code) => code.startsWith('bin/conclave config'))!;
-    const env = { PATH: process.env['PATH'], CONCLAVE_CENTER_URL: member.url };
-    await promisify(execFile)('sh', ['-ec', release], { cwd: repositoryRoot, env });
-    await expect.poll(() => config.value.retryMax, patience).toBe(5);
-
-    await app.get(await load<{ pay(id: string): Promise<void> }>('payments.ts', 'Payments')).pay('7');
-    expect((await app.get<ConclaveClient>(getConclaveToken()).kv.get('ledger/7'))?.text).toBe('paid');
-
     await expect.poll(() => log.mock.calls, patience).toEqual([['leading']]);
+    const billing = app.get(Billing);
+    expect(billing.config.value.retryMax).toBe(3);
+    await release(member);
+    await expect.poll(() => billing.config.value.retryMax, patience).toBe(5);
+    await billing.pay('7');
+    expect(log).toHaveBeenLastCalledWith('paying invoice 7 with up to 5 retries');
   } finally {
     await app.close();
   }
-  expect(log).toHaveBeenLastCalledWith('no longer leading');
 });
 
 it('has the same samples in Chinese, apart from shell comments', async () => {
