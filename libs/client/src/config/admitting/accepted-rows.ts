@@ -1,5 +1,5 @@
 import { formatRef } from '@conclave/config-model';
-import { changedSince, documentOrRefusal, extendedNames } from '../receiving/effective-document.js';
+import { changedSince, documentOrRejection, extendedNames } from '../receiving/effective-document.js';
 import { type StoredRows } from '../receiving/release-choice.js';
 import { type LoadedRelease } from '../receiving/release-content.js';
 import { type StateCache } from '../receiving/state-cache.js';
@@ -68,7 +68,7 @@ export class AcceptedRows {
     const parts = this.reader.partsWith(namespace.name, (other) =>
       other === namespace.name ? cached : this.reader.find(other)?.live?.release,
     );
-    const { view } = documentOrRefusal(parts);
+    const { view } = documentOrRejection(parts);
     return view !== undefined && convert(namespace, () => view).values !== undefined;
   }
 }

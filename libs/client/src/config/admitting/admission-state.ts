@@ -25,7 +25,7 @@ export interface ClassRejection {
 export interface Candidate {
   readonly parts: DocumentLayers;
   readonly view?: DocumentView | undefined;
-  readonly refusal?: string | undefined;
+  readonly rejectionReason?: string | undefined;
 }
 
 /**
@@ -41,7 +41,7 @@ export class AdmissionState {
   decided: DocumentLayers | undefined;
   passed: DocumentLayers | undefined;
   /** The reason why the decided inputs did not become `view`. */
-  refusal: string | undefined;
+  rejectionReason: string | undefined;
   /** The newest view that the validators have accepted. */
   view: DocumentView | undefined;
   classRejections: readonly ClassRejection[] = [];
@@ -59,7 +59,9 @@ export class AdmissionState {
   /** The newest release if it is not applied, with the reason. */
   get rejection(): Rejection | undefined {
     if (this.storeRejection !== undefined) return this.storeRejection;
-    return this.isRejected ? this.rejectionFor(this.refusal ?? reasonsOf(this.classRejections)) : undefined;
+    return this.isRejected
+      ? this.rejectionFor(this.rejectionReason ?? reasonsOf(this.classRejections))
+      : undefined;
   }
 
   /** Set when the newest release in the store cannot be read, unless a pinned document replaces it. */
@@ -69,7 +71,7 @@ export class AdmissionState {
 
   /** True when the newest documents could not be combined, or a validator or config class rejects them. */
   get isRejected(): boolean {
-    return this.classRejections.length > 0 || this.refusal !== undefined;
+    return this.classRejections.length > 0 || this.rejectionReason !== undefined;
   }
 
   /** A rejection of the newest document, whether it comes from the store, the cache or a pinned file. */

@@ -12,7 +12,7 @@ import { type Steps } from '../../base/sliced-work.js';
 import { type ConfigReader } from './config-reader.js';
 import { type ConfigValidation } from '../model/config-class.js';
 import { type DocumentView } from '../model/document-view.js';
-import { documentOrRefusal, documentsOf } from '../receiving/effective-document.js';
+import { documentOrRejection, documentsOf } from '../receiving/effective-document.js';
 import { type LoadedRelease, loadRelease } from '../receiving/release-content.js';
 import { type Validators } from './validators.js';
 
@@ -130,7 +130,7 @@ export async function tryResources(
   const { proposed, affected, changedIn } = await scopeOf(candidates, context, signal);
   const permitted = affected.filter((name) => changedIn(name).every((each) => marked.includes(each)));
   const attempts = permitted.flatMap((namespace) => {
-    const { view } = documentOrRefusal(context.reader.partsWith(namespace, proposed));
+    const { view } = documentOrRejection(context.reader.partsWith(namespace, proposed));
     const resources = view === undefined ? [] : context.resources(namespace, view);
     return resources.map(async (each) => ({ namespace, name: each.name, ...(await each.try()) }));
   });
@@ -173,7 +173,7 @@ function changedKeysOf(
   for (const [namespace, view] of views) {
     let built: DocumentView | undefined;
     const before = (): DocumentView | undefined =>
-      (built ??= documentOrRefusal(reader.partsWith(namespace, current)).view);
+      (built ??= documentOrRejection(reader.partsWith(namespace, current)).view);
     for (const path of restartPaths(namespace, before, view)) restartKeys.push({ namespace, path });
     for (const path of startupPaths(namespace, before, view)) startupKeys.push({ namespace, path });
     // A validator gets whole documents, so it may cover any key.
@@ -193,13 +193,13 @@ async function findings(
   { reader, validators }: CheckContext,
   signal: AbortSignal,
 ): Promise<Findings> {
-  const made = new Map(affected.map((name) => [name, documentOrRefusal(reader.partsWith(name, find))]));
+  const made = new Map(affected.map((name) => [name, documentOrRejection(reader.partsWith(name, find))]));
   const found: Finding[] = [];
   let count = validators.checkCount;
-  for (const [namespace, { view, refusal }] of made) {
+  for (const [namespace, { view, rejectionReason }] of made) {
     const classes = reader.requested(namespace)?.classes() ?? [];
     const results =
-      view === undefined ? [[refusal]] : classes.map((each) => violationsOf(each.evaluate(view)));
+      view === undefined ? [[rejectionReason]] : classes.map((each) => violationsOf(each.evaluate(view)));
     count += results.length;
     found.push(...[...new Set(results.flat())].map((message) => ({ namespace, message })));
   }
@@ -209,7 +209,7 @@ async function findings(
     // `decided` lags behind the store while a release is being validated.
     const newest =
       live === undefined || decided?.pinned !== undefined ? decided : reader.partsWith(name, find);
-    return made.get(name)?.view ?? (newest && documentOrRefusal(newest).view) ?? view ?? [];
+    return made.get(name)?.view ?? (newest && documentOrRejection(newest).view) ?? view ?? [];
   });
   const messages = await validators.run(views, { purpose: 'preflight', signal });
   return { validators: count, found: [...found, ...messages.map((message) => ({ message }))], views: built };

@@ -6,7 +6,7 @@ import { type BatchCause } from '../../watch/revision-batch.js';
 import { type ConfigSettings, namespaceName, shownName } from '../model/config-options.js';
 import { DataKeys } from '../receiving/data-keys.js';
 import { type ConfigFreshness, type DocumentView, type NamespaceStatus } from '../model/document-view.js';
-import { type DocumentLayers, documentOrRefusal } from '../receiving/effective-document.js';
+import { type DocumentLayers, documentOrRejection } from '../receiving/effective-document.js';
 import { LayerSources } from '../receiving/layer-sources.js';
 import { LocalFiles } from '../receiving/local-files.js';
 import { AcceptedRows } from './accepted-rows.js';
@@ -214,19 +214,19 @@ export class ConfigReader {
   /** The document that the variables of this process came from. */
   startupView(name: string): DocumentView | undefined {
     const parts = this.layers.startupParts(name);
-    return parts && documentOrRefusal(parts).view;
+    return parts && documentOrRejection(parts).view;
   }
 
   /** The document with which the previous process has run. */
   lastRunView(name: string): DocumentView | undefined {
     const parts = this.layers.lastRunParts(name);
-    return parts && documentOrRefusal(parts).view;
+    return parts && documentOrRejection(parts).view;
   }
 
-  /** The cached document, for a start whose newest release is refused. */
+  /** The cached document, for a start whose newest release is rejected. */
   cachedView(name: string): DocumentView | undefined {
     const parts = this.layers.cachedParts(name);
-    return parts && documentOrRefusal(parts).view;
+    return parts && documentOrRejection(parts).view;
   }
 
   /** Never rejects. @param differs whether the resource that has failed would get other values from a view. */
@@ -236,7 +236,7 @@ export class ConfigReader {
       return last && current ? { current, ran: last } : [];
     });
     const ran = choices.find(({ current }) => current.name === name)?.ran;
-    const view = ran && documentOrRefusal(ran).view;
+    const view = ran && documentOrRejection(ran).view;
     if (view !== undefined && differs(view)) await this.failedStart?.record(choices);
   }
 
@@ -318,7 +318,7 @@ export class ConfigReader {
 
   /** Validates rejected documents again, such as those that could not be decrypted before a new key. */
   retryRejected(): void {
-    const rejected = this.asked.filter(({ refusal }) => refusal !== undefined);
+    const rejected = this.asked.filter(({ rejectionReason }) => rejectionReason !== undefined);
     if (rejected.length > 0) this.refresh('change', rejected, true);
   }
 

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { type DocumentView } from '../model/document-view.js';
 import {
   type DocumentLayers,
-  documentOrRefusal,
+  documentOrRejection,
   inputsOf,
   isSameInput,
 } from '../receiving/effective-document.js';
@@ -47,7 +47,7 @@ export function* evaluate(
       (each) => among.find(({ namespace }) => namespace === each)?.[key] ?? each.accepted ?? [],
     );
   const violations = updates.some(({ view }) => view !== undefined) ? yield viewsWith(updates, 'view') : [];
-  const validated = violations.length === 0 ? updates : updates.map((one) => refused(one, violations));
+  const validated = violations.length === 0 ? updates : updates.map((one) => rejected(one, violations));
   const decisions = decide(validated, startupView);
   if (decisions.every(({ accepted }) => accepted === undefined)) return decisions;
   if (decisions.every(({ accepted }, at) => accepted === validated[at]?.view)) return decisions;
@@ -61,7 +61,7 @@ export function* evaluate(
   if (decisions.some(isOnKeptRelease) && releases.some(({ accepted }) => accepted !== undefined))
     remaining = yield viewsWith(releases, 'accepted');
   if (remaining.length === 0) return releases;
-  return releases.map((one) => (one.accepted === undefined ? one : refused(one, remaining)));
+  return releases.map((one) => (one.accepted === undefined ? one : rejected(one, remaining)));
 }
 
 /** True if the update is rejected, and the readers get another view of what they have had. */
@@ -92,8 +92,8 @@ export function isOverrideEdited(parts: DocumentLayers, earlier: DocumentLayers 
   return !isDeepStrictEqual([...(parts.override ?? [])], [...(earlier?.override ?? [])]);
 }
 
-function refused({ namespace, parts, refusal }: Update, violations: readonly string[]): Update {
-  return { namespace, parts, refusal: refusal ?? violations.join('; ') };
+function rejected({ namespace, parts, rejectionReason }: Update, violations: readonly string[]): Update {
+  return { namespace, parts, rejectionReason: rejectionReason ?? violations.join('; ') };
 }
 
 function decide(updates: readonly Update[], startupView: StartupView): readonly Decision[] {
@@ -132,7 +132,7 @@ function overrideOfKept({ namespace, parts: { override } }: Update): Kept | unde
   const edited = (view: DocumentView): DocumentView | undefined => {
     const inputs = inputsOf(view);
     return inputs && inputs.override !== override
-      ? documentOrRefusal({ ...inputs, override }).view
+      ? documentOrRejection({ ...inputs, override }).view
       : undefined;
   };
   const accepted = namespace.accepted && edited(namespace.accepted);

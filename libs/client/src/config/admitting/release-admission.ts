@@ -4,7 +4,7 @@ import { type DocumentView } from '../model/document-view.js';
 import {
   changedSince,
   type DocumentLayers,
-  documentOrRefusal,
+  documentOrRejection,
   inputsOf,
   isSameInput,
 } from '../receiving/effective-document.js';
@@ -80,10 +80,11 @@ export class ReleaseAdmission {
     );
     if (changed.length === 0 && (isIdle || this.validation !== undefined)) return;
     if (isIdle || cause !== 'change') this.cause = cause;
-    for (const state of all) state.isValidating ||= state.refusal !== undefined && !!state.received?.view;
+    for (const state of all)
+      state.isValidating ||= state.rejectionReason !== undefined && !!state.received?.view;
     for (const parts of changed) {
       const state = this.states.get(parts.name)!;
-      state.received = { parts, ...documentOrRefusal(parts) };
+      state.received = { parts, ...documentOrRejection(parts) };
       state.isValidating = true;
     }
     this.close();
@@ -116,7 +117,7 @@ export class ReleaseAdmission {
    */
   returnToCache(name: string, cached: DocumentView, isWhole: boolean): boolean {
     const rejected = this.states.get(name)!;
-    const reason = rejected.refusal ?? reasonsOf(rejected.classRejections);
+    const reason = rejected.rejectionReason ?? reasonsOf(rejected.classRejections);
     const others = isWhole ? appliedParts(rejected, cached, [...this.states.values()]) : [];
     const fallback = inputsOf(cached)?.isStartup ? this.context.startupView : this.context.fallback;
     const decisions = [rejected, ...others].flatMap((namespace): Decision[] => {
@@ -126,8 +127,9 @@ export class ReleaseAdmission {
       // The cache may have nothing older for another part of the release.
       if (namespace !== rejected && changedSince(accepted, parts).length === 0) return [];
       const { values } = convert(namespace, () => accepted, true);
-      const refusal = namespace === rejected ? namespace.refusal : togetherWith(name, reason, parts);
-      return [{ namespace, parts, refusal, accepted, values }];
+      const rejectionReason =
+        namespace === rejected ? namespace.rejectionReason : togetherWith(name, reason, parts);
+      return [{ namespace, parts, rejectionReason, accepted, values }];
     });
     if (decisions.some(({ values }) => values === undefined)) return false;
     this.commit(decisions, 'change', true);
@@ -166,14 +168,14 @@ export class ReleaseAdmission {
     const first: readonly RequestedNamespace[] = pending.filter(({ accepted }) => accepted === undefined);
     this.commit(step.value, this.cause, false);
     for (const state of this.context.isServing() ? [] : first) {
-      const { name, refusal, accepted } = state;
-      if (refusal && accepted && appliedParts(state, accepted, all).length > 0)
+      const { name, rejectionReason, accepted } = state;
+      if (rejectionReason && accepted && appliedParts(state, accepted, all).length > 0)
         this.returnToCache(name, accepted, true);
     }
     // The validators may have rejected the other updates only for overrides that have now been replaced.
     const isEdited = step.value.some((one) => isOnKeptRelease(one) && !first.includes(one.namespace));
-    const rejected = all.flatMap(({ refusal, received }) =>
-      refusal && received?.view ? [received.parts] : [],
+    const rejected = all.flatMap(({ rejectionReason, received }) =>
+      rejectionReason && received?.view ? [received.parts] : [],
     );
     if (isEdited && validators.count > 0 && all.length > 1) this.propose(rejected, this.cause, true);
   }
@@ -189,7 +191,7 @@ export class ReleaseAdmission {
       state.classRejections = decision.classRejections ?? state.classRejections;
       state.view = decision.view ?? (state.classRejections.length === 0 ? state.accepted : state.view);
       state.decided = decision.parts;
-      state.refusal = decision.refusal;
+      state.rejectionReason = decision.rejectionReason;
       if (!state.isRejected) state.passed = decision.parts;
       if (state.view !== before.view) state.failedStart = undefined;
       if (state.view && (decision.view ?? state.view !== before.view)) views.set(state.name, state.view);
@@ -199,10 +201,20 @@ export class ReleaseAdmission {
     this.context.committed({ views, accepted, values, isReturn, cause });
   }
 
-  private warnOf({ namespace, parts, view, refusal, classRejections = [], accepted }: Decision): void {
-    const isKnown = namespace.decided === parts && namespace.refusal === refusal;
-    if (refusal !== undefined && !isKnown)
-      this.warn(namespace, (shown) => `the configuration '${shown}' keeps its last good release: ${refusal}`);
+  private warnOf({
+    namespace,
+    parts,
+    view,
+    rejectionReason,
+    classRejections = [],
+    accepted,
+  }: Decision): void {
+    const isKnown = namespace.decided === parts && namespace.rejectionReason === rejectionReason;
+    if (rejectionReason !== undefined && !isKnown)
+      this.warn(
+        namespace,
+        (shown) => `the configuration '${shown}' keeps its last good release: ${rejectionReason}`,
+      );
     this.warnOfClasses(namespace, view, classRejections);
     if (namespace.isRejected && accepted === undefined && isOverrideEdited(parts, namespace.decided))
       this.warn(

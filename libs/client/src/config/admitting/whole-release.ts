@@ -3,7 +3,7 @@ import { type DocumentView } from '../model/document-view.js';
 import {
   changedSince,
   type DocumentLayers,
-  documentOrRefusal,
+  documentOrRejection,
   documentsOf,
   extendedNames,
   inputsOf,
@@ -47,9 +47,9 @@ export function wholeReleases(updates: readonly Update[], context: WholeReleaseC
   )
     return updates;
   const rejections = new Map(
-    updates.map(({ namespace, view, refusal }) => [
+    updates.map(({ namespace, view, rejectionReason }) => [
       namespace,
-      view ? classRejectionOf(namespace, view) : refusal,
+      view ? classRejectionOf(namespace, view) : rejectionReason,
     ]),
   );
   const gaps = asked.flatMap((namespace) => {
@@ -73,7 +73,7 @@ export function wholeReleases(updates: readonly Update[], context: WholeReleaseC
     const { namespace, parts } = update;
     // Holding back the first view would leave the application without any.
     const isHeld = held.has(namespace) && (namespace.view ?? fallback(namespace.name)) !== undefined;
-    return isHeld ? { namespace, parts, refusal: held.get(namespace) } : update;
+    return isHeld ? { namespace, parts, rejectionReason: held.get(namespace) } : update;
   });
 }
 
@@ -126,7 +126,7 @@ function gapsOf(
   if (reason === undefined || parts === undefined) return [];
   const { running } = namespace;
   const kept = parts.below.length === 0 ? undefined : inputsOf(running);
-  const onNewBases = kept && documentOrRefusal({ ...kept, below: parts.below }).view;
+  const onNewBases = kept && documentOrRejection({ ...kept, below: parts.below }).view;
   const rejectsBases = onNewBases !== undefined && classRejectionOf(namespace, onNewBases) !== undefined;
   return documentsOf(parts).map(({ name, release }) => ({
     name,

@@ -50,7 +50,7 @@ export interface DocumentLayers {
 
 const inputsByView = new WeakMap<DocumentView, DocumentLayers>();
 
-/** The inputs of a view that {@link documentOrRefusal} returned. */
+/** The inputs of a view that {@link documentOrRejection} returned. */
 export function inputsOf(view: DocumentView | undefined): DocumentLayers | undefined {
   return view && inputsByView.get(view);
 }
@@ -84,17 +84,17 @@ export function effectiveDocument(parts: DocumentLayers): DocumentView {
 }
 
 /** Returns the document, or the reason why it cannot be made. */
-export function documentOrRefusal(
+export function documentOrRejection(
   parts: DocumentLayers,
 ):
-  | { readonly view: DocumentView; readonly refusal?: never }
-  | { readonly view?: never; readonly refusal: string } {
+  | { readonly view: DocumentView; readonly rejectionReason?: never }
+  | { readonly view?: never; readonly rejectionReason: string } {
   try {
     const view = effectiveDocument(parts);
     inputsByView.set(view, parts);
     return { view };
   } catch (error) {
-    if (error instanceof ConfigModelError) return { refusal: error.message };
+    if (error instanceof ConfigModelError) return { rejectionReason: error.message };
     throw error;
   }
 }

@@ -90,7 +90,7 @@ export function runningRelease(
     sha256,
     ...(gray === undefined ? {} : { gray }),
     error: shortened(error),
-    ...(context.hasValidators && namespace.refusal !== undefined ? { isSharedError: true } : {}),
+    ...(context.hasValidators && namespace.rejectionReason !== undefined ? { isSharedError: true } : {}),
     ...details,
     ...causesOf(namespace),
     ...(isKept ? { running: keptRelease(view) } : {}),
