@@ -1,5 +1,10 @@
 import { formatRef } from '@conclave/config-model';
-import { changedSince, documentOrRejection, extendedNames } from '../receiving/effective-document.js';
+import {
+  documentOrRejection,
+  documentsOf,
+  extendedNames,
+  inputsOf,
+} from '../receiving/effective-document.js';
 import { type StoredRows } from '../receiving/release-choice.js';
 import { type LoadedRelease } from '../receiving/release-content.js';
 import { type StateCache } from '../receiving/state-cache.js';
@@ -8,10 +13,15 @@ import { type ConfigReader } from './config-reader.js';
 import { convert } from './evaluation.js';
 import { type Validators } from './validators.js';
 
-/** The newest rows of each namespace that a later start can use. */
+type FindRelease = (name: string) => LoadedRelease | undefined;
+
+/**
+ * The rows of each namespace that a later start can use: the newest ones, or else those of the release that runs. A
+ * namespace without rows stays in the cache as this process has found it.
+ */
 export class AcceptedRows {
   readonly rows = new Map<string, StoredRows>();
-  private readonly releases = new Map<string, LoadedRelease | undefined>();
+  private readonly received = new WeakMap<LoadedRelease, StoredRows>();
 
   constructor(
     private readonly reader: Pick<ConfigReader, 'all' | 'asked' | 'find' | 'partsWith'>,
@@ -20,55 +30,73 @@ export class AcceptedRows {
 
   update(cache: StateCache): void {
     const { all, asked } = this.reader;
-    const rejecting = asked.filter((one) => one.isRejected || one.failedStart !== undefined);
-    // A view counts as good before a later class has seen it. If that rejects it, the cache stays as it was at the start.
-    for (const { name, failedStart, running, passed } of rejecting) {
-      if (failedStart === undefined && changedSince(running, passed).length === 0) continue;
-      for (const each of [name, ...extendedNames(passed?.release)]) this.rows.delete(each);
-    }
-    const unaccepted = [...rejecting, ...asked.filter((one) => one.isValidating)];
-    const withheld = this.withheld(unaccepted, cache);
+    const waiting = asked.filter(
+      (one) => one.isRejected || one.isValidating || one.failedStart !== undefined,
+    );
+    const withheld = this.withheld(waiting);
     const needed = new Set(asked.flatMap((one) => (withheld.has(one.name) ? [] : one.watch.bases)));
     for (const { name, live, liveRows } of all) {
+      if (live?.release !== undefined && liveRows !== undefined) this.received.set(live.release, liveRows);
+      if (withheld.has(name)) this.keepRunning(name, waiting);
       // Without any copy of a base, the cache would start its other dependents without its values.
       const isMissing = needed.has(name) && !this.rows.has(name) && cache.revisionOf(name) === 0n;
-      if (liveRows === undefined || (withheld.has(name) && !isMissing)) continue;
-      this.rows.set(name, liveRows);
-      this.releases.set(name, live?.release);
+      if (liveRows !== undefined && (!withheld.has(name) || isMissing)) this.rows.set(name, liveRows);
     }
   }
 
   /**
    * The namespaces whose newest releases must stay out of the cache. The cache has one copy of a base for all its
-   * dependents, so that copy must be able to start the cached release of each dependent that rejects its newest one.
+   * dependents, so that copy must be able to start the running release of each dependent that waits.
    */
-  private withheld(rejecting: readonly RequestedNamespace[], cache: StateCache): ReadonlySet<string> {
-    const withheld = new Set(rejecting.map(({ name }) => name));
-    for (const namespace of rejecting) {
-      const { name, watch } = namespace;
-      const cached = this.rows.has(name) ? this.releases.get(name) : cache.namespace(name)?.release;
-      if (cached !== undefined && this.acceptsNewestBases(namespace, cached)) continue;
-      for (const base of [...watch.bases, ...extendedNames(cached)]) withheld.add(base);
-    }
+  private withheld(waiting: readonly RequestedNamespace[]): ReadonlySet<string> {
+    const newest: FindRelease = (name) => this.reader.find(name)?.live?.release;
+    const withheld = new Set(waiting.map(({ name }) => name));
+    for (const base of waiting.filter((one) => !this.canStart(one, newest)).flatMap(basesOf))
+      withheld.add(base);
     // A base that was released together with something uncached would leave a part of that release in the cache.
     for (let count = -1; count !== withheld.size;) {
       count = withheld.size;
-      for (const name of rejecting.flatMap(({ watch }) => watch.bases)) {
-        const release = this.reader.find(name)?.live?.release;
-        const isNew = release !== this.releases.get(name) || !this.rows.has(name);
-        if (isNew && release?.head.group.some((ref) => withheld.has(formatRef(ref)))) withheld.add(name);
-      }
+      for (const base of waiting.flatMap(basesOf))
+        if (newest(base)?.head.group.some((ref) => withheld.has(formatRef(ref)))) withheld.add(base);
     }
     return withheld;
   }
 
-  private acceptsNewestBases(namespace: RequestedNamespace, cached: LoadedRelease): boolean {
+  private keepRunning(name: string, waiting: readonly RequestedNamespace[]): void {
+    const readers = waiting.filter((one) => one.name === name || basesOf(one).includes(name));
+    const own = readers.filter((one) => one.name === name);
+    const copies = (own.length > 0 ? own : this.reader.asked)
+      .flatMap((one) => runningIn(one, name) ?? [])
+      .sort((a, b) => Number(b.modRevision - a.modRevision));
+    const startsAll = (copy: LoadedRelease): boolean =>
+      readers.every((one) => this.canStart(one, (base) => (base === name ? copy : runningIn(one, base))));
+    const release = copies.find(startsAll) ?? copies.at(-1);
+    const hasFailed = readers.some(({ failedStart }) => failedStart !== undefined);
+    if (!hasFailed && (release === undefined || release.isTrial)) return;
+    const rows = hasFailed || release === undefined ? undefined : this.received.get(release);
+    if (rows === undefined) this.rows.delete(name);
+    else this.rows.set(name, rows);
+  }
+
+  /** Whether the running release of a namespace is valid on these bases. */
+  private canStart(namespace: RequestedNamespace, findBase: FindRelease): boolean {
+    const { name, running, failedStart } = namespace;
+    const { release, below = [] } = inputsOf(running) ?? {};
+    if (release === undefined || failedStart !== undefined) return false;
+    const parts = this.reader.partsWith(name, (other) => (other === name ? release : findBase(other)));
+    const isRunning = parts.below.every((base, at) => base.release === below[at]?.release);
     // Validators are asynchronous and compare namespaces, so only a combination that they have seen is known to pass.
-    if (this.validators.count > 0 || namespace.failedStart !== undefined) return false;
-    const parts = this.reader.partsWith(namespace.name, (other) =>
-      other === namespace.name ? cached : this.reader.find(other)?.live?.release,
-    );
+    if (isRunning || this.validators.count > 0) return isRunning;
     const { view } = documentOrRejection(parts);
     return view !== undefined && convert(namespace, () => view).values !== undefined;
   }
+}
+
+/** The bases of the newest release, and of the running one. */
+function basesOf({ watch, running }: RequestedNamespace): readonly string[] {
+  return [...watch.bases, ...extendedNames(inputsOf(running)?.release)];
+}
+
+function runningIn({ running }: RequestedNamespace, name: string): LoadedRelease | undefined {
+  return documentsOf(inputsOf(running)).find((document) => document.name === name)?.release;
 }

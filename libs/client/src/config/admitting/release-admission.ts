@@ -2,7 +2,6 @@ import { type BatchCause } from '../../watch/revision-batch.js';
 import { type ConfigSettings, shownName } from '../model/config-options.js';
 import { type DocumentView } from '../model/document-view.js';
 import {
-  changedSince,
   type DocumentLayers,
   documentOrRejection,
   inputsOf,
@@ -26,7 +25,13 @@ import {
   type Update,
 } from './evaluation.js';
 import { type Validators } from './validators.js';
-import { appliedParts, togetherWith, wholeReleases, type WholeReleaseContext } from './whole-release.js';
+import {
+  appliedParts,
+  differs,
+  togetherWith,
+  wholeReleases,
+  type WholeReleaseContext,
+} from './whole-release.js';
 
 /** Everything that changes at one moment. Namespaces are named `app/namespace`. */
 export interface ViewChange {
@@ -125,10 +130,11 @@ export class ReleaseAdmission {
       const parts = namespace.decided;
       if (accepted === undefined || parts === undefined) return [];
       // The cache may have nothing older for another part of the release.
-      if (namespace !== rejected && changedSince(accepted, parts).length === 0) return [];
+      if (namespace !== rejected && !differs(accepted, inputsOf(namespace.accepted))) return [];
       const { values } = convert(namespace, () => accepted, true);
-      const rejectionReason =
-        namespace === rejected ? namespace.rejectionReason : togetherWith(name, reason, parts);
+      const rejectionReason = namespace.isRejected
+        ? namespace.rejectionReason
+        : togetherWith(name, reason, parts);
       return [{ namespace, parts, rejectionReason, accepted, values }];
     });
     if (decisions.some(({ values }) => values === undefined)) return false;

@@ -71,13 +71,14 @@ export function wholeReleases(updates: readonly Update[], context: WholeReleaseC
   }
   return updates.map((update) => {
     const { namespace, parts } = update;
-    // Holding back the first view would leave the application without any.
-    const isHeld = held.has(namespace) && (namespace.view ?? fallback(namespace.name)) !== undefined;
+    // A first view can wait only on a fallback that has other releases.
+    const isHeld =
+      held.has(namespace) && (namespace.view !== undefined || differs(fallback(namespace.name), parts));
     return isHeld ? { namespace, parts, rejectionReason: held.get(namespace) } : update;
   });
 }
 
-/** The requested namespaces that have applied a part of the releases that `rejected` has and `kept` lacks. */
+/** The requested namespaces that run a part of the releases that `rejected` has and `kept` lacks. */
 export function appliedParts(
   rejected: RequestedNamespace,
   kept: DocumentView,
@@ -88,9 +89,12 @@ export function appliedParts(
     missed.some(
       (other) => other.release.modRevision === modRevision && (other.name === name || isPartOf(other, name)),
     );
-  return asked.filter(
-    (other) => other !== rejected && !other.isRejected && documentsOf(other.decided).some(isMissed),
-  );
+  return asked.filter((other) => other !== rejected && documentsOf(inputsOf(other.accepted)).some(isMissed));
+}
+
+/** True if a fallback exists, and lacks one of these documents. */
+export function differs(fallback: DocumentView | undefined, parts: DocumentLayers | undefined): boolean {
+  return fallback !== undefined && changedSince(fallback, parts).length > 0;
 }
 
 export function togetherWith(name: string, reason: string, parts: DocumentLayers): string {

@@ -198,7 +198,13 @@ export class StateCache {
     // This process may run a namespace from the loaded state, and its next start needs that again.
     const fallbacks = [...this.rows].filter(([name]) => this.read.has(name));
     try {
-      await store.save(id, this.stateOf(new Map([...fallbacks, ...withUnused(used, others)]), saved));
+      await store.save(
+        id,
+        this.stateOf(
+          new Map([...fallbacks, ...withUnused(used, others, new Map([...fallbacks, ...used]))]),
+          saved,
+        ),
+      );
       this.written = new Map([...used].map(([name, rows]) => [name, newestOf(rows)]));
       this.check?.cancel();
       this.check = clock.setTimer(checkAfterMs, () => void this.checkSaved());
@@ -290,13 +296,15 @@ export function inScope(
  * Adds the saved namespaces that this program does not use: those of an earlier run, or of another program. A
  * namespace is left out if something newer was released together with it, because the cache would then mix
  * two releases. So is a namespace that extends it, which would start without the inherited values.
+ *
+ * @param running `used`, and the namespaces that this program runs from the cache.
  */
-function withUnused(used: Namespaces, saved: Namespaces): Namespaces {
+function withUnused(used: Namespaces, saved: Namespaces, running: Namespaces): Namespaces {
   const all = new Map(used);
   for (const [name, rows] of saved) {
     if (used.has(name)) continue;
     const newest = newestOf(rows);
-    const isOutdated = [...used.values()].some((others) =>
+    const isOutdated = [...running.values()].some((others) =>
       [...others.values()].some((row) => row.modRevision > newest && groupOf(row).includes(name)),
     );
     if (!isOutdated) all.set(name, rows);
