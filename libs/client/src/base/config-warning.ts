@@ -14,6 +14,10 @@ export type ConfigWarningCode =
   | 'validator-exited'
   /** A release was not applied; the last valid one stays in use. */
   | 'release-rejected'
+  /** The store has no release of a namespace for which this process or its cache has one. */
+  | 'release-missing'
+  /** Plain keys cannot be read, so their values are missing or out of date. */
+  | 'keys-unreadable'
   /** A property that is declared as a boolean or number holds text that does not convert. */
   | 'text-not-converted'
   /** A stored document violates the current format rules, and was corrected on read. */

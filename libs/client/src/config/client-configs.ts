@@ -2,6 +2,7 @@ import { defer, type Observable, Subscription } from 'rxjs';
 import { durationMs } from '../base/duration.js';
 import { ClosedError, InvalidArgumentError } from '../base/errors.js';
 import { heldUntil, heldWhileSubscribed } from '../base/process-hold.js';
+import { Stop } from '../base/stop.js';
 import { type Telemetry } from '../base/telemetry.js';
 import { type Codec } from '../watch/state.js';
 import { type Watches } from '../watch/watches.js';
@@ -73,7 +74,7 @@ export class ClientConfigs implements Configs {
   readonly forJobs: ConfigForJobs;
   private readonly subscriptions = new Subscription();
   private reading: Reading | undefined;
-  private isClosed = false;
+  private readonly closed = new Stop();
 
   readonly status$: Observable<ReadonlyMap<string, NamespaceStatus>> = this.held((streams) =>
     streams.status$(),
@@ -212,8 +213,9 @@ export class ClientConfigs implements Configs {
     key: string,
     options: { readonly codec?: Codec<T>; readonly default: T },
   ): Observable<T> {
-    const { prefixedWatches, clock } = this.context;
-    const value$ = plainValue(prefixedWatches.open(key, { initial: true }), options, clock);
+    const { prefixedWatches, clock, warn } = this.context;
+    const signals$ = prefixedWatches.open(key, { initial: true });
+    const value$ = plainValue(key, signals$, options, { clock, warn, closed: this.closed });
     return heldWhileSubscribed(this.context.holder, value$);
   }
 
@@ -256,7 +258,7 @@ export class ClientConfigs implements Configs {
 
   /** Ends all reading. Never rejects. */
   async close(options: { readonly crashed?: boolean } = {}): Promise<void> {
-    this.isClosed = true;
+    this.closed.abort();
     this.subscriptions.unsubscribe();
     this.classes.closeSources();
     this.reading?.freezes.close();
@@ -295,7 +297,7 @@ export class ClientConfigs implements Configs {
   }
 
   private checkOpen(): void {
-    if (this.isClosed) throw new ClosedError();
+    if (this.closed.aborted) throw new ClosedError();
   }
 
   private use(): Reading {

@@ -131,7 +131,12 @@ describe('configuration under faults', () => {
         const versions = scenario.snapshots.map((views) => names.map((name) => views.get(name)?.tree['v']));
         for (const [a, b] of versions) expect(a).toBe(b);
         expect(versions.at(-1)?.[0]).toBe(scenario.expected());
-        expect(scenario.center.warnings.filter((warning) => warning.code !== 'cache-unusable')).toEqual([]);
+        // Only some releases include c, so a replaced store can lack it.
+        const unexpected = scenario.center.warnings.filter(
+          ({ code, message }) =>
+            code !== 'cache-unusable' && !(code === 'release-missing' && message.includes('shop/c;')),
+        );
+        expect(unexpected).toEqual([]);
         const cached =
           scenario.center.cache.states.get('config/dev/shop')?.entries.map((entry) => entry.key) ?? [];
         expect(cached).toContain(currentKey(id('a')));

@@ -1,12 +1,16 @@
 import { filter, firstValueFrom, type Observable, Subject } from 'rxjs';
 import { abortable } from '../../base/cancellation.js';
 import { ClosedError, UnavailableError } from '../../base/errors.js';
-import { type KvStore } from '../../base/kv-store.js';
 import { type BatchCause } from '../../watch/revision-batch.js';
 import { type ConfigSettings, namespaceName, shownName } from '../model/config-options.js';
 import { DataKeys } from '../receiving/data-keys.js';
 import { type ConfigFreshness, type DocumentView, type NamespaceStatus } from '../model/document-view.js';
-import { type DocumentLayers, documentOrRejection } from '../receiving/effective-document.js';
+import {
+  type DocumentLayers,
+  documentOrRejection,
+  documentsOf,
+  inputsOf,
+} from '../receiving/effective-document.js';
 import { LayerSources } from '../receiving/layer-sources.js';
 import { LocalFiles } from '../receiving/local-files.js';
 import { AcceptedRows } from './accepted-rows.js';
@@ -17,6 +21,7 @@ import { type LoadedRelease } from '../receiving/release-content.js';
 import { type NamespaceState } from '../receiving/release-gate.js';
 import { CacheIdentity } from '../receiving/cache-identity.js';
 import {
+  isInterrupted,
   NamespaceWatches,
   type ReleaseChange,
   type WatchDependencies,
@@ -28,7 +33,6 @@ import { CacheNote } from '../receiving/cache-note.js';
 import { FailedStart } from '../receiving/failed-start.js';
 
 export interface ReaderDependencies extends WatchDependencies {
-  readonly store: KvStore;
   readonly endpoints?: readonly string[] | undefined;
 }
 
@@ -68,6 +72,8 @@ export class ConfigReader {
   private readonly stopping = new AbortController();
   private isStarted = false;
   private isPrepared = false;
+  /** True from an interruption of a watch until the releases that it has missed are applied or rejected. */
+  isBehind = false;
   private readonly unknown: ConfigFreshness;
   private readonly layers: LayerSources;
 
@@ -115,6 +121,7 @@ export class ConfigReader {
     this.files = new LocalFiles(settings, id, clock, () => this.refresh('change'));
     this.dataKeys = new DataKeys(context, settings, () => this.retryRejected());
     this.watches = new NamespaceWatches(context, settings, this.dataKeys, {
+      cachedInUse: (name) => this.cachedInUse(name),
       released: (change) => this.releaseChanges.next(change),
       shown: (states) => this.onShown(states),
       changed: (name, cause) => this.refresh(cause, this.affectedBy([name])),
@@ -184,9 +191,12 @@ export class ConfigReader {
   }
 
   statuses(): ReadonlyMap<string, NamespaceStatus> {
-    const all = this.asked.map(
-      (one) => [shownName(this.settings, one.name), one.status(this.unknown)] as const,
-    );
+    const all = this.asked.map((one) => {
+      const documents = documentsOf(inputsOf(one.accepted));
+      const [error] = documents.flatMap(({ name }) => this.find(name)?.keptNotice ?? []);
+      const status = { ...(error !== undefined && { error }), ...one.status(this.unknown) };
+      return [shownName(this.settings, one.name), status] as const;
+    });
     return new Map(all);
   }
 
@@ -195,7 +205,7 @@ export class ConfigReader {
     if (!this.isPrepared) return;
     if (this.cache !== undefined) this.accepted.update(this.cache);
     this.cache?.saveSoon();
-    this.news.next();
+    this.announce();
   }
 
   /** The inputs that a view would have with these releases. A pinned document is left out. */
@@ -327,8 +337,32 @@ export class ConfigReader {
     if (!this.isPrepared || this.stopping.signal.aborted) return;
     const inputs = among.flatMap(({ watch, source }) => this.layers.partsOf(watch, source) ?? []);
     for (const base of among.flatMap(({ watch }) => watch.bases)) this.warnIfUnreadable(base);
+    for (const namespace of among) this.warnIfOnlyCached(namespace);
     this.admission.propose(inputs, cause, isRetry);
+    this.announce();
+  }
+
+  private announce(): void {
+    this.isBehind =
+      this.all.some(isInterrupted) || (this.isBehind && this.asked.some(({ isValidating }) => isValidating));
     this.news.next();
+  }
+
+  private cachedInUse(name: string): LoadedRelease | undefined {
+    const cached = this.asked
+      .map(({ accepted }) => inputsOf(accepted))
+      .filter((inputs) => inputs?.source === 'cache');
+    return cached.flatMap(documentsOf).find((document) => document.name === name)?.release;
+  }
+
+  /** A start follows the store, which may have lost its data. */
+  private warnIfOnlyCached({ name, received, watch: { live } }: RequestedNamespace): void {
+    if (received !== undefined || live === undefined || (live.release ?? live.rejected) !== undefined) return;
+    const cached = this.cache?.namespace(name)?.release;
+    if (cached === undefined) return;
+    const namespace = shownName(this.settings, name);
+    const message = `the store has no release of ${name}, so this process starts without the values of release ${cached.head.release}, which its cache has; if the store has lost its data, restore a backup, or release the configuration again`;
+    this.settings.warn({ code: 'release-missing', namespace, message });
   }
 
   private cachedInstead(name: string): DocumentView | undefined {

@@ -56,6 +56,7 @@ export interface NamespaceStatus {
   readonly release: string;
   /** `rejected` means that a newer release could not be applied, and `release` is the last valid one. */
   readonly state: 'applied' | 'rejected' | 'loading' | 'missing';
+  /** Why a release was rejected or cannot be read. With `applied`: the store was replaced, and lacks a release in use. */
   readonly error?: string;
   /** Names a change handler that has failed and not succeeded since, with its error's name and code. */
   readonly failure?: string;

@@ -4,13 +4,12 @@ import { Buffer } from 'node:buffer';
 import { type Subscription } from 'rxjs';
 import { pause, pauseWithoutStalls } from '../../base/cancellation.js';
 import { asConclaveError } from '../../base/error-mapping.js';
-import { type KvStore } from '../../base/kv-store.js';
 import { Stop } from '../../base/stop.js';
 import { type ConfigSettings } from '../model/config-options.js';
 import { retryFailedMs, type WatchDependencies } from './namespace-watches.js';
 import { type StateCache } from './state-cache.js';
 
-type Dependencies = Pick<WatchDependencies, 'clock' | 'newBackoff'> & { readonly store: KvStore };
+type Dependencies = Pick<WatchDependencies, 'clock' | 'newBackoff' | 'store'>;
 
 /** How long `close` waits for the cluster id. Without it nothing can be cached. */
 const closeWaitsMs = 1_000;

@@ -6,7 +6,7 @@ import { asConclaveError } from '../../base/error-mapping.js';
 import { type ConclaveError } from '../../base/errors.js';
 import { type Clock } from '../../base/runtime.js';
 import { SlicedWork, type Steps } from '../../base/sliced-work.js';
-import { type Kv, type RangeResult } from '../../kv/kv.js';
+import { type Kv } from '../../kv/kv.js';
 import { type WatchSignal } from '../../watch/resuming-watch.js';
 import { type RevisionBatch } from '../../watch/revision-batch.js';
 import { type Watches } from '../../watch/watches.js';
@@ -43,11 +43,22 @@ export interface FeedDependencies {
   readonly dataKeys: Pick<DataKeys, 'lacks' | 'fetch'>;
 }
 
+/** What the process has of a namespace, which may be older than its feed. */
+export interface EarlierRelease {
+  /** From an earlier feed, or from the cache. */
+  readonly inUse: () => LoadedRelease | undefined;
+  readonly isFromOtherCluster: () => boolean;
+}
+
 export interface FeedObserver {
   /** Receives each state of the namespace, in the order of revisions. */
   state(state: NamespaceState): void;
   live(): void;
   stale(error: ConclaveError): void;
+  /** Changes may be missing from now on. */
+  interrupted(): void;
+  /** The watch is open again, and the states up to this revision contain everything that it has missed. */
+  resumed(revision: bigint): void;
   /**
    * The namespace cannot be watched, and retrying would not help, because a permission is missing for
    * example.
@@ -60,7 +71,18 @@ export interface FeedObserver {
 }
 
 /** The input of one step. `complete` means that the changes name every row. */
-type Intake = Pick<RevisionBatch, 'revision' | 'cause' | 'changes' | 'complete'>;
+interface Intake extends Pick<RevisionBatch, 'revision' | 'cause' | 'complete'> {
+  readonly changes: readonly (
+    | (StoredRow & { readonly type: 'put' })
+    | { readonly type: 'delete'; readonly key: string }
+  )[];
+}
+
+/** All rows of a namespace at one revision. */
+interface Listing {
+  readonly revision: bigint;
+  readonly entries: readonly StoredRow[];
+}
 
 /**
  * How often the rows are read again and compared, in case a server lost a change. The interval varies by a
@@ -83,10 +105,14 @@ export class NamespaceFeed {
   private goodRows: StoredRows = new Map();
   /** The last current release that was read. A canary returns to it without fetching or parsing it again. */
   private current: LoadedRelease | undefined;
+  private last: NamespaceState | undefined;
   private inbox: Intake[] = [];
   /** For each sharded rule that was looked up: whether it selects this instance. */
   private readonly selections = new WeakMap<StoredRow, boolean>();
   private isWatchLive = false;
+  private hasBegun = false;
+  /** Identifies the newest interruption, until a read after it has succeeded. */
+  private interruption: object | undefined;
   private isBusy = false;
   private isCatchingUp = false;
   private readonly stopping = new AbortController();
@@ -97,6 +123,7 @@ export class NamespaceFeed {
   constructor(
     readonly id: NamespaceId,
     private readonly context: FeedDependencies,
+    private readonly earlier: EarlierRelease,
     private readonly observer: FeedObserver,
   ) {
     this.name = nameOf(id);
@@ -132,45 +159,89 @@ export class NamespaceFeed {
 
   /** Reads the namespace as it is now, and returns the revision. Its state arrives like any other. */
   async readNewest(): Promise<bigint> {
-    const found = await this.read(undefined);
+    const interruption = this.interrupt();
+    const revision = await this.confirm(undefined);
+    this.parsing.add(() => {
+      if (this.interruption !== interruption || !this.isWatchLive) return;
+      this.interruption = undefined;
+      this.observer.resumed(revision);
+    });
+    return revision;
+  }
+
+  /** Like {@link catchUp}, for rows that have probably not changed. A failure is left to the gate, which reads again. */
+  advanceTo(revision: bigint): void {
+    if (this.position < revision) this.confirm(revision).catch(() => undefined);
+  }
+
+  /** A whole fleet reconnects at once, so this reads the documents only if they have changed. */
+  private async confirm(revision: bigint | undefined): Promise<bigint> {
+    const keys = await this.read(revision, true);
+    const found = this.hasRows(keys.entries)
+      ? { revision: keys.revision, entries: [...this.rows.values()] }
+      : await this.read(keys.revision);
     this.takeRead(found, 'change');
     return found.revision;
   }
 
-  private takeRead(found: Pick<RangeResult, 'revision' | 'entries'>, cause: Intake['cause']): void {
-    const changes = found.entries.map((entry) => ({
+  private hasRows(listed: readonly { readonly key: string; readonly modRevision?: bigint }[]): boolean {
+    return (
+      listed.length === this.rows.size &&
+      listed.every(({ key, modRevision }) => this.rows.get(key)?.modRevision === modRevision)
+    );
+  }
+
+  private interrupt(): object {
+    this.observer.interrupted();
+    return (this.interruption = {});
+  }
+
+  /** A watch reports that it is open before it delivers what it has missed, and never reports the end of that. */
+  private readMissed(): void {
+    const read = async (): Promise<void> => {
+      if (this.interruption !== undefined && this.isWatchLive) await this.readNewest();
+    };
+    // The read is retried until the feed is closed, so this rejection means nothing else.
+    this.retried(read).catch(() => undefined);
+  }
+
+  private takeRead(found: Listing, cause: Intake['cause']): void {
+    const changes = found.entries.map(({ key, value, modRevision }) => ({
       type: 'put' as const,
-      key: entry.key,
-      keyBytes: entry.keyBytes,
-      value: entry.value,
-      created: false,
-      createRevision: entry.createRevision,
-      modRevision: entry.modRevision,
-      version: entry.version,
+      key,
+      value,
+      modRevision,
     }));
     this.parsing.add(this.take({ revision: found.revision, cause, changes, complete: true }));
   }
 
-  private async read(revision: bigint | undefined): Promise<Pick<RangeResult, 'revision' | 'entries'>> {
+  private async read(revision: bigint | undefined, keysOnly = false): Promise<Listing> {
     const { kv } = this.context;
-    const { signal } = this.stopping;
+    const options = { prefix: true, keysOnly, signal: this.stopping.signal };
     const prefix = namespacePrefix(this.id);
-    if (revision === undefined) return kv.range(prefix, { prefix: true, signal });
+    if (revision === undefined) return kv.range(prefix, options);
     try {
-      const { entries } = await kv.range(prefix, { prefix: true, revision, signal });
+      const { entries } = await kv.range(prefix, { ...options, revision });
       return { revision, entries };
     } catch (error) {
       const { code } = asConclaveError(error);
       if (code !== 'compacted' && code !== 'future-revision') throw error;
-      return kv.range(prefix, { prefix: true, signal });
+      return kv.range(prefix, options);
     }
   }
 
   private *onSignal(signal: WatchSignal): Steps {
     this.isWatchLive = signal.kind !== 'stale';
-    if (signal.kind === 'batch') yield* this.take(signal.batch);
-    else if (signal.kind === 'live') this.observer.live();
-    else this.observer.stale(signal.error);
+    if (signal.kind === 'batch') {
+      this.hasBegun = true;
+      yield* this.take(signal.batch);
+    } else if (signal.kind === 'live') {
+      this.readMissed();
+      this.observer.live();
+    } else {
+      if (this.hasBegun) this.interrupt();
+      this.observer.stale(signal.error);
+    }
   }
 
   private *take(intake: Intake): Steps {
@@ -188,7 +259,12 @@ export class NamespaceFeed {
   }
 
   private *step(intake: Intake): Steps {
-    if (intake.cause === 'store-replaced') this.current = undefined;
+    const { revision, cause, complete, changes } = intake;
+    if (this.last !== undefined && cause === 'change' && complete && this.hasRows(changes)) {
+      this.position = revision;
+      return this.observer.state({ ...this.last, revision, cause, needs: [] });
+    }
+    if (cause === 'store-replaced') this.current = undefined;
     const needs = this.apply(intake);
     const { traits, cohorts } = this.context;
     const rules = [...this.rows.values()].flatMap((row) =>
@@ -204,7 +280,8 @@ export class NamespaceFeed {
 
   private *evaluate(intake: Intake, needs: readonly GateNeed[]): Steps {
     const { chosen, problem } = this.choose();
-    if (chosen === undefined) return this.tell(intake, undefined, problem, needs);
+    if (problem !== undefined) return this.tell(intake, undefined, problem, needs);
+    if (chosen === undefined) return this.withoutRelease(intake, needs);
     const known = chosen.gray === undefined ? this.current : this.good;
     if (known !== undefined && intake.cause !== 'store-replaced' && isSameChoice(known, chosen)) {
       return this.tell(intake, known, undefined, needs);
@@ -219,19 +296,40 @@ export class NamespaceFeed {
     );
   }
 
+  /** Only a store that has held a release can have deleted it. Otherwise the process keeps the release. */
+  private withoutRelease(intake: Intake, needs: readonly GateNeed[]): void {
+    const { cause, complete } = intake;
+    const inUse = this.last === undefined ? this.earlier.inUse() : this.good;
+    const decide = (isDeleted: boolean): void =>
+      this.tell(intake, isDeleted ? undefined : inUse, undefined, needs, !isDeleted);
+    if (inUse === undefined) return decide(true);
+    if (cause === 'store-replaced' || this.last?.isKept === true || this.earlier.isFromOtherCluster())
+      return decide(false);
+    if (cause === 'change' && !complete) return decide(true);
+    this.awaitRead(() => this.mayHaveHeld(inUse), decide);
+  }
+
+  /** A wiped store can have the same cluster ID and a higher revision. Then only its history differs. */
+  private async mayHaveHeld({ modRevision: revision }: LoadedRelease): Promise<boolean> {
+    if (revision > this.position) return false;
+    const found = await this.read(revision, true);
+    const isCompacted = found.revision !== revision;
+    return isCompacted || found.entries.some(({ modRevision }) => modRevision === revision);
+  }
+
   /** Later batches wait until the read has succeeded and `next` has run. */
-  private awaitRead<T>(read: () => Promise<T>, next: (result: T) => Steps): void {
+  private awaitRead<T>(read: () => Promise<T>, next: (result: T) => Steps | void): void {
     this.isBusy = true;
     this.retried(read).then(
-      (result) => this.parsing.add(this.resume(next(result))),
+      (result) => this.parsing.add(this.resume(() => next(result))),
       // The read is retried until the feed is closed, so this rejection means nothing else.
       () => undefined,
     );
   }
 
-  private *resume(steps: Steps): Steps {
+  private *resume(next: () => Steps | void): Steps {
     this.isBusy = false;
-    yield* steps;
+    yield* next() ?? [];
     yield* this.work();
   }
 
@@ -332,25 +430,28 @@ export class NamespaceFeed {
     release: LoadedRelease | undefined,
     problem: Rejection | undefined,
     needs: readonly GateNeed[],
+    isKept = false,
   ): void {
     if (problem === undefined) {
       this.good = release;
-      if (release?.gray === undefined) this.current = release;
+      if (release?.gray === undefined) this.current = isKept ? undefined : release;
       this.goodRows = this.rows;
     }
     const { name, good, goodRows } = this;
     const below = good?.head.extends.map(formatRef) ?? [];
     const bases: GateNeed = { members: below, revision: 1n };
     const all = below.length === 0 ? needs : [...needs, bases];
-    this.observer.state({
+    this.last = {
       name,
       revision,
       cause,
       release: good,
       rows: goodRows,
       rejected: problem,
+      isKept: problem === undefined ? isKept : this.last?.isKept === true,
       needs: all,
-    });
+    };
+    this.observer.state(this.last);
   }
 }
 

@@ -1,6 +1,8 @@
 import { parseRef } from '@conclave/config-model';
+import { type Subscription } from 'rxjs';
 import { pauseWithoutStalls } from '../../base/cancellation.js';
 import { type ConclaveError } from '../../base/errors.js';
+import { type KvStore } from '../../base/kv-store.js';
 import { type ConfigSettings, shownName } from '../model/config-options.js';
 import { CohortLookup } from './cohort-lookup.js';
 import { extendedNames } from './effective-document.js';
@@ -9,7 +11,9 @@ import { type LoadedRelease } from './release-content.js';
 import { type GateNeed, type NamespaceState, ReleaseGate } from './release-gate.js';
 import { NamespaceWatch, type TrackedNamespace } from './tracked-namespace.js';
 
-export type WatchDependencies = Omit<FeedDependencies, 'traits' | 'dataKeys' | 'cohorts'>;
+export interface WatchDependencies extends Omit<FeedDependencies, 'traits' | 'dataKeys' | 'cohorts'> {
+  readonly store: KvStore;
+}
 
 export interface ReleaseChange {
   readonly before: LoadedRelease | undefined;
@@ -17,6 +21,8 @@ export interface ReleaseChange {
 }
 
 export interface WatchObserver {
+  /** The release of a namespace or base that the application has got from the cache. */
+  cachedInUse(name: string): LoadedRelease | undefined;
   released(change: ReleaseChange): void;
   /** Receives the states that passed the gate together. */
   shown(states: readonly NamespaceState[]): void;
@@ -36,6 +42,7 @@ export class NamespaceWatches {
   private readonly cohorts: CohortLookup;
   /** The requested namespaces whose first state has not arrived in time, until it does. */
   private readonly overdue = new Set<string>();
+  private readonly replacements: Subscription;
   private isClosed = false;
 
   constructor(
@@ -52,6 +59,10 @@ export class NamespaceWatches {
       show: (states) => this.show(states),
     });
     this.cohorts = new CohortLookup(context.kv, { env, app, instance: traits.instanceId });
+    this.replacements = context.store.replaced$.subscribe(({ previousClusterId, clusterId }) => {
+      if (clusterId === previousClusterId) return;
+      for (const tracked of this.watches.values()) tracked.isFromOtherCluster = true;
+    });
   }
 
   /** Watches a namespace for the application, which waits for it until the time limit of the start. */
@@ -73,6 +84,7 @@ export class NamespaceWatches {
 
   close(): void {
     this.isClosed = true;
+    this.replacements.unsubscribe();
     for (const tracked of this.tracked.values()) {
       tracked.waiting.abort();
       tracked.retry?.cancel();
@@ -99,13 +111,20 @@ export class NamespaceWatches {
       { ...parseRef(name), env },
       { ...this.context, traits, dataKeys: this.dataKeys, cohorts: this.cohorts },
       {
+        inUse: () => (tracked.live === undefined ? this.observer.cachedInUse(name) : tracked.live.release),
+        isFromOtherCluster: () => tracked.isFromOtherCluster,
+      },
+      {
         state: (state) => {
           // The namespaces that this one extends must be read too, before the gate can let it pass.
           for (const below of extendedNames(state.release)) this.watchAgain(this.track(below));
           tracked.failure = undefined;
           if (state.cause !== 'change') tracked.freshness = { kind: 'live' };
-          this.gate.arrived({ ...state, needs: [...state.needs, ...this.awaitedFallbacks()] });
+          const needs = [...state.needs, ...this.awaitedFallbacks(), ...this.awaitedRelatives(state)];
+          this.gate.arrived({ ...state, needs });
         },
+        interrupted: () => (tracked.interruption = {}),
+        resumed: (revision) => this.onResumed(tracked, revision),
         live: () => {
           tracked.freshness = { kind: 'live' };
           this.observer.changed(tracked.name, 'change');
@@ -128,18 +147,63 @@ export class NamespaceWatches {
     return members.length === 0 ? [] : [{ members, revision: 1n }];
   }
 
+  /**
+   * Watches resume in any order, and each delivers its missed releases by itself. Meanwhile, a state waits until the
+   * related namespaces have reached its revision.
+   */
+  private awaitedRelatives({ name, release, revision }: NamespaceState): readonly GateNeed[] {
+    if (![...this.watches.values()].some(isInterrupted)) return [];
+    const relatives = this.relativesOf([name, ...extendedNames(release)]);
+    return relatives.some(isInterrupted) ? [{ members: relatives.map((each) => each.name), revision }] : [];
+  }
+
+  /** These namespaces, and all that inheritance connects with them. */
+  private relativesOf(names: readonly string[]): readonly NamespaceWatch[] {
+    const all = [...this.watches.values()];
+    const families = all.map(({ name, bases }) => [name, ...bases]);
+    const related = new Set(names);
+    for (let count = -1; count !== related.size;) {
+      count = related.size;
+      const connected = families.filter((family) => family.some((name) => related.has(name)));
+      for (const name of connected.flat()) related.add(name);
+    }
+    return all.filter(({ name }) => related.has(name));
+  }
+
+  private onResumed(tracked: NamespaceWatch, until: bigint): void {
+    tracked.interruption = { until };
+    const relatives = this.relativesOf([tracked.name]);
+    const revisions = relatives.flatMap(({ interruption }) => (interruption ? [interruption.until] : []));
+    // The gate would read them at one revision too, but only after its time limit.
+    if (revisions.every((revision) => revision !== undefined)) {
+      const newest = revisions.reduce((most, revision) => (revision > most ? revision : most), until);
+      for (const other of relatives) if (other.failure === undefined) other.feed?.advanceTo(newest);
+    }
+    this.endInterruption(tracked);
+    this.observer.changed(tracked.name, 'change');
+  }
+
+  private endInterruption(tracked: NamespaceWatch): void {
+    const until = tracked.interruption?.until;
+    if (until !== undefined && this.gate.hasShown(tracked.name, until)) tracked.interruption = undefined;
+  }
+
   private show(states: readonly NamespaceState[]): void {
     for (const state of states) {
       const tracked = this.watches.get(state.name);
       if (tracked === undefined) continue;
-      const { release: before, rejected: known } = tracked.live ?? {};
+      const { release: before, rejected: known, isKept: wasKept } = tracked.live ?? {};
       const { release: after, rejected, cause } = state;
       if (cause === 'change' && after !== before) this.observer.released({ before, after });
       tracked.live = state;
       this.overdue.delete(state.name);
       tracked.waiting.abort();
-      if (rejected === undefined || rejected === known) continue;
+      tracked.isFromOtherCluster &&= after !== undefined && (after === before || state.isKept === true);
+      this.endInterruption(tracked);
       const namespace = shownName(this.settings, state.name);
+      const notice = wasKept === true ? undefined : tracked.keptNotice;
+      if (notice !== undefined) this.settings.warn({ code: 'release-missing', namespace, message: notice });
+      if (rejected === undefined || rejected === known) continue;
       const message = `the configuration '${namespace}' keeps its last good release: release ${rejected.release} was rejected: ${rejected.message}`;
       this.settings.warn({ code: 'release-rejected', namespace, message });
     }
@@ -154,6 +218,7 @@ export class NamespaceWatches {
 
   private onFailed(tracked: NamespaceWatch, error: ConclaveError): void {
     tracked.failure = error;
+    tracked.interruption = undefined;
     tracked.feed?.close();
     this.onStale(tracked, error);
     // Other namespaces must not wait for this one. It is watched again later, since the permission may be
@@ -171,4 +236,8 @@ export class NamespaceWatches {
     tracked.retry = undefined;
     this.watch(tracked);
   }
+}
+
+export function isInterrupted({ interruption }: TrackedNamespace): boolean {
+  return interruption !== undefined;
 }

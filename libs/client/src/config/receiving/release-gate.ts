@@ -34,6 +34,8 @@ export interface NamespaceState {
   readonly rows: StoredRows;
   /** Set when the newest release could not be read. `release` is the last good one then. */
   readonly rejected: Rejection | undefined;
+  /** True when `release` is from an earlier store, because this one has none. */
+  readonly isKept?: boolean;
   readonly needs: readonly GateNeed[];
 }
 
@@ -87,6 +89,10 @@ export class ReleaseGate {
   /** Removes a namespace that will deliver nothing more, so that no release waits for it. */
   leave(name: string): void {
     if (this.lines.delete(name)) this.settle();
+  }
+
+  hasShown(name: string, revision: bigint): boolean {
+    return (this.lines.get(name)?.shown ?? 0n) >= revision;
   }
 
   close(): void {

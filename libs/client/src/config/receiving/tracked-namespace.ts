@@ -14,6 +14,13 @@ export class NamespaceWatch {
   live: NamespaceState | undefined;
   /** The freshness of the watch; undefined before its first news. */
   freshness: Freshness | undefined;
+  /**
+   * Set from an interruption of the watch until the missed releases are shown. `until` is the revision that includes
+   * them, once it is known.
+   */
+  interruption: { readonly until?: bigint } | undefined;
+  /** True when `live` has its release from another cluster than the one that responds now. */
+  isFromOtherCluster = false;
   /** The error that ended the watch, which is opened again later. */
   failure: ConclaveError | undefined;
   /** True when the time limit for waiting at the start is over. */
@@ -30,10 +37,18 @@ export class NamespaceWatch {
     return extendedNames(this.live?.release);
   }
 
+  /** Set while the process keeps a release that the store lacks. */
+  get keptNotice(): string | undefined {
+    if (this.live?.isKept !== true) return undefined;
+    return `the store was replaced and has no release of ${this.name}; this process keeps release ${this.live.release?.head.release}, but a new one would start without it; restore a backup, or release the configuration again`;
+  }
+
   /** The store's rows, if they may be cached. */
   get liveRows(): StoredRows | undefined {
     const { live } = this;
     if (live === undefined || (live.rejected !== undefined && live.release === undefined)) return undefined;
+    // The cache of the same cluster stays as it is.
+    if (live.isKept === true) return this.isFromOtherCluster ? new Map() : undefined;
     // A trial ends with its lease, which a start without the store could not notice.
     if (live.release?.isTrial === true) return undefined;
     const content = live.release?.contentRow;

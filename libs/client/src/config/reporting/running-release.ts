@@ -148,13 +148,14 @@ function basesOf(
   return bases.length === 0 ? {} : { extends: new Map(bases) };
 }
 
-function problemOf({ failure, live }: TrackedNamespace): string | undefined {
+function problemOf({ failure, live, keptNotice }: TrackedNamespace): string | undefined {
   if (failure !== undefined) return `it cannot be read: ${failure.message}`;
+  if (keptNotice !== undefined) return keptNotice;
   return live?.rejected && `its release ${live.rejected.release} was rejected: ${live.rejected.message}`;
 }
 
 function problemsOf(
-  { classes }: RequestedNamespace,
+  { classes, watch, source }: RequestedNamespace,
   bases: KeptRelease['extends'],
 ): Pick<AppliedRelease, 'error'> {
   const incomplete = [...(bases ?? [])].flatMap(([name, { release, error }]) =>
@@ -162,7 +163,8 @@ function problemsOf(
       ? []
       : [`values inherited from ${name} are ${release === 0n ? 'missing' : 'out of date'}, because ${error}`],
   );
-  const problems = [...incomplete, ...classes().flatMap(({ notice }) => notice ?? [])];
+  const kept = source === 'server' && watch.keptNotice !== undefined ? [watch.keptNotice] : [];
+  const problems = [...kept, ...incomplete, ...classes().flatMap(({ notice }) => notice ?? [])];
   return problems.length === 0 ? {} : { error: shortened(problems.join('; ')) };
 }
 

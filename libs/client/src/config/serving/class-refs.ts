@@ -256,8 +256,8 @@ export class ClassRefs {
   private plainSource(prefix: string): PlainClassSource {
     let source = this.plainSources.get(prefix);
     if (source === undefined) {
-      const { prefixedWatches, clock } = this.context;
-      source = new PlainClassSource(prefix, prefixedWatches.state(prefix), clock, (view) => {
+      const states$ = this.context.prefixedWatches.state(prefix);
+      source = new PlainClassSource(prefix, states$, this.context, (view) => {
         this.convertEach(`keys:${prefix}`, () => view);
       });
       this.plainSources.set(prefix, source);

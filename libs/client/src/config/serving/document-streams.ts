@@ -80,7 +80,7 @@ export class DocumentStreams {
       freshness !== undefined &&
       freezes.freshness(freshness).kind === 'live' &&
       !(isValidating && view?.freshness.kind !== 'live');
-    return this.statusChanges().pipe(filter(() => reader.asked.every(isLive)));
+    return this.statusChanges().pipe(filter(() => !reader.isBehind && reader.asked.every(isLive)));
   }
 
   private request(namespace: string): string {

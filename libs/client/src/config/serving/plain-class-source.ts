@@ -1,36 +1,36 @@
-import { type Observable, type Subscription } from 'rxjs';
+import { type Observable, Subject, type Subscription } from 'rxjs';
 import { pauseWithoutStalls } from '../../base/cancellation.js';
 import { Stop } from '../../base/stop.js';
-import { asConclaveError } from '../../base/error-mapping.js';
 import { type ConclaveError, ConfigUnavailableError } from '../../base/errors.js';
-import { type Clock } from '../../base/runtime.js';
 import { type StateView } from '../../watch/state.js';
 import { type ConfigFreshness, type DocumentView } from '../model/document-view.js';
 import { plainDocument } from './plain-keys.js';
+import { type KeysDependencies, retriedKeys } from './retried-keys.js';
 
 /** Reads the plain keys of one prefix for all config classes that use it. */
 export class PlainClassSource {
   private newest: DocumentView | undefined;
   private error: ConclaveError | undefined;
   private readonly subscription: Subscription;
-  private readonly waiting = new Stop();
+  private readonly retries = new Subject<void>();
+  private waiting = new Stop();
 
   constructor(
     private readonly prefix: string,
     states$: Observable<StateView<Uint8Array>>,
-    private readonly clock: Clock,
+    private readonly context: KeysDependencies,
     changed: (view: DocumentView) => void,
   ) {
-    this.subscription = states$.subscribe({
-      next: (state) => {
-        this.newest = plainDocument(prefix, state);
-        this.waiting.abort();
-        changed(this.newest);
-      },
-      error: (error: unknown) => {
-        this.error = asConclaveError(error);
-        this.waiting.abort();
-      },
+    const failed = (error: ConclaveError): void => {
+      this.error = error;
+      this.waiting.abort();
+    };
+    const retried$ = retriedKeys(states$, context, { keys: prefix, failed, retries$: this.retries });
+    this.subscription = retried$.subscribe((state) => {
+      this.error = undefined;
+      this.newest = plainDocument(prefix, state);
+      this.waiting.abort();
+      changed(this.newest);
     });
   }
 
@@ -38,13 +38,17 @@ export class PlainClassSource {
     if (this.newest !== undefined && this.error === undefined) return this.newest.freshness;
     const error =
       this.error ?? new ConfigUnavailableError(`the keys under '${this.prefix}' have not been read yet`);
-    return { kind: 'stale', since: this.clock.wall(), error };
+    return { kind: 'stale', since: this.context.clock.wall(), error };
   }
 
   /** The first state of the keys, or undefined when they could not be read in time. */
   async first(withinMs: number): Promise<DocumentView | undefined> {
-    if (this.waiting.aborted) return this.newest;
-    await pauseWithoutStalls(this.clock, withinMs, this.waiting).catch(() => undefined);
+    if (this.newest !== undefined || this.subscription.closed) return this.newest;
+    if (this.waiting.aborted) {
+      this.waiting = new Stop();
+      this.retries.next();
+    }
+    await pauseWithoutStalls(this.context.clock, withinMs, this.waiting).catch(() => undefined);
     return this.newest;
   }
 

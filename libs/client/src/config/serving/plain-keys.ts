@@ -1,11 +1,13 @@
 import { type ConfigValue, unflatten } from '@conclave/config-model';
-import { distinctUntilChanged, Observable, ReplaySubject, share } from 'rxjs';
-import { type Clock } from '../../base/runtime.js';
+import { distinctUntilChanged, Observable, ReplaySubject, share, takeUntil } from 'rxjs';
+import { type Stop } from '../../base/stop.js';
+import { aborted$ } from '../../watch/aborted.js';
 import { delayed$ } from '../../watch/delayed.js';
 import { type WatchSignal } from '../../watch/resuming-watch.js';
 import { type Codec, type StateView } from '../../watch/state.js';
 import { type DocumentView, type ValueOrigin } from '../model/document-view.js';
 import { textOf } from '../receiving/release-choice.js';
+import { type KeysDependencies, retriedKeys } from './retried-keys.js';
 
 /**
  * Turns the plain keys under a prefix into a document of properties. The rest of each key is the path, and
@@ -47,9 +49,10 @@ const keepWarmMs = 5_000;
  * newest value on subscription.
  */
 export function plainValue<T>(
+  key: string,
   signals$: Observable<WatchSignal>,
   options: { readonly codec?: Codec<T> | undefined; readonly default: T },
-  clock: Clock,
+  context: KeysDependencies & { readonly closed: Stop },
 ): Observable<T> {
   const value$ = new Observable<T>((subscriber) => {
     let isKnown = false;
@@ -57,10 +60,13 @@ export function plainValue<T>(
       isKnown = true;
       subscriber.next(value);
     };
-    return signals$.subscribe({
+    const failed = (): void => {
+      if (!isKnown) subscriber.next(options.default);
+    };
+    return retriedKeys(signals$, context, { keys: key, failed }).subscribe({
       next: (signal) => {
         if (signal.kind !== 'batch') {
-          if (signal.kind === 'stale' && !isKnown) subscriber.next(options.default);
+          if (signal.kind === 'stale') failed();
           return;
         }
         const change = signal.batch.changes.at(-1);
@@ -72,17 +78,15 @@ export function plainValue<T>(
         // An unreadable value changes nothing: the last good one stays in force.
         else if (!isKnown) give(options.default);
       },
-      error: () => {
-        if (!isKnown) subscriber.next(options.default);
-      },
       complete: () => subscriber.complete(),
     });
   });
   return value$.pipe(
+    takeUntil(aborted$(context.closed)),
     distinctUntilChanged(),
     share({
       connector: () => new ReplaySubject<T>(1),
-      resetOnRefCountZero: () => delayed$(clock, keepWarmMs),
+      resetOnRefCountZero: () => delayed$(context.clock, keepWarmMs),
     }),
   );
 }

@@ -53,6 +53,17 @@ async function application(indicatorOptions = {}) {
 }
 
 describe('the health indicator, in @nestjs/terminus', () => {
+  it('is degraded, and never down, while it keeps a release that a replaced store lacks', async () => {
+    const { center, app, check } = await application({ maxStale: '10s' });
+    center.store.replaceStore();
+    await center.clock.advance(60_000);
+    expect((await check()).details['conclave']).toMatchObject({
+      status: 'degraded',
+      reasons: [expect.stringContaining('has no release of shop/billing')],
+    });
+    await app.close();
+  });
+
   it('is up with live configuration', async () => {
     const { app, check } = await application();
     expect(await check()).toMatchObject({

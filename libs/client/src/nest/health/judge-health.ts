@@ -21,8 +21,8 @@ export interface Judgement {
 /**
  * Decides the status. `down`: the client is closed or has never reached the store, a configuration was never
  * loaded, a leader is past its deadline, or something is older than `maxStaleMs`. `degraded`: the application
- * works from the cache, without a connection, or with an older release because the newest is rejected, or a change
- * handler has failed. `up`: everything else.
+ * works from the cache, without a connection, or with an older release because the newest is rejected or the
+ * store has lost it, or a change handler has failed. `up`: everything else.
  */
 export function judgeHealth(facts: HealthFacts, maxStaleMs: number): Judgement {
   const down: string[] = [];
@@ -94,6 +94,8 @@ function judgeConfig(
       `the configuration '${name}' stays at release ${release || 'none'}: ${error ?? 'the newest was rejected'}`,
     );
   }
+  // A restart would lose the values that the process keeps.
+  if (state === 'applied' && error !== undefined) degraded.push(error);
   // A restart would not correct the values, and a probe would restart every instance at once.
   if (failure !== undefined) degraded.push(`a change of the configuration '${name}' has failed: ${failure}`);
   const ageMs = ageOf(freshness, now);

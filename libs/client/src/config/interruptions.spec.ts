@@ -1,0 +1,209 @@
+import { currentKey, decodeInstance, instanceKey } from '@conclave/config-model';
+import { type etcdserverpb as pb } from '@conclave/protocol';
+import { firstValueFrom } from 'rxjs';
+import { describe, expect, it } from 'vitest';
+import { UnauthorizedError, UnavailableError } from '../base/errors.js';
+import { type ConclaveClient } from '../client.js';
+import { configClass } from './model/config-class.js';
+import { type Draft, FakeCenter } from './testing/fake-center.js';
+
+const Mail = configClass<{ host?: unknown }>({
+  name: 'Mail',
+  namespace: 'mail',
+  properties: { host: { default: 'localhost' } },
+  validate: (value) => ({ value }),
+});
+const mailKey = currentKey({ env: 'dev', app: 'shop', namespace: 'mail' });
+const dependent = (content: string): Draft => ({ content, extends: ['shop/base'] });
+
+/** Starts a client, and records each host that its class gets. */
+async function start(center: FakeCenter): Promise<{ client: ConclaveClient; hosts: unknown[] }> {
+  const client = center.client({ report: true });
+  const loading = client.config.ref(Mail);
+  await center.clock.advance(6_000);
+  const hosts: unknown[] = [];
+  (await loading).select(({ host }) => host).subscribe((host) => hosts.push(host));
+  return { client, hosts };
+}
+
+function centerWithHost(): FakeCenter {
+  const center = new FakeCenter();
+  for (const host of ['a', 'b', 'smtp']) center.publish({ mail: { content: `host: ${host}` } });
+  return center;
+}
+
+function missingWarnings(center: FakeCenter): readonly string[] {
+  return center.warnings.flatMap(({ code, message }) => (code === 'release-missing' ? message : []));
+}
+
+describe('after a reconnection', () => {
+  it('whenLive() resolves only when the missed release is applied, also with a slow validator', async () => {
+    const center = centerWithHost();
+    const { client, hosts } = await start(center);
+    client.config.addValidator(() => new Promise((resolve) => center.clock.setTimer(300, () => resolve([]))));
+    center.store.cutStreams();
+    center.publish({ mail: { content: 'host: new' } });
+    await center.clock.settle();
+    const seen = client.config.whenLive().then(() => hosts.at(-1));
+    await center.clock.advance(3_000);
+    expect(await seen).toBe('new');
+  });
+
+  it.each(['base', 'mail'])(
+    'a key that has moved never has its default, if %s resumes late',
+    async (late) => {
+      const center = new FakeCenter();
+      center.publish({ base: { content: 'n: 0' } });
+      center.publish({ mail: dependent('host: smtp') });
+      const { client, hosts } = await start(center);
+      const watcher = center.store.watchers.find(({ created }) => String(created?.key).includes(`/${late}/`));
+      watcher?.fail(new UnavailableError('the connection was lost'));
+      await center.clock.settle();
+      center.publish({ base: { content: 'host: smtp' } });
+      center.publish({ mail: dependent('n: 1') });
+      await center.clock.settle();
+      center.publish({ mail: dependent('host: smtp') });
+      center.publish({ base: { content: 'n: 2' } });
+      await center.clock.advance(3_000);
+      expect([watcher === undefined, hosts]).toEqual([false, ['smtp']]);
+      expect(client.config.current('mail')?.tree).toEqual({ host: 'smtp', n: 2 });
+
+      center.publish({ base: { content: 'n: 3' } });
+      await center.clock.settle();
+      expect(client.config.current('mail')?.tree['n']).toBe(3);
+    },
+  );
+
+  it('an unchanged namespace is neither downloaded nor rejected again', async () => {
+    const center = centerWithHost();
+    const { client } = await start(center);
+    center.publish({ mail: { content: 'host: [', unchecked: true } });
+    await center.clock.advance(2_000);
+    center.store.putKey('other', 'x');
+    center.store.cutStreams();
+    const isDownload = (request: unknown): boolean => !(request as pb.RangeRequest).keys_only;
+    center.store.delayRequest('range', isDownload);
+    await center.clock.advance(3_000);
+    await client.config.whenLive();
+    expect(center.warnings.map(({ code }) => code)).toEqual(['release-rejected']);
+  });
+});
+
+describe('a replaced store without a release', () => {
+  const sameCluster = 0x1001n;
+  const replacements: [string, (center: FakeCenter) => void, readonly string[]][] = [
+    ['another cluster ID', ({ store }) => store.replaceStore(), []],
+    ['the same cluster ID', ({ store }) => store.replaceStore(sameCluster), [mailKey]],
+    [
+      'the same cluster ID and a higher revision',
+      ({ store }) => {
+        store.replaceStore(sameCluster);
+        for (let count = 0; count < 20; count += 1) store.putKey('other', 'x');
+      },
+      [mailKey],
+    ],
+  ];
+
+  it.each(replacements)('with %s changes no running value', async (_, replace, cachedKeys) => {
+    const center = centerWithHost();
+    const { client, hosts } = await start(center);
+    replace(center);
+    await center.clock.advance(30_000);
+    await client.config.whenLive();
+    const error = expect.stringContaining('keeps release 3, but a new one would start without it') as string;
+    expect([hosts, missingWarnings(center)]).toEqual([['smtp'], [error]]);
+    const status = (await firstValueFrom(client.config.status$)).get('mail');
+    expect(status).toEqual({ state: 'applied', release: '3', error, freshness: { kind: 'live' } });
+    const report = await client.kv.get(instanceKey({ env: 'dev', app: 'shop', instance: 'pod-1' }));
+    expect(decodeInstance(report?.text ?? '').namespaces.get('shop/mail')).toMatchObject({ error });
+
+    await client.close();
+    const cached = center.cache.states.get('config/dev/shop')?.entries.map(({ key }) => key);
+    expect(cached).toEqual(cachedKeys);
+  });
+
+  it.each(replacements)('with %s changes no value of a start from the cache', async (_, replace) => {
+    const center = centerWithHost();
+    await (await start(center)).client.close();
+    center.store.partition();
+    const { hosts } = await start(center);
+    replace(center);
+    center.store.heal();
+    await center.clock.advance(30_000);
+    expect([hosts, missingWarnings(center).length]).toEqual([['smtp'], 1]);
+  });
+
+  it('changes no value if it denies the watch at first', async () => {
+    const center = centerWithHost();
+    const { hosts } = await start(center);
+    center.store.cutStreams(new UnauthorizedError('permission denied'));
+    center.store.replaceStore(sameCluster);
+    await center.clock.advance(40_000);
+    expect([hosts, missingWarnings(center).length]).toEqual([['smtp'], 1]);
+  });
+
+  it('is followed from its next release on, also into a purge', async () => {
+    const center = centerWithHost();
+    const { client, hosts } = await start(center);
+    center.store.replaceStore();
+    await center.clock.advance(3_000);
+    center.publish({ mail: { content: 'host: new' } });
+    await center.clock.settle();
+    expect((await firstValueFrom(client.config.status$)).get('mail')?.error).toBeUndefined();
+    center.remove(mailKey);
+    await center.clock.settle();
+    expect(hosts).toEqual(['smtp', 'new', 'localhost']);
+  });
+
+  it('is not assumed after a purge whose history was compacted', async () => {
+    const center = centerWithHost();
+    const { hosts } = await start(center);
+    center.store.cutStreams();
+    center.remove(mailKey);
+    center.store.compactTo(center.store.putKey('other', 'x'));
+    await center.clock.advance(3_000);
+    expect([hosts, missingWarnings(center)]).toEqual([['smtp', 'localhost'], []]);
+  });
+
+  it('is followed by a new start, which warns if its cache has a release', async () => {
+    const center = centerWithHost();
+    await (await start(center)).client.close();
+    center.store.replaceStore(sameCluster);
+    expect((await start(center)).hosts).toEqual(['localhost']);
+    expect(missingWarnings(center)).toEqual([expect.stringContaining('without the values of release 3')]);
+  });
+});
+
+describe('plain keys without permission', () => {
+  const denial = new UnauthorizedError('permission denied');
+
+  it('cause a warning, and continue after the grant', async () => {
+    const center = new FakeCenter();
+    center.store.putKey('flags/a', 'old');
+    const { config } = center.client();
+    const ref = await config.ref(
+      configClass({ name: 'Flags', keys: 'flags/', validate: (value) => ({ value }) }),
+    );
+    const seen: string[] = [];
+    config.value$('flags/a', { default: 'none' }).subscribe((value) => seen.push(value));
+    await center.clock.settle();
+    center.store.cutStreams(denial);
+    center.store.putKey('flags/a', 'new');
+    await center.clock.advance(1_000);
+    expect(center.warnings.map(({ code }) => code)).toEqual(['keys-unreadable', 'keys-unreadable']);
+    expect(ref.freshness.kind).toBe('stale');
+    await center.clock.advance(30_000);
+    expect([seen, ref.value, ref.freshness.kind]).toEqual([['old', 'new'], { a: 'new' }, 'live']);
+  });
+
+  it('complete when the client closes', async () => {
+    const center = new FakeCenter();
+    const client = center.client();
+    const subscription = client.config.value$('flags/a', { default: 'none' }).subscribe();
+    await center.clock.settle();
+    center.store.cutStreams(denial);
+    await center.clock.settle();
+    await client.close();
+    expect(subscription.closed).toBe(true);
+  });
+});
