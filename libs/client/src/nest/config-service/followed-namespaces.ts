@@ -8,12 +8,19 @@ import { missingNamespaceError } from './missing-namespace.js';
 
 type Classes = readonly ConfigClassRef<object>[];
 
+/** The key of namespaces that ConfigService reads in addition to those of the config classes. */
+export const addedNamespaces = Symbol.for('@conclave/client/nest/added-namespaces');
+
+interface FollowedOptions extends ConclaveModuleOptions, LiveSourceOption {
+  readonly [addedNamespaces]?: readonly string[];
+}
+
 /** Decides which namespaces of one connection ConfigService reads. */
 export class FollowedNamespaces {
   constructor(
     private readonly values: LiveValues,
     private readonly client: ConclaveClient,
-    private readonly options: ConclaveModuleOptions & LiveSourceOption,
+    private readonly options: FollowedOptions,
   ) {}
 
   /**
@@ -25,7 +32,10 @@ export class FollowedNamespaces {
   async start(classes: Classes): Promise<void> {
     const { values, client, options } = this;
     if (options.configService === false) return;
-    const named = [...(options.configService?.namespaces ?? []), ...(options[liveSource]?.namespaces ?? [])];
+    const named = [
+      ...(options.configService?.namespaces ?? options[addedNamespaces] ?? []),
+      ...(options[liveSource]?.namespaces ?? []),
+    ];
     const loaded = values.loadedFor(client);
     if (named.length + loaded.length === 0) return;
     values.shareLoaded(client);

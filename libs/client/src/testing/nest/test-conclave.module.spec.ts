@@ -89,6 +89,29 @@ describe('TestConclaveModule', () => {
     await module.close();
   });
 
+  it('gives ConfigService the namespaces of classes, and warns of a variable that is not live', async () => {
+    const warnings: string[] = [];
+    const imports = [
+      ConclaveModule.forRoot({
+        liveVariables: ['GREETING'],
+        onWarning: ({ message }) => warnings.push(message),
+      }),
+      TestConclaveModule.with({ config: { env: { GREETING: 'hello', DB_HOST: 'db', REGION: 'eu' } } }),
+      PaymentsModule,
+    ];
+    const module = await (await Test.createTestingModule({ imports }).compile()).init();
+    const env = { GREETING: 'hi', DB_HOST: 'other', REGION: 'eu' };
+    await module.get(TestConclave).publishAll({ billing: { 'retry.max': 7 }, env });
+    const { service } = module.get(Payments);
+    expect(['retry.max', 'GREETING', 'DB_HOST'].map((path) => service.get<unknown>(path))).toEqual([
+      7,
+      'hi',
+      'other',
+    ]);
+    expect(warnings).toEqual([expect.stringContaining('has changed DB_HOST, which')]);
+    await module.close();
+  });
+
   it('takes locks and leads without a server', async () => {
     const { module, payments, conclave } = await start({ config: { billing: { 'retry.max': 4 } } });
     expect(await payments.pay(10)).toBe(40);

@@ -1,12 +1,14 @@
 import { type ScopeKind } from '@conclave/config-model';
 import { type DynamicModule, Module } from '@nestjs/common';
+import { addedNamespaces } from '../../nest/config-service/followed-namespaces.js';
 import { ConclaveModule } from '../../nest/module/conclave.module.js';
 import { Connections } from '../../nest/module/connections.js';
 import { registrationProvider, type Replacement, standIn } from '../../nest/module/registrations.js';
 import { defaultConnection } from '../../nest/module/tokens.js';
 import { applicationOf } from '../../nest/shutdown/application.js';
 import { type FakeConclave, fakeConclave } from '../fake-conclave.js';
-import { attachCronRunner, TestConclave } from './test-conclave.js';
+import { warnOfStartupVariables } from './startup-variables.js';
+import { attachCronRunner, attachPublishListener, TestConclave } from './test-conclave.js';
 import { type TestValues } from './test-documents.js';
 
 export interface TestConclaveOptions {
@@ -66,9 +68,18 @@ export class TestConclaveModule {
     const control = new TestConclave(fake, app, env);
     const replacement: Replacement = async (own) => {
       if (Object.keys(config).length > 0) await control.publishAll(config);
-      const { configService = { namespaces: Object.keys(config) }, migrateFrom: _migrateFrom, ...kept } = own;
+      attachPublishListener(control, warnOfStartupVariables(own, { app, env }));
+      const { migrateFrom: _migrateFrom, ...kept } = own;
       const scope = options.scope ?? own.scope ?? 'global';
-      return { ...kept, ...fake.connection, app, env, scope, configService, cache: false };
+      return {
+        ...kept,
+        ...fake.connection,
+        app,
+        env,
+        scope,
+        [addedNamespaces]: Object.keys(config),
+        cache: false,
+      };
     };
     const connection = ConclaveModule.forRootAsync({
       name,

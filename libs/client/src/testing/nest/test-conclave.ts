@@ -11,6 +11,7 @@ import { InvalidArgumentError } from '../../base/errors.js';
 import { type ConclaveClient } from '../../client.js';
 import { op } from '../../kv/operations.js';
 import { type FakeConclave } from '../fake-conclave.js';
+import { type PublishListener } from './startup-variables.js';
 import { documentOf, type TestValues, withChanges } from './test-documents.js';
 
 type CronRunner = (job: string) => Promise<unknown>;
@@ -20,6 +21,12 @@ const cronRunners = new WeakMap<TestConclave, CronRunner>();
 /** Connects `fireCron` to an application. It is no member, so that it stays out of the public API. */
 export function attachCronRunner(control: TestConclave, runner: CronRunner): void {
   cronRunners.set(control, runner);
+}
+
+const publishListeners = new WeakMap<TestConclave, PublishListener>();
+
+export function attachPublishListener(control: TestConclave, listener: PublishListener): void {
+  publishListeners.set(control, listener);
 }
 
 /** Lets a test control the store of its application: `module.get(TestConclave)`. */
@@ -77,7 +84,9 @@ export class TestConclave {
   private next(namespace: string, changes: TestValues): PublishedDocument {
     const ref: NamespaceRef = namespace.includes('/') ? parseRef(namespace) : { app: this.app, namespace };
     const name = formatRef(ref);
-    const values = withChanges(this.values.get(name) ?? new Map(), changes, namespace);
+    const before = this.values.get(name) ?? new Map<string, ConfigValue>();
+    const values = withChanges(before, changes, namespace);
+    publishListeners.get(this)?.(name, before, values);
     const basedOn = this.releases.get(name) ?? 0n;
     this.values.set(name, values);
     this.releases.set(name, basedOn + 1n);
