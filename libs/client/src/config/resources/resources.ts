@@ -152,6 +152,7 @@ export class Resources {
       const attempt = (): ReturnType<ResourceCandidate['try']> => {
         // An error can quote a secret of the candidate.
         this.context.secrets.remember([view], 'candidate');
+        this.context.secrets.rememberValue(options.name, config, 'candidate');
         return tryEntry(entry, config);
       };
       return [{ name: options.name, try: attempt }];

@@ -114,7 +114,14 @@ export class ClassRefs {
     source: RefSource,
     start: { readonly value: C; readonly view: DocumentView },
   ): LiveConfigRef<C> {
-    const ref = new LiveConfigRef(definition, this.surroundings(), source, start.value, start.view);
+    const ref = new LiveConfigRef(
+      definition,
+      this.surroundings(),
+      source,
+      this.context.secrets,
+      start.value,
+      start.view,
+    );
     if (ref.notice !== undefined)
       this.context.warn({ code: 'text-not-converted', namespace: start.view.namespace, message: ref.notice });
     const refs = this.adopting.get(name) ?? new Set<AnyRef>();

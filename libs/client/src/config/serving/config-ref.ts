@@ -12,6 +12,7 @@ import {
 import { type RegisteredClass } from '../admitting/admission-state.js';
 import { type ConfigClassDefinition, type ConfigValidation } from '../model/config-class.js';
 import { type ConfigFreshness, type DocumentView } from '../model/document-view.js';
+import { type KnownSecrets } from '../model/known-secrets.js';
 import { fingerprintOfPart, keysThatDiffer, valuesDiffer } from '../values/converted-values.js';
 import { isSameFingerprint } from '../values/fingerprint.js';
 import { newlyUnconverted, unconvertedNotice } from '../values/unconverted-text.js';
@@ -71,10 +72,12 @@ export class LiveConfigRef<C extends object> implements ConfigRef<C>, Registered
     readonly definition: ConfigClassDefinition<C>,
     private readonly surroundings: ValueFallbacks & Holder,
     private readonly source: RefSource,
+    private readonly secrets: KnownSecrets,
     value: C,
     public view: DocumentView,
   ) {
     this.current = frozenValue(value);
+    secrets.rememberValue(definition.name, value, 'applied');
     this.changes$ = heldWhileSubscribed(surroundings, this.changes.asObservable());
   }
 
@@ -127,6 +130,7 @@ export class LiveConfigRef<C extends object> implements ConfigRef<C>, Registered
     if (!valuesDiffer(previous, current)) return undefined;
     const changedKeys = keysThatDiffer(previous, current);
     this.current = current;
+    this.secrets.rememberValue(this.name, current, 'applied');
     this.observed = undefined;
     const change: ConfigChange<C> = { previous, current, changedKeys, revision: view.revision, cause };
     return () => this.changes.next(change);

@@ -9,7 +9,7 @@ import { type Mismatch } from './instance-conversion.js';
 import { transformer } from './nested-classes.js';
 import { documentPath } from './property-path.js';
 import { transformInputs } from './transform-inputs.js';
-import { warnOfInferredType } from './type-warnings.js';
+import { warnOfInferredType, warnOfNestedKeys } from './type-warnings.js';
 import { attempt } from './validation-attempt.js';
 import { rulesOf } from './validation-rules.js';
 
@@ -53,6 +53,7 @@ export function validateDecorated(
     const { owner, name } = path.at(-1)!;
     warnOfInferredType(owner!, name, type, typeof value);
   }
+  warnOfNestedKeys(instance);
   declareInputs(instance, transformInputs(instance, plain, transformer().plainToInstance));
   const value = frozenAndDiscreet(instance, parsed);
   noteUnconverted(

@@ -1,4 +1,5 @@
 import { inspect } from 'node:util';
+import { declareSecrets } from '../../config/model/known-secrets.js';
 import { secretsOf } from './secrets.js';
 import { isInstanceOfClass } from './declared-types.js';
 
@@ -28,6 +29,7 @@ function freeze(value: unknown): void {
 function discreet<C extends object>(instance: C): C {
   const secrets = secretsOf(Object.getPrototypeOf(instance) as object);
   if (secrets.size === 0) return instance;
+  declareSecrets(instance, secrets);
   const shown = (): object => {
     const hidden = [...secrets].filter((name) => name in instance).map((name) => [name, redacted]);
     const copy = Object.create(Object.getPrototypeOf(instance) as object) as object;

@@ -1,9 +1,9 @@
-import { Equals, IsInt, Max, MaxLength } from 'class-validator';
+import { Equals, IsInt, Max, MaxLength, ValidateNested } from 'class-validator';
 import { describe, expect, it } from 'vitest';
 import { configClass, type ConfigClassRef } from '../../config/model/config-class.js';
 import { sealSecret } from '../../config/model/secret-keys.js';
 import { FakeCenter } from '../../config/testing/fake-center.js';
-import { ConfigClass, ConfigKey } from './decorators.js';
+import { ConfigClass, ConfigKey, Secret } from './decorators.js';
 
 const key = Buffer.alloc(32, 7);
 const namespace = 'billing';
@@ -83,5 +83,39 @@ describe('violations of a class that reads an encrypted value', () => {
     expect(await reported(Parsed, '{"pw":"planted"}', 'retry.max: 99')).toMatch(
       /retry\.max: must not be greater than 10.* 99/,
     );
+  });
+});
+
+describe('a secret property that is not encrypted', () => {
+  class Login {
+    @Secret() password: string = '';
+  }
+
+  @ConfigClass({ namespace })
+  class Search {
+    @ConfigKey('token', { env: 'TOKEN' }) @Secret() token!: string;
+    @ConfigKey('url', { parse: (text) => new URL(String(text)) }) @Secret() url!: URL;
+    @ValidateNested() login: Login = new Login();
+  }
+
+  it.each<[string, (value: Search) => string]>([
+    ['a variable', ({ token }) => token],
+    ['a parser', ({ url }) => url.password],
+    ['a later release of a nested class', ({ login }) => login.password],
+  ])("is removed from a handler's error if it comes from %s", async (_, secretOf) => {
+    const center = new FakeCenter();
+    const publish = (password: string): bigint =>
+      center.publish({ billing: { content: `url: "https://u:Wm4pX8@h"\nlogin: { password: ${password} }` } });
+    publish('Kc3rT6');
+    const client = center.client({ environment: { TOKEN: 'Zq7vK2' } });
+    const ref = await client.config.ref(Search);
+    client.config.onChange(ref, ({ current }) => {
+      throw new Error(`cannot use ${secretOf(current)}`);
+    });
+    publish('Jd9sY5');
+    await center.clock.advance(1_000);
+    expect(center.warnings.map(({ code }) => code)).toEqual(['handler-failed']);
+    expect(center.warnings[0]?.message).not.toContain(secretOf(ref.value));
+    await client.close();
   });
 });

@@ -1,5 +1,6 @@
+import { objectsIn } from '../../config/values/objects-in.js';
 import { logger } from '../module/logger.js';
-import { defaultsOf, isPlain } from './declared-types.js';
+import { defaultsOf, isInstanceOfClass, isPlain } from './declared-types.js';
 import { keysOf } from './property-options.js';
 import { secretsOf } from './secrets.js';
 import { rulesOf } from './validation-rules.js';
@@ -41,9 +42,26 @@ export function warnOfInferredType(prototype: object, name: string, inferred: st
   );
 }
 
+/** Warns of each `@ConfigKey` in a nested class. Applying it would change the values of existing applications. */
+export function warnOfNestedKeys(value: object): void {
+  for (const nested of objectsIn(value).keys()) {
+    if (nested === value || !isInstanceOfClass(nested)) continue;
+    const prototype = Object.getPrototypeOf(nested) as object;
+    for (const [name, { path, ...options }] of keysOf(prototype)) {
+      if (path === name && Object.keys(options).length === 0) continue;
+      warnOnce(
+        prototype,
+        name,
+        `is in a nested class, so its @ConfigKey is ignored and it reads the key '${name}'; move the property to the outer class, with its full path (nested-config-key)`,
+      );
+    }
+  }
+}
+
 function warnOnce(prototype: object, name: string, message: string): void {
   const names = warned.get(prototype) ?? new Set();
-  if (names.has(name)) return;
-  warned.set(prototype, new Set([...names, name]));
+  const key = `${name} ${message}`;
+  if (names.has(key)) return;
+  warned.set(prototype, new Set([...names, key]));
   logger.warn(`${prototype.constructor.name}.${name} ${message}`);
 }
