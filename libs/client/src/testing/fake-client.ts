@@ -1,6 +1,4 @@
-import { of } from 'rxjs';
 import { type BackoffOptions } from '../base/backoff.js';
-import { type ConnectionState } from '../base/connection-state.js';
 import { type Host, type ClientWarning } from '../base/host.js';
 import { type Clock, type Runtime } from '../base/runtime.js';
 import { StoreClient } from '../client.js';
@@ -8,12 +6,14 @@ import { type MigrationOptions } from '../index.js';
 import { type ConfigOptions } from '../config/model/config-options.js';
 import { FakeStore } from '../memory/fake-store.js';
 import { type ClientNetwork } from '../remote/client-network.js';
+import { FakeConnection } from './fake-connection.js';
 import { VirtualClock } from './virtual-clock.js';
 
 /** A store in memory, its clock, and clients of it. */
 export class FakeWorld {
   readonly clock = new VirtualClock();
   readonly store = new FakeStore(this.clock);
+  readonly connection = new FakeConnection(this.store, this.clock);
   /** All warnings of the clients. */
   readonly warnings: ClientWarning[] = [];
   /** The exit codes with which clients have ended their process. */
@@ -40,19 +40,7 @@ export class FakeWorld {
       exit: (code) => this.exits.push(code),
     };
     const backoff: BackoffOptions = { baseMs: 100, maxMs: 1_000, jitter: 'full' };
-    const connected: ConnectionState = {
-      kind: 'connected',
-      endpoint: 'memory',
-      clusterId: 0x1001n,
-      revision: 1n,
-      raftTerm: 2n,
-    };
-    const network = {
-      connection$: of(connected),
-      time: this.time,
-      ready: () => Promise.resolve(),
-      close: () => undefined,
-    };
+    const network = { ...this.connection.network(), time: this.time };
     return new StoreClient(this.store, runtime, backoff, keyPrefix, network, host, config, scoping);
   }
 }

@@ -74,6 +74,31 @@ describe('fakeConclave', () => {
     expect(seen).toEqual([2n]);
   });
 
+  it.each(['both', 'requests', 'answers'] as const)(
+    'suspends the connection and makes states stale after 13 s of a partition of %s, until it heals',
+    async (direction) => {
+      const conclave = fakeConclave();
+      const client = conclave.client();
+      const connection: string[] = [];
+      const freshness: string[] = [];
+      client.connection$.subscribe(({ kind }) => connection.push(kind));
+      client.watch.state('a').subscribe((view) => freshness.push(view.freshness.kind));
+      await conclave.settle();
+      conclave.partition(direction);
+      await conclave.advance('12s');
+      expect([connection, freshness]).toEqual([['connected'], ['live']]);
+      await conclave.advance('1m');
+      const ready = client.ready().then(() => connection.at(-1));
+      await conclave.settle();
+      conclave.heal();
+      await conclave.advance('1s');
+      await client.close();
+      expect(await ready).toBe('connected');
+      expect(connection).toEqual(['connected', 'suspended', 'connected', 'closed']);
+      expect(freshness).toEqual(['live', 'stale', 'live']);
+    },
+  );
+
   it('a new leader gives every lease its whole time again, and watches go on', async () => {
     const conclave = fakeConclave();
     const client = conclave.client();

@@ -51,7 +51,8 @@ export interface FakeConclave {
    */
   expireLease(id: LeaseId): Promise<void>;
   /**
-   * Simulates a network partition until {@link heal}. Clients notice it only when a response is overdue.
+   * Simulates a network partition until {@link heal}. Clients notice it only when a response is overdue. After 13 s,
+   * as with the default keepalive, `connection$` emits `suspended`, and states and configuration become stale.
    *
    * - `requests`: their requests are lost.
    * - `answers`: their requests are applied, but the responses are lost.
@@ -151,11 +152,11 @@ class InMemoryConclave implements FakeConclave {
   }
 
   partition(direction: PartitionDirection = 'both'): void {
-    this.world.store.partition(direction);
+    this.world.connection.partition(direction);
   }
 
   heal(): void {
-    this.world.store.heal();
+    this.world.connection.heal();
   }
 
   moveLeader(): void {
