@@ -265,6 +265,7 @@ export class StoreClient implements ConclaveClient {
     readonly phase: ApplicationPhase;
     readonly time: StoreTime;
     readonly drained: Stop;
+    readonly replaced$: KvStore['replaced$'];
   };
   /** `config`, with the members that only the client calls. */
   private readonly configs: ClientConfigs;
@@ -359,6 +360,7 @@ export class StoreClient implements ConclaveClient {
     return {
       ...access.absolute,
       leases: access.leases,
+      replaced$: access.replaced$,
       userTxn: () => this.kv.txn(),
       scopes,
       log,

@@ -20,6 +20,7 @@ export {
   type LockWarning,
   type JobWarning,
   type OptionWarning,
+  type RegistrationWarning,
   type ScopeWarning,
   type SemaphoreWarning,
   type WatchWarning,

@@ -17,6 +17,7 @@ export class StoreAccess {
   readonly kv: Kv;
   readonly watches: Watches;
   readonly leases: ClientLeases;
+  readonly replaced$: KvStore['replaced$'];
   /** These names are the full names of the keys in the store. */
   readonly absolute: { readonly kv: Kv; readonly watches: Watches };
 
@@ -33,6 +34,7 @@ export class StoreAccess {
     this.kv = new Kv(store, names);
     this.watches = new Watches(store, names, runtime, backoff, host, closed);
     this.leases = new ClientLeases(store, names, runtime.clock, host);
+    this.replaced$ = store.replaced$;
     this.absolute = {
       kv: new Kv(store, absolute),
       watches: new Watches(store, absolute, runtime, backoff, host, closed),

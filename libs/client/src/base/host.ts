@@ -20,6 +20,7 @@ export type ClientWarning =
   | LeaderWarning
   | LockWarning
   | OptionWarning
+  | RegistrationWarning
   | ScopeWarning
   | SemaphoreWarning;
 
@@ -52,6 +53,8 @@ export interface ConnectionWarning {
     | 'too-many-pings'
     /** No member is reachable. It is reported once per outage. */
     | 'store-away'
+    /** The revision of the store has fallen, so writes are lost and fencing tokens repeat. */
+    | 'store-went-back'
     /** `ConclaveModule` has no URL, and uses local values. */
     | 'started-without-url'
     /** A test connects through `CONCLAVE_URL`. */
@@ -105,6 +108,14 @@ export interface OptionWarning {
   readonly place: string;
   /** A nested option has its path, such as `retry.base`. */
   readonly option: string;
+}
+
+/** The store has rejected a write of a service registration, which keeps retrying. */
+export interface RegistrationWarning {
+  readonly code: 'registration-failed';
+  readonly message: string;
+  /** The name of the service. */
+  readonly name: string;
 }
 
 /** A client has an environment but no scope, so its locks and elections are shared with other environments. */

@@ -117,7 +117,7 @@ export interface KvStore {
   watch(observer: StreamObserver<etcdserverpb.WatchResponse>): RequestStream<etcdserverpb.WatchRequest>;
   /**
    * Opens one watch, which may share a stream with others. The observer receives only the responses for this watch,
-   * `created` first. The store assigns the ID. Absent if every watch needs its own stream.
+   * `created` first. If the store was replaced, `replaced$` emits before that. The store assigns the ID. Absent if every watch needs its own stream.
    */
   watchRange?(
     request: etcdserverpb.WatchCreateRequest,

@@ -20,6 +20,7 @@ import { method } from './connection/method.js';
 import { RangeStreams } from './connection/range-streams.js';
 import { RemoteStream } from './connection/remote-stream.js';
 import { RenewalStreams } from './connection/renewal-streams.js';
+import { RevisionCheck } from './connection/revision-check.js';
 import { WatchStreams } from './connection/watch-streams.js';
 
 export interface RemoteKvStoreOptions {
@@ -81,6 +82,7 @@ const methods = {
 /** The store that the members of a cluster serve. */
 export class RemoteKvStore implements KvStore {
   readonly replaced$: Observable<StoreReplacement>;
+  readonly revisionCheck: RevisionCheck;
   private readonly streamMetadata: Metadata;
   private readonly rangeStreams: RangeStreams;
   private readonly watchStreams: WatchStreams;
@@ -93,6 +95,9 @@ export class RemoteKvStore implements KvStore {
     private readonly options: RemoteKvStoreOptions,
   ) {
     this.replaced$ = connection.identity.replaced$;
+    this.revisionCheck = new RevisionCheck(connection, () =>
+      this.mustAnswer(methods.readTxn, linearizable(pb.TxnRequest.create()), undefined),
+    );
     this.streamMetadata = options.requireLeader ? { hasleader: 'true' } : {};
     this.rangeStreams = new RangeStreams(connection, tokens);
     this.watchStreams = new WatchStreams(
@@ -182,9 +187,11 @@ export class RemoteKvStore implements KvStore {
   }
 
   watchRange(request: pb.WatchCreateRequest, observer: StreamObserver<pb.WatchResponse>): OpenWatch {
-    if (!this.tokens.areUsed) return this.watchStreams.watch(request, observer);
-    const denied = this.examined(observer);
-    return denied.observe(this.watchStreams.watch(request, denied));
+    return this.revisionCheck.watch(observer, (checked) => {
+      if (!this.tokens.areUsed) return this.watchStreams.watch(request, checked);
+      const denied = this.examined(checked);
+      return denied.observe(this.watchStreams.watch(request, denied));
+    });
   }
 
   leaseKeepAlive(

@@ -133,7 +133,8 @@ export function remoteNetwork(
   });
   connection.state$.subscribe(({ kind }) => {
     const link = connection.current();
-    if (kind === 'connected' && link !== undefined) void connection.introduce(link);
+    if (kind === 'connected' && link !== undefined)
+      void connection.introduce(link).then(() => store.revisionCheck.link(link));
   });
   const caller = new Caller(connection, {
     runtime,

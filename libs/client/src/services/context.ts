@@ -1,6 +1,7 @@
 import { type ChurnSet } from '../base/churn-map.js';
 import { type Backoff } from '../base/backoff.js';
 import { type Host } from '../base/host.js';
+import { type KvStore } from '../base/kv-store.js';
 import { type Clock, type Runtime } from '../base/runtime.js';
 import { type StoreTime } from '../base/store-time.js';
 import { type StopSignal } from '../base/stop.js';
@@ -20,6 +21,7 @@ export interface ServiceContext {
   readonly kv: Kv;
   readonly watches: Watches;
   readonly leases: Leases;
+  readonly replaced$: KvStore['replaced$'];
   readonly scopes: Scopes;
   readonly log: CoordinationLog;
   readonly clock: Clock;

@@ -3,18 +3,26 @@ import {
   distinctUntilChanged,
   type Observable,
   ReplaySubject,
+  retry,
   type Subscription,
 } from 'rxjs';
-import { pause } from '../base/cancellation.js';
+import { type Backoff } from '../base/backoff.js';
+import { pause, throwIfCancelled } from '../base/cancellation.js';
+import { asConclaveError } from '../base/error-mapping.js';
 import { ClosedError, isConclaveError, type LossReason } from '../base/errors.js';
 import { type Release } from '../base/process-hold.js';
+import { type Timer } from '../base/runtime.js';
 import { type Location } from '../concurrency/claims/scopes.js';
-import { compare, op } from '../kv/operations.js';
 import { type Lease } from '../lease/lease.js';
+import { delayed$ } from '../watch/delayed.js';
 import { type RevisionBatch } from '../watch/revision-batch.js';
 import { type ServiceContext } from './context.js';
+import { InstanceKey } from './instance-key.js';
 import { encodeInstance, type InstanceBody, instanceKey } from './instance.js';
 import { type Registration, type RegisterOptions, type RegistrationState } from './registration.js';
+
+/** The pause before a denied watch of the key is opened again. */
+const deniedRetryMs = 30_000;
 
 /** Why the key was lost, and whether to register again. */
 type End = { readonly again: boolean; readonly reason: LossReason };
@@ -28,20 +36,25 @@ export class LiveRegistration implements Registration {
   readonly state$: Observable<RegistrationState> = this.states.asObservable();
   private readonly stop = new AbortController();
   private readonly body: BehaviorSubject<InstanceBody>;
-  private readonly key: string;
+  private readonly key: InstanceKey;
   private lease: Lease | undefined;
   private health: Subscription | undefined;
   private writing: Promise<void> = Promise.resolve();
+  /** The delays between failed writes of changed data. */
+  private readonly backoff: Backoff;
+  private retryTimer: Timer | undefined;
+  private hasWarned = false;
   private leaving: Promise<void> | undefined;
   private readonly release: Release | undefined;
 
   constructor(
     private readonly context: ServiceContext,
-    service: Location,
+    private readonly service: Location,
     readonly id: string,
     private readonly options: RegisterOptions,
   ) {
-    this.key = instanceKey(service, id);
+    this.key = new InstanceKey(context.kv, instanceKey(service, id));
+    this.backoff = context.newBackoff();
     this.release = context.host.hold?.();
     const { address, metadata = {}, healthy$ } = options;
     this.body = new BehaviorSubject({ address, metadata, healthy: healthy$ === undefined });
@@ -58,7 +71,7 @@ export class LiveRegistration implements Registration {
     if (this.context.phase.current === 'stopping') this.leaveList();
     else this.context.phase.on('stopping', this.leaveList);
     try {
-      await this.write();
+      await this.write('first');
     } catch (error) {
       await this.deregister();
       throw error;
@@ -98,41 +111,71 @@ export class LiveRegistration implements Registration {
 
   private change(change: Partial<InstanceBody>): Promise<void> {
     this.body.next({ ...this.body.value, ...change });
+    return this.publish();
+  }
+
+  /** Writes the newest data. After a failure it rejects, and retries in the background. */
+  private publish(): Promise<void> {
     if (this.lease === undefined) return Promise.resolve();
     this.writing = this.writing.catch(() => undefined).then(() => this.overwrite());
     return this.writing;
   }
 
-  /**
-   * Writes the newest data, but only over this instance's own key. If the key is missing or belongs to
-   * another registration, nothing is written.
-   */
   private async overwrite(): Promise<void> {
     const { lease } = this;
+    this.retryTimer?.cancel();
     if (lease === undefined || this.stop.signal.aborted) return;
-    await this.context.kv
-      .txn()
-      .if(compare.lease(this.key).equals(lease.id))
-      .do(op.put(this.key, encodeInstance(this.body.value), { lease: lease.id }))
-      .commit();
+    try {
+      await this.key.update(encodeInstance(this.body.value), lease.id);
+    } catch (error) {
+      this.report(error);
+      this.retryTimer = this.context.clock.setTimer(this.backoff.next(), () => {
+        this.publish().catch(() => undefined);
+      });
+      throw error;
+    }
+    this.succeeded();
   }
 
-  private async write(): Promise<void> {
+  /** Writes the key under a new lease. False if another registration has taken it since this one was lost. */
+  private async write(attempt: 'first' | 'again'): Promise<boolean> {
     const lease = await this.context.leases.grant({
       ttl: this.options.ttl ?? '15s',
       signal: this.stop.signal,
     });
     const content = this.body.value;
     try {
-      await this.context.kv.put(this.key, encodeInstance(content), { lease: lease.id });
-    } catch (error) {
-      // The put may have been applied or not. Without its lease the key is gone in both cases.
-      await lease.revoke();
-      throw error;
+      if (attempt === 'first') await this.key.replace(encodeInstance(content), lease.id);
+      else if (!(await this.key.restore(encodeInstance(content), lease.id))) return false;
+      throwIfCancelled(this.stop.signal);
+      this.lease = lease;
+    } finally {
+      // A failed write may have been applied or not. Without its lease the key is gone in both cases.
+      if (this.lease !== lease) await lease.revoke();
     }
-    this.lease = lease;
+    this.succeeded();
     this.states.next({ kind: 'registered' });
-    if (this.body.value !== content) await this.change({});
+    if (this.body.value !== content) await this.publish().catch(() => undefined);
+    return true;
+  }
+
+  private succeeded(): void {
+    this.backoff.reset();
+    this.hasWarned = false;
+  }
+
+  /** Warns once of a failure that a retry alone does not fix. Outages and lost leases are reported elsewhere. */
+  private report(caught: unknown): void {
+    const { retryable, code, message } = asConclaveError(caught);
+    const isTransient = retryable || code === 'maybe-applied' || code === 'lease-not-found';
+    if (isTransient || this.hasWarned || this.stop.signal.aborted) return;
+    this.hasWarned = true;
+    const { name } = this.service;
+    this.context.host.warn({
+      code: 'registration-failed',
+      name,
+      message: `instance '${this.id}' of service '${name}' could not publish its data (${message}); it keeps retrying, and needs read and write permission for ${this.key.name}`,
+    });
   }
 
   /**
@@ -140,7 +183,6 @@ export class LiveRegistration implements Registration {
    * written again.
    */
   private async stay(): Promise<void> {
-    const { clock, newBackoff } = this.context;
     while (!this.stop.signal.aborted) {
       const end = await this.ended();
       if (this.stop.signal.aborted) return;
@@ -148,10 +190,20 @@ export class LiveRegistration implements Registration {
       this.lease = undefined;
       this.states.next({ kind: 'lost', reason: end.reason });
       if (!end.again) return void this.deregister();
-      const backoff = newBackoff();
-      while (!this.stop.signal.aborted && this.lease === undefined) {
-        await pause(clock, backoff.next(), this.stop.signal).catch(() => undefined);
-        if (!this.stop.signal.aborted) await this.write().catch(() => undefined);
+      await this.registerAgain();
+    }
+  }
+
+  private async registerAgain(): Promise<void> {
+    const backoff = this.context.newBackoff();
+    while (!this.stop.signal.aborted && this.lease === undefined) {
+      try {
+        await pause(this.context.clock, backoff.next(), this.stop.signal);
+        if (await this.write('again')) return;
+        this.states.next({ kind: 'lost', reason: 'revoked' });
+        await this.deregister();
+      } catch (error) {
+        this.report(error);
       }
     }
   }
@@ -168,14 +220,15 @@ export class LiveRegistration implements Registration {
       };
       const onStop = (): void => finish({ again: false, reason: 'closed' });
       const onLost = (): void => finish({ again: true, reason: lossOf(lease) });
-      const watch = this.context.watches.events(this.key, { initial: true }).subscribe({
-        next: (batch) => {
+      // Without permission to watch the key, only the end of the lease reveals its loss.
+      const watch = this.context.watches
+        .events(this.key.name, { initial: true })
+        .pipe(retry({ delay: () => delayed$(this.context.clock, deniedRetryMs) }))
+        .subscribe((batch) => {
+          this.key.hasBeenRead = true;
           const end = endToldBy(batch, lease);
           if (end !== undefined) finish(end);
-        },
-        // Without permission to watch the key, only the end of the lease reveals its loss.
-        error: () => undefined,
-      });
+        });
       lease.signal.addEventListener('abort', onLost, { once: true });
       this.stop.signal.addEventListener('abort', onStop, { once: true });
       if (!lease.isAlive()) onLost();
@@ -188,6 +241,7 @@ export class LiveRegistration implements Registration {
     this.context.phase.off('stopping', this.leaveList);
     this.health?.unsubscribe();
     await this.writing.catch(() => undefined);
+    this.retryTimer?.cancel();
     await this.lease?.revoke();
     this.states.complete();
     this.release?.();

@@ -25,14 +25,14 @@ export type RegistrationState =
   | { readonly kind: 'registered' }
   | { readonly kind: 'lost'; readonly reason: LossReason };
 
-/** One registered instance of a service. It registers again when its lease or its key is lost. */
+/** One registered instance of a service. It registers again when its lease or its key is lost, unless another registration has taken its id. */
 export interface Registration extends AsyncDisposable {
   /** Emits the newest state on subscription. Completes when the registration has ended permanently. */
   readonly state$: Observable<RegistrationState>;
   readonly id: string;
   /**
-   * Changes the published data. @throws ConclaveError (rejects) if the store rejects the write; the data is then
-   * published with the next change.
+   * Changes the published data. @throws ConclaveError (rejects) if the write fails; it is then retried in the
+   * background until the latest data is published.
    */
   update(change: {
     readonly address?: string;

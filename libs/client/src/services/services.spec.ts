@@ -1,5 +1,9 @@
+import { protocolErrors } from '@conclave/protocol';
 import { BehaviorSubject } from 'rxjs';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
+import { toConclaveError } from '../base/error-mapping.js';
+import { type ConclaveError, MaybeAppliedError } from '../base/errors.js';
+import { TransportError } from '../base/transport.js';
 import { type StoreClient } from '../client.js';
 import { FakeWorld } from '../testing/fake-client.js';
 import { outcomeOf } from '../testing/outcome.js';
@@ -21,6 +25,11 @@ function statesOf(registration: Registration): string[] {
     complete: () => states.push('over'),
   });
   return states;
+}
+
+function denial(): ConclaveError {
+  const { code, message } = protocolErrors.PermissionDenied;
+  return toConclaveError(new TransportError(code, message, true));
 }
 
 describe('services', () => {
@@ -128,6 +137,80 @@ describe('services', () => {
     await former.deregister();
     expect((await client.kv.get('services/s/a'))?.json()).toMatchObject({ address: 'later' });
     await expect(former.update({ address: 'z' })).rejects.toMatchObject({ code: 'closed' });
+  });
+
+  it('publishes its latest health after an outage that its lease survives', async () => {
+    const world = new FakeWorld();
+    const healthy$ = new BehaviorSubject(true);
+    const client = world.client();
+    const states = statesOf(
+      await client.services.register('s', { id: 'a', address: 'x', ttl: '1m', healthy$ }),
+    );
+    world.store.partition();
+    healthy$.next(false);
+    await world.clock.advance(7_000);
+    world.store.heal();
+    await world.clock.advance(6_000);
+    expect((await client.kv.get('services/s/a'))?.json()).toMatchObject({ healthy: false });
+    expect([states, world.warnings]).toEqual([['registered'], []]);
+  });
+
+  it('keeps its latest data if a write with an unknown outcome arrives after a later one', async () => {
+    const world = new FakeWorld();
+    const client = world.client();
+    const registration = await client.services.register('s', { id: 'a', address: 'x' });
+    const txn = vi.spyOn(world.store, 'txn').mockRejectedValueOnce(new MaybeAppliedError('lost'));
+    await expect(registration.update({ address: 'late' })).rejects.toMatchObject({ code: 'maybe-applied' });
+    await registration.update({ address: 'latest' });
+    await world.store.txn(txn.mock.calls[0][0]);
+    expect((await client.kv.get('services/s/a'))?.json()).toMatchObject({ address: 'latest' });
+  });
+
+  it('warns once of denied writes, and publishes after the grant', async () => {
+    const world = new FakeWorld();
+    const healthy$ = new BehaviorSubject(true);
+    const client = world.client();
+    await client.services.register('s', { id: 'a', address: 'x', healthy$ });
+    const txn = vi.spyOn(world.store, 'txn').mockRejectedValue(denial());
+    healthy$.next(false);
+    await world.clock.advance(10_000);
+    txn.mockRestore();
+    await world.clock.advance(1_000);
+    expect(world.warnings).toMatchObject([{ code: 'registration-failed', name: 's' }]);
+    expect((await client.kv.get('services/s/a'))?.json()).toMatchObject({ healthy: false });
+  });
+
+  it('ends instead of replacing a successor that registered while it was cut off', async () => {
+    const world = new FakeWorld();
+    const states = statesOf(await world.client().services.register('s', { id: 'a', address: 'x' }));
+    world.store.partition();
+    await world.clock.advance(20_000);
+    const revision = world.store.putKey('services/s/a', 'successor');
+    world.store.heal();
+    await world.clock.advance(10_000);
+    expect(states).toEqual(['registered', 'lease-expired-local', 'revoked', 'over']);
+    expect([world.store.revision, world.store.liveLeases]).toEqual([revision, []]);
+  });
+
+  it('registers again over its own key from a write with an unknown outcome', async () => {
+    const world = new FakeWorld();
+    const states = statesOf(await world.client().services.register('s', { id: 'a', address: 'x' }));
+    await world.clock.settle();
+    world.store.dropAnswers('txn');
+    world.store.refuse('leaseRevoke', 2);
+    world.store.deleteKey('services/s/a');
+    await world.clock.advance(1_000);
+    expect(states).toEqual(['registered', 'key-deleted', 'registered']);
+  });
+
+  it('registers again without permission to read its key', async () => {
+    const world = new FakeWorld();
+    vi.spyOn(world.store, 'range').mockRejectedValue(denial());
+    vi.spyOn(world.store, 'txn').mockRejectedValue(denial());
+    const states = statesOf(await world.client().services.register('s', { id: 'a', address: 'x' }));
+    world.store.expireLease(world.store.liveLeases[0]);
+    await world.clock.advance(6_000);
+    expect([states.at(-1), states.length, world.store.keys()]).toEqual(['registered', 3, ['services/s/a']]);
   });
 
   it('is not taken for lost by a compaction', async () => {

@@ -24,6 +24,8 @@ const pageSize = 500;
  */
 export class TopicReader {
   private position = 0n;
+  /** False until the store has given the start position, unless the caller has. */
+  private hasPosition: boolean;
   private isAtBeginning: boolean;
   private readonly stop = new AbortController();
 
@@ -34,10 +36,16 @@ export class TopicReader {
     private readonly after: Cursor | 'beginning' | undefined,
     private readonly subscriber: Subscriber<Message>,
   ) {
+    this.hasPosition = typeof after === 'bigint';
     this.isAtBeginning = after === 'beginning';
   }
 
   begin(): void {
+    this.subscriber.add(
+      this.context.replaced$.subscribe(() => {
+        if (this.hasPosition) this.subscriber.error(this.foreignCursor());
+      }),
+    );
     this.run().catch((error: unknown) => {
       if (this.stop.signal.aborted) return;
       if (asConclaveError(error).code === 'closed') this.subscriber.complete();
@@ -72,6 +80,7 @@ export class TopicReader {
     const result = await this.read(() => this.context.kv.txn().do(op.get(this.keys.floor)).commit());
     const isBeginning = this.after === 'beginning';
     this.position = isBeginning ? floorOf(rangeResult(result, 0)[0]) : result.revision;
+    this.hasPosition = true;
     return isBeginning ? undefined : result.revision;
   }
 
@@ -149,8 +158,7 @@ export class TopicReader {
       filter((batch) => batch.cause !== 'change'),
       takeUntil(aborted$(this.stop.signal)),
     );
-    const gap = await firstValueFrom(gap$, { defaultValue: undefined });
-    if (gap?.cause === 'store-replaced') throw this.foreignCursor();
+    await firstValueFrom(gap$, { defaultValue: undefined });
   }
 
   private foreignCursor(): StoreReplacedError {

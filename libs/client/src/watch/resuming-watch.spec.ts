@@ -78,6 +78,8 @@ interface Script {
   streams: (Observable<pb.WatchResponse> | string)[];
   /** The lists that the source returns, one per call of `list`. */
   lists?: (Observable<Listing> | string)[];
+  /** The times at which the store reports its replacement, as a marble diagram. */
+  replaced?: string;
   responses?: Record<string, pb.WatchResponse>;
   listings?: Record<string, Listing>;
   errors?: { stream?: ConclaveError; list?: ConclaveError };
@@ -104,6 +106,7 @@ function run(script: Script): { told: string[]; asked: string[] } {
       typeof list === 'string' ? cold(list, script.listings, script.errors?.list ?? unavailable) : list,
     );
     const source: WatchSource = {
+      replaced: () => cold(script.replaced ?? '-', { r: undefined }),
       open: (from) => {
         asked.push(`${scheduler.now()} open ${from}`);
         return streams.shift() ?? throwError(() => new Error('no stream is left in the script'));
@@ -276,57 +279,60 @@ describe('resuming watch', () => {
     ]);
   });
 
-  it('tells a store with another cluster id apart, and leads over to its content', () => {
+  it('leads over to the content of a replaced store, and cancels its pending retry', () => {
     const { told, asked } = run({
-      streams: ['c-x-#', 'd', 'e'],
+      streams: ['c-x-#', 'd'],
       lists: ['-(l|)'],
+      replaced: '------r',
       listings: { l: listing(3n, { a: 2n, z: 3n }, 8n) },
-      responses: {
-        c: created(4n),
-        x: events(put('a', 5n), put('b', 5n)),
-        d: created(3n, 8n),
-        e: created(3n, 8n),
-      },
+      responses: { c: created(4n), x: events(put('a', 5n), put('b', 5n)), d: created(3n, 8n) },
       options: { trackKeys: true, baseline: KnownKeys.named([]) },
     });
-    expect(asked).toEqual(['0 open 5', '9 open 6', '9 list values', '10 open 4']);
-    expect(told.at(-2)).toBe('10 3 store-replaced!: -b +a +z');
+    expect(asked).toEqual(['0 open 5', '6 list values', '7 open 4']);
+    expect(told.at(-2)).toBe('7 3 store-replaced!: -b +a +z');
   });
 
-  it('tells a store that went back in time apart from a member that lags', () => {
-    const responses = {
-      c: created(4n),
-      x: events(put('a', 5n), put('b', 9n)),
-      o: created(3n),
-      n: created(9n),
-    };
-    const lagging = run({
-      streams: ['c-x-#', 'o', 'n'],
-      lists: ['-(l|)'],
-      listings: { l: listing(9n, { a: 5n }) },
-      responses,
-    });
-    expect(lagging.asked).toEqual(['0 open 5', '9 open 10', '9 list keys', '10 open 10']);
-    expect(lagging.told.some((line) => line.includes('store-replaced'))).toBe(false);
-    const restored = run({
-      streams: ['c-x-#', 'o', 'n'],
-      lists: ['-(l|)', '-(l|)'],
-      listings: { l: listing(3n, { a: 3n }) },
-      responses,
-    });
-    expect(restored.asked.slice(-2)).toEqual(['10 list values', '11 open 4']);
-    expect(restored.told).toContain('11 3 store-replaced!: +a');
-  });
-
-  it('resyncs when the store below says that it was replaced', () => {
+  it('notices a replaced store although it has delivered nothing', () => {
     const { told } = run({
-      streams: ['c-#', 'c'],
+      streams: ['c', 'c'],
       lists: ['(l|)'],
+      replaced: '--r',
       listings: { l: listing(2n, { q: 2n }) },
+      responses: { c: created(4n) },
+    });
+    expect(told).toContain('2 2 store-replaced!: +q');
+  });
+
+  it('repeats its first list if the store is replaced meanwhile', () => {
+    const { told } = run({
+      streams: ['c'],
+      lists: ['---(o|)', '---(n|)'],
+      replaced: '-r',
+      listings: { o: listing(9n, { a: 9n }), n: listing(2n, { q: 2n }) },
+      responses: { c: created(2n) },
+      options: { initial: true },
+    });
+    expect(told).toEqual(['4 2 initial!: +q', '4 live']);
+  });
+
+  it('resumes after one member has responded for another cluster', () => {
+    const { asked } = run({
+      streams: ['c-#', 'c'],
       responses: { c: created(4n) },
       errors: { stream: new StoreReplacedError('other') },
     });
-    expect(told).toContain('7 2 store-replaced!: +q');
+    expect(asked).toEqual(['0 open 5', '7 open 5']);
+  });
+
+  it('marks no batch as complete whose puts are filtered out', () => {
+    const { told } = run({
+      streams: ['k', 'c'],
+      lists: ['(l|)'],
+      listings: { l: listing(50n, { a: 45n }) },
+      responses: { k: response({ canceled: true, compact_revision: 40n }, 0n), c: created(50n) },
+      options: { puts: false },
+    });
+    expect(told).toContain('0 50 resync: ');
   });
 
   it('begins with everything that exists when asked to', () => {

@@ -57,6 +57,7 @@ export function resumingWatch(
   return new Observable((subscriber) => {
     const watch = new ResumingWatch(source, names, options, runtime, subscriber);
     subscriber.add(() => watch.stop());
+    subscriber.add(source.replaced().subscribe(() => watch.onReplaced()));
     watch.start();
   });
 }
@@ -102,7 +103,7 @@ class ResumingWatch {
     private readonly runtime: Runtime,
     private readonly subscriber: Subscriber<WatchSignal>,
   ) {
-    this.next = options.fromRevision ?? 0n;
+    this.next = options.initial ? 0n : (options.fromRevision ?? 0n);
     this.known = options.baseline;
     this.jobs = new SlicedWork(runtime.clock);
     this.backoff = new Backoff(options.backoff, runtime.random);
@@ -149,6 +150,15 @@ class ResumingWatch {
     this.audit?.stop();
     this.work?.unsubscribe();
     this.resynced?.(undefined);
+  }
+
+  /** A position in the former store means nothing in the new one, even if the watch has delivered nothing yet. */
+  onReplaced(): void {
+    this.jobs.add(() => {
+      this.timer?.cancel();
+      if (this.next === 0n) this.start();
+      else this.resync('store-replaced');
+    });
   }
 
   private *begin(listing: Listing, initial: ListedChanges | undefined): Steps {
@@ -244,13 +254,10 @@ class ResumingWatch {
 
   private onResponse(response: pb.WatchResponse): Steps | void {
     const { header } = response;
-    if (header !== undefined && header.cluster_id !== 0n) {
-      if (this.clusterId !== 0n && this.clusterId !== header.cluster_id) return this.resync('store-replaced');
-      this.clusterId = header.cluster_id;
-    }
+    if (header !== undefined && header.cluster_id !== 0n) this.clusterId = header.cluster_id;
     // One response may carry `created` and `canceled`. Then the watch has ended.
     if (response.canceled) return this.onCanceled(response);
-    if (response.created) return this.onCreated(header?.revision ?? 0n);
+    if (response.created) return this.live();
     if (response.events.length === 0) return this.onProgress(header?.revision ?? 0n);
     const revisions = this.grouper.push(response.events, response.fragment);
     const only = revisions.length === 1 ? revisions[0] : undefined;
@@ -267,20 +274,6 @@ class ResumingWatch {
     this.onFailure(error, () => this.open());
   }
 
-  /**
-   * Handles a member whose revision is older than the delivered one. Either the member lags, or the store was
-   * restored to an earlier revision. Only a linearizable read can tell.
-   */
-  private onCreated(revision: bigint): void {
-    if (revision === 0n || revision >= this.next - 1n || this.isAhead()) {
-      return this.live();
-    }
-    this.list({ values: false, revision: 0n }, (listing) => {
-      if (listing.revision < this.next - 1n) this.resync('store-replaced');
-      else this.open();
-    });
-  }
-
   private live(): void {
     if (!this.isLive) this.audit?.restart();
     this.isLive = true;
@@ -292,11 +285,6 @@ class ResumingWatch {
     this.isLive = false;
     this.audit?.stop();
     this.subscriber.next({ kind: 'stale', error });
-  }
-
-  /** True when the caller asked for a revision that does not exist yet, and nothing was delivered so far. */
-  private isAhead(): boolean {
-    return this.next === this.options.fromRevision;
   }
 
   /** Handles a progress report: on this stream, everything up to this revision was sent. */
@@ -373,7 +361,9 @@ class ResumingWatch {
     const changes = puts && deletes ? all : all.filter((change) => (change.type === 'put' ? puts : deletes));
     if (changes.length === 0 && cause === 'change' && !progress) return;
     const { clusterId } = this;
-    this.subscriber.next({ kind: 'batch', batch: { revision, cause, changes, complete }, clusterId });
+    // Without its puts a batch lists no keys, which must not be taken for an empty range.
+    const batch = { revision, cause, changes, complete: complete && puts };
+    this.subscriber.next({ kind: 'batch', batch, clusterId });
   }
 
   private onFailure(error: ConclaveError, again: () => void): void {
@@ -388,10 +378,6 @@ class ResumingWatch {
     const hasLasted = this.runtime.clock.monotonic() - this.liveSince >= this.options.backoff.maxMs;
     if (this.isLive && hasLasted) this.backoff.reset();
     this.stale(error);
-    const replaced = error.code === 'store-replaced' && this.next > 0n;
-    this.timer = this.runtime.clock.setTimer(this.backoff.next(), () => {
-      if (replaced) this.resync('store-replaced');
-      else again();
-    });
+    this.timer = this.runtime.clock.setTimer(this.backoff.next(), again);
   }
 }

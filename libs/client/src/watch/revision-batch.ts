@@ -36,9 +36,9 @@ export type KeyChange<T = Uint8Array> =
 export interface RevisionBatch<T = Uint8Array> {
   readonly revision: Revision;
   readonly cause: BatchCause;
-  /** The changes. Empty only in the progress notifications of the `progress` option. */
+  /** The changes. Empty in a progress notification, for an empty range, and after a `resync` that found no difference. */
   readonly changes: readonly KeyChange<T>[];
-  /** True if the batch lists every key of the range that exists at this revision. */
+  /** True if the batch lists every key of the range that exists at this revision. Never with a `filter` that omits puts. */
   readonly complete: boolean;
 }
 

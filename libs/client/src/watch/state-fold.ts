@@ -163,7 +163,7 @@ export class StateFold<T> {
       this.rows?.delete(change.key);
       return old !== undefined;
     }
-    if (old !== undefined && isSameStore && old.modRevision === change.modRevision) return false;
+    if (old !== undefined && isSameStore && this.rows?.has(change) === true) return false;
     const entry = this.read(change);
     if (entry === undefined) return false;
     if (old !== undefined && this.reading.equals?.(old.value, entry.value) === true) return false;

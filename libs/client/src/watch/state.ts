@@ -38,7 +38,7 @@ export interface StateView<T> {
   readonly entries: ReadonlyMap<string, StateEntry<T>>;
   readonly revision: Revision;
   readonly freshness: Freshness;
-  /** The keys that differ from the previous view. */
+  /** The keys that differ from the previous view. A subscriber's first view names all keys. */
   readonly changed: ReadonlySet<string>;
   readonly cause: BatchCause;
 }
@@ -47,6 +47,19 @@ export interface StateReading<T> {
   readonly codec?: Codec<T>;
   readonly equals?: (a: T, b: T) => boolean;
   readonly onInvalid?: (entry: Entry, error: unknown) => void;
+}
+
+/** The view for a subscriber that has seen no earlier one. */
+export function asFirstView<T>(view: StateView<T>): StateView<T> {
+  // Many subscribers read one view and leave, so the keys are copied only on demand.
+  let changed: ReadonlySet<string> | undefined;
+  return Object.freeze({
+    ...view,
+    cause: 'initial',
+    get changed(): ReadonlySet<string> {
+      return (changed ??= new Set(view.entries.keys()));
+    },
+  });
 }
 
 /** Combines the signals of a watch into views. The watch must begin with a batch of everything. */

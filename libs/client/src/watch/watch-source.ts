@@ -25,12 +25,14 @@ export interface ListOptions {
   readonly arrived?: (kvs: readonly mvccpb.KeyValue[]) => void;
 }
 
-/** The requests that a watch of one range makes. Both observables are cold and fail with a ConclaveError. */
+/** The requests that a watch of one range makes. The observables are cold, and fail with a ConclaveError. */
 export interface WatchSource {
   /** Opens one watch on one stream, beginning with the changes of revision `from`. */
   open(from: bigint): Observable<pb.WatchResponse>;
   /** Emits once and completes. */
   list(options: ListOptions): Observable<Listing>;
+  /** Emits when the store was replaced, before any response of the new store. */
+  replaced(): Observable<void>;
 }
 
 export interface SourceOptions {
@@ -87,6 +89,12 @@ export class StoreWatchSource implements WatchSource {
       );
       return () => stop.abort();
     });
+  }
+
+  replaced(): Observable<void> {
+    return new Observable((subscriber) =>
+      this.store.replaced$.subscribe(() => deliver(() => subscriber.next())),
+    );
   }
 
   /** Reads the whole range at the revision of the first piece. */

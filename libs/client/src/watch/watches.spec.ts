@@ -39,6 +39,23 @@ describe('watches on a store', () => {
     expect(world.clock.timers).toBe(0);
   });
 
+  it('P27 reports a delete in a gap to a watch that filters out the put of that key', async () => {
+    const world = new FakeWorld();
+    const seen: string[] = [];
+    world
+      .client()
+      .watch.events('k', { filter: ['delete'] })
+      .subscribe((batch) => seen.push(tell(batch)));
+    await world.clock.settle();
+    world.store.putKey('k', '1');
+    await world.clock.settle();
+    world.store.cutStreams();
+    world.store.deleteKey('k');
+    world.store.compactTo(world.store.putKey('other', '1'));
+    await world.clock.advance(1_000);
+    expect(seen).toEqual(['4 resync: -k']);
+  });
+
   it('P24 resumes after each lost stream without a gap or a duplicate', async () => {
     const world = new FakeWorld();
     const revisions: bigint[] = [];
@@ -168,6 +185,39 @@ describe('state', () => {
     await world.clock.settle();
     expect(seen.at(-1)).toEqual({ v: 1 });
     expect(invalid).toEqual(['{broken']);
+  });
+
+  it('names all keys in the first view of a late subscriber, and only the changed ones afterwards', async () => {
+    const world = new FakeWorld();
+    const state$ = world.client().watch.state('s/');
+    world.store.putKey('s/a', '1');
+    state$.subscribe();
+    await world.clock.settle();
+    world.store.putKey('s/b', '1');
+    await world.clock.settle();
+    const late: string[] = [];
+    state$.subscribe(({ cause, changed }) => late.push(`${cause} ${[...changed].join(' ')}`));
+    world.store.putKey('s/c', '1');
+    await world.clock.settle();
+    expect(late).toEqual(['initial s/a s/b', 'change s/c']);
+  });
+
+  it('applies a change of a replaced store at the revision that a kept value had in the former one', async () => {
+    const world = new FakeWorld();
+    const values: unknown[] = [];
+    world.store.putKey('other', '');
+    world.store.putKey('s/a', 'same');
+    world
+      .client()
+      .watch.state('s/', { codec: text, equals: Object.is })
+      .subscribe(({ entries }) => values.push(entries.get('s/a')?.value));
+    await world.clock.settle();
+    world.store.replaceStore();
+    world.store.putKey('s/a', 'same');
+    await world.clock.advance(1_000);
+    world.store.putKey('s/a', 'new');
+    await world.clock.settle();
+    expect(values.at(-1)).toBe('new');
   });
 
   it('is shared, replays the newest view, and stays warm for a while after the last subscriber', async () => {

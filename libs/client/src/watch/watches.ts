@@ -19,7 +19,7 @@ import { resumingWatch, type WatchSignal } from './resuming-watch.js';
 import { type RevisionBatch } from './revision-batch.js';
 import { aborted$ } from './aborted.js';
 import { SharedStates } from './shared-states.js';
-import { type Codec, type StateView, stateOf } from './state.js';
+import { asFirstView, type Codec, type StateView, stateOf } from './state.js';
 import { type MonitorOf, warningMonitor } from './watch-monitor.js';
 import { StoreWatchSource } from './watch-source.js';
 
@@ -163,7 +163,7 @@ export class Watches {
   /**
    * Emits all keys with this prefix as one view, which stays up to date. Subscribers with the same prefix and options
    * share one watch, which stays open for `keepWarm` after the last one leaves. New subscribers get the current view
-   * immediately. An error that a subscriber throws affects neither the others nor the watch.
+   * immediately, with all keys as `changed`. An error that a subscriber throws affects neither the others nor the watch.
    *
    * @throws InvalidArgumentError for a malformed duration.
    *
@@ -185,7 +185,12 @@ export class Watches {
     const signals$ = this.signals(prefix, { prefix: true, initial: true, auditEveryMs });
     const { cache: store } = options;
     const shared$ = (state$: Observable<StateView<T>>): Observable<StateView<T>> =>
-      heldWhileSubscribed(this.surroundings, this.states.share(prefix, options, keepWarmMs, state$));
+      heldWhileSubscribed(
+        this.surroundings,
+        this.states
+          .share(prefix, options, keepWarmMs, state$)
+          .pipe(map((view, index) => (index === 0 ? asFirstView(view) : view))),
+      );
     if (!store) return shared$(stateOf(signals$, options, clock));
     const keeping = {
       store,
@@ -210,9 +215,11 @@ export class Watches {
     const kinds = options.filter ?? ['put', 'delete'];
     const puts = kinds.includes('put');
     const deletes = kinds.includes('delete');
+    const trackKeys = options.trackKeys ?? true;
     const source = new StoreWatchSource(this.store, this.names.range(key, options), {
       prevKv: options.prevKv ?? false,
-      puts,
+      // The deletion of a key in a gap is only found if the key's creation was seen.
+      puts: puts || trackKeys,
       deletes,
     });
     const signals$ = resumingWatch(
@@ -221,7 +228,7 @@ export class Watches {
       {
         fromRevision: options.fromRevision,
         initial: options.initial ?? false,
-        trackKeys: options.trackKeys ?? true,
+        trackKeys,
         ...(options.baseline === undefined
           ? {}
           : { baseline: KnownKeys.named(options.baseline.map(bytesOf)) }),

@@ -63,7 +63,8 @@ export function checkFence(resource: string, fence: Fence, seen: Fence): void {
   }
   if (fence.token < seen.token) {
     throw new FencedOffError(
-      `'${resource}' has seen token ${seen.token}, this one is ${fence.token}: the lock has a newer holder, nothing was written`,
+      `'${resource}' has seen token ${seen.token}, this one is ${fence.token}: the lock has a newer holder, nothing was written; ` +
+        'if there is no newer holder, the store went back to an earlier state, and its revision must be raised',
     );
   }
 }

@@ -112,8 +112,8 @@ export class RowPlacement {
   /** A displaced client ignores further writes of the key. Otherwise n clients would cost n² events. */
   private watchForDeletion(after: Revision): void {
     const options = { fromRevision: after + 1n, filter: ['delete'], trackKeys: false } as const;
-    this.follow(options, ({ changes, complete }) => {
-      if (complete || changes.length > 0) this.watch();
+    this.follow(options, ({ changes, cause }) => {
+      if (cause !== 'change' || changes.length > 0) this.watch();
     });
   }
 

@@ -31,7 +31,7 @@ const provenAfterMs = 1_000;
  * belongs to the cluster of `identity`.
  */
 export class ClusterConnection {
-  readonly identity = new StoreIdentity();
+  readonly identity: StoreIdentity;
   /** Opens connections to members. */
   readonly dialer: Dialer;
   readonly pauses: RoundPauses;
@@ -60,6 +60,7 @@ export class ClusterConnection {
   };
 
   constructor(private readonly options: ClusterConnectionOptions) {
+    this.identity = new StoreIdentity(options.warn);
     this.dialer = new Dialer(options);
     this.pauses = new RoundPauses(options);
     this.endpoints = new Endpoints(options.endpoints, options.runtime.random, () => this.onListChanged());
