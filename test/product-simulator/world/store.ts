@@ -90,14 +90,14 @@ export class Store {
   }
 }
 
-function structuredCopy<T>(value: T): T {
+export function structuredCopy<T>(value: T): T {
   if (value instanceof Uint8Array) return Buffer.from(value) as T;
   if (Array.isArray(value)) return value.map(structuredCopy) as T;
   if (typeof value !== 'object' || value === null) return value;
   return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, structuredCopy(each)])) as T;
 }
 
-function optionsOf(at: number, count: number): EngineOptions {
+export function optionsOf(at: number, count: number): EngineOptions {
   const foundingMembers = Array.from({ length: count }, (_, each) => ({
     id: BigInt(each + 1),
     name: `member-${each + 1}`,
@@ -110,7 +110,7 @@ function optionsOf(at: number, count: number): EngineOptions {
   return { ...commonOptions, ...timing, memberId, name, peerUrls, foundingMembers, clientUrls: [endpoint] };
 }
 
-async function startEngine(
+export async function startEngine(
   options: EngineOptions,
   time: Time,
   random: Draw,
