@@ -34,7 +34,6 @@ function hasValues(values: Values, state: State, codec: Codec<string>): boolean 
 
 export function watchState(context: Context): Subscriber {
   const { chance, cache, client } = context;
-  const codec = chance.chance(0.7) ? lenient : strict;
   const options = chance.pick<StateOptions<string>>([
     {},
     {},
@@ -42,6 +41,8 @@ export function watchState(context: Context): Subscriber {
     { resyncEvery: '3s' },
     { cache, keepWarm: 0 },
   ]);
+  // A prefix has one cached state, which lacks the values that its codec has rejected.
+  const codec = options.cache === undefined && chance.chance(0.4) ? strict : lenient;
   // What an application has that only applies the keys in `changed`.
   const mirror = new Map<string, string | undefined>();
   let wrongMirror: string | undefined;
