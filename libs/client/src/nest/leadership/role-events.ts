@@ -1,7 +1,7 @@
 import { InvalidArgumentError, type LossReason } from '../../base/errors.js';
 import { type Leadership } from '../../concurrency/elections/leadership.js';
 import { namesOf } from '../../base/unknown-options.js';
-import { addToMethod } from '../methods/wrapped-method.js';
+import { addToMethod, asMethodOf } from '../methods/wrapped-method.js';
 import { registerFeature } from '../module/explorer.js';
 import { applicationOf } from '../shutdown/application.js';
 import { type NamedElection } from './join-election.js';
@@ -37,12 +37,16 @@ function handler<News>(
   options: RoleEventOptions,
 ): HandlerDecorator<News> {
   checkOptions(decorator, options, optionNames);
-  return (_target, name, descriptor) => {
+  return (target, name, descriptor) => {
     rejectStandardDecorator(decorator, name);
     const { value } = descriptor;
     if (value === undefined)
       throw new InvalidArgumentError(`${decorator} on ${String(name)}: it belongs on a method`);
-    addToMethod<Handler>(key, { event, election, connection: options.connection }, value);
+    addToMethod<Handler>(
+      key,
+      { event, election, connection: options.connection },
+      asMethodOf(target, name, value),
+    );
   };
 }
 

@@ -37,7 +37,8 @@ type AnyMethod = (...args: unknown[]) => unknown;
 /**
  * Replaces a method by a wrapper that decides whether and how the original is called. This happens when the
  * decorator runs, because other decorators, and frameworks that read their metadata, keep the function that
- * they find. So the wrapper gets all metadata of the original, its name and its length.
+ * they find. So the wrapper gets all metadata of the original, its name, and its length without trailing marked
+ * parameters.
  *
  * @throws InvalidArgumentError when it is no method, or is declared to return something other than a promise.
  */
@@ -65,10 +66,10 @@ export function wrapMethod(
       original.apply(this, values === undefined ? args : filled(args, site, values));
     return around({ instance: Object(this) as object, args, proceed }, site);
   };
-  copyIdentity(original, wrapper);
+  copyIdentity(original, wrapper, site);
   descriptor.value = wrapper;
   Reflect.defineMetadata(wrappedKey, true, target);
-  return wrapper;
+  return asMethodOf(target, key, wrapper);
 }
 
 /** True for the prototype of a class that has or inherits a method of {@link wrapMethod}. */
@@ -107,15 +108,50 @@ function merged(given: unknown, value: unknown): unknown {
   return AbortSignal.any([given, value]);
 }
 
-function copyIdentity(from: AnyMethod, to: object): void {
-  for (const name of ['name', 'length'] as const)
-    Object.defineProperty(to, name, { value: from[name], configurable: true });
-  for (const key of Reflect.getMetadataKeys(from) as (string | symbol)[])
-    Reflect.defineMetadata(key, Reflect.getMetadata(key, from), to);
+function copyIdentity(from: AnyMethod, to: object, { parameters }: MethodSite): void {
+  // Libraries such as Bull choose their calling convention by the length, and pass no marked parameter.
+  const marked = new Set(parameters.map(([index]) => index));
+  let { length } = from;
+  while (marked.has(length - 1)) length -= 1;
+  Object.defineProperty(to, 'name', { value: from.name, configurable: true });
+  Object.defineProperty(to, 'length', { value: length, configurable: true });
+  copyMetadata(from, to);
 }
 
-/** Adds an item to the list that the explorer finds on the method under this key. */
+/** Copies the metadata that `to` lacks. */
+export function copyMetadata(
+  from: object,
+  to: object,
+  keys: readonly unknown[] = Reflect.getMetadataKeys(from),
+): void {
+  for (const key of keys)
+    if (!Reflect.hasMetadata(key, to)) Reflect.defineMetadata(key, Reflect.getMetadata(key, from), to);
+}
+
+const declarations = new WeakMap<object, readonly [target: object, name: string | symbol]>();
+
+/**
+ * Records the class and the name of a function, so that its registrations survive a decorator that replaces it.
+ * {@link wrapMethod} does this for its result.
+ */
+export function asMethodOf<M extends object>(target: object, name: string | symbol, method: M): M {
+  declarations.set(method, [target, name]);
+  return method;
+}
+
+/** Sets the value that the explorer finds for the method under this key. */
+export function setOnMethod(key: symbol, value: unknown, method: object): void {
+  updateMetadata(key, method, () => value);
+}
+
+/** Adds an item to the list that the explorer finds for the method under this key. */
 export function addToMethod<T>(key: symbol, item: T, method: object): void {
-  const known = (Reflect.getMetadata(key, method) ?? []) as readonly T[];
-  Reflect.defineMetadata(key, [...known, item], method);
+  updateMetadata(key, method, (known = []) => [...(known as readonly T[]), item]);
+}
+
+function updateMetadata(key: symbol, method: object, update: (known: unknown) => unknown): void {
+  Reflect.defineMetadata(key, update(Reflect.getMetadata(key, method)), method);
+  const declaration = declarations.get(method);
+  if (declaration !== undefined)
+    Reflect.defineMetadata(key, update(Reflect.getOwnMetadata(key, ...declaration)), ...declaration);
 }

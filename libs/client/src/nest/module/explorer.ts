@@ -1,5 +1,6 @@
-import { DiscoveryService, MetadataScanner, type ModulesContainer } from '@nestjs/core';
+import { DiscoveryService, type ModulesContainer } from '@nestjs/core';
 import { InvalidArgumentError } from '../../base/errors.js';
+import { declaredMethods, metadataOf } from '../methods/declared-methods.js';
 import { bindInstance } from './application-registry.js';
 import { type Connections } from './connections.js';
 import { logger } from './logger.js';
@@ -49,7 +50,6 @@ function features(): Map<symbol, Feature> {
 
 /** Finds the instances of the application, and their methods with the SDK's decorators. */
 export class ConclaveExplorer {
-  private readonly scanner = new MetadataScanner();
   private readonly seen = new WeakSet<object>();
   private readonly warned = new Set<string>();
   private startupModules = new Set<unknown>();
@@ -115,10 +115,11 @@ export class ConclaveExplorer {
       this.seen.add(instance);
       bindInstance(instance, connections);
       const provider = { instance, token: wrapper.token, module: wrapper.host?.metatype, connections };
-      for (const [methodName, method] of this.methodsOf(Object.getPrototypeOf(instance) as object | null)) {
+      for (const method of declaredMethods(Reflect.getPrototypeOf(instance))) {
         for (const feature of features().values()) {
-          const metadata: unknown = Reflect.getMetadata(feature.key, method);
-          if (metadata !== undefined) targets.push([feature, { ...provider, methodName, metadata }]);
+          const metadata = metadataOf(feature.key, method);
+          if (metadata !== undefined)
+            targets.push([feature, { ...provider, methodName: method.name, metadata }]);
         }
       }
     }
@@ -127,21 +128,13 @@ export class ConclaveExplorer {
 
   private refuse(wrapper: Wrapper): void {
     const prototype = (wrapper.metatype as { readonly prototype?: object } | null)?.prototype;
-    for (const [methodName, method] of this.methodsOf(prototype ?? null)) {
+    for (const method of declaredMethods(prototype ?? null)) {
       for (const { key, onlyStatic } of features().values()) {
-        if (onlyStatic === undefined || Reflect.getMetadata(key, method) === undefined) continue;
+        if (onlyStatic === undefined || metadataOf(key, method) === undefined) continue;
         throw new InvalidArgumentError(
-          `${onlyStatic} on ${wrapper.name}.${methodName}: Nest creates this class for each request; use a class with the default scope`,
+          `${onlyStatic} on ${wrapper.name}.${method.name}: Nest creates this class for each request; use a class with the default scope`,
         );
       }
     }
-  }
-
-  private methodsOf(prototype: object | null): [string, object][] {
-    if (prototype === null || prototype === Object.prototype) return [];
-    return this.scanner
-      .getAllMethodNames(prototype)
-      .map((name): [string, object] => [name, (prototype as Record<string, object>)[name] ?? {}])
-      .filter(([, method]) => typeof method === 'function');
   }
 }

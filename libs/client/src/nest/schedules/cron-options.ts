@@ -1,5 +1,7 @@
 import { namesOf } from '../../base/unknown-options.js';
 import { machineZone } from '../../services/jobs/schedule-source.js';
+import { copyMetadata, setOnMethod } from '../methods/wrapped-method.js';
+import { registerFeature } from '../module/explorer.js';
 import { schedulePackage } from './scheduled-jobs.js';
 
 /**
@@ -49,8 +51,32 @@ export function scheduleMethod(
   descriptor: PropertyDescriptor,
 ): void {
   const { Cron } = schedulePackage<{ readonly Cron: Cron }>();
+  const method = descriptor.value as object;
+  const otherKeys = new Set<unknown>(Reflect.getMetadataKeys(method));
   Cron(expression, options)(target, key, descriptor);
+  // An error tracker can make `Cron` replace the function.
+  const scheduled = descriptor.value as object;
+  const keys = (Reflect.getMetadataKeys(scheduled) as unknown[]).filter((each) => !otherKeys.has(each));
+  setOnMethod(timerKey, { scheduled, keys } satisfies TimerMetadata, method);
+  copyMetadata(method, scheduled);
 }
+
+/** The function that `Cron` has marked, and the keys of that metadata. */
+interface TimerMetadata {
+  readonly scheduled: object;
+  readonly keys: readonly unknown[];
+}
+
+const timerKey = Symbol.for('@conclave/client/nest/timer');
+
+// The scheduler reads only the outermost function, which may be that of another decorator.
+registerFeature<TimerMetadata>({
+  key: timerKey,
+  bind: ({ instance, methodName, metadata: { scheduled, keys } }) => {
+    const method: unknown = Reflect.get(instance, methodName);
+    if (typeof method === 'function') copyMetadata(scheduled, method, keys);
+  },
+});
 
 /** The time zone of the job, in the notation of the package cron. */
 export function zoneOf({ timeZone, utcOffset }: CronOptions): string {

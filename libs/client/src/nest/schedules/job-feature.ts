@@ -1,3 +1,4 @@
+import { setOnMethod } from '../methods/wrapped-method.js';
 import { type Connections } from '../module/connections.js';
 import { registerFeature } from '../module/explorer.js';
 import { applicationOf } from '../shutdown/application.js';
@@ -17,7 +18,7 @@ const key = Symbol.for('@conclave/client/nest/jobs');
 
 /** Makes the start of the application check that the method will be run by @nestjs/schedule, and open its record. */
 export function addJob(method: object, metadata: JobMetadata): void {
-  Reflect.defineMetadata(key, metadata, method);
+  setOnMethod(key, metadata, method);
 }
 
 registerFeature<JobMetadata>({

@@ -1,5 +1,11 @@
 import { namesOf } from '../../base/unknown-options.js';
-import { type AsyncMethod, type Skippable, titleOf, wrapMethod } from '../methods/wrapped-method.js';
+import {
+  type AsyncMethod,
+  setOnMethod,
+  type Skippable,
+  titleOf,
+  wrapMethod,
+} from '../methods/wrapped-method.js';
 import { withConnections } from '../methods/with-connections.js';
 import { type Connections } from '../module/connections.js';
 import { registerFeature } from '../module/explorer.js';
@@ -72,7 +78,7 @@ export function LeaderCron(expression: string, options: LeaderCronOptions) {
       return ticks.get(connections)?.once(call.instance, clock, run) ?? run();
     });
     const method = wrapMethod('@LeaderCron', target, key, descriptor, guarded);
-    Reflect.defineMetadata(ticksKey, ticks, method);
+    setOnMethod(ticksKey, ticks, method);
     addJob(method, {
       name,
       open: (connections) => new LeaderJob(settings, connections),
