@@ -6,6 +6,7 @@ import { shownName } from '../config/model/config-options.js';
 import { envFileValues, filesIn } from '../process/application-files.js';
 import { defaultVarsFile } from '../process/example-file.js';
 import { type ProcessPlan } from '../process/process-plan.js';
+import { namedEnvFiles } from './env-files.js';
 import { loadSchema } from './schema-files.js';
 import { type Documents, Variables } from './variables.js';
 
@@ -55,6 +56,7 @@ export function processVariables(plan: ProcessPlan, root: string, schema: string
       environment: process.env,
       root,
       fileValues: envFileValues(filesIn(root)),
+      namedFiles: namedEnvFiles(process),
       loadSchema: schema === undefined ? undefined : (released) => loadSchema(schema, root, released),
       warn,
     },

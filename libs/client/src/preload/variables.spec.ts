@@ -145,6 +145,21 @@ describe('preloaded variables', () => {
     expect((await preload({}, { hasSchema: true })).values).toMatchObject({ PORT: '80' });
   });
 
+  it('name the lines of a .env that was loaded first, unless they agree with the release', async () => {
+    files['.env'] = 'PORT=80\napiKey=old\nDB_HOST=old-db\nOPTIONAL=1';
+    const { values } = await preload({ PORT: '80', apiKey: 'old', DB_HOST: 'old-db', OPTIONAL: '1' });
+    expect(values).toMatchObject({ apiKey: 'old', DB_HOST: 'old-db' });
+    expect(warnings.filter((text) => text.includes('overrides'))).toEqual([
+      expect.stringMatching(/^\.env overrides the release for apiKey, DB_HOST, because .*--env-file/),
+    ]);
+  });
+
+  it('do not name .env for a variable that has another value', async () => {
+    files['.env'] = 'DB_HOST=old-db';
+    await preload({ DB_HOST: 'local-db' });
+    expect(warnings.join()).not.toContain('DB_HOST');
+  });
+
   it('are validated without the values of the previous release, but with those of .env', async () => {
     const { own } = await preload({}, { hasSchema: true });
     await publish('apiKey: a');

@@ -13,6 +13,7 @@ import { stringsIn } from '../config/model/redaction.js';
 import { differs } from '../config/serving/startup-values.js';
 import { type Environment, setMarked } from '../process/marks.js';
 import { type ProcessPlan, variablesToSet, variableText } from '../process/process-plan.js';
+import { type EnvFiles } from './env-files.js';
 import { redactedViolations, type ReleasedEnvironment, type SchemaCheck } from './schema.js';
 
 /** By the names that the SDK shows, which omit the own app. */
@@ -25,6 +26,8 @@ export interface VariablesContext {
   readonly root: string;
   /** The values in `.env`. */
   readonly fileValues: Readonly<Record<string, string>>;
+  /** The files that the start command names. Default: none. */
+  readonly namedFiles?: EnvFiles;
   /** Undefined without a schema. */
   readonly loadSchema: ((released: ReleasedEnvironment) => Promise<SchemaCheck>) | undefined;
   readonly warn: (message: string) => void;
@@ -105,6 +108,7 @@ export class Variables {
       this.overriddenPaths(name, view);
       this.warnOfIgnored(name, view);
     }
+    this.warnOfLoadedFiles();
   }
 
   /** True when a change of the path would change a variable. */
@@ -149,6 +153,28 @@ export class Variables {
       this.context.warn(
         `the release takes precedence over ${lost.join(', ')} in .env; remove each line, or set the variable in the environment to override the release`,
       );
+  }
+
+  /** A file that is loaded before the preload, as with `--env-file`, sets its variables first. Only their values show that. */
+  private warnOfLoadedFiles(): void {
+    const { environment, fileValues, namedFiles = [] } = this.context;
+    const overridden = new Set(
+      [...this.views].flatMap(([name, { values }]) =>
+        [...values].flatMap(([path, value]) => {
+          const variable = this.naming.nameOf(path);
+          const isSet = this.preset.has(variable) && value !== null && this.covers(name, path);
+          return isSet && environment[variable] !== variableText(value) ? variable : [];
+        }),
+      ),
+    );
+    for (const [file, values] of [...namedFiles, ['.env', fileValues] as const]) {
+      const loaded = [...overridden].filter((variable) => values[variable] === environment[variable]);
+      for (const variable of loaded) overridden.delete(variable);
+      if (loaded.length > 0)
+        this.context.warn(
+          `${file} overrides the release for ${loaded.join(', ')}, because it is loaded before the preload; remove each line, or remove --env-file or -r dotenv/config from the start command`,
+        );
+    }
   }
 
   private warnOfIgnored(name: string, { values }: DocumentView): void {
