@@ -1,5 +1,6 @@
 import { settledWithin } from '../../base/cancellation.js';
 import { InvalidArgumentError } from '../../base/errors.js';
+import { checkPrivateParts, missingMembers } from '../../base/private-parts.js';
 import { nextTurn, nodeRuntime } from '../../base/runtime.js';
 import { boundConnections, connectionsOf, wrappersOfApplication } from '../module/application-registry.js';
 import { type Connections } from '../module/connections.js';
@@ -47,6 +48,9 @@ async function connected(instance: object, name: string, title: string): Promise
 }
 
 function withDependencies(wrappers: readonly ProviderWrapper[]): readonly ProviderWrapper[] {
+  const missing = missingMembers(wrappers[0], 'getPropertiesMetadata', 'getCtorMetadata');
+  const consequence = `a call from the options of ConclaveModule.forRootAsync fails only after ${clientWaitMs / 1_000} s`;
+  if (!checkPrivateParts('@nestjs/core', missing, consequence)) return wrappers;
   const all = new Set(wrappers);
   for (const each of all) {
     const properties = each.getPropertiesMetadata()?.map(({ wrapper }) => wrapper) ?? [];

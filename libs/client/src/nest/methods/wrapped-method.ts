@@ -1,4 +1,5 @@
 import { InvalidArgumentError } from '../../base/errors.js';
+import { isEventStream } from './event-stream.js';
 import { type MarkedParameters, markedParameters } from './marked-parameters.js';
 import { rejectStandardDecorator } from '../module/option-checks.js';
 
@@ -58,7 +59,7 @@ export function wrapMethod(
   const site: MethodSite = {
     title,
     parameters: markedParameters(target, key),
-    isEventStream: () => Reflect.hasMetadata('__sse__', Reflect.get(target, key) as object),
+    isEventStream: () => isEventStream(Reflect.get(target, key) as object),
   };
   // The wrapper is async, so that every failure before the method becomes a rejection.
   const wrapper = async function (this: unknown, ...args: unknown[]): Promise<unknown> {
