@@ -7,7 +7,7 @@ import { ScheduledAt, StopSignal } from '../methods/marked-parameters.js';
 import { NestWorld } from '../methods/testing/nest-world.js';
 import { Connections } from '../module/connections.js';
 import { applicationOf } from '../shutdown/application.js';
-import { CronOnce } from './cron-once.js';
+import { CronOnce, type CronOnceOptions } from './cron-once.js';
 
 /** The due times at which each schedule ran. */
 let runs: string[];
@@ -295,6 +295,69 @@ describe('@CronOnce with waitForCompletion', () => {
       expect(await schedules.markRunning('sync', { scope })).toBeNull();
     },
   );
+});
+
+describe('@CronOnce after its time', () => {
+  function providerOf(options: Partial<CronOnceOptions> = {}): new () => object {
+    class Late {
+      @CronOnce('0 * * * *', { name: 'sync', timeZone: 'UTC', ...options })
+      async sync(@ScheduledAt() at?: Date): Promise<void> {
+        await Promise.resolve(runs.push(`${at?.toISOString().slice(11, 16)} at ${now()}`));
+      }
+    }
+    return Late;
+  }
+
+  /** Moves the timers of the scheduler and of the SDK together. */
+  async function seconds(count: number): Promise<void> {
+    for (let left = count; left > 0; left -= 1) {
+      await vi.advanceTimersByTimeAsync(1_000);
+      await world.clock.advance(1_000);
+    }
+  }
+
+  it.for([
+    [{}, ['03:00 at 03:00:05.000']],
+    [{ initialDelay: 3_000 }, []],
+    [{ disabled: true }, []],
+  ] as const)('runs at a start with %j: %j', async ([options, expected]) => {
+    await world.close(await start([providerOf()]));
+    vi.setSystemTime('2026-03-01T03:00:05Z');
+    await start([providerOf(options)]);
+    await seconds(40);
+    expect(runs).toEqual(expected);
+  });
+
+  it('retries after an outage, and counts that once', async () => {
+    const application = await start([providerOf()]);
+    await seconds(119);
+    world.store.partition();
+    await seconds(20);
+    world.store.heal();
+    await seconds(40);
+    expect([runs.length, outcomes(application)]).toEqual([1, { unavailable: 1, ran: 1 }]);
+  });
+
+  it('runs nothing that was due during a short stop of the timer', async () => {
+    const timer = jobOf(await start([providerOf({ catchUp: '6h' })]));
+    await seconds(118);
+    await timer.stop();
+    await seconds(4);
+    timer.start();
+    await seconds(60);
+    expect(runs).toEqual([]);
+  });
+
+  it('runs although the application has restarted the timer since', async () => {
+    const application = await start([providerOf()]);
+    await seconds(119);
+    world.store.partition();
+    await seconds(10);
+    jobOf(application).setTime(jobOf(application).cronTime);
+    world.store.heal();
+    await seconds(10);
+    expect(runs).toHaveLength(1);
+  });
 });
 
 describe('@CronOnce with catchUp', () => {

@@ -15,7 +15,7 @@ import { checkOptions } from '../module/option-checks.js';
 import { applicationOf } from '../shutdown/application.js';
 import { cronNames, type CronOptions, scheduleMethod } from './cron-options.js';
 import { addJob } from './job-feature.js';
-import { OnceJob, type OnceSettings } from './once-job.js';
+import { OnceJob, type OnceSettings, onceTimers } from './once-job.js';
 import { logFailure } from '../methods/log-failure.js';
 
 export interface CronOnceOptions extends CronOptions, MigrationOptions {
@@ -76,8 +76,8 @@ type Decorator = <M extends AsyncMethod>(
  * scheduled time, not by an instance's clock. Every scheduled time is recorded, and a run that has started is never
  * retried. Calling the method directly counts as a run of the latest scheduled time.
  *
- * The job fails closed: it does not run if the store does not respond, if this instance is late by more than half of
- * `ttl`, or if the application is shutting down.
+ * A run can begin up to half of `ttl` late, as after a restart or an outage of the store. After that, the job fails
+ * closed: the time is missed. No run begins while the application is shutting down.
  *
  * Requires `ScheduleModule.forRoot()` of `@nestjs/schedule`.
  *
@@ -149,6 +149,7 @@ export function CronOnce(
       name: cron.name,
       prepare: (connections) => OnceJob.check(settings, connections),
       open: (connections) => new OnceJob(settings, connections),
+      timers: (connections) => onceTimers(settings, connections),
     });
     declareAtStartup(method, connection, 'schedules', cron.name, settings.scoping);
     // The scheduler would skip due times without a message, and so hide a run that hangs.

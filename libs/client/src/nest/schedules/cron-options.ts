@@ -2,7 +2,7 @@ import { namesOf } from '../../base/unknown-options.js';
 import { machineZone } from '../../services/jobs/schedule-source.js';
 import { copyMetadata, setOnMethod } from '../methods/wrapped-method.js';
 import { registerFeature } from '../module/explorer.js';
-import { schedulePackage } from './scheduled-jobs.js';
+import { schedulePackage } from './scheduler-parts.js';
 
 /**
  * The options of `@Cron`, which runs the job. Versions of `@nestjs/schedule` ignore options that they do not support.

@@ -212,3 +212,84 @@ describe('@LeaderCron that is registered twice', () => {
     end();
   });
 });
+
+describe('@LeaderCron at a scheduled time', () => {
+  let runs: string[];
+  let waitsFor: Promise<void>;
+
+  async function startWith(expression: string, timeZone = 'UTC'): Promise<TestingModule> {
+    class Report {
+      @LeaderCron(expression, { election: 'reports', name: 'report', timeZone, waitForCompletion: true })
+      async send(): Promise<void> {
+        runs.push(new Date().toISOString().slice(11, 16));
+        await waitsFor;
+      }
+    }
+    const clock = {
+      monotonic: () => world.clock.monotonic(),
+      wall: () => Date.now(),
+      setTimer: world.clock.setTimer.bind(world.clock),
+    };
+    return world.start({ imports: [ScheduleModule.forRoot()], providers: [Report] }, { clock });
+  }
+
+  beforeEach(() => {
+    runs = [];
+    waitsFor = Promise.resolve();
+  });
+
+  it('is skipped during a requested run, with waitForCompletion', async () => {
+    const application = await startWith('* * * * *');
+    let end = (): void => undefined;
+    waitsFor = new Promise((resolve) => (end = resolve));
+    await pass(1_000);
+    for (const id of ['first', 'second', 'third']) {
+      world.store.putKey(
+        'schedules/report/request',
+        jobRows.request.encode({ id, at: Date.now(), by: 'ann' }),
+      );
+      await pass(1_000);
+    }
+    await pass(120_000);
+    // The record takes the run's duration from the monotonic clock.
+    await world.clock.advance(123_000);
+    end();
+    await pass(0);
+    await pass(60_000);
+    expect(runs).toEqual(['17:59', '18:02']);
+    expect(applicationOf(application.get(Connections)).jobs.outcomes().get('report')?.get('busy')).toBe(2);
+    expect((await entriesOf('report')).filter(({ trigger }) => trigger === undefined)).toMatchObject([
+      { state: 'skipped', count: 2 },
+      { state: 'succeeded' },
+    ]);
+  });
+
+  it('gets no late run from a leader that starts after it', async () => {
+    await world.close(await startWith('0 18 * * *'));
+    await pass(65_000);
+    await startWith('0 18 * * *');
+    await world.clock.advance(60_000);
+    expect(runs).toEqual([]);
+  });
+
+  // The parser resolves a repeated hour by the season in which it was first used, so each zone can show another fault.
+  it.for([
+    ['Europe/Berlin', '2026-10-25T00:20Z', '30 2 * * *', ['00:30']],
+    ['Australia/Sydney', '2026-04-04T15:20Z', '30 2 * * *', ['15:30']],
+    ['Australia/Sydney', '2026-04-04T15:20Z', '30 * * * *', ['15:30', '16:30']],
+    ['Europe/Berlin', '2026-10-25T00:20Z', '30 * * * *', ['00:30', '01:30']],
+  ] as const)('runs once in %s from %s with %s, after a restart in the repeated hour', async (row) => {
+    const [timeZone, from, expression, expected] = row;
+    vi.setSystemTime(from);
+    const first = await startWith(expression, timeZone);
+    await pass(15 * 60_000);
+    await world.close(first);
+    await pass(35 * 60_000);
+    const second = await startWith(expression, timeZone);
+    await pass(25 * 60_000);
+    expect(runs).toEqual(expected);
+    await second.get(SchedulerRegistry, { strict: false }).getCronJob('report').fireOnTick();
+    await pass(0);
+    expect(runs).toHaveLength(expected.length + 1);
+  });
+});

@@ -67,6 +67,7 @@ export function LeaderCron(expression: string, options: LeaderCronOptions) {
       waitForCompletion,
       disabled,
       isDelayed: initialDelay > 0,
+      cron,
       context: ticks,
     };
     const guarded = withConnections(connection, async (call, connections) => {

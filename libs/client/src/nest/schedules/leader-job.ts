@@ -11,8 +11,10 @@ import { type Connections } from '../module/connections.js';
 import { scopingOf } from '../module/named-scopes.js';
 import { clockOf } from '../module/started-client.js';
 import { type Application, applicationOf } from '../shutdown/application.js';
+import { type CronOptions } from './cron-options.js';
 import { isStarted, type RecordedJob, timerSource, toLogger } from './recorded-job.js';
 import { type CronJobLike, type JobTimers, type ScheduledJobs } from './scheduled-jobs.js';
+import { dropRepeatedTicks } from './timer-observer.js';
 
 export interface LeaderSettings {
   readonly name: string;
@@ -23,6 +25,7 @@ export interface LeaderSettings {
   readonly waitForCompletion: boolean;
   readonly disabled: boolean;
   readonly isDelayed: boolean;
+  readonly cron: CronOptions;
   /** The `context` option of the job's timers. */
   readonly context: object;
 }
@@ -37,6 +40,7 @@ export class LeaderJob implements RecordedJob {
   private readonly clock: Clock;
   private readonly time: StoreTime | undefined;
   private runs = 0;
+  private requestedRuns = 0;
 
   constructor(
     private readonly settings: LeaderSettings,
@@ -55,7 +59,7 @@ export class LeaderJob implements RecordedJob {
       { scope },
       {
         ...{ kind: 'leader', graceMs, skipsTicks: waitForCompletion, log: toLogger },
-        source: timerSource(() => timers()[0]!),
+        source: timerSource(() => timers()[0]!, settings.cron),
         isActive: () => work.takesRuns && this.leadership !== undefined && timers().some(isStarted),
         onOccasion: (occasion) => jobs.runFor(name, occasion),
       },
@@ -81,6 +85,8 @@ export class LeaderJob implements RecordedJob {
     if (occasion === undefined) return undefined;
     // Only a user's request has an ID. It is claimed, because it would otherwise reach the next leader too.
     const isRequest = occasion.id !== undefined;
+    // The timer skips its ticks only during its own runs. The ledger records these times as skipped.
+    if (waitForCompletion && this.requestedRuns > 0 && occasion.trigger === undefined) return count('busy');
     const end = isRequest ? await ledger?.claim(occasion).catch(logUnclaimed(name)) : ledger?.begin(occasion);
     if (isRequest && end === undefined) return undefined;
     if ((isRequest || ledger?.hasOwnTimer === true) && waitForCompletion && this.runs > 0)
@@ -88,10 +94,12 @@ export class LeaderJob implements RecordedJob {
     if (this.leadership !== leadership) return end?.('missed');
     const store: EndRun = (result) => {
       this.runs -= 1;
+      if (isRequest) this.requestedRuns -= 1;
       if (end !== undefined) void work.track(end(result));
       return Promise.resolve();
     };
     this.runs += 1;
+    if (isRequest) this.requestedRuns += 1;
     const run = (): Promise<unknown> =>
       underLeadership(leadership, call, { scheduledAt: dateAt(occasion.at) });
     return work.track(recorded(run, store, count), title);
@@ -124,7 +132,9 @@ export function leaderTimers(settings: LeaderSettings, connections: Connections)
   };
   if (!disabled) connections.lifecycle.onStart(() => fillVacancy(settings, connections, onTimers));
   // The previous leader has run the times before this one's election.
-  return { context, onTimers, keepsEarlyTick: () => role.leadership !== undefined };
+  const keepsEarlyTick = (): boolean => role.leadership !== undefined;
+  const clock = clockOf(connections.options(connection));
+  return { context, onTimers, keepsEarlyTick, onTimer: (timer) => dropRepeatedTicks(timer, clock) };
 }
 
 /** A bootstrap hook may be waiting for a leader. So during a long start, an election that has none is joined early. */

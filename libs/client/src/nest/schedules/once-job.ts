@@ -21,15 +21,16 @@ import { logger } from '../module/logger.js';
 import { clockOf } from '../module/started-client.js';
 import { defaultConnection } from '../module/tokens.js';
 import { type Application, applicationOf } from '../shutdown/application.js';
+import { type CronOptions } from './cron-options.js';
 import { isStarted, type RecordedJob, timerSource, toLogger } from './recorded-job.js';
+import { type JobTimers } from './scheduled-jobs.js';
+import { dropRepeatedTicks, observeStops, pausedUntil } from './timer-observer.js';
 
-export interface OnceSettings {
+export interface OnceSettings extends CronOptions {
   readonly name: string;
   readonly ttlMs: number;
   readonly catchUpMs: number | undefined;
-  readonly waitForCompletion?: boolean;
   readonly maxHoldMs: number | undefined;
-  readonly disabled?: boolean;
   readonly connection: string | undefined;
   readonly scoping: MigrationOptions;
   readonly configured:
@@ -68,7 +69,7 @@ export class OnceJob implements RecordedJob {
     const { jobs, work } = (this.application = applicationOf(connections));
     const { schedules } = connections.client(connection);
     const support = jobSupportOf(schedules);
-    const timer = timerSource(() => jobs.timerOf(name));
+    const timer = timerSource(() => jobs.timerOf(name), settings);
     const config = configured && refOf(settings, configured.configClass, connections);
     const clock = clockOf(connections.options(connection));
     this.time = storeTimeOf(connections.client(connection));
@@ -86,6 +87,8 @@ export class OnceJob implements RecordedJob {
           jobs.isOpen &&
           OnceJob.obstacle(settings, connections) === undefined &&
           (config ? settings.disabled !== true : isStarted(jobs.findTimer(name))),
+        startsLater: settings.disabled === true || (settings.initialDelay ?? 0) > 0,
+        pausedUntil: () => pausedUntil(jobs.findTimer(name)),
         onOccasion: (occasion) => jobs.runFor(name, occasion),
         onSchedule: (times) => this.follow(times),
       },
@@ -133,6 +136,18 @@ export class OnceJob implements RecordedJob {
     timer.setTime(new this.source.parser(expression, timeZone));
     if (isEnabled) timer.start();
   }
+}
+
+export function onceTimers({ connection }: OnceSettings, connections: Connections): JobTimers {
+  return {
+    onTimer: (timer) => {
+      // An unknown connection fails the runs of the job, not the start.
+      if (!connections.has(connection ?? defaultConnection)) return;
+      const clock = clockOf(connections.options(connection));
+      observeStops(timer, storeTimeOf(connections.client(connection))?.delayed(clock) ?? clock);
+      dropRepeatedTicks(timer, clock);
+    },
+  };
 }
 
 function refOf(

@@ -1,14 +1,22 @@
 import { type ModuleRef, type ModulesContainer } from '@nestjs/core';
 import { InvalidArgumentError } from '../../base/errors.js';
+import { checkPrivateParts, missingMembers, requirePrivateParts } from '../../base/private-parts.js';
 import { type CronTimes } from '../../services/jobs/due-time.js';
 import { type Occasion } from '../../services/jobs/job-ledger.js';
 import { type RunOutcome } from '../../services/jobs/job-runner.js';
 import { type Timetable } from '../../services/jobs/timetable.js';
 import { logFailure } from '../methods/log-failure.js';
 import { logger } from '../module/logger.js';
-import { optionalPeer } from '../module/optional-peer.js';
 import { providersOf } from '../module/registrations.js';
 import { type RecordedJob } from './recorded-job.js';
+import {
+  isRecentScheduler,
+  requireTimerParts,
+  schedulePackage,
+  scheduler,
+  type SchedulerOptions,
+  schedulerOptionsToken,
+} from './scheduler-parts.js';
 
 /** The part of the package cron's CronJob that is used. Version 4 renamed `running` to `isActive`. */
 export interface CronJobLike {
@@ -22,6 +30,7 @@ export interface CronJobLike {
   readonly isActive?: boolean;
   readonly running?: boolean;
   setTime(time: CronTimes): void;
+  lastDate(): Date | null | undefined;
   fireOnTick(): unknown;
   start(): void;
   stop(): unknown;
@@ -45,6 +54,8 @@ export interface JobTimers {
   readonly context?: object | undefined;
   /** Whether a tick during the start runs once the application is up. Default: true. */
   readonly keepsEarlyTick?: () => boolean;
+  /** Called for each of its timers, before the first tick. */
+  readonly onTimer?: (timer: CronJobLike) => void;
   /** Called when the application is up, and whenever one of its timers is started after that. */
   readonly onTimers?: () => void;
   /** Called before a test fires the job. */
@@ -68,19 +79,28 @@ export class ScheduledJobs {
   private moduleRef: ModuleRef | undefined;
   /** The ticks that came before the application was up. */
   private readonly heldTicks = new Map<object, () => unknown>();
-  private schedulerOptions: readonly { readonly instance: unknown }[] = [];
+  private modules: ModulesContainer | undefined;
+  private schedulerOptions: readonly { readonly instance: unknown }[] | undefined;
+  /** The names of the jobs whose timers the scheduler has added. */
+  private readonly controlled = new Set<string>();
   /** The explanations for names that several jobs have. */
   private readonly duplicates = new Map<string, string>();
 
   useModules(moduleRef: ModuleRef, modules: ModulesContainer): void {
     this.moduleRef = moduleRef;
-    this.schedulerOptions = providersOf(modules).filter(({ token }) => token === 'SCHEDULE_MODULE_OPTIONS');
+    this.modules = modules;
   }
 
   /** False if every `ScheduleModule.forRoot()` has `cronJobs: false`. */
   get hasCronJobs(): boolean {
-    const options = this.schedulerOptions.map(({ instance }) => instance as { cronJobs?: boolean } | null);
+    this.schedulerOptions ??= this.findSchedulerOptions();
+    const options = this.schedulerOptions.map(({ instance }) => instance as SchedulerOptions | null);
     return options.length === 0 || options.some((each) => each?.cronJobs);
+  }
+
+  private findSchedulerOptions(): readonly { readonly instance: unknown }[] {
+    const token = schedulerOptionsToken();
+    return this.modules === undefined ? [] : providersOf(this.modules).filter((each) => each.token === token);
   }
 
   /** Call it before any bootstrap hook. @throws InvalidArgumentError when nothing would run the job. */
@@ -181,10 +201,17 @@ export class ScheduledJobs {
       );
     }
     for (const registry of new Set(this.registries)) {
+      requirePrivateParts(
+        scheduler,
+        missingMembers(registry, 'addCronJob', 'getCronJobs'),
+        'jobs would not run',
+      );
       const add = registry.addCronJob.bind(registry);
       registry.addCronJob = (name, timer) => {
+        const job = this.jobs.find((each) => isTimerOf(each, name, timer));
+        // The registry assigns `fireOnTick`, which would hide that the timer has none.
+        if (job !== undefined) requireTimerParts(timer);
         add(name, timer);
-        const job = this.jobs.find((each) => each.name === name || (each.context ?? each) === timer.context);
         if (job !== undefined) this.control(job, timer);
       };
     }
@@ -192,6 +219,7 @@ export class ScheduledJobs {
 
   /** The scheduler starts its timers in its own bootstrap hook. Holding their ticks here leaves direct calls alone. */
   private control(job: Job, timer: CronJobLike): void {
+    this.controlled.add(job.name);
     const [tick, start] = [timer.fireOnTick.bind(timer), timer.start.bind(timer)];
     timer.fireOnTick = () => {
       if (this.isOpen) return tick();
@@ -203,6 +231,21 @@ export class ScheduledJobs {
       start();
       if (this.isOpen) job.onTimers?.();
     };
+    job.onTimer?.(timer);
+  }
+
+  /** Finds the timers that the scheduler has added in another way, and reports a job without any. */
+  private checkTimers(job: Job): void {
+    if (this.controlled.has(job.name) || !this.hasCronJobs) return;
+    const timers = this.allTimers().filter(([name, timer]) => isTimerOf(job, name, timer));
+    for (const [, timer] of timers) {
+      requireTimerParts(timer);
+      this.control(job, timer);
+    }
+    if (timers.length > 0)
+      checkPrivateParts(scheduler, ['the calls of addCronJob'], 'jobs can run before the application is up');
+    else if (isRecentScheduler())
+      checkPrivateParts(scheduler, [`the timer of ${job.title}`], 'that job has no record, and may not run');
   }
 
   /** Runs the newest tick of each source when the application is up. */
@@ -214,8 +257,10 @@ export class ScheduledJobs {
   openAll(): void {
     this.isOpen = true;
     for (const { ledger } of this.opened.values()) ledger?.start();
-    for (const { name, open, onTimers } of this.jobs) {
+    for (const job of this.jobs) {
+      const { name, open, onTimers } = job;
       try {
+        this.checkTimers(job);
         onTimers?.();
         this.recorded(name, open);
       } catch (error) {
@@ -248,8 +293,11 @@ export class ScheduledJobs {
 
   /** The jobs of all schedulers that were created with this `context` option. */
   withContext(context: object): readonly CronJobLike[] {
-    const all = [...new Set(this.registries)].flatMap((registry) => [...registry.getCronJobs().values()]);
-    return all.filter((job) => job.context === context);
+    return this.allTimers().flatMap(([, timer]) => (timer.context === context ? timer : []));
+  }
+
+  private allTimers(): readonly (readonly [name: string, timer: CronJobLike])[] {
+    return [...new Set(this.registries)].flatMap((registry) => [...registry.getCronJobs()]);
   }
 
   count(job: string, outcome: RunOutcome): void {
@@ -264,6 +312,6 @@ export class ScheduledJobs {
   }
 }
 
-export function schedulePackage<T>(): T {
-  return optionalPeer<T>('@nestjs/schedule', '@LeaderCron and @CronOnce');
+function isTimerOf(job: Job, name: string, timer: CronJobLike): boolean {
+  return job.name === name || (job.context !== undefined && job.context === timer.context);
 }

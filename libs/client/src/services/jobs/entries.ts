@@ -22,6 +22,11 @@ export function entryAt({ entries }: JobRecord, dueMs: number): JobEntry | undef
   return entries.findLast((entry) => isScheduled(entry) && entry.at <= dueMs && dueMs <= lastTimeOf(entry));
 }
 
+/** True when the record has no entry for a time yet, or shows it as missed. */
+export function isUnclaimed(record: JobRecord, dueMs: number): boolean {
+  return dueMs > record.through || entryAt(record, dueMs)?.state === 'missed';
+}
+
 /** Adds an entry. If its time was recorded as missed, that gap loses it. */
 export function withEntry(record: JobRecord, entry: JobEntry, times: Timetable): JobRecord {
   const gap = isScheduled(entry) ? entryAt(record, entry.at) : undefined;

@@ -10,7 +10,7 @@ import { type ServiceContext } from '../context.js';
 import { randomName } from '../own-put.js';
 import { type ClaimLeases } from './claim-leases.js';
 import { claimDelayMs } from './claim-order.js';
-import { entryAt } from './entries.js';
+import { entryAt, isUnclaimed } from './entries.js';
 import { delayedTimes$ } from './fast-clock.js';
 import { JobClock } from './job-clock.js';
 import { type JobAccess, type JobLog } from './job-context.js';
@@ -41,6 +41,10 @@ export interface LedgerOptions {
   readonly log: JobLog;
   /** False while this instance would not run the job. It then records only the results of its own runs. */
   readonly isActive: () => boolean;
+  /** True for a timer that does not begin with the application. The start then runs no earlier time, except to catch up. */
+  readonly startsLater?: boolean | undefined;
+  /** The newest time that has passed while the job's timer was stopped. No time up to it runs late. */
+  readonly pausedUntil?: () => number;
   /** Starts a run that no timer starts. */
   readonly onOccasion: (occasion: Occasion) => void;
   /** Receives the stored schedule of a job that has it from configuration. */
@@ -57,6 +61,7 @@ export interface LedgerParts {
 
 const pollMs = 10_000;
 const jitterMs = 1_000;
+const lateRetryMs = 1_000;
 const deniedRetryMs = 600_000;
 const dayMs = 86_400_000;
 
@@ -85,6 +90,10 @@ export class JobLedger {
   private queued: Promise<void> | undefined;
   /** A request that could not be claimed. The watch does not deliver it again. */
   private unclaimed: Occasion | undefined;
+  /** True while the newest time may have no timer left: after the start, and after a claim has failed. */
+  private isBehind = false;
+  /** The time of this instance's newest claim, unless that has failed. */
+  private attemptedAt: number | undefined;
   private runs = 0;
   private failures = 0;
   /** Until when the application had stopped the job. Earlier times are not caught up. */
@@ -125,9 +134,15 @@ export class JobLedger {
     return this.options.isActive() && this.options.source.local?.().isEnabled !== false;
   }
 
+  /** Whether this instance may start a run of a time without a tick of the job's timer. */
+  private mayStart(dueMs: number): boolean {
+    return this.isActive() && !this.subscriptions.closed && dueMs > (this.options.pausedUntil?.() ?? 0);
+  }
+
   start(): void {
     const { source, onOccasion } = this.options;
     this.createdAt = this.parts.context.clock.wall();
+    this.isBehind = this.options.kind === 'once' && this.options.startsLater !== true;
     const review = (): void => void this.review();
     // The review reports a missing permission.
     const error = (): void => undefined;
@@ -155,7 +170,7 @@ export class JobLedger {
       this.warnings.once('ahead', problem);
     };
     const times$ = delayedTimes$(context, { graceMs, times: () => this.times, onAhead });
-    return times$.subscribe((at) => this.isActive() && onOccasion({ at }));
+    return times$.subscribe((at) => this.mayStart(at) && onOccasion({ at }));
   }
 
   /** True once a fast clock has given the job a second timer. */
@@ -186,6 +201,7 @@ export class JobLedger {
     const ownRuns = [...this.results, ...this.unsaved.values()];
     const job = { record, createdAt, ownRuns, times, graceMs: this.options.graceMs };
     const delayMs = claimDelayMs(this.parts, occasion, job);
+    if (occasion.trigger !== 'request') this.attemptedAt = occasion.at;
     if (delayMs > 0) {
       const wasActive = this.isActive();
       await pause(context.clock, delayMs, this.stopped).catch(() => undefined);
@@ -198,12 +214,20 @@ export class JobLedger {
     const writing = this.writer.write(occasion.trigger === 'request' ? 'request' : run.at, run);
     const result = await explained(writing, context.scopes, location).catch((error: unknown) => {
       if (occasion.trigger === 'request') this.unclaimed = occasion;
+      if (!isDenied(error)) this.keepForRetry(occasion);
       this.reviewIn(this.retryMs(error));
       throw error;
     });
     if (result === 'not-claimed' && occasion.trigger === undefined && this.clock.correctionMs() === 0)
       this.warnings.ifBehind(this.record, run.at);
     return result === 'claimed' ? this.track(run) : undefined;
+  }
+
+  /** Makes the next review that succeeds look for a late run. */
+  private keepForRetry({ at, trigger }: Occasion): void {
+    if (trigger === 'request' || this.options.kind !== 'once') return;
+    this.isBehind = true;
+    if (this.attemptedAt === at) this.attemptedAt = undefined;
   }
 
   /** Records a run that needs no claim, without delaying it. */
@@ -234,7 +258,8 @@ export class JobLedger {
     const settle = access.configuration.beginRun(location.name);
     const began = context.clock.monotonic();
     const busy = { from: startedAt, until: Infinity };
-    if (this.options.skipsTicks === true) this.busy = [...this.busy.slice(-1), busy];
+    const isRecent = (each: typeof busy): boolean => each.until === Infinity || each === this.busy.at(-1);
+    if (this.options.skipsTicks === true) this.busy = [...this.busy.filter(isRecent), busy];
     this.unsaved.set(id, run);
     return async (result) => {
       const durationMs = Math.round(context.clock.monotonic() - began);
@@ -251,10 +276,14 @@ export class JobLedger {
               error: access.configuration.errorKind(result.error),
             };
       busy.until = startedAt + durationMs;
+      // A run that never began must not displace the one that was in progress.
+      if (result === 'skipped' || result === 'missed') this.busy = this.busy.filter((each) => each !== busy);
       this.keep(ended);
       await this.review();
       settle(ended, this.unsaved.has(id) ? this.results : (this.record?.entries ?? this.results));
       if (this.record !== undefined) this.onRecord(this.record, []);
+      if (result === 'missed') this.keepForRetry(run);
+      if (result === 'missed' && this.lateTime !== undefined) this.reviewIn(this.retryMs(undefined));
     };
   }
 
@@ -290,7 +319,7 @@ export class JobLedger {
     // The claim of an earlier SDK is the only sign that it has run a time.
     const recent = kind === 'once' ? this.times.latest(clock.wall() - graceMs, graceMs) : undefined;
     if ((await this.writer.write(recent)) === 'none') this.warnOfNoSchedule();
-    await this.catchUp();
+    if (!(await this.catchUp())) await this.runLate();
     this.retryRequest();
   }
 
@@ -302,6 +331,7 @@ export class JobLedger {
   }
 
   private async idle(): Promise<void> {
+    this.isBehind = false;
     if (this.subscriptions.closed) return;
     if (this.record !== undefined) this.pausedUntil = Infinity;
     const { record } = this.isBlamed ? await this.store.load(undefined) : {};
@@ -309,19 +339,45 @@ export class JobLedger {
     this.reviewIn(pollMs);
   }
 
-  private async catchUp(): Promise<void> {
-    const { catchUpMs, onOccasion } = this.options;
+  /** Resolves to true if it has started a run. */
+  private async catchUp(): Promise<boolean> {
+    const { catchUpMs } = this.options;
     // During a migration, instances in the former scope run times that this record does not show.
     if (catchUpMs === undefined || this.record === undefined || this.parts.location.former !== undefined)
-      return;
+      return false;
     const at = this.times.latest(this.parts.context.clock.wall(), catchUpMs);
-    if (at === undefined || at <= this.pausedUntil) return;
+    if (at === undefined) return false;
     // A time just before the start is not recorded as missed yet, and no timer of this instance has it.
     const isMissed =
       at > this.record.through ? at < this.createdAt : entryAt(this.record, at)?.state === 'missed';
-    if (!isMissed) return;
-    if ((await this.writer.canCatchUp(at)) && this.isActive() && !this.subscriptions.closed)
-      onOccasion({ at, trigger: 'catch-up' });
+    return isMissed && this.startIfUnclaimed({ at, trigger: 'catch-up' });
+  }
+
+  /** The newest time, if it can still run and this instance has no tick or claim for it. */
+  private get lateTime(): number | undefined {
+    if (!this.isBehind) return undefined;
+    const at = this.times.latest(this.clock.wall(), this.options.graceMs);
+    return at === this.attemptedAt ? undefined : at;
+  }
+
+  private async runLate(): Promise<void> {
+    const { lateTime: at, record } = this;
+    // The record may show a failed claim as running, until the next review has stored it as missed.
+    if ([...this.unsaved.values()].some((run) => run.at === at && run.state === 'missed')) return;
+    // A claim that fails during the read below sets it again.
+    this.isBehind = false;
+    if (at === undefined || record === undefined || at <= record.since || !isUnclaimed(record, at)) return;
+    await this.startIfUnclaimed({ at }).catch((error: unknown) => {
+      this.isBehind = true;
+      throw error;
+    });
+  }
+
+  private async startIfUnclaimed(occasion: Occasion): Promise<boolean> {
+    const mayStart = (): boolean => occasion.at > this.pausedUntil && this.mayStart(occasion.at);
+    if (!mayStart() || !(await this.writer.canRunLate(occasion)) || !mayStart()) return false;
+    this.options.onOccasion(occasion);
+    return true;
   }
 
   private onRecord(record: JobRecord, missed: readonly JobEntry[]): void {
@@ -331,11 +387,13 @@ export class JobLedger {
     this.clock.observe(record);
     if (this.clock.correctionMs() > 0) this.warnings.slowMember();
     for (const gap of missed) this.warnings.missed(gap);
+    this.warnings.ifZonesDiffer(record, this.options.source);
     this.follow(record);
     if (isRescheduled && this.isOutdated()) void this.review();
     this.isBlamed = access.configuration.observe(location.name, record.entries);
     const isWaiting =
       this.isBlamed ||
+      this.lateTime !== undefined ||
       this.unclaimed !== undefined ||
       [...this.unsaved.values()].some(({ state }) => state !== 'running');
     // Otherwise the ticks of a frequent job would postpone the retry for ever.
@@ -384,7 +442,10 @@ export class JobLedger {
   private retryMs(error: unknown): number {
     if (isDenied(error) && this.options.kind === 'leader') return deniedRetryMs;
     this.failures += 1;
-    return Math.min(pollMs, 500 * 2 ** this.failures) * (0.5 + this.parts.context.random());
+    // A long pause could outlast the time that is left for a late run.
+    const isUrgent = this.lateTime !== undefined && !isDenied(error);
+    const maxMs = isUrgent ? Math.min(lateRetryMs, this.options.graceMs / 4) : pollMs;
+    return Math.min(maxMs, 500 * 2 ** this.failures) * (0.5 + this.parts.context.random());
   }
 
   private warnIfDenied(error: unknown): void {

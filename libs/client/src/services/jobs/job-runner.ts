@@ -46,6 +46,8 @@ const markerTtlMinMs = 15_000;
 /** Claims the runs of one job, and calls its function for those that it wins. */
 export class JobRunner {
   private isRunning = false;
+  /** The newest time that an outage has prevented. */
+  private unavailableAt: number | undefined;
 
   constructor(private readonly parts: RunnerParts) {}
 
@@ -58,23 +60,20 @@ export class JobRunner {
       recorded(() => work({ dueAt: dateAt(occasion.at), signal }), end, count);
     if (markRunning === undefined) return call(stopping);
     // The marker follows the claim, so that a skipped time is also skipped by late instances and earlier SDKs.
-    const marker = await this.mark(markRunning);
+    const marker = await this.mark(markRunning, occasion);
     if (typeof marker !== 'string') return this.runExclusively(marker, call);
-    count(marker);
+    if (marker === 'busy') count(marker);
     return end(marker === 'busy' ? 'skipped' : 'missed');
   }
 
   private async claim(occasion: Occasion): Promise<EndRun | undefined> {
     const { ledger, clock, ttlMs, stopping, log, count } = this.parts;
     const end = await ledger.claim(occasion).catch((error: unknown) => {
-      log(
-        'error',
-        `${this.title(occasion)} was not run here, and perhaps nowhere: it could not be claimed`,
-        error,
-      );
+      this.reportOutage(occasion, 'it could not be claimed', error);
       return 'unavailable' as const;
     });
-    if (typeof end !== 'function') return void count(end ?? (stopping.aborted ? 'stopping' : 'taken'));
+    if (end === 'unavailable') return undefined;
+    if (end === undefined) return void count(stopping.aborted ? 'stopping' : 'taken');
     const lateMs = (ledger.clock ?? clock).wall() - occasion.at;
     if (occasion.trigger === 'catch-up')
       log('warn', `${this.title(occasion)} was missed, and is caught up now`);
@@ -110,6 +109,7 @@ export class JobRunner {
 
   private async mark(
     markRunning: (ttlMs: number) => Promise<Lease | null>,
+    occasion: Occasion,
   ): Promise<Lease | 'busy' | 'unavailable'> {
     const { log } = this.parts;
     const skipped = `${this.title()} was skipped`;
@@ -130,9 +130,21 @@ export class JobRunner {
       );
       return 'busy';
     } catch (error) {
-      log('error', `${skipped} until its next due time: it could not be marked as running`, error);
+      this.reportOutage(occasion, 'it could not be marked as running', error);
       return 'unavailable';
     }
+  }
+
+  /** The ledger retries a time, and only its first failure is logged and counted. */
+  private reportOutage(occasion: Occasion, problem: string, error: unknown): void {
+    if (this.unavailableAt === occasion.at) return;
+    this.unavailableAt = occasion.at;
+    this.parts.log(
+      'error',
+      `${this.title(occasion)} has not run here yet, and may be missed: ${problem}`,
+      error,
+    );
+    this.parts.count('unavailable');
   }
 
   private title(occasion?: Occasion): string {

@@ -2,6 +2,7 @@ import { type JobEntry, type JobRecord } from '@conclave/config-model';
 import { dateAt } from '../../base/runtime.js';
 import { lastTimeOf } from './entries.js';
 import { type JobLog } from './job-context.js';
+import { type ScheduleSource } from './schedule-source.js';
 
 interface WarningOptions {
   readonly log: JobLog;
@@ -51,6 +52,17 @@ export class JobWarnings {
     this.once(
       'slow-member',
       "continues from the time of its record, because the store's clock is behind that; synchronize the member's clock with NTP",
+    );
+  }
+
+  ifZonesDiffer({ schedule: stored, configRevision }: JobRecord, source: ScheduleSource): void {
+    // Another release may have set a zone.
+    if (this.has('zone') || configRevision !== source.config?.origin().revision) return;
+    const { expression, timeZone } = source.own().schedule;
+    if (expression !== stored.expression || timeZone === stored.timeZone || !source.hasDefaultZone()) return;
+    this.once(
+      'zone',
+      `has this machine's time zone, ${timeZone}, but another instance has scheduled it in ${stored.timeZone}, so it can run at the times of either zone or both; set timeZone`,
     );
   }
 

@@ -3,6 +3,7 @@ import { CronTime } from 'cron';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { FakeWorld } from '../../testing/fake-client.js';
 import { type JobRun } from './job-runner.js';
+import { machineZone } from './schedule-source.js';
 import { type JobOptions } from './timed-job.js';
 
 const minute = 60_000;
@@ -272,6 +273,154 @@ describe('the end of daylight saving time', () => {
       const times = minutes.map((each) => hhmm(Date.parse(change) + each * minute));
       expect([runs, await history()]).toEqual([times, times.map((time) => `succeeded ${time}`)]);
     });
+  });
+});
+
+describe('a late run', () => {
+  const seconds = (count: number) => world.clock.advance(count * 1_000);
+
+  /** Leaves a record that predates 00:05, and lets that time pass by some seconds without an instance. */
+  async function stopBefore(lateSeconds: number) {
+    await (await start()).client.close();
+    await seconds(240 + lateSeconds);
+  }
+
+  it.for([
+    [23, ['00:05'], ['succeeded 00:05']],
+    [31, [], ['missed 00:05']],
+  ] as const)('after an outage until %i s after the time gives %j', async ([endsAt, ...expected]) => {
+    await Promise.all([start(), start()]);
+    await seconds(239);
+    world.store.partition();
+    await seconds(1 + endsAt);
+    world.store.heal();
+    await pass(1);
+    expect([runs, await history()]).toEqual(expected);
+    expect(warnings().match(/could not be claimed/g)).toHaveLength(2);
+  });
+
+  it('takes only the newest time of an outage', async () => {
+    await start({ schedule: { expression: '*/20 * * * * *', timeZone: 'UTC' } });
+    const times: number[] = [];
+    work = ({ dueAt }) => times.push(dueAt.getUTCSeconds());
+    world.store.partition();
+    await seconds(48);
+    world.store.heal();
+    await seconds(11);
+    expect(times).toEqual([40]);
+  });
+
+  it('happens once after a claim that was stored although every response was lost', async () => {
+    await start();
+    await seconds(239);
+    const respond = world.store.holdAnswer('txn', isWrite);
+    await seconds(1.1);
+    await start();
+    world.store.partition();
+    await seconds(20);
+    respond();
+    world.store.heal();
+    await pass(1);
+    expect([runs, await history()]).toEqual([['00:05'], ['succeeded 00:05']]);
+  });
+
+  it('does not repeat the run of an instance that had reached the store', async () => {
+    await start();
+    await seconds(239);
+    await start({}, -2_000);
+    await seconds(2);
+    world.store.partition();
+    await seconds(15);
+    world.store.heal();
+    await pass(1);
+    expect(warnings()).toContain('could not be claimed');
+    expect([runs, await history()]).toEqual([['00:05'], ['succeeded 00:05']]);
+  });
+
+  it('follows a failure between the claim and the marker', async () => {
+    await start({ waitForCompletion: true });
+    await seconds(239);
+    const respond = world.store.holdAnswer('txn', isWrite);
+    await seconds(1.1);
+    world.store.refuse('txn');
+    respond();
+    await pass(1);
+    expect(warnings()).toContain('could not be marked');
+    expect([runs, await history()]).toEqual([['00:05'], ['succeeded 00:05']]);
+  });
+
+  it.for([
+    [29, ['00:05'], ['succeeded 00:05']],
+    [31, [], ['missed 00:05']],
+  ] as const)('of instances that start %i s after the time gives %j', async ([late, ...expected]) => {
+    await stopBefore(late);
+    await Promise.all([start(), start()]);
+    await start();
+    await pass(1);
+    expect([runs, await history()]).toEqual(expected);
+  });
+
+  it('waits for the store at the start', async () => {
+    await stopBefore(1);
+    world.store.partition();
+    await start();
+    await seconds(22);
+    world.store.heal();
+    await pass(1);
+    expect(runs).toEqual(['00:05']);
+  });
+
+  it('leaves out a time before the first record', async () => {
+    await seconds(245);
+    await start();
+    await start();
+    await pass(1);
+    expect([runs, await history()]).toEqual([[], []]);
+  });
+
+  it('leaves out a time before the schedule', async () => {
+    await stopBefore(5);
+    await start({ schedule: { expression: '5 * * * *', timeZone: 'UTC' } });
+    await pass(1);
+    expect(runs).toEqual([]);
+  });
+
+  it('leaves out a time that was claimed without a record', async () => {
+    await stopBefore(0);
+    await world.client().schedules.claim('sync', new Date('2026-03-01T00:05:00Z'));
+    await seconds(5);
+    await start();
+    await pass(1);
+    expect([runs, await history()]).toEqual([[], ['unknown 00:05']]);
+  });
+
+  it('leaves out a time whose run a restore may have undone', async () => {
+    await stopBefore(5);
+    const header = world.store.header.bind(world.store);
+    const revision = BigInt(wall()) * 1_000n;
+    world.store.header = () => ({ ...header(), revision });
+    await start();
+    await pass(1);
+    expect([runs, await history()]).toEqual([[], ['unknown 00:05']]);
+  });
+});
+
+describe('instances in different time zones', () => {
+  const expression = '0 3 * * *';
+  const zones = ['Pacific/Chatham', 'Pacific/Marquesas'].filter((zone) => zone !== machineZone());
+
+  it('warn once if the zone is the default', async () => {
+    await start({ schedule: { expression, timeZone: zones[0] } });
+    await start({ schedule: { expression } });
+    await pass(1);
+    expect(warnings().match(/set timeZone/g)).toHaveLength(1);
+    expect(warnings()).toContain(`${machineZone()}, but another instance has scheduled it in ${zones[0]}`);
+  });
+
+  it('do not warn of a deployment that changes the option', async () => {
+    await start({ schedule: { expression, timeZone: zones[0] } });
+    await start({ schedule: { expression, timeZone: machineZone() } });
+    expect(warnings()).toBe('');
   });
 });
 

@@ -28,6 +28,11 @@ export function nextDue(times: CronTimes, afterMs: number, timeZone: string): nu
   }
 }
 
+/** True in the second pass of the hour that repeats at the end of daylight saving time. */
+export function isRepeatedHour(atMs: number, timeZone: string): boolean {
+  return repeatedBy(atMs, timeZone) > 0;
+}
+
 /** How long ago the local time of a moment occurred for the first time; 0 unless it is repeated. */
 function repeatedBy(atMs: number, timeZone: string): number {
   const offsetMs = offsetAt(atMs, timeZone);

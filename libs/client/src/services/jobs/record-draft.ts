@@ -5,7 +5,7 @@ import {
   type JobSchedule,
   withEndedRuns,
 } from '@conclave/config-model';
-import { entryAt, isSameRun, isScheduled, lastTimeOf, withEntry, withRun } from './entries.js';
+import { entryAt, isSameRun, isScheduled, isUnclaimed, lastTimeOf, withEntry, withRun } from './entries.js';
 import { type StoredJob } from './job-store.js';
 import { type Timetable } from './timetable.js';
 
@@ -77,10 +77,11 @@ export class RecordDraft {
     return times.has(dueMs) && (dueMs > this.record.since || entryAt(this.record, dueMs) !== undefined);
   }
 
-  canCatchUp(dueMs: number): boolean {
-    const { since, through, catchUpSince = Infinity } = this.record;
-    const isMissed = dueMs > through || entryAt(this.record, dueMs)?.state === 'missed';
-    return isMissed && dueMs > Math.max(since, catchUpSince, this.unknownUntil) && this.times.has(dueMs);
+  /** True when the record and its schedule predate a time, and show that no instance has run it. */
+  canRunLate({ at, trigger }: Pick<JobEntry, 'at' | 'trigger'>): boolean {
+    const { since, catchUpSince = Infinity } = this.record;
+    if (trigger === 'catch-up' && at <= catchUpSince) return false;
+    return isUnclaimed(this.record, at) && at > Math.max(since, this.unknownUntil) && this.times.has(at);
   }
 
   /** Stores the state of a run of this instance. */

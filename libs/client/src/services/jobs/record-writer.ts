@@ -6,7 +6,7 @@ import { UnavailableError } from '../../base/errors.js';
 import { type Comparison, type Operation } from '../../kv/operations.js';
 import { type ServiceContext } from '../context.js';
 import { type ClaimLeases } from './claim-leases.js';
-import { isSameRun } from './entries.js';
+import { entryAt, isSameRun } from './entries.js';
 import { type JobClock } from './job-clock.js';
 import { isCurrent, type JobStore, type StoredJob, type Subject } from './job-store.js';
 import { type DraftContext, RecordDraft, type RecordSettings } from './record-draft.js';
@@ -86,10 +86,11 @@ export class RecordWriter {
     }
   }
 
-  /** True when the newest record shows that a time may be caught up. */
-  async canCatchUp(dueMs: number): Promise<boolean> {
-    const stored = await this.parts.store.load(dueMs);
-    return stored.claim !== 'foreign' && this.draftOf(stored, dueMs).canCatchUp(dueMs);
+  /** True when the newest record shows that a time may be run late, or caught up. */
+  async canRunLate(occasion: Pick<JobEntry, 'at' | 'trigger'>): Promise<boolean> {
+    const stored = await this.parts.store.load(occasion.at);
+    if (stored.record === undefined || stored.claim === 'foreign') return false;
+    return this.draftOf(stored, occasion.at).canRunLate(occasion);
   }
 
   private async repeat(attempt: Attempt): Promise<WriteResult> {
@@ -126,11 +127,11 @@ export class RecordWriter {
     // This follows the read, so that it succeeds also for an instance that started during an outage.
     if (time.isUnconfirmed) await time.measure().catch(() => undefined);
     if (run !== undefined && this.isMistimed(run)) return 'not-claimed';
-    const { record, claim } = stored;
+    const { record } = stored;
     if (record !== undefined) onRecord(record, []);
     if (run !== undefined && attempt.isUncertain === true && hasClaim(stored, run)) return 'claimed';
     // Most instances come too late, and this spares them the work below.
-    if (run !== undefined && run.trigger === undefined && typeof claim === 'object') return 'not-claimed';
+    if (run !== undefined && run.trigger === undefined && isClaimed(stored, run.at)) return 'not-claimed';
     if (record === undefined && stored.isWritable && !maySetSchedule(source.config)) return 'none';
     const own = source.own().schedule;
     const unsaved = [...this.parts.unsaved.values()];
@@ -201,7 +202,7 @@ export class RecordWriter {
   private mayClaim(stored: StoredJob, draft: RecordDraft, run: JobEntry): boolean {
     if (run.trigger === 'request') return stored.request?.id === run.id;
     if (stored.claim === 'foreign') return false;
-    if (run.trigger === 'catch-up') return draft.canCatchUp(run.at);
+    if (run.trigger === 'catch-up') return draft.canRunLate(run);
     const { source } = this.parts;
     return draft.isFree(run.at) && (source.config === undefined || draft.isDue(run.at, source.local?.()));
   }
@@ -262,6 +263,11 @@ export class RecordWriter {
     const { unsaved } = this.parts;
     if (saved.state !== 'running' && unsaved.get(saved.id ?? '') === saved) unsaved.delete(saved.id ?? '');
   }
+}
+
+/** A claim outlasts its entry's change to missed. Only its owner makes that change, and only if it has not begun the run. */
+function isClaimed({ claim, record }: StoredJob, dueMs: number): boolean {
+  return typeof claim === 'object' && (record && entryAt(record, dueMs))?.state !== 'missed';
 }
 
 function hasClaim({ claim, record }: StoredJob, run: JobEntry): boolean {

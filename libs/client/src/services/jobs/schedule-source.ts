@@ -20,6 +20,8 @@ export interface ScheduleSource {
   readonly parser: CronParser;
   /** The schedule that this instance would store. */
   own(): Timetable;
+  /** True when that schedule has the machine's time zone, because the application has set none. */
+  hasDefaultZone(): boolean;
   /** The fields that local values change. They apply to this instance only. */
   local?(): Partial<JobSchedule>;
   /** Present for a schedule from configuration. All instances then follow the stored one. */
@@ -52,7 +54,7 @@ export function sourceOf<C>(
     );
   throwIfInvalid(violationOf(name, parser, schedule));
   const times = Timetable.of(scheduleOf(schedule), parser);
-  return { parser, own: () => times };
+  return { parser, own: () => times, hasDefaultZone: () => schedule.timeZone === undefined };
 }
 
 /**
@@ -78,7 +80,13 @@ export function configuredSource<C>(
   const scheduleFor = (value: C): JobSchedule => scheduleOf(from.schedule(value));
   const compute = (): SplitSchedule =>
     splitSchedule(scheduleFor(snapshotOf(from.config)), config, scheduleFor);
-  return { parser, config, own: () => Timetable.of(compute().shared, parser), local: () => compute().local };
+  return {
+    parser,
+    config,
+    own: () => Timetable.of(compute().shared, parser),
+    hasDefaultZone: () => from.schedule(snapshotOf(from.config)).timeZone === undefined,
+    local: () => compute().local,
+  };
 }
 
 interface SplitSchedule {
