@@ -60,6 +60,12 @@ export class JobCheck {
     this.schedule.fail(this.violation('J6', time, problem));
   }
 
+  /** Checks J7, at the end of the time's grace period. */
+  requireRun(time: number, interruption: string): void {
+    if (!this.runs.has(time))
+      throw this.violation('J7', time, `never ran, although the ${interruption} ended in time`);
+  }
+
   /** Checks J2 to J6 in a healed cluster, at the true date `now`. */
   end(now: number): void {
     const until = now - inProgressMs;

@@ -59,5 +59,11 @@ function drawLimitedJob(fate: Fate): JobProfile {
     slowMs: 0,
     maxHoldMs: draw.pick([300, 1_500]),
   };
-  return { ...profile, jobs: [limited], instances: { ...profile.instances, workers: 2 }, skewMs: 300 };
+  return {
+    ...profile,
+    jobs: [limited],
+    instances: { ...profile.instances, workers: 2 },
+    skewMs: 300,
+    interruption: undefined,
+  };
 }

@@ -4,6 +4,7 @@ import { type WorkforceParts } from '../workers/workforce.js';
 import { type Member } from '../world/member.js';
 import { epochMs } from '../world/simulated-clock.js';
 import { Violation } from '../world/violation.js';
+import { interrupt, type Interruption, lateJob } from './interruption.js';
 import { JobInstance } from './job-instance.js';
 import { type JobProfile } from './job-profile.js';
 
@@ -14,7 +15,7 @@ const runLeaseMs = 15_000;
 
 /** The instances that share the jobs of a world, their faults, and the requests for runs. */
 export class JobFleet {
-  private readonly checks: readonly JobCheck[];
+  private readonly checks: JobCheck[];
   private readonly instances: readonly JobInstance[];
   private readonly trouble: WorkerTrouble;
   private isCalm = false;
@@ -57,10 +58,12 @@ export class JobFleet {
 
   /** Lets the jobs run in the healed cluster, checks their records, and ends the instances. */
   async end(pause: (ms: number) => Promise<void>): Promise<void> {
-    const deadline = this.now + recoveryMs;
-    await pause(2 * checkEveryMs);
-    do await pause(checkEveryMs);
-    while (!this.hasRecovered(deadline));
+    await this.recover(pause);
+    const { interruption } = this.profile;
+    if (interruption !== undefined) {
+      await this.interrupt(interruption, pause);
+      await this.recover(pause);
+    }
     for (const { process } of this.instances) process?.kill();
     // A delayed renewal can arrive after its instance has ended, and the lease's TTL counts from then.
     const { now } = this.parts.schedule;
@@ -73,6 +76,27 @@ export class JobFleet {
     for (const [kind, count] of this.checks.flatMap((check) => Object.entries(check.counts)))
       counts[kind] = (counts[kind] ?? 0) + count;
     return counts;
+  }
+
+  private async recover(pause: (ms: number) => Promise<void>): Promise<void> {
+    const deadline = this.now + recoveryMs;
+    await pause(2 * checkEveryMs);
+    do await pause(checkEveryMs);
+    while (!this.hasRecovered(deadline));
+  }
+
+  private interrupt(kind: Interruption, pause: (ms: number) => Promise<void>): Promise<void> {
+    const { fate, log, schedule } = this.parts;
+    const { instances } = this;
+    const check = new JobCheck(lateJob(this.profile.jobs[0].schedule.change), log, schedule);
+    this.checks.push(check);
+    for (const instance of instances) instance.schedule(check);
+    return interrupt(
+      kind,
+      { instances, now: () => this.now, pause },
+      check,
+      fate.draw('interruption of jobs'),
+    );
   }
 
   /** @throws Violation when a record is still wrong at the deadline. */

@@ -34,18 +34,22 @@ export class JobInstance {
     const wrapTransport: WorkerParts['wrapTransport'] = (transports, clock) =>
       namedAs(parts.wrapTransport(transports, clock), name);
     const given = { ...parts, wrapTransport, keyPrefix: jobKeyPrefix };
-    const process = (this.process = new WorkerProcess(given, this.machine, this.lives));
-    for (const check of this.checks) {
-      const { plan } = check;
-      process.client.schedules.job(plan.name, (run) => this.work(process, check, run), {
-        parser: CachedParser,
-        schedule: { expression: expressionOf(plan.schedule), timeZone: plan.schedule.change.timeZone },
-        ttl: plan.ttlMs,
-        waitForCompletion: plan.waitsForCompletion,
-        ...(plan.catchesUp && { catchUp: '6h' }),
-        ...(plan.maxHoldMs !== undefined && { maxHold: plan.maxHoldMs }),
-      });
-    }
+    this.process = new WorkerProcess(given, this.machine, this.lives);
+    for (const check of this.checks) this.schedule(check);
+  }
+
+  /** Adds a job to the current process. */
+  schedule(check: JobCheck): void {
+    const { process } = this;
+    const { plan } = check;
+    process?.client.schedules.job(plan.name, (run) => this.work(process, check, run), {
+      parser: CachedParser,
+      schedule: { expression: expressionOf(plan.schedule), timeZone: plan.schedule.change.timeZone },
+      ttl: plan.ttlMs,
+      waitForCompletion: plan.waitsForCompletion,
+      ...(plan.catchesUp && { catchUp: '6h' }),
+      ...(plan.maxHoldMs !== undefined && { maxHold: plan.maxHoldMs }),
+    });
   }
 
   kill(): void {

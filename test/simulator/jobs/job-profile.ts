@@ -2,6 +2,7 @@ import { type Draw, type Fate } from '../world/fate.js';
 import { type Profile } from '../world/profile.js';
 import { noWorkers, type WorkerProfile } from '../workers/worker-profile.js';
 import { type CalendarSchedule, clockChanges } from './calendar.js';
+import { type Interruption } from './interruption.js';
 
 /** One job, which every instance has. */
 export interface JobPlan {
@@ -27,6 +28,8 @@ export interface JobProfile {
   readonly skewMs: number;
   /** The mean time between two run requests; 0 for none. */
   readonly requestEveryMs: number;
+  /** It follows the recovery. */
+  readonly interruption: Interruption | undefined;
 }
 
 /** Faults last long enough for a record to forget entries. Other clients do little, which saves time. */
@@ -62,6 +65,7 @@ export function drawJobs(fate: Fate): JobProfile {
     startsAt: change.at - draw.between(6_000, 24_000),
     skewMs: draw.pick([0, 300, 3_000, 10_000, 30_000]),
     requestEveryMs: draw.pick([0, 2_000, 6_000]),
+    interruption: draw.pick([undefined, 'outage', 'outage', 'restart'] as const),
   };
 }
 

@@ -75,4 +75,18 @@ export const jobBugs: readonly PlantedBug[] = [
       });
     },
   },
+  {
+    ...world,
+    name: 'job-never-late',
+    story: 'an instance does not claim a time after an outage or a restart',
+    violates: 'J7',
+    transports: (transports, clock) =>
+      changeTransactions(transports, (txn) =>
+        withPuts(txn, (put) => {
+          const time = Date.parse(put.key.toString().split('/late-job/')[1] ?? '');
+          if (clock.wall() > time + 3_000) throw new Error('no claim');
+          return put;
+        }),
+      ),
+  },
 ];

@@ -17,6 +17,7 @@ export class ClientPath {
   emptyAt = 0;
   private passed = 0;
   private clearAt = 0;
+  private stalledUntil = 0;
 
   constructor(
     private readonly parts: Pick<ClientParts, 'fate' | 'schedule'>,
@@ -36,7 +37,12 @@ export class ClientPath {
     }
     const delay = fate.below(3_000, 'client path', this.client, number) / 1000;
     const opensAt = this.isCalm ? 0 : this.clearAt;
-    return Math.max(schedule.now + delay, opensAt, earliest);
+    return Math.max(schedule.now + delay, opensAt, this.stalledUntil, earliest);
+  }
+
+  /** Delays all further messages until this time has passed, also on a calm path. */
+  stall(ms: number): void {
+    this.stalledUntil = this.parts.schedule.now + ms;
   }
 
   /** Calls back at a true time. */
