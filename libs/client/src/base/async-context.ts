@@ -1,5 +1,6 @@
 import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks';
 import { Observable } from 'rxjs';
+import { checkPrivateParts, nodeJs } from './private-parts.js';
 
 const resourceType = 'Conclave';
 /** The descriptions of the symbols under which Node.js keeps a resource's stores: before version 24, and since. */
@@ -9,6 +10,17 @@ const storeSymbols: readonly unknown[] = ['kResourceStore', 'context_frame'];
 const emptyContext = new AsyncResource(resourceType);
 for (const symbol of Object.getOwnPropertySymbols(emptyContext))
   if (storeSymbols.includes(symbol.description)) Reflect.set(emptyContext, symbol, undefined);
+
+/** Before version 24, a resource has such a symbol only while a storage is enabled, which would slow every promise. */
+const hasStoreSymbol = [
+  ...Object.getOwnPropertySymbols(emptyContext),
+  Reflect.get(new AsyncLocalStorage(), 'kResourceStore') as symbol | undefined,
+].some((symbol) => storeSymbols.includes(symbol?.description));
+checkPrivateParts(
+  nodeJs,
+  hasStoreSymbol ? [] : ['context_frame'],
+  'shared work can keep the context of the request that loaded the SDK',
+);
 
 /** Runs work that all callers share outside every `AsyncLocalStorage` context, so that it keeps no caller's. */
 export function withoutContext<T>(work: () => T): T {

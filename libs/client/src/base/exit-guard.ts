@@ -3,6 +3,7 @@
 // An application can hold its own reference to `exit`, so replacing that function is not enough. Every reference emits
 // `exit` before it ends the process, and the guard throws from `process.emit`, before any listener has run.
 import { AsyncLocalStorage } from 'node:async_hooks';
+import { checkPrivateParts, missingMembers, nodeJs } from './private-parts.js';
 import { nodeRuntime } from './runtime.js';
 
 /** Code that has caught the error can exit again, for example after it has flushed its log. */
@@ -77,6 +78,11 @@ export function withoutExitAsync<T>(work: () => T | Promise<T>): Promise<T> {
 }
 
 function open(): Call {
+  checkPrivateParts(
+    nodeJs,
+    missingMembers(process, '_exiting'),
+    'a validator that calls process.exit() can stop the application',
+  );
   const call = { exitCode: process.exitCode };
   calls.add(call);
   if (!replaced.has(emitter.emit)) {

@@ -1,5 +1,6 @@
 import { EventEmitter } from 'node:events';
 import { promisify } from 'node:util';
+import { checkPrivateParts, missingMembers } from '../base/private-parts.js';
 import { type DatabaseLogin, loginFields, loginIn } from './database-login.js';
 import { type CommandQueue, observeCommands } from './mysql-results.js';
 import {
@@ -86,6 +87,11 @@ function poolOf(native: MysqlPool): DriverPool<MysqlConnection> {
     const cut = (error: unknown): void => {
       inherited(connection).destroy.call(connection.on('error', () => undefined));
       // `destroy` only stops writing, so the statements in progress would get no result.
+      checkPrivateParts(
+        'mysql2',
+        missingMembers(connection, 'stream'),
+        'a statement that outlasts the drain may never end',
+      );
       connection.stream?.destroy(error);
     };
     return { connection, release: () => inherited(connection).release.call(connection), cut };

@@ -1,4 +1,5 @@
-import { type OnResult } from './pool-driver.js';
+import { checkPrivateParts, missingMembers } from '../base/private-parts.js';
+import { type OnResult, queriesNotCounted } from './pool-driver.js';
 
 interface Packet {
   isError(): boolean;
@@ -12,7 +13,7 @@ interface Command {
 
 /** The part of a `mysql2` connection through which every query, stream and prepared statement passes. */
 export interface CommandQueue {
-  addCommand?: (command: Command) => unknown;
+  addCommand: (command: Command) => unknown;
 }
 
 const deniedErrors = [1044, 1045, 1142, 1143, 1227, 1370, 1820];
@@ -23,11 +24,13 @@ const loginErrors: ReadonlySet<number> = new Set([...deniedErrors, ...missingErr
 
 /** It reads the packets, because an added callback or error listener would change how the driver delivers a result. */
 export function observeCommands(connection: CommandQueue, onResult: OnResult): void {
+  if (!hasMembers(connection, 'addCommand')) return;
   const { addCommand } = connection;
-  if (addCommand === undefined) return;
   connection.addCommand = (command) => {
+    if (!hasMembers(command, 'execute')) return addCommand.call(connection, command);
     const { execute } = command;
     command.execute = (packet, ...rest) => {
+      if (packet && !canRead(packet)) return execute.call(command, packet, ...rest);
       const isError = packet?.isError() === true;
       const isDone = execute.call(command, packet, ...rest);
       if (isError) {
@@ -38,4 +41,15 @@ export function observeCommands(connection: CommandQueue, onResult: OnResult): v
     };
     return addCommand.call(connection, command);
   };
+}
+
+/** It runs for each row, so a packet that has both members causes no allocation. */
+function canRead(packet: Partial<Packet>): boolean {
+  return (
+    (packet.isError !== undefined && packet.asError !== undefined) || hasMembers(packet, 'isError', 'asError')
+  );
+}
+
+function hasMembers(subject: object, ...names: readonly string[]): boolean {
+  return checkPrivateParts('mysql2', missingMembers(subject, ...names), queriesNotCounted);
 }

@@ -1,4 +1,5 @@
 import { type EventEmitter } from 'node:events';
+import { checkPrivateParts, missingMembers } from '../base/private-parts.js';
 import { type DatabaseLogin } from './database-login.js';
 import { type PgOptions, withLogin } from './pg-options.js';
 import { pgRowSecurity } from './pg-row-security.js';
@@ -7,6 +8,7 @@ import {
   type OnResult,
   type PoolDriver,
   probeMs,
+  queriesNotCounted,
   type Query,
   withCallback,
 } from './pool-driver.js';
@@ -70,7 +72,9 @@ export function pgDriver(pg: Pg, options: PgOptions): PoolDriver<PgClient> {
   };
 }
 
-function observe({ connection }: PgClient, onResult: OnResult): void {
+function observe(client: PgClient, onResult: OnResult): void {
+  if (!('native' in client)) checkPrivateParts('pg', missingMembers(client, 'connection'), queriesNotCounted);
+  const { connection } = client;
   connection?.on('commandComplete', () => onResult(undefined));
   connection?.on('errorMessage', ({ code = '' }: { readonly code?: string }) => {
     if (loginErrors.test(code)) onResult(code);

@@ -54,6 +54,8 @@ export interface Lender<Connection> {
   end(): Promise<void>;
 }
 
+export const queriesNotCounted = 'the queries of live pools are not counted';
+
 /** The limit of a probe for its login, and for each statement. */
 export const probeMs = 10_000;
 

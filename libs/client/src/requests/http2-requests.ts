@@ -1,6 +1,7 @@
 import { overdueMs, type RequestOutcome, requestOutcomes } from '@conclave/config-model';
 import { type Http2Server, type IncomingHttpHeaders, type ServerHttp2Stream } from 'node:http2';
 import { ChurnMap } from '../base/churn-map.js';
+import { checkPrivateParts, missingMembers, nodeJs } from '../base/private-parts.js';
 import { type Clock } from '../base/runtime.js';
 import { type HealthProbes, isScrape, type Probe, probeOf } from './health-probes.js';
 import { outcomeOf, type RequestCounter, type Route } from './request-counter.js';
@@ -34,7 +35,10 @@ export class Http2Requests {
 
   /** Subscribes to `net.server.socket`. */
   readonly onConnection = (message: unknown): void => {
-    const { server } = (message as { readonly socket: { readonly server?: Http2Server } }).socket;
+    const { socket } = message as { readonly socket: { readonly server?: Http2Server } };
+    const { server } = socket;
+    if (server === undefined)
+      checkPrivateParts(nodeJs, missingMembers(socket, 'server'), 'HTTP/2 requests are not counted');
     if (typeof server?.updateSettings !== 'function' || this.servers.has(server)) return;
     this.servers.add(server);
     const onStream = (stream: Stream, headers: IncomingHttpHeaders): void => {

@@ -1,4 +1,5 @@
 import { isMainThread } from 'node:worker_threads';
+import { checkPrivateParts, missingMembers, nodeJs } from '../private-parts.js';
 import { inMicrotask } from '../runtime.js';
 import { mayHaveThreads } from './application-threads.js';
 import { mayHaveChildProcesses } from './child-processes.js';
@@ -43,6 +44,11 @@ function register<T>(set: Set<T>, item: T): () => void {
 }
 
 function listen(): () => void {
+  checkPrivateParts(
+    nodeJs,
+    missingMembers(process, '_exiting', 'reallyExit'),
+    'an exit may go unreported, and its locks may stay held until their TTL expires',
+  );
   process.on('exit', onExit).on('newListener', stayLast);
   return () => void process.off('exit', onExit).off('newListener', stayLast);
 }

@@ -15,7 +15,7 @@ import {
   replacementOf,
 } from '../module/registrations.js';
 import { clientOf, withUrlIdentity } from '../module/started-client.js';
-import { loadOf, registerLoad } from './config-host.js';
+import { loadOf, registerLoad, requireLoadStep } from './config-host.js';
 import { type ConfigServiceBridge } from './config-service-bridge.js';
 import { LiveLayer, readDocuments } from './live-layer.js';
 import { checkOptions, moduleNames } from '../module/option-checks.js';
@@ -50,7 +50,10 @@ export function configCenterLoader(
   // Nest calls a factory as a method of its provider.
   async function factory(this: ProviderWrapper | undefined): Promise<Record<string, unknown>> {
     // ConfigModule would copy the values over the application's own, where no release could remove them.
-    if (this?.metatype === factory && loadOf(this) !== undefined) return {};
+    if (this?.metatype === factory && loadOf(this) !== undefined) {
+      requireLoadStep();
+      return {};
+    }
     const tree = mergeNamespaces((await loadLayers(options)).map((layer) => layer.tree));
     // ConfigModule copies only enumerable members. The objects that flat names stand for are not enumerable
     // in the tree, so they are copied here.

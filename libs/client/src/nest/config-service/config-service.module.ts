@@ -1,11 +1,22 @@
 import { Global, Module, type Type } from '@nestjs/common';
 import { ModulesContainer } from '@nestjs/core';
+import { missingMembers, requirePrivateParts } from '../../base/private-parts.js';
 import { Connections } from '../module/connections.js';
 import { oncePerApplication } from '../module/once-per-application.js';
+import { type ConclaveModuleOptions } from '../module/options.js';
 import { providersOf } from '../module/registrations.js';
-import { extendedNestConfig, injectedObjects, type NestConfig } from './config-host.js';
+import {
+  extendNestConfig,
+  injectedObjects,
+  installedNestConfig,
+  interceptServices,
+  loadOf,
+  type NestConfig,
+  releaseServices,
+} from './config-host.js';
 import { LiveValues } from './live-values.js';
 import { copiedVariables } from './load-factories.js';
+import { requireVariableParts } from './private-service-parts.js';
 import { type ConfigServiceLike } from './service-hooks.js';
 import { adoptService, bridgeOf, closeBridge } from './service-registry.js';
 
@@ -17,16 +28,22 @@ let made: readonly Type[] | undefined;
 /**
  * The modules that find the ConfigService that all ConfigModules of an application share. The list is empty when
  * @nestjs/config is not installed.
+ *
+ * @param options undefined if a factory returns them.
  */
-export function configServiceModules(): readonly Type[] {
-  made ??= makeModules();
+export function configServiceModules(options: ConclaveModuleOptions | undefined): readonly Type[] {
+  const peer = installedNestConfig();
+  if (peer === undefined) return [];
+  if (options?.configService !== false || hasLiveVariables(options)) extendNestConfig(peer);
+  made ??= makeModules(peer);
   return made;
 }
 
-function makeModules(): readonly Type[] {
-  const peer = extendedNestConfig();
-  if (peer === undefined) return [];
+function hasLiveVariables({ liveVariables = [] }: ConclaveModuleOptions): boolean {
+  return liveVariables.length > 0;
+}
 
+function makeModules(peer: NestConfig): readonly Type[] {
   @Global()
   @Module({
     imports: [peer.ConfigModule],
@@ -53,9 +70,26 @@ function attach(
   modules: ModulesContainer,
   peer: NestConfig,
 ): boolean {
+  requirePrivateParts(
+    '@nestjs/core',
+    missingMembers(providersOf(modules)[0], 'isAlias'),
+    'config classes could fall back to wrong values',
+  );
   const bridge = bridgeOf(service);
   const { values, startupReads } = bridge;
+  // The plain import of ConfigModule above only adds an alias. ConfigModule.forRoot and forFeature
+  // have a provider of their own, so its presence shows that the application uses ConfigService.
+  const isUsed = providersOf(modules).some(({ token, isAlias }) => token === peer.ConfigService && !isAlias);
+  let readsStore = providersOf(modules).some((wrapper) => loadOf(wrapper) !== undefined);
+  connections.onConnection(({ client, options }) => {
+    const followsNamespaces = isUsed && options.configService !== false;
+    if (client.config.identity === undefined || !(followsNamespaces || hasLiveVariables(options))) return;
+    readsStore = true;
+    interceptServices(service, peer);
+    if (hasLiveVariables(options)) requireVariableParts(peer.ConfigService);
+  });
   connections.lifecycle.onStart(() => {
+    if (!readsStore) return releaseServices(service);
     startupReads.endStartup(injectedObjects(modules, peer));
     for (const { factory, name } of copiedVariables(modules, peer, (each) => values.variables.has(each)))
       values.variables.readers.addCopy(factory, name);
@@ -65,10 +99,7 @@ function attach(
   connections.lifecycle.onClosed(() => closeBridge(service));
   // Live variables reach a service however it is provided.
   connections.values = new LiveValues(false, values.variables);
-  // The plain import of ConfigModule above only adds an alias. ConfigModule.forRoot and forFeature
-  // have a provider of their own, so its presence shows that the application uses ConfigService.
-  if (!providersOf(modules).some(({ token, isAlias }) => token === peer.ConfigService && !isAlias))
-    return false;
+  if (!isUsed) return false;
   connections.values = values;
   connections.configs.applicationValue = (path) => bridge.classFallback(path);
   return true;

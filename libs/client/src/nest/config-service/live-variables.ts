@@ -6,6 +6,7 @@ import { internalsOf } from '../../config/config-internals.js';
 import { type ConfigClassRef, definitionOf } from '../../config/model/config-class.js';
 import { currentPreloaded } from '../../config/model/preloaded.js';
 import { isReleased } from '../../process/marks.js';
+import { validatedKey } from './private-service-parts.js';
 import { ReleasedVariables } from './released-variables.js';
 import { type Fallback, fallbackOf } from './removed-variables.js';
 import { type ConfigServiceLike, ownReader, type ReadOwn } from './service-hooks.js';
@@ -124,7 +125,7 @@ export class LiveVariables {
   /** True when the application's own value is the result of ConfigModule's validation. */
   private isValidated(name: string): boolean {
     const { internalConfig = {} } = this.service ?? {};
-    return '_PROCESS_ENV_VALIDATED' in internalConfig && !(name in internalConfig);
+    return validatedKey in internalConfig && !(name in internalConfig);
   }
 
   private violationsOf(name: string, text: string | undefined): readonly string[] {

@@ -1,6 +1,6 @@
 import { type ModulesContainer } from '@nestjs/core';
 import { providersOf } from '../module/registrations.js';
-import { loadOf, type NestConfig } from './config-host.js';
+import { factoryNameOf, loadOf, type NestConfig } from './config-host.js';
 
 export interface CopiedVariable {
   /** Names the factory in messages. */
@@ -16,13 +16,14 @@ export interface CopiedVariable {
  */
 export function copiedVariables(
   modules: ModulesContainer,
-  { ConfigModule }: NestConfig,
+  peer: NestConfig,
   isLive: (name: string) => boolean,
 ): readonly CopiedVariable[] {
   return providersOf(modules).flatMap((wrapper) => {
     const { host, token, metatype } = wrapper;
-    const key = typeof token === 'string' ? /^CONFIGURATION\((.+)\)$/.exec(token)?.[1] : undefined;
-    if (host?.metatype !== ConfigModule || key === undefined || typeof metatype !== 'function') return [];
+    const key = factoryNameOf(token, peer);
+    if (host?.metatype !== peer.ConfigModule || key === undefined || typeof metatype !== 'function')
+      return [];
     if (loadOf(wrapper) !== undefined) return [];
     const isNamed = 'KEY' in metatype;
     const factory = isNamed ? `registerAs('${key}')` : 'a load factory';

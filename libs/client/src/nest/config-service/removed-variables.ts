@@ -1,5 +1,6 @@
 import { currentPreloaded } from '../../config/model/preloaded.js';
 import { envFileValues, filesIn } from '../../process/application-files.js';
+import { validatedKey } from './private-service-parts.js';
 import { type ConfigServiceLike } from './service-hooks.js';
 
 /** Returns what a new process would read. Undefined until the schema has validated a release without the variable. */
@@ -19,7 +20,7 @@ export function fallbackOf(name: string, service: ConfigServiceLike | undefined)
   // The service does not show whether ConfigModule expands references, or has loaded the file at all.
   if (line?.includes('$') === true || Object.keys(file ?? {}).some((each) => !(each in process.env)))
     return undefined;
-  if (!('_PROCESS_ENV_VALIDATED' in internalConfig)) return () => ({ value: line });
+  if (!(validatedKey in internalConfig)) return () => ({ value: line });
   const defaults = currentPreloaded()?.defaults?.();
   // The preload validates with `.env`.
   if (defaults === undefined || line !== envFileValues(read)[name]) return undefined;

@@ -27,21 +27,20 @@ export interface ServiceHooks {
   changes?(own$: Observable<ServiceChange>, own: ReadOwn): Observable<ServiceChange>;
 }
 
+export type HooksOf = (service: ConfigServiceLike) => ServiceHooks | undefined;
+
 const originalGet = Symbol('get without the store');
 
 export function ownReader(service: ConfigServiceLike): ReadOwn {
-  return (Reflect.get(service, originalGet) as ReadOwn).bind(service);
+  return ((Reflect.get(service, originalGet) ?? Reflect.get(service, 'get')) as ReadOwn).bind(service);
 }
 
 /**
  * Routes the methods of a service through hooks. On the prototype of ConfigService, that reaches every instance and
- * subclass from its constructor on. A service without hooks behaves as before.
+ * subclass from its constructor on. A service without hooks behaves as before. Returns a function that restores the methods.
  */
-export function intercept(
-  target: ConfigServiceLike,
-  hooksOf: (service: ConfigServiceLike) => ServiceHooks | undefined,
-): void {
-  if (originalGet in target) return;
+export function intercept(target: ConfigServiceLike, hooksOf: HooksOf): () => void {
+  if (originalGet in target) return () => undefined;
   const [get, set] = [Reflect.get(target, 'get'), Reflect.get(target, 'set')];
   const original = Object.create(
     Object.getPrototypeOf(target) as object,
@@ -61,7 +60,22 @@ export function intercept(
       return hooksOf(this)?.changes?.(own$, ownReader(this)) ?? own$;
     },
   };
-  Object.defineProperty(target, originalGet, { value: get });
-  for (const [name, property] of Object.entries(Object.getOwnPropertyDescriptors(methods)))
-    if (name in target) Object.defineProperty(target, name, { ...property, enumerable: false });
+  Object.defineProperty(target, originalGet, { value: get, configurable: true });
+  const replaced = Object.entries(Object.getOwnPropertyDescriptors(methods)).filter(
+    ([name]) => name in target,
+  );
+  for (const [name, property] of replaced)
+    Object.defineProperty(target, name, { ...property, enumerable: false });
+  return () => {
+    // Restoring would remove a wrapper that another library has added since.
+    if (!replaced.every(([name, property]) => isCurrent(target, name, property))) return;
+    Reflect.deleteProperty(target, originalGet);
+    for (const [name] of replaced)
+      Object.defineProperty(target, name, Object.getOwnPropertyDescriptor(original, name)!);
+  };
+}
+
+function isCurrent(target: object, name: string, property: PropertyDescriptor): boolean {
+  const current = Object.getOwnPropertyDescriptor(target, name);
+  return current?.value === property.value && current?.get === property.get;
 }

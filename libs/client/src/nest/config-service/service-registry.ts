@@ -1,5 +1,5 @@
 import { ConfigServiceBridge } from './config-service-bridge.js';
-import { type ConfigServiceLike, intercept, type ServiceHooks } from './service-hooks.js';
+import { type ConfigServiceLike, type ServiceHooks } from './service-hooks.js';
 
 /** By the object that the services of an application share. Undefined for an application without the SDK. */
 const bridges = new WeakMap<object, ConfigServiceBridge | undefined>();
@@ -26,7 +26,6 @@ export function openBridge(shared: object): ConfigServiceBridge {
 /** @param service the one that ConfigModule provides, or a test's replacement. */
 export function bridgeOf(service: ConfigServiceLike): ConfigServiceBridge {
   const bridge = bridges.get(keyOf(service)) ?? openBridge(keyOf(service));
-  intercept(service, hooksOf);
   bridge.values.variables.useService(service);
   return bridge;
 }
@@ -40,7 +39,7 @@ export function closeBridge(service: ConfigServiceLike): void {
   open = open.filter((each) => each.deref() !== bridges.get(keyOf(service)));
 }
 
-/** For an application that does not use the SDK. */
+/** For an application whose services do not read the store. */
 export function removeBridge(service: ConfigServiceLike): void {
   closeBridge(service);
   bridges.set(keyOf(service), undefined);

@@ -1,5 +1,12 @@
-import { type BeforeApplicationShutdown, type OnModuleDestroy } from '@nestjs/common';
-import { type ModuleRef, type ModulesContainer } from '@nestjs/core';
+import {
+  type BeforeApplicationShutdown,
+  type OnApplicationBootstrap,
+  type OnApplicationShutdown,
+  type OnModuleDestroy,
+  type OnModuleInit,
+} from '@nestjs/common';
+import { type LazyModuleLoader, type ModuleRef, type ModulesContainer } from '@nestjs/core';
+import { checkPrivateParts, requirePrivateParts } from '../../base/private-parts.js';
 import { type Timer } from '../../base/runtime.js';
 import { reportsOfProcess } from '../../config/reporting/report-group.js';
 import { observeStopSignals } from '../../process/stop-signals.js';
@@ -7,24 +14,43 @@ import { type ConclaveMetrics } from '../metrics/conclave-metrics.js';
 import { type Application, applicationOf } from '../shutdown/application.js';
 import { MessageConnections } from '../shutdown/message-connections.js';
 import { closeMs, resignMs } from '../shutdown/shutdown-times.js';
+import { microservicesOf } from '../work/microservices.js';
 import { WorkCounting } from '../work/work-counting.js';
 import { addApplication, setRunning } from './application-registry.js';
 import { type Connections } from './connections.js';
 import { ConclaveExplorer } from './explorer.js';
-import { type NestCall, type NestSteps, type Proceed, wrapNestSteps } from './nest-steps.js';
+import {
+  type NestCall,
+  type NestMethod,
+  type NestSteps,
+  notStarted,
+  type Proceed,
+  wrapLazyLoads,
+  wrapNestSteps,
+} from './nest-steps.js';
 import { watchForShutdownHooks } from './shutdown-hooks.js';
 import { watchForMissingInit } from './slow-start.js';
 
 /**
- * Starts the SDK's work before the application's hooks, and ends it after them.
+ * Starts the SDK's work before the application's hooks, and ends it after them. Its own hooks notice if Nest
+ * calls hooks without the methods that the SDK has wrapped.
  *
  * Invariant: every step can be repeated. A microservice's `init()` calls the hooks twice before Nest 12.
  */
-export class ApplicationHooks implements NestSteps, OnModuleDestroy, BeforeApplicationShutdown {
+export class ApplicationHooks
+  implements
+    NestSteps,
+    OnModuleInit,
+    OnApplicationBootstrap,
+    OnModuleDestroy,
+    BeforeApplicationShutdown,
+    OnApplicationShutdown
+{
   private readonly application: Application;
   private readonly explorer: ConclaveExplorer;
   private readonly workCounting: WorkCounting;
   private readonly messageConnections = new MessageConnections();
+  private readonly called = new Set<NestMethod>();
   private isActive = false;
   private isExplored = false;
   private missingInit: Timer | undefined;
@@ -35,6 +61,7 @@ export class ApplicationHooks implements NestSteps, OnModuleDestroy, BeforeAppli
     private readonly connections: Connections,
     private readonly metrics: ConclaveMetrics,
     moduleRef: ModuleRef,
+    loader: LazyModuleLoader,
   ) {
     this.application = applicationOf(connections);
     this.application.jobs.useModules(moduleRef, modules);
@@ -42,6 +69,7 @@ export class ApplicationHooks implements NestSteps, OnModuleDestroy, BeforeAppli
     this.workCounting = new WorkCounting(modules, connections);
     addApplication(connections, modules);
     wrapNestSteps(modules, this);
+    wrapLazyLoads(loader, (proceed) => this.load(proceed));
   }
 
   async startAllMicroservices(proceed: Proceed, { target }: NestCall): Promise<void> {
@@ -52,6 +80,7 @@ export class ApplicationHooks implements NestSteps, OnModuleDestroy, BeforeAppli
   }
 
   callInitHook(proceed: Proceed, { target }: NestCall): Promise<void> {
+    this.called.add('callInitHook');
     return this.endOnError(async () => {
       this.activate(target);
       this.missingInit?.cancel();
@@ -63,6 +92,7 @@ export class ApplicationHooks implements NestSteps, OnModuleDestroy, BeforeAppli
   }
 
   callBootstrapHook(proceed: Proceed): Promise<void> {
+    this.called.add('callBootstrapHook');
     return this.endOnError(async () => {
       if (this.connections.lifecycle.awaits === 'start') this.start();
       await proceed();
@@ -70,7 +100,7 @@ export class ApplicationHooks implements NestSteps, OnModuleDestroy, BeforeAppli
     });
   }
 
-  async load(proceed: Proceed): Promise<void> {
+  private async load(proceed: Proceed): Promise<void> {
     this.connections.lifecycle.isCreated = true;
     await proceed();
     if (this.isExplored) this.explorer.bindLazyModules();
@@ -82,16 +112,19 @@ export class ApplicationHooks implements NestSteps, OnModuleDestroy, BeforeAppli
   }
 
   callDestroyHook(proceed: Proceed): Promise<void> {
+    this.called.add('callDestroyHook');
     // A signal that `enableShutdownHooks` handles does not reach `close`.
     this.connections.lifecycle.application.stop();
     return this.afterHooks(proceed, () => this.application.stopScheduling());
   }
 
   callBeforeShutdownHook(proceed: Proceed): Promise<void> {
+    this.called.add('callBeforeShutdownHook');
     return this.afterHooks(proceed, () => this.application.drain());
   }
 
   async callShutdownHook(proceed: Proceed, { args: [signal] }: NestCall): Promise<void> {
+    this.called.add('callShutdownHook');
     await this.keepingProcess(this.application.drainLateCalls());
     await this.afterHooks(proceed, async () => {
       // After a signal, this is the moment at which Nest would end the process.
@@ -103,17 +136,53 @@ export class ApplicationHooks implements NestSteps, OnModuleDestroy, BeforeAppli
     });
   }
 
-  onModuleDestroy(): void {
-    this.takeIfOverdue(() => this.application.stopScheduling());
+  onModuleInit(): Promise<void> {
+    return this.requireCall('callInitHook');
   }
 
-  beforeApplicationShutdown(): void {
-    this.takeIfOverdue(() => this.application.drain());
+  onApplicationBootstrap(): Promise<void> {
+    return this.requireCall('callBootstrapHook');
+  }
+
+  async onModuleDestroy(): Promise<void> {
+    const step = (): Promise<void> => this.application.stopScheduling();
+    if (this.wasCalled('callDestroyHook')) return this.takeIfOverdue(step);
+    this.connections.lifecycle.application.stop();
+    await this.keepingProcess(step());
+  }
+
+  async beforeApplicationShutdown(): Promise<void> {
+    const step = (): Promise<void> => this.application.drain();
+    if (this.wasCalled('callBeforeShutdownHook')) this.takeIfOverdue(step);
+    else await this.keepingProcess(step());
+  }
+
+  async onApplicationShutdown(): Promise<void> {
+    if (!this.wasCalled('callShutdownHook')) await this.keepingProcess(this.application.end());
+  }
+
+  private async requireCall(method: NestMethod): Promise<void> {
+    if (this.called.has(method)) return;
+    await this.endOnError(async () =>
+      requirePrivateParts('@nestjs/core', [`${method} or container`], notStarted),
+    );
+  }
+
+  /** It is too late to fail the start, so the caller takes the step in the SDK's own hook. */
+  private wasCalled(method: NestMethod): boolean {
+    const missing = this.called.has(method) ? [] : [method];
+    return checkPrivateParts(
+      '@nestjs/core',
+      missing,
+      "the SDK stops before some of the application's shutdown hooks",
+    );
   }
 
   /** Call it when the application can begin to get work. */
   private activate(nestApplication: object): void {
-    this.messageConnections.observe(nestApplication);
+    const microservices = microservicesOf(nestApplication);
+    this.messageConnections.observe(microservices);
+    this.workCounting.checkMicroservices(microservices);
     const { lifecycle } = this.connections;
     if (this.isActive || lifecycle.application.current === 'stopping') return;
     this.isActive = true;

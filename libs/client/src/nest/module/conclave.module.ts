@@ -70,53 +70,14 @@ export class ConclaveModule {
    */
   static forRoot(options: ConclaveModuleOptions = {}): DynamicModule {
     const { name, isGlobal } = options;
-    const module = this.forRootAsync({ ...defined({ name, isGlobal }), useFactory: () => options });
+    const module = rootModule({ ...defined({ name, isGlobal }), useFactory: () => options }, options);
     module.providers?.push(registrationProvider({ name: name ?? defaultConnection, options }));
     return module;
   }
 
   /** Configures a connection with options that depend on other providers. */
   static forRootAsync(options: ConclaveModuleAsyncOptions): DynamicModule {
-    const { imports = [], inject = [], useFactory, ...fixed } = options;
-    const name = fixed.name ?? defaultConnection;
-    const started = getStartedToken(name);
-    const connection: DynamicModule = {
-      module: ConclaveConnectionModule,
-      global: true,
-      imports: [ConclaveCoreModule, ...imports],
-      providers: [
-        {
-          provide: getOptionsToken(name),
-          inject: [...inject],
-          useFactory: async (...dependencies: unknown[]) => ({
-            ...fixed,
-            ...checkedAgainst(fixed, await useFactory(...dependencies)),
-            name,
-          }),
-        },
-        // Versions before 11 treat modules with the same description as one. The number keeps them apart.
-        { provide: Symbol('registration'), useValue: `${name} ${(registrations += 1)}` },
-        {
-          provide: started,
-          inject: [
-            Connections,
-            getOptionsToken(name),
-            ModulesContainer,
-            { token: configServiceAttached, optional: true },
-          ],
-          useFactory: oncePerApplication(startedClient),
-        },
-      ],
-      exports: [getOptionsToken(name), started],
-    };
-    const client = getConclaveToken(name);
-    return {
-      module: ConclaveModule,
-      global: fixed.isGlobal ?? false,
-      imports: [connection, ...configServiceModules()],
-      providers: [{ provide: client, inject: [started], useFactory: (made: ConclaveClient) => made }],
-      exports: [client],
-    };
+    return rootModule(options, undefined);
   }
 
   /**
@@ -198,6 +159,53 @@ export class ConclaveModule {
       exports: [provide],
     };
   }
+}
+
+/** @param known the result of the factory, for `forRoot`. */
+function rootModule(
+  options: ConclaveModuleAsyncOptions,
+  known: ConclaveModuleOptions | undefined,
+): DynamicModule {
+  const { imports = [], inject = [], useFactory, ...fixed } = options;
+  const name = fixed.name ?? defaultConnection;
+  const started = getStartedToken(name);
+  const connection: DynamicModule = {
+    module: ConclaveConnectionModule,
+    global: true,
+    imports: [ConclaveCoreModule, ...imports],
+    providers: [
+      {
+        provide: getOptionsToken(name),
+        inject: [...inject],
+        useFactory: async (...dependencies: unknown[]) => ({
+          ...fixed,
+          ...checkedAgainst(fixed, await useFactory(...dependencies)),
+          name,
+        }),
+      },
+      // Versions before 11 treat modules with the same description as one. The number keeps them apart.
+      { provide: Symbol('registration'), useValue: `${name} ${(registrations += 1)}` },
+      {
+        provide: started,
+        inject: [
+          Connections,
+          getOptionsToken(name),
+          ModulesContainer,
+          { token: configServiceAttached, optional: true },
+        ],
+        useFactory: oncePerApplication(startedClient),
+      },
+    ],
+    exports: [getOptionsToken(name), started],
+  };
+  const client = getConclaveToken(name);
+  return {
+    module: ConclaveModule,
+    global: fixed.isGlobal ?? false,
+    imports: [connection, ...configServiceModules(known)],
+    providers: [{ provide: client, inject: [started], useFactory: (made: ConclaveClient) => made }],
+    exports: [client],
+  };
 }
 
 /** The module is built before its factory runs, so the factory cannot change these options. */

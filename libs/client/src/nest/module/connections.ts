@@ -34,6 +34,8 @@ export class Connections {
   private readonly byName = new Map<string, NamedConnection>();
   private readonly replacements = new Map<string, ReplacedConnection>();
   private readonly named: NamedFeature[] = [];
+  private readonly started: NamedConnection[] = [];
+  private readonly listeners: ((connection: NamedConnection) => void)[] = [];
   readonly lifecycle = new Lifecycle();
   readonly configs = new ConfigRefs(this.lifecycle);
   /** The live values for ConfigService. The service's own instance replaces this one before a connection starts. */
@@ -62,6 +64,19 @@ export class Connections {
     }
     this.byName.set(name, { name, client, options });
     this.lifecycle.announceClient(name);
+  }
+
+  /** Calls back for each connection that has begun to start, now or later. An error fails the start. */
+  onConnection(listener: (connection: NamedConnection) => void): void {
+    this.listeners.push(listener);
+    for (const connection of this.started) listener(connection);
+  }
+
+  /** Call it before the connection reads any value. */
+  beginStart(name: string = defaultConnection): void {
+    const connection = this.get(name);
+    this.started.push(connection);
+    for (const listener of this.listeners) listener(connection);
   }
 
   replaced(name: string): ReplacedConnection {

@@ -5,7 +5,7 @@ import { bindInstance } from './application-registry.js';
 import { type Connections } from './connections.js';
 import { logger } from './logger.js';
 import { instancesOf, type ProviderWrapper as Wrapper, wrappersOf } from './registrations.js';
-import { bindScopedInstances } from './scoped-instances.js';
+import { bindScopedInstances, releaseSingletons } from './scoped-instances.js';
 
 /** A decorated method, on an instance that Nest made. */
 export interface FeatureTarget<M = unknown> {
@@ -64,6 +64,7 @@ export class ConclaveExplorer {
   /** Call it once, before the first hook. */
   bindAll(): void {
     this.startupModules = new Set(this.modules.values());
+    releaseSingletons(wrappersOf(this.modules));
     for (const wrapper of this.wrappers()) {
       if (!wrapper.isDependencyTreeStatic()) this.refuse(wrapper);
       else for (const [feature, target] of this.newTargets(wrapper)) feature.bind(target);
@@ -85,6 +86,7 @@ export class ConclaveExplorer {
       .filter((module) => !this.startupModules.has(module))
       .flatMap(({ providers }) => [...providers.values()]);
     bindScopedInstances(lazy, this.connections);
+    releaseSingletons(lazy);
     for (const [feature, target] of lazy.flatMap((wrapper) => this.newTargets(wrapper))) {
       if (feature.worksLazily === true) feature.bind(target);
       else this.warnOfLazy(target);

@@ -1,5 +1,6 @@
 import { Module } from 'node:module';
 import { types } from 'node:util';
+import { missingMembers, nodeJs, requirePrivateParts } from '../../base/private-parts.js';
 import { filesIn } from '../../process/application-files.js';
 
 const copies = new Map<string, unknown>();
@@ -22,6 +23,7 @@ function withoutRequireHooks(name: string): unknown {
   const source = filesIn('.')(path) ?? '';
   if (!/^export\s/m.test(source)) return undefined;
   const module = new Module(path);
+  requirePrivateParts(nodeJs, missingMembers(module, '_compile'), `${name} would be loaded twice`);
   // Require hooks end in this method too. With this format, Node takes the module from the cache of `import`.
   const compile = Reflect.get(module, '_compile') as (source: string, path: string, format: 'module') => void;
   compile.call(module, source, path, 'module');

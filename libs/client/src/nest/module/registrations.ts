@@ -1,5 +1,6 @@
 import { type ValueProvider } from '@nestjs/common';
 import { type DiscoveryService, type ModulesContainer } from '@nestjs/core';
+import { missingMembers, requirePrivateParts } from '../../base/private-parts.js';
 import { type ConfigClassRef, definitionOf } from '../../config/model/config-class.js';
 import { registrationToken } from '../../config/model/registration-token.js';
 import { type ConclaveModuleOptions } from './options.js';
@@ -29,6 +30,20 @@ export function registrationProvider(registration: Registration): ValueProvider<
   return { provide: registrationToken, useValue: () => registration };
 }
 
+/** @throws InvalidArgumentError if Nest's modules or providers lack a member that every application needs. */
+export function requireContainerParts(modules: ModulesContainer): void {
+  const consequence = "the application's providers cannot be found";
+  const [module] = modules.values();
+  requirePrivateParts(
+    '@nestjs/core',
+    missingMembers(module, 'providers', 'controllers', 'injectables', 'metatype'),
+    consequence,
+  );
+  const [wrapper] = providersOf(modules);
+  const members = ['token', 'metatype', 'instance', 'host', 'isTransient', 'isDependencyTreeStatic'];
+  requirePrivateParts('@nestjs/core', missingMembers(wrapper, ...members), consequence);
+}
+
 export function providersOf(modules: ModulesContainer): readonly ProviderWrapper[] {
   return [...modules.values()].flatMap(({ providers }) => [...providers.values()]);
 }
@@ -44,10 +59,14 @@ export function wrappersOf(modules: ModulesContainer): readonly ProviderWrapper[
 
 /** The instances that belong to no request. */
 export function instancesOf(wrapper: ProviderWrapper): readonly object[] {
-  const created = wrapper.isTransient
-    ? wrapper.getStaticTransientInstances().map((host) => host?.instance as unknown)
-    : [wrapper.instance as unknown];
+  const created = wrapper.isTransient ? transientInstancesOf(wrapper) : [wrapper.instance as unknown];
   return created.filter((one) => typeof one === 'object' && one !== null);
+}
+
+function transientInstancesOf(wrapper: ProviderWrapper): readonly unknown[] {
+  const missing = missingMembers(wrapper, 'getStaticTransientInstances');
+  requirePrivateParts('@nestjs/core', missing, 'the instances of transient providers cannot be found');
+  return wrapper.getStaticTransientInstances().map((host) => host?.instance as unknown);
 }
 
 /** The config classes of a connection that read a namespace, from all modules of the application. */

@@ -72,6 +72,7 @@ async function start(
   connections.lifecycle.onUp(() => options[internal]?.link?.start());
   if (options.start?.mode === 'require-live') await reached(client, options, connections);
   try {
+    connections.beginStart(options.name);
     connections.values.variables.follow(client, options);
     await new FollowedNamespaces(connections.values, client, options).start(
       namespaceClassesOf(modules, options.name),

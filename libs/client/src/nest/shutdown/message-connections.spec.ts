@@ -17,7 +17,10 @@ class Orders {
 async function connected() {
   const [world, server] = [new NestWorld(), createServer()];
   // The shape of a microservice in Nest 10.
-  const app = Object.assign(await world.compile({ providers: [Orders] }), { server: { server } });
+  const app = Object.assign(await world.compile({ providers: [Orders] }), {
+    listen: () => undefined,
+    server: { server },
+  });
   await app.init();
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const sender = connect((server.address() as AddressInfo).port, '127.0.0.1');

@@ -1,11 +1,11 @@
 import { Server, type Socket } from 'node:net';
+import { checkPrivateParts, missingMembers } from '../../base/private-parts.js';
 
-/** The private members of an application or microservice that lead to its transports. */
-interface Transports {
-  readonly microservices?: readonly Transports[];
-  /** Nest 11 renamed it to `serverInstance`. */
+interface Microservice {
+  /** Exists since Nest 11. */
+  readonly unwrap?: () => unknown;
+  /** The transport in Nest 10, where it is private. */
   readonly server?: { readonly server?: unknown };
-  readonly serverInstance?: { readonly server?: unknown };
 }
 
 /**
@@ -21,9 +21,9 @@ export class MessageConnections {
   }
 
   /** Call it before the microservices listen. */
-  observe(application: Transports): void {
-    for (const each of application.microservices ?? [application]) {
-      const server = (each.serverInstance ?? each.server)?.server;
+  observe(microservices: readonly Microservice[]): void {
+    for (const microservice of microservices) {
+      const server = serverOf(microservice);
       if (!(server instanceof Server) || this.servers.has(server)) continue;
       this.servers.add(server);
       server.on('connection', (socket) => {
@@ -35,5 +35,23 @@ export class MessageConnections {
 
   close(): void {
     for (const socket of this.sockets) socket.destroySoon();
+  }
+}
+
+function serverOf(microservice: Microservice): unknown {
+  if (microservice.unwrap === undefined) {
+    const missing = missingMembers(microservice, 'server');
+    checkPrivateParts(
+      '@nestjs/microservices',
+      missing,
+      'TCP connections stay open during the last shutdown step',
+    );
+    return microservice.server?.server;
+  }
+  try {
+    return microservice.unwrap();
+  } catch {
+    // Other transports have nothing to return before they listen.
+    return undefined;
   }
 }

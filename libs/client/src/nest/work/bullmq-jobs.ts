@@ -1,3 +1,4 @@
+import { checkPrivateParts, missingMembers } from '../../base/private-parts.js';
 import { type WorkRecorder } from '../../base/request-source.js';
 
 /** The provider of @nestjs/bullmq that creates a worker for each `@Processor`. */
@@ -5,10 +6,11 @@ export interface BullExplorer {
   handleProcessor: (...args: unknown[]) => unknown;
 }
 
+export const jobsNotCounted = 'BullMQ jobs are not counted';
+
 interface Worker {
   readonly name: string;
-  /** A test can replace the worker's class with one that lacks it. */
-  callProcessJob?: (job: object, ...args: unknown[]) => unknown;
+  callProcessJob: (job: object, ...args: unknown[]) => unknown;
   prependListener(event: 'completed' | 'failed', listener: (job: object) => void): unknown;
 }
 
@@ -17,15 +19,16 @@ export function countJobs(explorer: BullExplorer, record: WorkRecorder['record']
   const { handleProcessor } = explorer;
   explorer.handleProcessor = (...args): unknown => {
     const result = handleProcessor.apply(explorer, args);
-    const worker = (args[0] as { readonly _worker?: Worker } | undefined)?._worker;
-    if (worker !== undefined) observe(worker, record);
+    const [processor] = args;
+    if (checkPrivateParts('@nestjs/bullmq', missingMembers(processor, 'worker'), jobsNotCounted))
+      observe((processor as { readonly worker: Worker }).worker, record);
     return result;
   };
 }
 
 function observe(worker: Worker, record: WorkRecorder['record']): void {
+  if (!checkPrivateParts('bullmq', missingMembers(worker, 'callProcessJob'), jobsNotCounted)) return;
   const { callProcessJob } = worker;
-  if (callProcessJob === undefined) return;
   // A worker also fails jobs without running them, such as those that have stalled on another instance.
   const started = new WeakSet<object>();
   worker.callProcessJob = (job, ...args): unknown => {

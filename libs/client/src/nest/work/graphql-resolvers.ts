@@ -1,3 +1,4 @@
+import { checkPrivateParts, missingMembers } from '../../base/private-parts.js';
 import { type WorkRecorder } from '../../base/request-source.js';
 import { isServerError } from './server-error.js';
 
@@ -7,6 +8,8 @@ type Resolver = (...args: unknown[]) => unknown;
 export interface ResolversExplorer {
   createContextCallback: (...args: unknown[]) => Resolver;
 }
+
+export const resolversNotCounted = 'GraphQL resolvers are not counted';
 
 interface ResolvedField {
   readonly type: string;
@@ -18,8 +21,10 @@ export function countResolvers(explorer: ResolversExplorer, record: WorkRecorder
   const { createContextCallback } = explorer;
   explorer.createContextCallback = (...args): Resolver => {
     const resolve = createContextCallback.apply(explorer, args);
-    const field = args[4] as ResolvedField | undefined;
-    return field === undefined ? resolve : counted(resolve, `${field.type}.${field.name}`, record);
+    const field = args[4] as ResolvedField;
+    const missing = missingMembers(field, 'type', 'name').map((name) => `a resolver's ${name}`);
+    if (!checkPrivateParts('@nestjs/graphql', missing, resolversNotCounted)) return resolve;
+    return counted(resolve, `${field.type}.${field.name}`, record);
   };
 }
 

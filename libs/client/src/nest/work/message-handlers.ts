@@ -1,6 +1,8 @@
 import { type ModulesContainer, NestApplicationContext } from '@nestjs/core';
 import { isObservable, tap } from 'rxjs';
+import { checkPrivateParts } from '../../base/private-parts.js';
 import { type WorkRecorder } from '../../base/request-source.js';
+import { modulesOf } from '../module/nest-steps.js';
 import { isServerError } from './server-error.js';
 
 /** A handler with its guards, pipes and interceptors, and without its exception filters. */
@@ -19,27 +21,47 @@ interface ContextCreator {
 }
 
 interface Microservice {
-  readonly container: { getModules(): ModulesContainer };
   readonly microservicesModule?: {
     readonly listenersController?: { readonly contextCreator?: ContextCreator };
   };
 }
 
+const creatorPath = 'microservicesModule.listenersController.contextCreator.rpcProxy';
+
 const listeners = new WeakMap<ModulesContainer, (creator: ContextCreator) => void>();
+const announced = new WeakSet<object>();
 let isWrapped = false;
 
 /** Calls back from the constructor of each microservice, because it builds its handlers before any hook runs. */
 export function onMicroservice(modules: ModulesContainer, listener: (creator: ContextCreator) => void): void {
   listeners.set(modules, listener);
-  if (isWrapped) return;
-  isWrapped = true;
   const { prototype } = NestApplicationContext;
-  const original = Reflect.get(prototype, 'selectContextModule') as () => void;
+  const original = Reflect.get(prototype, 'selectContextModule') as (() => void) | undefined;
+  if (isWrapped || original === undefined) return;
+  isWrapped = true;
   prototype.selectContextModule = function (this: Microservice): void {
     original.call(this);
-    const creator = this.microservicesModule?.listenersController?.contextCreator;
-    if (creator?.rpcProxy !== undefined) listeners.get(this.container.getModules())?.(creator);
+    const creator = contextCreatorOf(this);
+    const own = modulesOf(this);
+    const listening = own && listeners.get(own);
+    if (creator === undefined || listening === undefined) return;
+    announced.add(this);
+    listening(creator);
   };
+}
+
+/** Warns if {@link onMicroservice} has missed a microservice. */
+export function checkMicroservice(microservice: object): void {
+  if (announced.has(microservice)) return;
+  const consequence = 'message handlers are not counted';
+  if (contextCreatorOf(microservice) === undefined)
+    checkPrivateParts('@nestjs/microservices', [creatorPath], consequence);
+  else checkPrivateParts('@nestjs/core', ['selectContextModule'], consequence);
+}
+
+function contextCreatorOf({ microservicesModule }: Microservice): ContextCreator | undefined {
+  const creator = microservicesModule?.listenersController?.contextCreator;
+  return creator?.create !== undefined && creator.rpcProxy?.create !== undefined ? creator : undefined;
 }
 
 /** Counts the calls of message and event handlers, on any transport. */

@@ -1,10 +1,36 @@
 import { type ModulesContainer } from '@nestjs/core';
+import { checkPrivateParts, missingMembers } from '../../base/private-parts.js';
 import { type WorkRecorder } from '../../base/request-source.js';
 import { type ConfigInternals, internalsOf } from '../../config/config-internals.js';
 import { type Connections } from '../module/connections.js';
-import { type BullExplorer, countJobs } from './bullmq-jobs.js';
-import { countResolvers, type ResolversExplorer } from './graphql-resolvers.js';
-import { countMessages, onMicroservice } from './message-handlers.js';
+import { providersOf } from '../module/registrations.js';
+import { type BullExplorer, countJobs, jobsNotCounted } from './bullmq-jobs.js';
+import { countResolvers, type ResolversExplorer, resolversNotCounted } from './graphql-resolvers.js';
+import { checkMicroservice, countMessages, onMicroservice } from './message-handlers.js';
+
+/** A package whose private explorer builds the workers or resolvers. */
+interface Library {
+  readonly name: string;
+  /** A provider of this class shows that the application uses the package. */
+  readonly publicClass: string;
+  /** The members of the explorer. */
+  readonly members: readonly string[];
+  readonly consequence: string;
+}
+
+const bullmq: Library = {
+  name: '@nestjs/bullmq',
+  publicClass: 'WorkerHost',
+  members: ['registerWorkers', 'handleProcessor'],
+  consequence: jobsNotCounted,
+};
+
+const graphql: Library = {
+  name: '@nestjs/graphql',
+  publicClass: 'GraphQLModule',
+  members: ['filterResolvers', 'createContextCallback'],
+  consequence: resolversNotCounted,
+};
 
 /** Counts an application's work other than HTTP requests. It imports none of the libraries that do this work. */
 export class WorkCounting {
@@ -15,17 +41,25 @@ export class WorkCounting {
     private readonly modules: ModulesContainer,
     private readonly connections: Connections,
   ) {
-    onMicroservice(modules, (creator) => {
-      if (this.shouldObserve(creator)) countMessages(creator, this.record);
+    connections.onConnection(() => {
+      if (!this.mayCount()) return;
+      onMicroservice(modules, (creator) => {
+        if (this.isNew(creator)) countMessages(creator, this.record);
+      });
     });
+  }
+
+  /** Call it before the microservices listen. */
+  checkMicroservices(microservices: readonly object[]): void {
+    if (this.mayCount()) for (const microservice of microservices) checkMicroservice(microservice);
   }
 
   /** The init hooks create the workers and resolvers. */
   beforeInit(): void {
-    for (const explorer of this.providersWith<BullExplorer>('registerWorkers', 'handleProcessor'))
-      if (this.shouldObserve(explorer)) countJobs(explorer, this.record);
-    for (const explorer of this.providersWith<ResolversExplorer>('filterResolvers', 'createContextCallback'))
-      if (this.shouldObserve(explorer)) countResolvers(explorer, this.record);
+    if (!this.mayCount()) return;
+    for (const explorer of this.explorersOf<BullExplorer>(bullmq)) countJobs(explorer, this.record);
+    for (const explorer of this.explorersOf<ResolversExplorer>(graphql))
+      countResolvers(explorer, this.record);
   }
 
   /** The clients of a process share their counts, so only one of them records. */
@@ -35,9 +69,13 @@ export class WorkCounting {
   };
 
   /** True once for each subject, because Nest can call the hooks twice. */
-  private shouldObserve(subject: object): boolean {
+  private isNew(subject: object): boolean {
     if (this.observed.has(subject)) return false;
     this.observed.add(subject);
+    return true;
+  }
+
+  private mayCount(): boolean {
     return this.clients().some(({ mayCount }) => mayCount);
   }
 
@@ -46,10 +84,20 @@ export class WorkCounting {
   }
 
   /** It looks at the members of classes, because a bundler can rename a class, and an instance can be a proxy. */
-  private providersWith<T>(...members: readonly string[]): readonly T[] {
-    return [...this.modules.values()]
-      .flatMap(({ providers }) => [...providers.values()])
-      .filter(({ metatype }) => members.every((member) => member in Object(metatype?.prototype)))
-      .flatMap(({ instance }) => (instance as T | null | undefined) ?? []);
+  private explorersOf<T extends object>({ name, publicClass, members, consequence }: Library): readonly T[] {
+    const providers = providersOf(this.modules);
+    const explorers = providers.filter(
+      ({ metatype }) => missingMembers(metatype?.prototype, ...members).length === 0,
+    );
+    if (explorers.length === 0 && providers.some(({ metatype }) => isOrExtends(metatype, publicClass)))
+      checkPrivateParts(name, members, consequence);
+    return explorers
+      .flatMap(({ instance }) => (instance as T | null | undefined) ?? [])
+      .filter((explorer) => this.isNew(explorer));
   }
+}
+
+function isOrExtends(type: unknown, className: string): boolean {
+  if (typeof type !== 'function') return false;
+  return type.name === className || isOrExtends(Object.getPrototypeOf(type), className);
 }
