@@ -41,7 +41,13 @@ export const choices = {
   registration: ['forRoot', 'forRootAsync'],
   globalModule: [true, false],
   lazyModule: [true, false],
-  queue: [true, false],
+  /** Only HTTP and hybrid applications have a platform. */
+  platform: ['express', 'fastify'],
+  queue: ['bullmq', 'bull', false],
+  /** It instruments the process before the application is loaded. */
+  monitoring: ['sentry', 'opentelemetry', false],
+  /** nestjs-pino and nestjs-cls keep a context for each request. */
+  requestContext: [true, false],
   preload: [true, false],
   /** Factory providers call locked methods, before any hook. */
   factoryCalls: [true, false],

@@ -1,28 +1,34 @@
 import { CenterClient } from '@conclave/center-api';
+import { join } from 'node:path';
 import { vi } from 'vitest';
 import { RedisServers } from '../benchmark/latency/redis-servers.js';
 import { preload } from '../e2e/packages/adoption-fixture.js';
 import { Command } from '../e2e/packages/command.js';
 import { PackedPackages } from '../e2e/packages/packed-packages.js';
-import { freePorts, MemberProcess } from '../members/member-process.js';
+import { freePorts, MemberProcess, repositoryRoot } from '../members/member-process.js';
 import { StoreFixture } from '../members/store-fixture.js';
 import { choices, type Shape } from './choices.js';
+import { Collector } from './collector.js';
 import { folderOf, install } from './installation.js';
 import { busyLock, type JournalEntry, releasedMode, type Setup } from './protocol.js';
 
 const hangMs = 60_000;
+const countedMain = 'application/counted/main.js';
 
 export interface Run {
   readonly journal: readonly JournalEntry[];
   /** The exit code, the signal, or `still running`. */
   readonly exit: number | string;
   readonly output: string;
+  /** What the application has sent to Sentry or OpenTelemetry. */
+  readonly exported: string;
 }
 
-/** The installations, the member and the Redis server that all applications share. */
+/** The installations, the member, the Redis server and the collector that all applications share. */
 export class GuestFixture extends StoreFixture {
   private readonly packed = PackedPackages.create();
   private readonly redis = new RedisServers();
+  private readonly collector = new Collector();
   private runs = 0;
 
   private constructor(private readonly member: MemberProcess) {
@@ -49,18 +55,26 @@ export class GuestFixture extends StoreFixture {
   /** Runs the application in `counted/`, without Conclave and with it. */
   runCountedWork(shape: Shape, server: string): Promise<[Run, Run]> {
     const run = (...flags: string[]): Promise<Run> =>
-      this.run(shape, flags, { MODE: releasedMode, SERVER: server }, 'application/counted/main.js');
+      this.run(shape, flags, { MODE: releasedMode, SERVER: server }, countedMain);
     return Promise.all([run('--conditions=without-conclave'), run()]);
   }
 
+  /** Runs it with Conclave, after these members of Nest and BullMQ have been renamed. */
+  runRenamed(shape: Shape, members: readonly string[]): Promise<Run> {
+    const flags = ['--require', join(repositoryRoot, 'test/guest/private-parts/rename.cjs')];
+    const variables = { MODE: releasedMode, SERVER: 'Apollo', RENAMED: members.join('|') };
+    return this.run(shape, flags, variables, countedMain);
+  }
+
   protected async remove(): Promise<void> {
-    await Promise.all([this.member.remove(), this.redis.remove()]);
+    await Promise.all([this.member.remove(), this.redis.remove(), this.collector.close()]);
     this.packed.remove();
   }
 
   private async prepare(): Promise<void> {
     for (const nest of choices.nest) install(this.packed, nest);
     await this.redis.start(false, 1);
+    await this.collector.listen();
     await this.member.startWithCenter();
     await this.releaseConfiguration();
     const client = this.connect({ endpoints: [this.member.address] });
@@ -88,9 +102,20 @@ export class GuestFixture extends StoreFixture {
     const id = `run-${(this.runs += 1)}`;
     const [httpPort, messagePort] = await freePorts(2);
     const redisPort = Number(this.redis.firstAddress.split(':')[1]);
-    const setup: Setup = { shape, id, endpoint: this.member.address, redisPort, httpPort, messagePort };
+    const setup: Setup = {
+      shape,
+      id,
+      endpoint: this.member.address,
+      redisPort,
+      httpPort,
+      messagePort,
+      collectorPort: this.collector.port,
+    };
     const folder = folderOf(this.packed, shape);
-    const words = [process.execPath, ...flags, main, JSON.stringify(setup)];
+    const monitoring = shape.monitoring
+      ? ['--import', `./application/monitoring/${shape.monitoring}.js`]
+      : [];
+    const words = [process.execPath, ...flags, ...monitoring, main, JSON.stringify(setup)];
     const home = this.packed.emptyFolder(id);
     const command = new Command(words, folder, { HOME: home, TMPDIR: home, NO_COLOR: '1', ...variables });
     const exit = await vi
@@ -98,6 +123,11 @@ export class GuestFixture extends StoreFixture {
       .then(() => command.ended)
       .catch(() => 'still running');
     const lines = command.stdout.match(/^\{"type".*/gm) ?? [];
-    return { journal: lines.map((line) => JSON.parse(line) as JournalEntry), exit, output: command.output };
+    return {
+      journal: lines.map((line) => JSON.parse(line) as JournalEntry),
+      exit,
+      output: command.output,
+      exported: this.collector.receivedFrom(id),
+    };
   }
 }

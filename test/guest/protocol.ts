@@ -9,6 +9,8 @@ export interface Setup {
   readonly redisPort: number;
   readonly httpPort: number;
   readonly messagePort: number;
+  /** The port of the test's mock for Sentry and OpenTelemetry. */
+  readonly collectorPort: number;
 }
 
 /** A JSON line in an application's output. */
@@ -17,12 +19,15 @@ export interface JournalEntry {
    * A `step` is a hook or a step of main.ts. `drained` is work that the application does not await, so that it may be
    * cut off without Conclave.
    */
-  readonly type: 'step' | 'finished' | 'drained' | 'failed' | 'disposed' | 'counted';
+  readonly type: 'step' | 'finished' | 'drained' | 'failed' | 'disposed' | 'deposed' | 'counted';
   readonly text: string;
 }
 
 /** The value of `MODE` in every namespace. */
 export const releasedMode = 'released';
+
+/** The span that each monitored application exports. */
+export const servingSpan = 'serve each handler';
 
 /** The test holds this lock all the time. */
 export const busyLock = 'busy';

@@ -40,7 +40,7 @@ function extend(initial: readonly Shape[], requirements: readonly Partial<Shape>
 }
 
 /** Nest calls the hooks of these modules before the SDK's at the start, and after them at the stop. */
-const earlyModules = { position: 'last', globalModule: true, queue: true } as const;
+const earlyModules = { position: 'last', globalModule: true, queue: 'bullmq' } as const;
 
 /** The applications of an ordinary run. */
 export const sampleShapes = extend(

@@ -1,9 +1,9 @@
 // @slow
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { hasProgram } from '../members/member-process.js';
-import { type Ending, endings, titleOf } from './choices.js';
+import { type Ending, endings, type Shape, titleOf } from './choices.js';
 import { GuestFixture, type Run } from './guest-fixture.js';
-import { type JournalEntry } from './protocol.js';
+import { type JournalEntry, servingSpan } from './protocol.js';
 import { allShapes, sampleShapes } from './shapes.js';
 
 const shapes = process.env['CONCLAVE_FULL'] === '1' ? allShapes : sampleShapes;
@@ -33,6 +33,11 @@ function expectPlannedEnding(run: Run, { stop, failingHook }: Ending): void {
   expect(run.exit, run.output).toBeOneOf(failingHook ? [orderlyExit, 1, 2] : [orderlyExit]);
 }
 
+function countedShape(nest: Shape['nest']): Shape {
+  const shape = sampleShapes.find((each) => each.nest === nest)!;
+  return { ...shape, preload: false, factoryCalls: false, monitoring: false };
+}
+
 describe.skipIf(!hasProgram('redis-server'))('an application behaves as without Conclave', () => {
   let fixture: GuestFixture;
 
@@ -50,6 +55,11 @@ describe.skipIf(!hasProgram('redis-server'))('an application behaves as without 
     expect.soft(behaviorOf(run), run.output).toEqual(behaviorOf(baseline));
     expect.soft(entries(run, 'disposed'), 'closes the resource once').toEqual(['pool']);
     if (!ending.hasBusyLock) expect.soft(entries(run, 'drained'), 'drains work').toEqual(['background work']);
+    if (ending.stop) expect.soft(entries(run, 'deposed'), 'resigns once').toEqual(['resigned']);
+    if (shape.monitoring && ending.stop)
+      for (const { exported } of [baseline, run])
+        expect.soft(exported, 'exports spans').toContain(servingSpan);
+    expect.soft(run.output, 'finds every private part').not.toContain('private-part-changed');
     if (shape.lazyModule && ending.stop) {
       const warnings = run.output.match(/WARN.*/g) ?? [];
       expect.soft(warnings.join('\n'), 'warns of a lazy handler').toContain('ReportsService');
@@ -63,13 +73,10 @@ describe.skipIf(!hasProgram('redis-server'))('an application behaves as without 
     [12, 'Apollo'],
     [12, 'Mercurius'],
   ] as const)('while its work is counted: Nest %i, %s', async ([nest, server]) => {
-    const shape = sampleShapes.find((each) => each.nest === nest)!;
-    const [baseline, run] = await fixture.runCountedWork(
-      { ...shape, preload: false, factoryCalls: false },
-      server,
-    );
+    const [baseline, run] = await fixture.runCountedWork(countedShape(nest), server);
     expect(baseline.exit, baseline.output).toBe(0);
     expect(behaviorOf(run), run.output).toEqual(behaviorOf(baseline));
+    expect(run.output).not.toContain('private-part-changed');
     const resolvers = [
       'graphql Order.price: 1 ok, 3 failed',
       'graphql Query.order: 6 ok, 0 failed',
@@ -82,5 +89,23 @@ describe.skipIf(!hasProgram('redis-server'))('an application behaves as without 
       'message Orders.list: 1 ok, 3 failed',
       'message Orders.placed: 1 ok, 3 failed',
     ]);
+  });
+
+  // The kinds of work are independent, so one run renames a member for each.
+  it.for([
+    { message: 'selectContextModule', job: 'registerWorkers', graphql: 'filterResolvers' },
+    { message: 'microservicesModule', job: 'handleProcessor', graphql: 'createContextCallback' },
+    { message: 'listenersController', job: 'callProcessJob' },
+    { message: 'contextCreator' },
+    { message: 'rpcProxy' },
+  ])('and only loses counts, with a warning, after a rename of %o', async (renamed) => {
+    const members = Object.values(renamed);
+    const run = await fixture.runRenamed({ ...countedShape(11), format: 'commonjs' }, members);
+    expect(run.exit, run.output).toBe(0);
+    const warnings = run.output.match(/\[private-part-changed\].*/g) ?? [];
+    expect(warnings).toHaveLength(members.length);
+    for (const member of members) expect(warnings.join()).toContain(member);
+    const counted = new Set(entries(run, 'counted').map((line) => line.split(' ')[0]));
+    expect(counted).toEqual(new Set(['message', 'job', 'graphql'].filter((kind) => !(kind in renamed))));
   });
 });

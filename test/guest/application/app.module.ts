@@ -1,9 +1,10 @@
 import { integration } from '#integration';
 import { Global, Module } from '@nestjs/common';
 import { migrationFactory, Migrator, warmUpFactory } from './factories.js';
+import { BillingModule } from './billing.module.js';
 import { Hooks } from './hooks.js';
 import { OrdersController } from './orders.controller.js';
-import { queueImports } from './queue.module.js';
+import { optionalImports } from './optional-modules.js';
 import { shape } from './setup.js';
 import { Work, WorkModule } from './work.js';
 
@@ -24,7 +25,7 @@ class PaymentsModule {}
 })
 class OrdersModule {}
 
-const own = [...(shape.queue ? queueImports : []), DatabaseModule, OrdersModule, WorkModule];
+const own = [...optionalImports, DatabaseModule, OrdersModule, BillingModule, WorkModule];
 const conclave = integration.rootImports();
 
 @Module({ imports: shape.position === 'first' ? [...conclave, ...own] : [...own, ...conclave] })

@@ -26,6 +26,17 @@ export interface Integration {
   /** The method's first argument names the lock. */
   Locked(): MethodDecorator;
   LockedByBusyLock(): MethodDecorator;
+  /** For a handler with the parameters `job` and {@link HeldLock}. */
+  LockedJob(): MethodDecorator;
+  HeldLock(): ParameterDecorator;
+  CronOnce(expression: string): MethodDecorator;
+  LeaderCron(expression: string): MethodDecorator;
+  LeaderOnly(): MethodDecorator;
+  OnElected(): MethodDecorator;
+  OnDeposed(): MethodDecorator;
+  /** Resolves when the application leads. */
+  elected(): Promise<void>;
+  verifyHeldLock(lock: unknown): void;
   /** Checks in the store that the caller holds its lock, through the client of this app. */
   verifyLock(app?: string): Promise<void>;
   verifyEndOfBusyWait(call: Promise<void>): Promise<void>;

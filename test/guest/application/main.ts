@@ -1,4 +1,4 @@
-import { type INestApplicationContext, type LogLevel } from '@nestjs/common';
+import { type INestApplication, type INestApplicationContext, type LogLevel } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import { type MicroserviceOptions, ServerTCP } from '@nestjs/microservices';
 import { type Server } from 'node:http';
@@ -8,6 +8,7 @@ import { record } from './journal.js';
 import { reach } from './milestones.js';
 import { finishNeighbor, startNeighbor } from './neighbor.js';
 import { cleanups, ending, host, setup, shape } from './setup.js';
+import { tools } from './tools.js';
 import { sendMessage, serve, startLastWork } from './traffic.js';
 
 const logger: LogLevel[] = ['error', 'warn'];
@@ -28,6 +29,12 @@ function observeClose(server: Server): void {
   };
 }
 
+async function createHttpApplication(): Promise<INestApplication> {
+  if (shape.platform === 'express') return NestFactory.create(AppModule, { logger });
+  const { FastifyAdapter } = await import('@nestjs/platform-fastify');
+  return NestFactory.create(AppModule, new FastifyAdapter(), { logger });
+}
+
 async function start(): Promise<INestApplicationContext> {
   if (shape.kind === 'standalone') {
     const context = await NestFactory.createApplicationContext(AppModule, { logger });
@@ -39,7 +46,7 @@ async function start(): Promise<INestApplicationContext> {
     await microservice.listen();
     return microservice;
   }
-  const app = await NestFactory.create(AppModule, { logger });
+  const app = await createHttpApplication();
   app.enableShutdownHooks();
   observeClose(app.getHttpServer() as Server);
   if (shape.kind === 'hybrid') {
@@ -70,7 +77,8 @@ async function main(): Promise<void> {
     app = await start();
     record('step', 'started');
     await neighbor;
-    await serve(app);
+    tools.useLogger(app);
+    await tools.trace(() => serve(app));
   } finally {
     if (neighbor) await finishNeighbor(await neighbor);
   }

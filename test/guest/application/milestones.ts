@@ -8,6 +8,8 @@ type Milestone =
   | 'last request received'
   | 'server closing'
   | 'last job received'
+  | 'queue closing'
+  | 'elected'
   | `${string} job ended`;
 
 const events = new EventEmitter();

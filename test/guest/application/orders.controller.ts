@@ -2,6 +2,7 @@ import { integration } from '#integration';
 import { Controller, Get, Param, Scope } from '@nestjs/common';
 import { MessagePattern, Payload } from '@nestjs/microservices';
 import { reach, reached } from './milestones.js';
+import { tools } from './tools.js';
 import { shape } from './setup.js';
 import { Work } from './work.js';
 
@@ -15,6 +16,7 @@ export class OrdersController {
   @Locked()
   async request(@Param('name') name: string): Promise<string> {
     await this.work.query();
+    tools.verifyRequestContext(`/orders/${name}`);
     return name;
   }
 

@@ -5,9 +5,10 @@ import assert from 'node:assert/strict';
 import { get, type IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { firstValueFrom } from 'rxjs';
+import { Billing } from './billing.module.js';
+import { jobQueue, type JobQueue } from './job-queue.js';
 import { track } from './journal.js';
 import { reached } from './milestones.js';
-import { OrdersProcessor } from './queue.module.js';
 import { ending, host, setup, shape } from './setup.js';
 import { Work } from './work.js';
 
@@ -19,7 +20,8 @@ export async function serve(app: INestApplicationContext): Promise<void> {
   await app.get(Work).perform('direct call');
   if (hasRequests) await track('request', async () => assert.equal(await request('/orders/one'), 'one'));
   if (hasMessages) await sendMessage('message');
-  if (shape.queue) await app.get(OrdersProcessor).runJobs();
+  if (shape.queue) await app.get<JobQueue>(jobQueue).runJobs();
+  await app.get(Billing).runJobs();
   if (shape.lazyModule) await track('lazy report', () => callLazyModule(app));
 }
 
@@ -27,7 +29,7 @@ export async function serve(app: INestApplicationContext): Promise<void> {
 export async function startLastWork(app: INestApplicationContext): Promise<void> {
   if (ending.hasBusyLock) app.get(Work).startBusyWait();
   else await app.get(Work).startInBackground();
-  if (shape.queue) await app.get(OrdersProcessor).startLastJob();
+  if (shape.queue) await app.get<JobQueue>(jobQueue).startLastJob();
   if (hasRequests) await Promise.race([request('/last'), reached('last request received')]);
 }
 

@@ -4,9 +4,15 @@ import {
   type ConclaveModuleOptions,
   ConfigClass,
   ConfigKey,
+  CronOnce,
+  HeldLock,
   InjectConfig,
   InjectResource,
+  LeaderCron,
+  LeaderOnly,
   OnConfigChange,
+  OnDeposed,
+  OnElected,
   type StandardSchema,
   WithLock,
 } from '@conclave/client/nest';
@@ -31,6 +37,8 @@ class OrdersConfig {
 class ReportsConfig {
   @ConfigKey('MODE') mode: string = 'default';
 }
+
+const election = `${setup.id}-billing`;
 
 const configClasses = { orders: OrdersConfig, reports: ReportsConfig };
 
@@ -87,6 +95,16 @@ export const integration: Integration = {
   OnChange: (namespace) => OnConfigChange(configClasses[namespace]) as MethodDecorator,
   Locked: () => WithLock((name: string) => `${setup.id}/${name}`, { ttl: '3m' }) as MethodDecorator,
   LockedByBusyLock: () => WithLock(busyLock, { raw: true, ttl: '3m' }) as MethodDecorator,
+  LockedJob: () => WithLock(`${setup.id}/mail`, { ttl: '3m' }) as MethodDecorator,
+  HeldLock,
+  CronOnce: (expression) => CronOnce(expression, { name: `${setup.id}-cleanup` }) as MethodDecorator,
+  LeaderCron: (expression) =>
+    LeaderCron(expression, { name: `${setup.id}-invoices`, election }) as MethodDecorator,
+  LeaderOnly: () => LeaderOnly(election) as MethodDecorator,
+  OnElected: () => OnElected(election) as MethodDecorator,
+  OnDeposed: () => OnDeposed(election) as MethodDecorator,
+  elected: () => reached('elected'),
+  verifyHeldLock: (lock) => assert.equal((lock as { readonly key: string }).key, currentLock()?.key),
   verifyLock,
   verifyEndOfBusyWait: (call) => assert.rejects(call, ClosedError),
 };

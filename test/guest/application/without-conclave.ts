@@ -1,4 +1,5 @@
 import { type DynamicModule, Inject } from '@nestjs/common';
+import { Cron } from '@nestjs/schedule';
 import { setImmediate } from 'node:timers/promises';
 import { releasedMode } from '../protocol.js';
 import { type Integration, type PoolResource, type Settings } from './integration.js';
@@ -11,6 +12,11 @@ function valueModule(provide: string, useValue: unknown): DynamicModule {
   return { module: class ValueModule {}, providers: [{ provide, useValue }], exports: [provide] };
 }
 
+/** Without Conclave, the handler would not declare the parameter for its lock. */
+const withOnlyJob: MethodDecorator = (_target, _key, descriptor) => {
+  Object.defineProperty(descriptor.value, 'length', { value: 1 });
+};
+
 export const integration: Integration = {
   rootImports: () => [],
   neighborImports: () => [],
@@ -21,6 +27,15 @@ export const integration: Integration = {
   OnChange: noDecorator,
   Locked: noDecorator,
   LockedByBusyLock: noDecorator,
+  LockedJob: () => withOnlyJob,
+  HeldLock: () => () => undefined,
+  CronOnce: (expression) => Cron(expression),
+  LeaderCron: (expression) => Cron(expression),
+  LeaderOnly: noDecorator,
+  OnElected: noDecorator,
+  OnDeposed: noDecorator,
+  elected: () => Promise.resolve(),
+  verifyHeldLock: () => undefined,
   verifyLock: () => setImmediate(),
   verifyEndOfBusyWait: (call) => call,
 };

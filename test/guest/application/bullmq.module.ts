@@ -3,12 +3,13 @@ import { type DynamicModule, Module, type Provider } from '@nestjs/common';
 import { type Job, type Queue } from 'bullmq';
 import { once } from 'node:events';
 import { record } from './journal.js';
+import { jobQueue, type JobQueue } from './job-queue.js';
 import { reach, reached } from './milestones.js';
 import { cleanups, ending, host, setup } from './setup.js';
 import { Work, WorkModule } from './work.js';
 
 @Processor('orders', { lockDuration: 180_000 })
-export class OrdersProcessor extends WorkerHost {
+class OrdersProcessor extends WorkerHost implements JobQueue {
   constructor(
     private readonly work: Work,
     @InjectQueue('orders') private readonly queue: Queue,
@@ -74,11 +75,11 @@ const backlog: Provider = {
 
 @Module({
   imports: [BullModule.registerQueue({ name: 'orders' }), WorkModule],
-  providers: [OrdersProcessor, backlog],
+  providers: [{ provide: jobQueue, useClass: OrdersProcessor }, backlog],
 })
 class QueueModule {}
 
-export const queueImports: DynamicModule[] = [
+export const imports: DynamicModule[] = [
   BullModule.forRoot({ connection: { host, port: setup.redisPort }, prefix: setup.id }),
   { module: QueueModule },
 ];
