@@ -4,6 +4,7 @@ import { type Clock } from '../../base/runtime.js';
 import { type ConfigClassRef } from '../../config/model/config-class.js';
 import { type ConfigChange, type ConfigRef } from '../../config/serving/config-ref.js';
 import { namesOf } from '../../base/unknown-options.js';
+import { addToMethod, asMethodOf } from '../methods/wrapped-method.js';
 import { type FeatureTarget, registerFeature } from '../module/explorer.js';
 import { logger } from '../module/logger.js';
 import { clockOf } from '../module/started-client.js';
@@ -89,12 +90,11 @@ export function OnConfigChange<C extends object>(
 ) => void {
   checkOptions('@OnConfigChange', options, optionNames);
   handlerTimes(options, '@OnConfigChange');
-  return (_, property, descriptor) => {
+  return (target, property, descriptor) => {
     rejectStandardDecorator('@OnConfigChange', property);
     const { value: method } = descriptor;
     if (method === undefined) return;
-    const others = (Reflect.getMetadata(key, method) as readonly Handled[] | undefined) ?? [];
-    Reflect.defineMetadata(key, [...others, { configClass, options }], method);
+    addToMethod(key, { configClass, options }, asMethodOf(target, property, method));
   };
 }
 

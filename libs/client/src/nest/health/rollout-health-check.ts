@@ -1,4 +1,5 @@
 import { namesOf } from '../../base/unknown-options.js';
+import { asMethodOf, setOnMethod } from '../methods/wrapped-method.js';
 import { registerFeature } from '../module/explorer.js';
 import {
   checkOptions,
@@ -31,10 +32,10 @@ export function RolloutHealthCheck(
   descriptor: TypedPropertyDescriptor<M>,
 ) => void {
   checkOptions('@RolloutHealthCheck', options, optionNames);
-  return (_, property, descriptor) => {
+  return (target, property, descriptor) => {
     rejectStandardDecorator('@RolloutHealthCheck', property);
     const { value: method } = descriptor;
-    if (method !== undefined) Reflect.defineMetadata(key, options, method);
+    if (method !== undefined) setOnMethod(key, options, asMethodOf(target, property, method));
   };
 }
 

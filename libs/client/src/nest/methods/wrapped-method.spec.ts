@@ -2,6 +2,9 @@ import { Injectable, Scope, type Type } from '@nestjs/common';
 import { ScheduleModule } from '@nestjs/schedule';
 import { type TestingModule } from '@nestjs/testing';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { configClass } from '../../config/model/config-class.js';
+import { OnConfigChange } from '../config/on-config-change.js';
+import { RolloutHealthCheck } from '../health/rollout-health-check.js';
 import { LeaderOnly } from '../leadership/leader-only.js';
 import { OnElected } from '../leadership/role-events.js';
 import { WithLock } from '../locks/with-lock.js';
@@ -137,6 +140,22 @@ describe('the registrations of a method', () => {
       'lower',
       'upper',
     ]);
+  });
+
+  it.for([
+    [
+      '@OnConfigChange',
+      () =>
+        OnConfigChange(
+          configClass({ name: 'Settings', namespace: 'main', validate: (value) => ({ value }) }),
+        ),
+    ],
+    ['@RolloutHealthCheck', () => RolloutHealthCheck()],
+  ] as const)('include %s below a wrapper', async ([name, ours]) => {
+    const provider = providerWith(Traced, ours());
+    // The error shows that the start has found the registration.
+    Injectable({ scope: Scope.REQUEST })(provider);
+    await expect(run(provider)).rejects.toThrow(`${name} on Worker.work`);
   });
 
   it('survive a decorator that replaces it by an accessor', async () => {
