@@ -21,11 +21,11 @@ import {
 } from '../engine/replica/peer-transport.js';
 import { decodeCondition } from './condition-codec.js';
 import { type Introduction, peerPaths } from './introduction.js';
-import { askMembers } from './member-list.js';
 import { type WireMessage } from './message-kinds.js';
 import { defaultLimits, idText, type PeerDependencies, type PeerLimits } from './peer-dependencies.js';
 import { PeerMetrics } from './peer-metrics.js';
 import { type ListMembers, type PeerReceiver, PeerService } from './peer-service.js';
+import { requestIdentity } from './process-identity.js';
 import { RefusalLog } from './refusal-log.js';
 import { RemotePeer } from './remote-peer.js';
 import { SnapshotReceiver } from './snapshot-receiver.js';
@@ -204,10 +204,21 @@ export class GrpcPeerTransport implements PeerTransport, PeerReceiver {
 
   async respondsAt(member: MemberId, urls: readonly string[], timeoutMs: number): Promise<boolean> {
     const { context } = this;
-    const views = await Promise.all(
-      urls.map((url) => askMembers(context, url, timeoutMs).catch(() => undefined)),
+    const responders = await Promise.all(
+      urls.map((url) => requestIdentity(context, url, timeoutMs).catch(() => undefined)),
     );
-    return views.some((view) => view?.clusterId === context.clusterId && view.memberId === member);
+    const processIds = responders.flatMap((responder) =>
+      responder?.clusterId === context.clusterId && responder.memberId === member
+        ? [responder.processId]
+        : [],
+    );
+    return processIds.length > 0 && !processIds.some((processId) => this.isClone(member, processId));
+  }
+
+  private isClone(member: MemberId, processId: bigint | undefined): boolean {
+    if (processId === undefined) return false;
+    if (member === this.context.memberId) return processId !== this.context.processId;
+    return this.peers.get(member)?.knowsOtherProcess(processId) === true;
   }
 
   private async call(

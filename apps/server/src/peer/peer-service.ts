@@ -164,7 +164,7 @@ export class PeerService {
     let handler: StreamHandler | undefined;
     void peer.confirmOtherProcess(processId).then((isClone) => {
       if (handler !== undefined) return;
-      if (isClone) this.refuse(call, idText(from), cloneRefusal(from, peer.urls, call.remote.address));
+      if (isClone) this.refuse(call, idText(from), cloneRejection(from, peer.urls, call.remote.address));
       else handler = this.acceptMessages(call);
     });
     // A member sends no message before the greeting.
@@ -294,7 +294,11 @@ export class PeerService {
   }
 }
 
-function cloneRefusal(member: MemberId, registered: readonly string[], address: string): IntroductionRefusal {
+function cloneRejection(
+  member: MemberId,
+  registered: readonly string[],
+  address: string,
+): IntroductionRefusal {
   const id = idText(member);
   return refusal(
     'twin',

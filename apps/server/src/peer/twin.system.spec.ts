@@ -1,4 +1,5 @@
 import { GrpcChannel, nodeRuntime } from '@conclave/grpc';
+import { etcdserverpb } from '@conclave/protocol';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { type MemberId } from '../engine/raft/message.js';
 import { type GrpcPeerTransportOptions } from './grpc-peer-transport.js';
@@ -95,6 +96,22 @@ describe('a second process with the ID of a member', () => {
       stream.onEnd = reject;
     });
     expect(decodeGreeting(greeting).memberId).toBe(1n);
+  });
+
+  it('does not count as the member at a new URL', async () => {
+    const [a, b, copy] = [await start(1n), await start(2n), await start(2n)];
+    const { MemberListResponse } = etcdserverpb;
+    const list = MemberListResponse.fromPartial({ header: { cluster_id: clusterId, member_id: 2n } });
+    for (const { transport } of [b, copy])
+      transport.listMembers = () => Promise.resolve(MemberListResponse.encode(list).finish());
+    await register(a, b.url);
+    const secondAddress = await line(b);
+    for (const { transport } of [a, b]) {
+      expect(await transport.respondsAt(2n, [secondAddress.url], waiting.timeout)).toBe(true);
+      expect(await transport.respondsAt(2n, [copy.url], waiting.timeout)).toBe(false);
+      expect(await transport.respondsAt(2n, [secondAddress.url, copy.url], waiting.timeout)).toBe(false);
+    }
+    expect(await a.transport.respondsAt(3n, [b.url], waiting.timeout)).toBe(false);
   });
 
   it('replaces the first one when its URL is registered', async () => {

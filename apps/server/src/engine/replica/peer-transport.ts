@@ -83,7 +83,10 @@ export interface PeerTransport {
   onAskedForClients?: ((request: Uint8Array) => Uint8Array) | undefined;
   /** Resolves with `unsupported` if the member runs an earlier release. Rejects if it does not respond in time. */
   requestCondition(member: MemberId, timeoutMs: number): Promise<MemberCondition | 'unsupported'>;
-  /** Resolves with true if the member responds at one of these URLs in time, whether or not they are registered. */
+  /**
+   * Resolves with true if the member responds at one of these URLs in time, and a clone of it at none. The URLs need
+   * not be registered.
+   */
   respondsAt?(member: MemberId, urls: readonly string[], timeoutMs: number): Promise<boolean>;
   /** Returns this member's response to a request for its condition. The engine sets it. */
   condition?: (() => MemberCondition) | undefined;

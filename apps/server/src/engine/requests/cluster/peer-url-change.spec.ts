@@ -61,6 +61,24 @@ describe('an update that must keep the quorum', () => {
     expect(await update(cluster, running, false)).toBeUndefined();
   });
 
+  it('rejects a needed voter that is only unreachable for a moment', async () => {
+    const cluster = await TestCluster.found(3, { electionMs: 3_000 });
+    const [down, paused] = cluster.followers;
+    down.kill();
+    cluster.network.isolate(paused.id);
+    cluster.clock.after(2_100, () => cluster.network.rejoin(paused.id));
+    expect(await update(cluster, paused)).toMatch(/the quorum needs member .* nothing was changed/);
+  });
+
+  it('accepts a stopped voter although another one is impaired', async () => {
+    const cluster = await TestCluster.found(3);
+    const [down, impaired] = cluster.followers;
+    down.kill();
+    const condition = { ...impaired.transport!.condition!(), isWorking: false };
+    impaired.transport!.condition = () => condition;
+    expect(await update(cluster, down)).toBeUndefined();
+  });
+
   it.each([2, 3])('accepts a running voter among %i that all run', async (size) => {
     const cluster = await TestCluster.found(size);
     expect(await update(cluster, cluster.followers[0])).toBeUndefined();

@@ -39,8 +39,12 @@ async function endsQuorum(
   const voters = votersOf(parts).map((voter) => voter.ID);
   if (voters.length < 3 || !voters.includes(ID)) return false;
   const states = await Promise.all(voters.map((voter) => stateOf(parts, voter)));
-  if (states[voters.indexOf(ID)] === 'silent') return false;
-  const others = voters.filter((voter, at) => voter !== ID && states[at] === 'working');
+  // A silent voter may only be paused, so the others must be a quorum even then. Impaired ones count in that case,
+  // because they may be waiting for a new leader.
+  const isSilent = states[voters.indexOf(ID)] === 'silent';
+  const others = states.filter(
+    (state, at) => voters[at] !== ID && (state === 'working' || (isSilent && state === 'impaired')),
+  );
   if (isQuorum(others.length, voters.length)) return false;
   return (await parts.peers.respondsAt?.(ID, peerURLs, responseTimeoutMs)) !== true;
 }
@@ -61,8 +65,8 @@ async function stateOf(
 function quorumNeeds({ ID, peerURLs }: etcdserverpb.MemberUpdateRequest): ProtocolError {
   return ProtocolError.unnamed(
     GrpcStatus.FailedPrecondition,
-    `conclave: the quorum needs member ${ID.toString(16)}, which is running but does not respond at ` +
-      `${peerURLs.join(',')}; nothing was changed; check the member's name, start the other voters first, ` +
-      'or pass --force to stop all writes until it runs at that URL',
+    `conclave: the quorum needs member ${ID.toString(16)}, which does not respond at ` +
+      `${peerURLs.join(',')} (a clone does not count); nothing was changed; check the member's name, ` +
+      'start the other voters first, or pass --force to stop all writes until it runs at that URL',
   );
 }
