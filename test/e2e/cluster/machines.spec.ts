@@ -82,6 +82,7 @@ it('stops a member on which the backup is restored a second time, until it is re
     expect(await b.startExpectingEnd()).toBe(1);
     expect(b.output).toMatch(/older than what it has acknowledged.*conclave member remove/);
     expect(b.output).toContain(stage);
+    expect(b.output).toContain(`recorded in ${b.dataDirectory}/member/quarantine,`);
     expect(b.output).not.toContain('"stack"');
   }
   b = await reconfigured(b, b.peerPort);

@@ -1,6 +1,8 @@
+import { Buffer } from 'node:buffer';
 import { etcdserverpb } from '@conclave/protocol';
 import { describe, expect, it } from 'vitest';
 import { ClusterState } from './apply/cluster-state.js';
+import { commandPayload } from './apply/command.js';
 import { MemoryBackend } from './backend/memory-backend.js';
 import { forceNewCluster } from './engine-forced-cluster.js';
 import { SeededRandom } from './platform/seeded-random.js';
@@ -81,6 +83,21 @@ describe('a new cluster by force', () => {
       expect(after.hardState).toEqual({ term: 4, vote: own, commit: after.entries.length });
       expect(after.entries.slice(12).every(({ term, kind }) => term === 4 && kind === 'config')).toBe(true);
     }
+  });
+
+  it('stores a forced removal as these bytes, in the log and in the store', async () => {
+    const { entries } = await force(survivor({ ...emptyConfState, voters: [1n, 2n] }), [1n, 2n]);
+    const payload = commandPayload(decodeConfChange(entries[12].data).context);
+    expect(Buffer.from(payload).toString('latin1')).toBe('\x08\x02\x12\x06forced');
+
+    const backend = storeOf([1n, 2n, 3n]);
+    const state = new ClusterState(backend);
+    state.removeMember(2n, 'forced');
+    state.removeMember(3n, 'requested');
+    expect([...backend.get('meta', 'removed/0000000000000002')!]).toEqual([1]);
+    expect([...backend.get('meta', 'removed/0000000000000003')!]).toEqual([]);
+    const reopened = new ClusterState(backend);
+    expect([1n, 2n, 3n].map((id) => reopened.removalOf(id))).toEqual([undefined, 'forced', 'requested']);
   });
 
   it('undoes membership changes that are not known to be committed', async () => {
@@ -187,6 +204,16 @@ describe('the survivor of three members', () => {
       expect(new ClusterState(left.engine!.snapshotSource.backend).removalOf(other.id)).toBe('forced');
       left.kill();
     }
+  });
+
+  it('makes an excluded member name the steps to rejoin before those that discard the recovery', async () => {
+    const cluster = await TestCluster.found(3);
+    const [excluded] = cluster.followers;
+    excluded.transport!.onRemoved!('forced');
+    await cluster.until(() => excluded.failure !== undefined);
+    expect(excluded.failure!.message).toMatch(
+      /Keep its data directory.*conclave member add.*If the recovery was a mistake, follow "A cluster is split"/,
+    );
   });
 
   it.each([1, 3])('adopts its peer URLs only if they are configured, with %i members', async (size) => {

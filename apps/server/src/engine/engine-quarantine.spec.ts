@@ -1,7 +1,12 @@
+import { Buffer } from 'node:buffer';
 import { describe, expect, it } from 'vitest';
-import { QuarantineError } from './engine-quarantine.js';
+import { Quarantine, QuarantineError } from './engine-quarantine.js';
+import { readSmallFile, replaceSmallFile } from './platform/small-file.js';
+import { LostEntriesError } from './raft/history-errors.js';
 import { TestCluster } from './replica/testing/test-cluster.js';
 import { type TestMember } from './replica/testing/test-member.js';
+import { emptyConfState } from './wal/state.js';
+import { walFixture } from './wal/wal-fixture.js';
 
 const options = { quarantineFile: '/data/quarantine' };
 
@@ -80,4 +85,18 @@ it('keeps the only good copy when the disks of a majority returned to snapshots'
   for (const member of [leader, other]) member.kill();
   await cluster.restart(good, { forcesNewCluster: true });
   expect(await cluster.read(good, 'later')).toBe('v@5');
+});
+
+it('stores the diagnosis as one line of UTF-8, and accepts any content as a record', async () => {
+  const { disk } = walFixture();
+  const path = options.quarantineFile;
+  const quarantine = new Quarantine({ ...options, name: 'é', memberId: 2n, peerUrls: ['http://b'] }, disk);
+  await quarantine.begin(new LostEntriesError(31), emptyConfState);
+  expect(Buffer.from((await readSmallFile(disk, path))!).toString('latin1')).toMatch(
+    /^the data of member 2 is older .* entry 31 .* member add \xc3\xa9 .*\.\n$/,
+  );
+  for (const content of ['the text of another release\n', '']) {
+    await replaceSmallFile(disk, path, Buffer.from(content));
+    await expect(quarantine.check()).rejects.toThrow(`${content.trim()} This is recorded in ${path}`);
+  }
 });

@@ -136,6 +136,19 @@ describe('the storage of a member that joins', () => {
     await third.close();
   });
 
+  it('advises keeping its data if the store is ahead of the log', async () => {
+    const machine = new Machine();
+    const first = await machine.start();
+    await appendNow(first.wal, fixtureEntries(1, 3, 1), 1);
+    first.backend.setApplied({ index: 5, term: 1 });
+    await first.backend.flush();
+    await first.close();
+    machine.crash();
+    await expect(machine.start()).rejects.toThrow(
+      /the log ends at entry 3: .* move its data directory aside/,
+    );
+  });
+
   it('is refused, and nothing stays locked, when the log behind the installed snapshot is missing', async () => {
     const machine = new Machine();
     await machine.receive();

@@ -22,6 +22,11 @@ import { interruptedRestart, restartLog } from './wal/log-restart.js';
 import { emptyConfState, type RecoveredLog } from './wal/state.js';
 import { Wal } from './wal/wal.js';
 
+/** An older copy of the directory is no remedy: it would overwrite newer writes, and must not vote. */
+const mismatchRemedy =
+  "Put this member's current files back. If they are lost, remove this member, move its data directory aside " +
+  'and add it again, or restore a backup on all members.';
+
 /** The platform of an engine. The server uses the real one, the simulator its own. */
 export interface EnginePlatform {
   readonly clock: Clock;
@@ -246,20 +251,20 @@ function checkContinuity({ mark, entries }: RecoveredLog, applied: AppliedMark):
   if (applied.index < mark.index) {
     throw new StorageMismatchError(
       `the store has applied entry ${applied.index}, but the log begins after entry ${mark.index}: ` +
-        'the store was removed or replaced by an older one. Restore the whole data directory from one backup.',
+        `the store was removed or replaced by an older one. ${mismatchRemedy}`,
     );
   }
   if (applied.index > lastIndex) {
     throw new StorageMismatchError(
       `the store has applied entry ${applied.index}, but the log ends at entry ${lastIndex}: ` +
-        'the log was removed or replaced by an older one. Restore the whole data directory from one backup.',
+        `the log was removed or replaced by an older one. ${mismatchRemedy}`,
     );
   }
   const term = applied.index === mark.index ? mark.term : entries[applied.index - mark.index - 1].term;
   if (term !== applied.term) {
     throw new StorageMismatchError(
       `entry ${applied.index} has term ${term} in the log and ${applied.term} in the store: ` +
-        'log and store come from different members. Restore the whole data directory from one backup.',
+        `log and store come from different members. ${mismatchRemedy}`,
     );
   }
 }

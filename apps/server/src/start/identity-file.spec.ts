@@ -36,7 +36,7 @@ describe('the identity file', () => {
         return error instanceof IdentityFileError ? error.message : error;
       }
     };
-    expect(refused('{')).toMatch(/is not JSON. Restore/);
+    expect(refused('{')).toMatch(/is not JSON. Restore only this file.* move its data directory aside/);
     expect(refused('{"format":1,"clusterId":"xyz","memberId":"1"}')).toMatch(/is damaged/);
     expect(
       refused(

@@ -31,6 +31,9 @@ export class IdentityFileError extends Error {
 
 const format = 1;
 const fileName = 'identity.json';
+const damageRemedy =
+  'Restore only this file from a copy of this member. Without one, remove this member, move its data directory ' +
+  'aside and add it again, or restore a backup on all members.';
 
 /**
  * Reads the identity of a data directory.
@@ -51,7 +54,7 @@ export function readIdentity(directory: string): StoredIdentity | undefined {
   const isIntact =
     isHex(clusterId) && isHex(memberId) && typeof clusterToken === 'string' && members !== 'damaged';
   if (found !== format || !isIntact) {
-    throw new IdentityFileError(`${path} is damaged. Restore the data directory from a backup.`);
+    throw new IdentityFileError(`${path} is damaged. ${damageRemedy}`);
   }
   return {
     clusterId: BigInt(`0x${clusterId}`),
@@ -87,7 +90,7 @@ function parse(path: string): Record<string, unknown> {
   try {
     return JSON.parse(text) as Record<string, unknown>;
   } catch (error) {
-    throw new IdentityFileError(`${path} is not JSON. Restore the data directory from a backup.`, {
+    throw new IdentityFileError(`${path} is not JSON. ${damageRemedy}`, {
       cause: error,
     });
   }

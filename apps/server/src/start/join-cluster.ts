@@ -95,7 +95,8 @@ function membershipIn(
   if (own.name !== '' || own.clientURLs.length > 0) {
     throw new MembershipError(
       `member ${id} has run before, but --data-dir ${options.dataDir} is empty: its votes and log are lost, so it ` +
-        `must not rejoin with the same id. Restore the directory; or remove the member (conclave member remove ${id}) and ` +
+        `must not rejoin with the same id. Put its current directory back, not an older copy; ` +
+        `or remove the member (conclave member remove ${id}) and ` +
         `add it again (conclave member add ${options.name} --peer-urls=${own.peerURLs.join(',')}).`,
     );
   }

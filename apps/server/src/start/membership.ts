@@ -154,7 +154,7 @@ async function refuseKnownMember(
   if (known.clientURLs.length === 0) return;
   throw new MembershipError(
     `member ${id} has run before, but --data-dir ${options.dataDir} is empty: its votes and log are lost, so it must ` +
-      `not rejoin with the same id. Restore the directory; or remove the member (conclave member remove ${id}), then ${again}`,
+      `not rejoin with the same id. Put its current directory back, not an older copy; or remove the member (conclave member remove ${id}), then ${again}`,
   );
 }
 

@@ -17,7 +17,9 @@ const removalTexts: Readonly<Record<Removal, string>> = {
     'in the troubleshooting guide.',
   forced:
     ' by a forced recovery of another member. Keep its data directory: it may have acknowledged writes that exist ' +
-    'nowhere else. Follow "A cluster is split" in the troubleshooting guide.',
+    'nowhere else. To join the recovered cluster, move that directory aside, run `conclave member add`, and start ' +
+    'with the flags that this prints. If the recovery was a mistake, follow "A cluster is split" in the ' +
+    'troubleshooting guide.',
 };
 
 /**

@@ -41,8 +41,8 @@ export async function openLog(options: Required<WalOptions>): Promise<OpenedLog>
   if (recovery === undefined && !create) {
     throw new WalError(
       'missing',
-      `${directory} holds no write-ahead log, but this member has run before. Restore its data directory; if it is lost, remove ` +
-        'the member from the cluster and add it again under a new id.',
+      `${directory} holds no write-ahead log, but this member has run before. Put its current log back; if it is lost, remove ` +
+        'the member from the cluster, move its data directory aside, and add it again.',
     );
   }
   const chain = new RecordChain(0, recovery?.proven.lsn ?? 0, recovery?.proven.crc ?? 0);

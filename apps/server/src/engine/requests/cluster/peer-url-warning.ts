@@ -41,7 +41,7 @@ export class PeerUrlWarning {
     const configured = this.options.peerUrls.join(',');
     logger.warn(
       `this member is registered at ${registered}, where other members call it, but its ` +
-        `--initial-advertise-peer-urls is ${configured}. If it has moved, run \`conclave member update ` +
+        `--initial-advertise-peer-urls is ${configured}. If it has moved there, run \`conclave member update ` +
         `${identity.memberId.toString(16)} --peer-urls=${configured}\`; otherwise correct the setting. The update ` +
         'needs a quorum; without one, follow "Move members to new addresses" in the manual.',
     );
