@@ -101,6 +101,22 @@ describe('a merge of settings', () => {
     });
   });
 
+  it.each([
+    ['{"d":{"a":0,"b":1}}', 'w: *d'],
+    ['{"d":{"a":0,"b":1}}', 'w:\n  <<: *d'],
+    ['{"d":{"a":1}}', 'w: *d'],
+    ['{"d":{"a":1}}', 'w:\n  <<: *d'],
+  ])('moves %s into their YAML without changing %j', (mine, follower) => {
+    const theirs = version(`d: &d # shared\n  a: 1\n  b: 1\n${follower}\n`);
+    const merged = mergeVersions(json('{"d":{"a":1,"b":1}}'), json(mine), theirs);
+    expect(merged).toMatchObject({
+      format: 'yaml',
+      content: expect.stringContaining('# shared'),
+      conflicts: [],
+    });
+    expect(valuesOf(merged)).toEqual(new Map([...valuesOf(json(mine))!, ['w.a', 1], ['w.b', 1]]));
+  });
+
   it('reports formats of different families as one conflict', () => {
     const properties = (content: string): DocumentVersion => version(content, 'properties');
     const merged = mergeVersions(properties('a=1\n'), properties('a=1\nb=2\n'), version('a: 0\n'));

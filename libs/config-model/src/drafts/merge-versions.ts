@@ -69,9 +69,13 @@ function withBase(
   const { content, conflicts } = withTheirValues(mergeValues(base, mine, theirs), mine, theirs, isTaken);
   const merged = { format: mine.format, content, extends: bases, conflicts };
   if (mine.format !== base.format || theirs.format === base.format) return merged;
-  // Only they changed the format, so my values move into their text.
+  // Only they changed the format, so my values move into their text. What I did not change must not follow its anchors.
   const edits = editsFor(differences(theirs, merged));
-  return { ...merged, format: theirs.format, content: copyValues(theirs, merged, edits, 'target') };
+  return {
+    ...merged,
+    format: theirs.format,
+    content: copyValues(theirs, merged, edits, 'target', () => 'stays'),
+  };
 }
 
 function withoutBase(mine: DocumentVersion, theirs: DocumentVersion): MergedVersion | undefined {

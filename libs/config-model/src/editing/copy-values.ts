@@ -1,6 +1,6 @@
 import { type DocumentText } from '../drafts/change-notes.js';
 import { ConfigModelError } from '../error.js';
-import { AnchoredEdits, mayHaveAliases } from './anchored-edits.js';
+import { AnchoredEdits, type FollowerRule, mayHaveAliases } from './anchored-edits.js';
 import { applyEdits } from './edit-document.js';
 import { type ValueEdits } from './value-edits.js';
 
@@ -14,6 +14,7 @@ export function involvesAnchors(target: DocumentText, source: DocumentText): boo
  * override that an anchor already supplies.
  *
  * @param aliases `source` if both are versions of one document, so that the source's aliases fit the target.
+ * @param followers default: the edit fails if another value would change with an anchor.
  * @throws ConfigModelError `invalid-document` when that is impossible.
  */
 export function copyValues(
@@ -21,10 +22,11 @@ export function copyValues(
   source: DocumentText,
   edits: ValueEdits,
   aliases: 'source' | 'target',
+  followers?: FollowerRule,
 ): string {
   if (edits.size === 0 || !involvesAnchors(target, source))
     return applyEdits(target.format, target.content, edits);
-  const anchored = new AnchoredEdits(target.content, edits, source);
+  const anchored = new AnchoredEdits(target.content, edits, source, followers);
   try {
     return aliases === 'source' ? anchored.withSourceAliases() : anchored.verified(anchored.inPlace());
   } catch (error) {
