@@ -31,6 +31,8 @@ export interface PlannedRelease {
   readonly document: DocumentToRelease | undefined;
   /** The changes of an aborted rollout that stay in the draft. */
   readonly withheld?: AbortedChanges;
+  /** True if a later release has all changes of the draft. */
+  readonly isRedundant?: boolean;
 }
 
 /**
@@ -55,8 +57,10 @@ export async function planRelease(
   const { content, paths: without } = withoutPaths(draft, stored, asked.without ?? []);
   const current = currentVersion(stored);
   const planned = { format: draft.format, extends: draft.extends, content };
-  if (content === current?.content && draft.format === current.format && sameExtends(draft, current))
-    return { stored, document: undefined };
+  if (content === current?.content && draft.format === current.format && sameExtends(draft, current)) {
+    const isRedundant = draft.content === content && stored.draft?.row.basedOn !== current.release;
+    return { stored, document: undefined, isRedundant };
+  }
   const named = (asked.without ?? []).length === 0 ? {} : { without: [...new Set(asked.without)] };
   const aborted = abortedIn(stored.draft?.row.aborted, current, planned);
   if (aborted === undefined || includesAborted) {

@@ -4,7 +4,8 @@ import {
   type ReleaseOutcome,
   type WithheldChanges,
 } from '@conclave/center-api';
-import { type NamespaceRef, refText } from '@conclave/config-model';
+import { compare, op } from '@conclave/client';
+import { currentKey, draftKey, type NamespaceRef, refText } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { Catalogue } from '../../catalogue/catalogue.js';
 import { DeclaredService, withWarnings } from '../../fleet/declared/declared.service.js';
@@ -23,6 +24,7 @@ import { ReleasedDocuments } from './released-documents.js';
 interface Plan {
   readonly changed: readonly { readonly stored: StoredNamespace; readonly document: DocumentToRelease }[];
   readonly leftOut: Pick<ReleaseOutcome, 'skipped' | 'withheld'>;
+  readonly redundant: readonly StoredNamespace[];
 }
 
 /** Releases drafts. One release may have drafts of several namespaces. */
@@ -52,7 +54,8 @@ export class ReleaseService {
 
   private async attempt(caller: Principal, create: CreateRelease): Promise<ReleaseOutcome> {
     const { env, comment = '', allowMissingKeys, policy, skipRollback, expectErrors } = create;
-    const { changed, leftOut } = await this.plan(caller, create);
+    const { changed, leftOut, redundant } = await this.plan(caller, create);
+    if (create.dryRun !== true) for (const stored of redundant) await this.deleteDraft(stored);
     // Before the commit, so that a failure to read them cannot make a successful release look failed.
     const [{ documents: shown, instances, effective }, ...warnings] = await Promise.all([
       this.described.describe(env, changed),
@@ -102,7 +105,19 @@ export class ReleaseService {
     if (skipped.length > 0 && create.skipUnchanged !== true)
       throw unchangedError(skipped, changed.length > 0);
     const leftOut = { ...(skipped.length > 0 && { skipped }), ...(withheld.length > 0 && { withheld }) };
-    return { changed, leftOut };
+    const redundant = planned.flatMap(({ stored, isRedundant }) => (isRedundant === true ? [stored] : []));
+    return { changed, leftOut, redundant };
+  }
+
+  /** A draft whose changes are already released counts as released. If it stayed, it would undo a later rollback. */
+  private async deleteDraft({ id, current, draft }: StoredNamespace): Promise<void> {
+    await this.writer.commit(
+      [
+        compare.modRevision(draftKey(id)).equals(draft?.revision ?? 0n),
+        compare.modRevision(currentKey(id)).equals(current?.revision ?? 0n),
+      ],
+      [op.delete(draftKey(id))],
+    );
   }
 
   /** A mistyped name has no draft either, and must not pass as unchanged. */

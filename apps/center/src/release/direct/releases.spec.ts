@@ -53,6 +53,27 @@ describe('a release without changes', () => {
     await center.rollbacks.rollback(ann, main);
     await expect(release(main)).rejects.toMatchObject({ reason: 'nothing-to-release' });
   });
+
+  it.each([
+    ['deletes a draft whose changes a rollback has released', { a: 1 }, {}, undefined],
+    ['keeps that draft in a dry run', { a: 1 }, { dryRun: true }, 'a: 1\n'],
+    [
+      'keeps the changes that it leaves out',
+      { a: 1, b: 1 },
+      { documents: [{ ...main, without: ['b'] }] },
+      'a: 1\nb: 1\n',
+    ],
+  ])('%s', async (_, set, options, expected) => {
+    await publish('a: 1\n');
+    await publish('a: 2\n');
+    await center.drafts.edit(ann, main, { set });
+    await center.rollbacks.rollback(ann, main);
+    const request = { env, documents: [main], skipUnchanged: true, ...options };
+    expect((await center.releases.release(ann, request)).documents).toEqual([]);
+    await center.rollbacks.rollback(ann, main);
+    const { current, draft } = await center.drafts.read(ann, main);
+    expect([current?.content, draft?.content]).toEqual(['a: 2\n', expected]);
+  });
 });
 
 describe('concurrent jobs', () => {
