@@ -16,6 +16,8 @@ const messages: Readonly<Record<string, string>> = {
     '无法连接配置中心。请检查网络，并确认服务正在运行。',
   'the store is unavailable; …; try again when a majority of its members is running':
     '存储不可用，未做任何更改。请在多数成员恢复运行后重试。',
+  'the config center timed out waiting for the store; …':
+    '配置中心等待存储响应超时，未做任何更改。请重试；如果持续失败，请查看集群页面。',
   'the draft of {name} changed after you loaded it; nothing was saved; reload it':
     '{name} 的草稿在你加载之后已被修改，本次未保存。请重新加载。',
   'release {number} was published after you loaded the draft; nothing was changed; review the draft again':

@@ -11,7 +11,7 @@ import { firstValueFrom, type Observable, race } from 'rxjs';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { after } from '../../platform/runtime/timing.js';
 import { LastResults } from '../../platform/store/last-results.js';
-import { storeUnavailable } from '../../platform/store/store-errors.js';
+import { storeTimeout } from '../../platform/store/store-errors.js';
 import { type AppId } from '../declared/declared-builds.js';
 import { type FailedStarts, failedStartsIn } from './failed-starts.js';
 import { decodeMissing, missingForMs, type MissingReport } from './missing-report.js';
@@ -72,7 +72,7 @@ export class FleetRows {
 
   async view(): Promise<StateView<FleetRow>> {
     const view = await firstValueFrom(race(this.views$, after(this.clock, timeoutMs)));
-    if (view === undefined) throw storeUnavailable();
+    if (view === undefined) throw storeTimeout();
     return view;
   }
 

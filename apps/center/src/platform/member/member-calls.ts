@@ -3,7 +3,7 @@ import { CenterError } from '@conclave/center-api';
 import { GrpcChannel, GrpcError, type Runtime } from '@conclave/grpc';
 import { GrpcStatus } from '@conclave/protocol';
 import { type Member } from '../runtime/runtime.js';
-import { isRejection, RejectedCallError, storeUnavailable } from '../store/store-errors.js';
+import { isRejection, RejectedCallError, storeTimeout, storeUnavailable } from '../store/store-errors.js';
 import { clientAddressHeader, consoleUserHeader } from './client-address.js';
 import { requestClient } from './request-client.js';
 
@@ -58,6 +58,7 @@ export class MemberCalls implements Member {
 export function failureOfCall(error: GrpcError): CenterError {
   const rejection = new RejectedCallError(error);
   if (rejections.has(error.code) || isRejection(rejection, 'NoSpace')) return rejection;
+  if (error.code === GrpcStatus.DeadlineExceeded) return storeTimeout(error);
   if (error.code !== GrpcStatus.ResourceExhausted) return storeUnavailable(error);
   const message = 'too many concurrent logins; retry in a few seconds';
   return new CenterError({ code: 'unavailable', message }, { cause: error });

@@ -34,6 +34,6 @@ describe('a read of rows that have not arrived', () => {
     await conclave.advance(4_999);
     expect(outcomes).toEqual([]);
     await conclave.advance(1);
-    expect(outcomes).toMatchObject([{ code: 'unavailable' }]);
+    expect(outcomes).toMatchObject([{ code: 'unavailable', message: expect.stringContaining('timed out') }]);
   });
 });

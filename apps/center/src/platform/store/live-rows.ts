@@ -44,7 +44,7 @@ import {
 import { Jobs } from '../jobs/jobs.js';
 import { CenterClock, StoreClient } from '../runtime/runtime.js';
 import { after } from '../runtime/timing.js';
-import { storeUnavailable } from './store-errors.js';
+import { storeTimeout } from './store-errors.js';
 
 type KeyOf<Kind> = Extract<ConfigKey | CenterKey, { readonly kind: Kind }>;
 
@@ -146,7 +146,7 @@ export class LiveRows implements OnModuleInit {
   /** The rows as stored, with keys and revisions. */
   async view(family: RowFamily, atLeast: Revision = 0n): Promise<StateView<LiveRow>> {
     const rows$ = this.views$(family).pipe(filter(({ revision }) => revision >= atLeast));
-    const late$ = after(this.clock, patienceMs).pipe(mergeMap(() => throwError(storeUnavailable)));
+    const late$ = after(this.clock, patienceMs).pipe(mergeMap(() => throwError(storeTimeout)));
     return firstValueFrom(race(rows$, late$));
   }
 }

@@ -97,6 +97,12 @@ export function storeUnavailable(cause?: unknown): CenterError {
   return new CenterError({ code: 'unavailable', message }, { cause });
 }
 
+/** The center has stopped waiting. That shows nothing about the quorum, because the center or its member may be busy. */
+export function storeTimeout(cause?: unknown): CenterError {
+  const message = `the config center timed out waiting for the store; ${unchanged}; try again, and check the Cluster page if it keeps failing`;
+  return new CenterError({ code: 'unavailable', message }, { cause });
+}
+
 /**
  * Describes an error of the store for users. Undefined for any other error.
  *
@@ -110,7 +116,8 @@ export function storeFailure(error: unknown, effect = unchanged): CenterError | 
   const kind = classify(error);
   if (kind === 'unknown-outcome')
     return failure(kind, "the store's response was lost; check whether your change was applied");
-  if (error.code === 'timeout' || error.code === 'unavailable') return storeUnavailable(error);
+  if (error.code === 'timeout') return storeTimeout(error);
+  if (error.code === 'unavailable') return storeUnavailable(error);
   if (error.code === 'unauthorized') {
     const grant = 'conclave role grant-permission ROLE readwrite --prefix /conclave/';
     // Wrong credentials need another remedy.

@@ -69,7 +69,51 @@ describe.each([
   });
 });
 
+describe.each([
+  ['deletes a missing row', op.delete('missing')],
+  ['deletes an empty range', op.delete('missing/', { prefix: true })],
+  ['repeats a value', op.put('old', 'same')],
+])('a commit whose first operation %s', (_, first) => {
+  const allLost = [loseRequest, loseRequest, loseRequest, loseRequest];
+
+  it.each([
+    ['every request is lost', allLost, [], [op.put('a', 'mine')]],
+    ['a later deletion is missing', allLost, [], [op.delete('fence')]],
+    ['its condition fails', [loseRequest], [compare.missing('fence')], []],
+    ['another row was there first', [loseRequest], [compare.missing('fence')], [op.put('fence', 'mine')]],
+  ])('has an unknown outcome when %s', async (_, faults, conditions, rest) => {
+    const { writer, other } = open(...faults);
+    await other.kv.put('old', 'same');
+    await other.kv.put('fence', 'theirs');
+    await expect(writer.commit(conditions, [first, ...rest])).rejects.toMatchObject({
+      code: 'unknown-outcome',
+    });
+  });
+
+  it('returns its revision when only the response is lost', async () => {
+    const { writer, other } = open(loseResponse);
+    await other.kv.put('old', 'same');
+    const revision = await writer.commit([compare.missing('a')], [first, op.put('a', 'mine')]);
+    expect(await other.kv.get('a')).toMatchObject({ modRevision: revision, version: 1n });
+  });
+});
+
 describe('a commit', () => {
+  it('does not take rows of different revisions for its own', async () => {
+    const { writer, other } = open(loseRequest);
+    for (const key of ['a', 'b']) await other.kv.put(key, 'same');
+    const commit = writer.commit([compare.missing('a')], [op.put('a', 'same'), op.put('b', 'same')]);
+    await expect(commit).rejects.toMatchObject({ code: 'unknown-outcome' });
+  });
+
+  it('that only deletes succeeds when its response is lost', async () => {
+    const { writer, other } = open(loseResponse);
+    const { revision } = await other.kv.put('a', 'old');
+    expect(await writer.commit([compare.modRevision('a').equals(revision)], [op.delete('a')])).toBe(
+      revision + 1n,
+    );
+  });
+
   it.each([
     ['its response is lost', [loseResponse], 3n],
     ['every request is lost', [loseRequest, loseRequest, loseRequest, loseRequest], 'unknown-outcome'],

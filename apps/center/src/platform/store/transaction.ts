@@ -6,6 +6,7 @@ import {
   type ConclaveClient,
   op,
   type Operation,
+  type OperationResult,
   type Revision,
 } from '@conclave/client';
 import { classify } from './store-errors.js';
@@ -86,32 +87,46 @@ async function resend(
   return 'failed';
 }
 
-/** Looks for the audit entry, or else for the result of the first operation. */
+/**
+ * Looks for the audit entry, or else for the results of all operations. A single row proves nothing, because it may
+ * have had its value, or been absent, before.
+ */
 async function appliedAt(
   { kv }: Store,
   { conditions, operations, auditKey }: Transaction,
 ): Promise<Revision | undefined> {
   if (auditKey !== undefined) return (await kv.get(auditKey))?.modRevision;
-  const [first] = operations;
-  if (first?.kind === 'delete') {
-    const { count, revision } = await kv.range(first.key, { ...first.options, countOnly: true });
-    return Number(count) === 0 ? revision : undefined;
-  }
-  if (first?.kind !== 'put') return undefined;
-  const isWritten = [
-    compare.value(first.key).equals(first.value),
-    compare.lease(first.key).equals(first.options.lease ?? 0n),
-    // A row that still has its former revision proves nothing, even with the same value.
-    ...conditions
-      .filter(({ key, target, relation }) => key === first.key && target === 'mod' && relation === '=')
-      .map((condition) => ({ ...condition, relation: '!=' as const })),
-  ];
-  const { results } = await kv
-    .txn()
-    .if(...isWritten)
-    .do(op.range(first.key, { keysOnly: true }))
-    .commit();
-  return results[0]?.kind === 'range' ? results[0].entries[0]?.modRevision : undefined;
+  const writes = operations.filter((each) => each.kind === 'put' || each.kind === 'delete');
+  if (writes.length === 0) return undefined;
+  // A transaction invalidates its conditions on the rows that it writes. Without any, a repetition must be able to succeed.
+  const own = conditions.filter(({ key }) =>
+    writes.some((write) => Buffer.from(write.key).equals(Buffer.from(key))),
+  );
+  const reads = writes.map((write) =>
+    op.range(write.key, write.kind === 'delete' ? { ...write.options, countOnly: true } : {}),
+  );
+  const { results, revision } = await (
+    own.length > 0
+      ? kv
+          .txn()
+          .if(...own)
+          .else(...reads)
+      : kv
+          .txn()
+          .if(...conditions)
+          .do(...reads)
+  ).commit();
+  if (!writes.every((write, at) => isResultOf(write, results[at]))) return undefined;
+  const rows = results.flatMap((result) => (result.kind === 'range' ? result.entries : []));
+  const [written = revision, ...others] = new Set(rows.map(({ modRevision }) => modRevision));
+  return others.length === 0 ? written : undefined;
+}
+
+function isResultOf(write: Operation, read: OperationResult | undefined): boolean {
+  if (read?.kind !== 'range') return false;
+  if (write.kind !== 'put') return read.count === 0n;
+  const [row] = read.entries;
+  return row?.lease === (write.options.lease ?? 0n) && Buffer.from(write.value).equals(row.value);
 }
 
 export function bytesOfPuts(operations: readonly Operation[]): number {
