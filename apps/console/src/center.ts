@@ -50,8 +50,9 @@ export const queries = new QueryClient({
   queryCache: new QueryCache({
     // The session has ended, or the store has users from now on.
     onError: (error) => {
+      // Polls keep failing meanwhile. If each failure restarted the request, a slow response would never arrive.
       if (error instanceof CenterError && error.code === 'login-needed')
-        void queries.invalidateQueries({ queryKey: ['session'] });
+        void queries.invalidateQueries({ queryKey: ['session'] }, { cancelRefetch: false });
     },
   }),
   defaultOptions: {

@@ -1,4 +1,4 @@
-import { once } from 'node:events';
+import { EventEmitter, once } from 'node:events';
 import { CenterClient, type Session } from '@conclave/center-api';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
@@ -6,6 +6,7 @@ import { hasProgram } from '../../members/member-process.js';
 import { runEtcdctl } from '../server/command.js';
 import { browserPath, obstacles, submitLogin } from './browser.js';
 import { CenterFixture } from './center-fixture.js';
+import { intercept } from './intercept.js';
 import { usePage } from './use-page.js';
 
 const env = 'prod';
@@ -187,6 +188,27 @@ describe.skipIf(browserPath === undefined || !hasProgram('etcdctl'))('the login 
     await page.getByText('You have full access.').waitFor();
     expect(await obstacles(page)).toEqual([]);
     await page.getByRole('button', { name: 'Log out' }).click();
+    await page.getByRole('heading', { name: 'Log in' }).waitFor();
+  });
+
+  it('appears after a session ends, although other requests fail faster than the session is read', async () => {
+    const page = openedPage();
+    await submitLogin(page, 'root', password);
+    await page.getByText('Recent changes').waitFor();
+    const polls = new EventEmitter().setMaxListeners(0);
+    page.on('response', (response) => {
+      if (response.status() === 401 && response.url().endsWith('/envs')) polls.emit('denied');
+    });
+    await intercept(page, '*/api/v1/session', async ({ url }) => {
+      await once(polls, 'denied');
+      await once(polls, 'denied');
+      return { forwardTo: url };
+    });
+    await page.context().clearCookies();
+    // The live event makes the page send its first request without a session.
+    await new CenterClient({ url: fixture.url, author, user: { name: 'root', password } }).createApp({
+      name: 'bank',
+    });
     await page.getByRole('heading', { name: 'Log in' }).waitFor();
   });
 });
