@@ -60,6 +60,7 @@ export * from './rollout.js';
 export * from './rollout-client.js';
 export * from './rollout-plan.js';
 export * from './rollout-requests.js';
+export { isBlank, SecretGaps } from './secret-gaps.js';
 export type * from './secrets.js';
 export { type SecretsClient } from './secrets-client.js';
 export * from './users.js';

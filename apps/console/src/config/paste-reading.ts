@@ -18,6 +18,7 @@ import {
   type SecretPaths,
   variablesIncluding,
 } from '@conclave/config-model';
+import { type Inherited, pathsBlankingSecrets } from './blanked-secrets.js';
 
 /** A pasted value that can be encrypted. */
 export interface PastedKey {
@@ -32,6 +33,8 @@ export interface PasteReading extends Partial<
   readonly edit: EditDraft;
   readonly changes: readonly ChangedValue[];
   readonly keys: readonly PastedKey[];
+  /** The paths that are left out, because their values would blank a secret or include a blanked one. */
+  readonly leftOut?: readonly string[];
   readonly error?: unknown;
 }
 
@@ -46,7 +49,6 @@ export interface Pasted {
   readonly expandAll?: boolean | undefined;
 }
 
-export type Inherited = readonly { readonly path: string; readonly value: ConfigValue }[];
 type Values = ReadonlyMap<string, ConfigValue>;
 
 const nothing: PasteReading = { edit: {}, changes: [], keys: [] };
@@ -58,7 +60,7 @@ export function readPaste(
   { kind, text, chosen, expand = false, expandAll }: Pasted,
   { format, content }: DocumentText,
   declared: SecretPaths,
-  inherited: Inherited = [],
+  inherited: Inherited = { values: [], isComplete: true },
 ): PasteReading {
   if (text.trim() === '') return nothing;
   try {
@@ -66,7 +68,10 @@ export function readPaste(
     const given = readPasted(kind, text);
     const file = kind === 'env' ? parseEnvFile(text) : undefined;
     const expanded = file !== undefined && expand ? expandReferences(file.values, expandAll) : undefined;
-    const pasted = expanded?.values ?? given;
+    const pasted = new Map(expanded?.values ?? given);
+    const blanking = pathsBlankingSecrets(pasted, present, inherited);
+    const leftOut = [...blanking, ...(expanded ? variablesIncluding(expanded.references, blanking) : [])];
+    for (const path of leftOut) pasted.delete(path);
     const ownKeys = keysOf(pasted, present, chosen, declared);
     const keys =
       expanded === undefined ? ownKeys : withIncludedSecrets(ownKeys, expanded.references, inherited);
@@ -92,6 +97,7 @@ export function readPaste(
         shownChange(each, declared),
       ),
       keys,
+      leftOut,
       repeated,
       truncated,
       ...(expanded && { unbraced: expanded.unbraced, unresolved: expanded.unresolved }),
@@ -109,7 +115,7 @@ function withIncludedSecrets(
 ): PastedKey[] {
   const pathsOf = (wanted: PastedKey['state']): string[] =>
     keys.filter(({ state }) => state === wanted).map(({ path }) => path);
-  const overridden = inherited
+  const overridden = inherited.values
     .filter(({ value }) => typeof value === 'string' && isSealed(value))
     .map(({ path }) => plainPath(path));
   const secret = new Set(

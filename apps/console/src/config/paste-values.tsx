@@ -5,6 +5,7 @@ import {
   kindOfPasted,
   type PastedKind,
   pastedKinds,
+  plainPath,
   type SecretPaths,
 } from '@conclave/config-model';
 import { useMutation } from '@tanstack/react-query';
@@ -13,14 +14,15 @@ import { Failure } from '../parts/failure.js';
 import { Diff } from '../parts/values.js';
 import { WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
+import { type Inherited } from './blanked-secrets.js';
 import { ExpandChoice, type Expansion } from './expand-choice.js';
-import { type Inherited, type PasteReading, readPaste } from './paste-reading.js';
+import { type PasteReading, readPaste } from './paste-reading.js';
 import { PasteSecrets } from './paste-secrets.js';
 
 interface PasteValuesProps {
   readonly document: DocumentText;
   readonly secrets: SecretPaths;
-  readonly inherited: Inherited | undefined;
+  readonly inherited: Inherited;
   readonly take: (edit: EditDraft) => Promise<unknown>;
   readonly onClose: () => void;
 }
@@ -75,7 +77,7 @@ export function PasteValues({
         {text !== '' && error === undefined && changes.length === 0 && (
           <p className="dim">{say('pasteNothing')}</p>
         )}
-        <EnvNotices reading={reading} />
+        <LostValues reading={reading} />
         <PasteSecrets keys={keys} choose={setChosen} />
         <Diff name="" changes={changes} />
         <div className="row">
@@ -95,14 +97,16 @@ export function PasteValues({
   );
 }
 
-/** Reports the lines of a `.env` file that lose all or part of their value. */
-function EnvNotices({ reading }: { readonly reading: PasteReading }) {
-  const { repeated = [], truncated = [], unbraced = [], unresolved = [] } = reading;
+/** Reports the pasted values that are left out in whole or in part. */
+function LostValues({ reading }: { readonly reading: PasteReading }) {
+  const { repeated = [], truncated = [], unbraced = [], unresolved = [], leftOut = [] } = reading;
   const { say } = useTexts();
   const names = (list: readonly string[]) => ({ names: list.join(say('listSeparator')) });
-  if (repeated.length + truncated.length + unbraced.length + unresolved.length === 0) return null;
+  if (repeated.length + truncated.length + unbraced.length + unresolved.length + leftOut.length === 0)
+    return null;
   return (
     <div className="notice" role="status" style={{ marginTop: 12 }}>
+      {leftOut.length > 0 && <div>{say('pasteLeftOut', names(leftOut.map(plainPath)))}</div>}
       {repeated.length > 0 && <div>{say('pasteRepeated', names(repeated))}</div>}
       {truncated.length > 0 && <div>{say('pasteTruncated', names(truncated))}</div>}
       {unbraced.length > 0 && <div>{say('pasteUnbraced', names(unbraced))}</div>}

@@ -50,6 +50,11 @@ export function ValueTable({ name, state }: ValueTableProps) {
   const [opened, setOpened] = useState<'add' | 'paste'>();
   const effective = useEffective(name, state);
   const hidden = effective?.hiddenBases.map(refText) ?? [];
+  const isComplete = effective === undefined ? !hasBases(state) : hidden.length === 0;
+  const inherited = useMemo(
+    () => ({ values: effective?.inherited ?? [], isComplete }),
+    [effective, isComplete],
+  );
   const needs: Needs = { role: 'editor', scope: name };
   const rows = useRows(state, effective);
   const checker = useKeyChecker(state);
@@ -91,7 +96,7 @@ export function ValueTable({ name, state }: ValueTableProps) {
         <PasteValues
           secrets={secretPathsOf(state)}
           document={document}
-          inherited={effective?.inherited}
+          inherited={inherited}
           onClose={() => setOpened(undefined)}
           take={edit}
         />
@@ -124,13 +129,17 @@ function useRows(state: NamespaceState, effective: EffectiveConfig | undefined):
 }
 
 /** Undefined without bases, while it loads, and for a draft that cannot be merged. */
-function useEffective(name: NamespaceName, { draft, current }: NamespaceState): EffectiveConfig | undefined {
-  const enabled = ((draft ?? current)?.extends.length ?? 0) > 0;
+function useEffective(name: NamespaceName, state: NamespaceState): EffectiveConfig | undefined {
+  const enabled = hasBases(state);
   const { data, isError } = useQuery({
     ...read.effectiveDraft(name),
     enabled,
   });
   return enabled && !isError ? data : undefined;
+}
+
+function hasBases({ draft, current }: NamespaceState): boolean {
+  return ((draft ?? current)?.extends.length ?? 0) > 0;
 }
 
 function Tools({
