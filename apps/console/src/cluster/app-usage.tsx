@@ -1,4 +1,4 @@
-import { type AppUsage, type StoreUsage } from '@conclave/center-api';
+import { type AppUsage, type PrefixUsage, type StoreUsage } from '@conclave/center-api';
 import { type ReactElement, useState } from 'react';
 import { type Say, useTexts } from '../texts/texts.js';
 import { formatBytes, formatNumber, formatRoughTime } from './units.js';
@@ -11,6 +11,7 @@ export function UsageByApp({ usage }: { readonly usage: StoreUsage }): ReactElem
   const [showsAll, setShowsAll] = useState(false);
   const { apps, isComplete, prefixes = [] } = usage;
   const shown = apps.filter(({ isLimited }, at) => showsAll || isLimited || at < shownAtFirst);
+  const rows = [...shown, ...prefixes].sort((a, b) => b.bytes - a.bytes);
   return (
     <section className="app-usage" aria-label={say('usageByApp')}>
       <h2 className="section">{say('usageByApp')}</h2>
@@ -31,20 +32,13 @@ export function UsageByApp({ usage }: { readonly usage: StoreUsage }): ReactElem
               </tr>
             </thead>
             <tbody>
-              {shown.map((each) => (
-                <UsageRow key={JSON.stringify([each.env, each.app])} usage={each} />
-              ))}
-              {prefixes.map(({ prefix, bytes, isLimited = false }) => (
-                <tr key={prefix} className={isLimited ? 'wrong' : undefined}>
-                  <td>
-                    <code>{prefix}</code> <span className="chip">{say('usageUnknownWriter')}</span>{' '}
-                    {isLimited && <span className="chip bad">{say('usageLimited')}</span>}
-                  </td>
-                  <td data-label={say('storage')} colSpan={4}>
-                    {formatBytes(bytes, language)}
-                  </td>
-                </tr>
-              ))}
+              {rows.map((each) =>
+                'prefix' in each ? (
+                  <PrefixRow key={each.prefix} usage={each} />
+                ) : (
+                  <UsageRow key={JSON.stringify([each.env, each.app])} usage={each} />
+                ),
+              )}
             </tbody>
           </table>
         </div>
@@ -72,6 +66,25 @@ function UsageRow({ usage }: { readonly usage: AppUsage }): ReactElement {
       </td>
       <td data-label={say('usageConnections')}>{formatNumber(usage.connections, language)}</td>
       <td data-label={say('watchers')}>{formatNumber(usage.watches, language)}</td>
+    </tr>
+  );
+}
+
+function PrefixRow({
+  usage: { prefix, bytes, isLimited = false },
+}: {
+  readonly usage: PrefixUsage;
+}): ReactElement {
+  const { say, language } = useTexts();
+  return (
+    <tr className={isLimited ? 'wrong' : undefined}>
+      <td>
+        <code>{prefix}</code> <span className="chip">{say('usageUnknownWriter')}</span>{' '}
+        {isLimited && <span className="chip bad">{say('usageLimited')}</span>}
+      </td>
+      <td data-label={say('storage')} colSpan={4}>
+        {formatBytes(bytes, language)}
+      </td>
     </tr>
   );
 }
