@@ -17,7 +17,7 @@ import { TryDialog } from '../trial/try-dialog.js';
 import { type Recommendation } from './recommendation.js';
 import { ReleaseButton } from './release-button.js';
 import { useRollbackChoice } from './rollback-choice.js';
-import { OtherWays, RecommendationLine, useWay } from './way-choice.js';
+import { type Blocker, OtherWays, RecommendationLine, useWay } from './way-choice.js';
 
 interface Props {
   readonly env: string;
@@ -67,8 +67,8 @@ export function ReleaseForm(props: Props): ReactElement {
   const trialNeeds = useNeedsAll('releaser', states);
   // Only the dry run knows what remains without the aborted changes.
   const hasNothing = isWithholding && (check.data?.documents.length ?? 0) === 0;
-  const isWrong =
-    !isLoaded || states.length === 0 || states.some(({ draft }) => draft?.problem !== undefined);
+  const draftBlocker = draftBlockerOf(states);
+  const isWrong = !isLoaded || states.length === 0 || draftBlocker !== undefined;
   const hasPassed = check.error === null && check.data?.preflight?.state === 'passed';
   const isDirect = way === undefined || way === 'release';
   const submit = (event: FormEvent): void => {
@@ -92,7 +92,10 @@ export function ReleaseForm(props: Props): ReactElement {
       <MissingKeys error={releasing.error} override={releasing.mutate} />
       {/* It floats only over a preflight that has passed. */}
       <form className={`panel row confirm ${hasPassed ? 'floating' : ''}`} onSubmit={submit}>
-        <RecommendationLine recommendation={recommendation} isBlocked={preflight === undefined} />
+        <RecommendationLine
+          recommendation={recommendation}
+          blocker={draftBlocker ?? (preflight === undefined ? 'blocked' : undefined)}
+        />
         <CommentField label={say('comment')} value={comment} set={setComment} />
         <OtherWays way={way ?? 'release'} choose={choose} />
         {isDirect && (
@@ -129,6 +132,11 @@ export function ReleaseForm(props: Props): ReactElement {
       {dialog === 'trial' && <TryDialog env={env} documents={documents} onClose={close} />}
     </>
   );
+}
+
+function draftBlockerOf(states: readonly NamespaceState[]): Blocker | undefined {
+  if (states.some(({ draft }) => draft?.problem !== undefined)) return 'invalid';
+  return states.some(({ draft }) => draft?.conflicts !== undefined) ? 'conflicts' : undefined;
 }
 
 /** Opens the page of the first released namespace. */

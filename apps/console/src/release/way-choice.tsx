@@ -50,20 +50,22 @@ export function useWay(
   return [chosen ?? first?.way, choose];
 }
 
+/** Why no way reaches all instances: preflight has blocked the release, or a draft is invalid or has conflicts. */
+export type Blocker = 'blocked' | 'invalid' | 'conflicts';
+
 interface LineProps {
   readonly recommendation: Recommendation | undefined;
-  /** True while preflight blocks every way to all instances. */
-  readonly isBlocked: boolean;
+  readonly blocker: Blocker | undefined;
 }
 
-export function RecommendationLine({ recommendation, isBlocked }: LineProps): ReactElement {
+export function RecommendationLine({ recommendation, blocker }: LineProps): ReactElement {
   const { say } = useTexts();
   if (recommendation === undefined) return <p className="dim">{say('loading')}</p>;
   return (
     <p>
-      <strong>{say(`recommended_${isBlocked ? 'blocked' : recommendation.way}`)}</strong>
+      <strong>{say(`recommended_${blocker === undefined ? recommendation.way : 'blocked'}`)}</strong>
       {say('sentenceGap')}
-      <span className="dim">{say(`recommendation_${isBlocked ? 'blocked' : recommendation.reason}`)}</span>
+      <span className="dim">{say(`recommendation_${blocker ?? recommendation.reason}`)}</span>
     </p>
   );
 }

@@ -10,7 +10,9 @@ export function conflictStories(ui: ProductionConsole): void {
     await release({ a: 2, b: 2, c: 2 });
     await edit({ a: 3, b: 3, c: 3 });
     await team.releaser.rollback(name);
-    await ui.openAs('docs-editor', '/dev/docs/-/release');
+    await ui.openAs('docs-releaser', '/dev/docs/-/release');
+    await ui.text('Resolve the conflicts first').waitFor();
+    expect(await ui.button(/^Release to/).isDisabled()).toBe(true);
     await ui.role('link', /Resolve 3 conflicts/).click();
     expect(await choice(ui, 'a').innerText()).toMatch(/Draft\s+3\s+Keep mine\s+Release 3\s+1/);
     await choice(ui, 'a').getByText('Keep mine').click();
