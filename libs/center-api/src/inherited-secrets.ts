@@ -84,19 +84,22 @@ export class InheritedSecrets {
  * Removes the values from a text that would replace inherited secrets unintentionally: the empty values of an import,
  * and all plain values of a promotion. The secrets stay inherited, so no ciphertext of a base is copied.
  *
+ * @param hiddenBases the bases that the author cannot view, as `app/namespace`. The result does not depend on their values.
  * @throws CenterError `invalid` when that would also drop other values of the text. It names no value.
  */
 export function withInheritedSecretsKept(
   document: DocumentText,
   secrets: InheritedSecrets,
   transfer: Transfer,
+  hiddenBases: readonly string[] = [],
 ): { readonly content: string; readonly kept: readonly string[] } {
   const { format, content } = document;
   const values = secrets.all.length === 0 ? [] : [...(valuesOf(document) ?? [])];
   const kept = values.flatMap(([path, value]) => {
     const secret = secrets.replacedBy(format, path, value);
     if (secret === undefined) return [];
-    return (transfer === 'promotion' ? !hasSecret(value) : leavesOut(secret, path, value)) ? [path] : [];
+    if (transfer === 'promotion') return hasSecret(value) ? [] : [path];
+    return leavesOut(secret, path, value, hiddenBases.includes(formatRef(secret.origin))) ? [path] : [];
   });
   if (kept.length === 0) return { content, kept };
   try {
@@ -108,11 +111,15 @@ export function withInheritedSecretsKept(
 }
 
 /** True if a file's value only leaves the secret out. @throws CenterError when it also changes what contains it. */
-function leavesOut(secret: InheritedValue, path: string, value: ConfigValue): boolean {
+function leavesOut(secret: InheritedValue, path: string, value: ConfigValue, isHidden: boolean): boolean {
   if (isBlank(value)) return true;
   if (plainPath(secret.path).length > plainPath(path).length)
     throw rejected(`'${path}' would hide the inherited secret '${secret.path}'`);
-  if (!Array.isArray(secret.value) || new SecretGaps().add(secret.value, value, path).isEmpty) return false;
+  if (!Array.isArray(secret.value)) return false;
+  // Comparing the items would confirm a guess of their values.
+  if (isHidden)
+    throw rejected(`'${path}' would replace a list with secrets from a base that you cannot view`);
+  if (new SecretGaps().add(secret.value, value, path).isEmpty) return false;
   const changes = leafChanges({ path, before: secret.value, after: value });
   if (changes.every(({ before, after }) => hasSecret(before) && isBlank(after))) return true;
   throw rejected(

@@ -181,7 +181,7 @@ export class DraftService {
       this.client,
       below.filter((base) => !includesRef(before.extends, base)),
     );
-    const inherited = await keepInheritedSecrets(this.client, stored, before, {
+    const inherited = await keepInheritedSecrets(this.client, principal, stored, before, {
       ...save,
       format,
       content: copied,

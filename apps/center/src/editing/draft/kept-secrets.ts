@@ -9,7 +9,8 @@ import {
   plainPath,
   valuesOf,
 } from '@conclave/config-model';
-import { mergeBases } from '../../platform/namespace/inheritance.js';
+import { type Principal } from '../../platform/access/principal.js';
+import { mergeBases, viewableBases } from '../../platform/namespace/inheritance.js';
 import { currentVersion, type StoredNamespace } from '../../platform/namespace/stored-namespace.js';
 
 type Request = DocumentText &
@@ -31,6 +32,7 @@ export interface TextWithKeptSecrets {
  */
 export async function keepInheritedSecrets(
   client: Pick<ConclaveClient, 'kv'>,
+  principal: Principal,
   stored: StoredNamespace,
   before: DocumentVersion,
   request: Request,
@@ -43,10 +45,12 @@ export async function keepInheritedSecrets(
     if (error instanceof ConfigModelError) return { inherited: [] };
     throw error;
   });
+  const viewable = await viewableBases(client, principal, stored.id.env, bases);
   const result = withInheritedSecretsKept(
     request,
     new InheritedSecrets(inherited, bases.map(formatRef)),
     keepSecrets,
+    bases.filter((base) => !viewable.includes(base)).map(formatRef),
   );
   const kept = new Set(result.kept.map(plainPath));
   return { ...result, encrypt: encrypt?.filter((path) => !kept.has(plainPath(path))) };
