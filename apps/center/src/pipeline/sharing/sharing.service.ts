@@ -51,7 +51,16 @@ export class SharingService {
     const shared = new Set(declared.filter(({ row }) => row.public).map(({ key }) => formatRef(key.ref)));
     const canViewEnd = ({ base, dependents }: Link): boolean =>
       [base, ...dependents].some((id) => principal.may('viewer', id));
-    const links = (await this.find(env, (base) => !shared.has(formatRef(base)))).filter(
+    const released = ofKind(await this.rows.read('config'), 'current').filter(
+      ({ key }) => key.id.env === env,
+    );
+    // A restored app can extend a base that was purged meanwhile, which has no owner who could decide.
+    const existing = new Set(
+      [...declared.map(({ key }) => key.ref), ...released.map(({ key }) => key.id)].map(formatRef),
+    );
+    const isPrivate = (base: NamespaceRef): boolean =>
+      existing.has(formatRef(base)) && !shared.has(formatRef(base));
+    const links = (await this.find(env, isPrivate)).filter(
       (link) =>
         canViewEnd(link) || (link.dependents.length === 0 && principal.may('viewer', { env, app: link.app })),
     );
