@@ -1,6 +1,7 @@
 import { type Command, Option } from 'commander';
 import { activeContext } from '../../connection/context.js';
 import { addConnectionOptions, centerOptions, endpointsOption, wantsJson } from '../../connection/options.js';
+import { UsageError } from '../../exit-codes.js';
 import { reportFailure } from '../../failure-report.js';
 import { type InteractiveTerminal } from '../../terminal.js';
 import { enterEnvironment } from './command-environment.js';
@@ -45,6 +46,7 @@ export function centerCommands(
       .action(async (...given: unknown[]) => {
         let session: ConfigSession | undefined;
         try {
+          checkListOptions(command);
           session = await openSession(terminal, command, hasOwnEndpoints);
           await enterEnvironment(session, command);
           // Commander appends the command itself to the arguments and options.
@@ -59,6 +61,19 @@ export function centerCommands(
         }
       });
   };
+}
+
+/** Commander takes the word after `--unset` as its first value, even if that word is another option. */
+function checkListOptions(command: Command): void {
+  const flags = new Set(command.options.flatMap(({ long, short }) => [long ?? [], short ?? []].flat()));
+  for (const option of command.options.filter(({ variadic }) => variadic)) {
+    const values = (command.getOptionValue(option.attributeName()) ?? []) as readonly string[];
+    const consumed = values.map((value) => value.split('=')[0]!).find((word) => flags.has(word));
+    if (consumed !== undefined)
+      throw new UsageError(
+        `${option.long} has no value; nothing was changed; put its values before ${consumed}`,
+      );
+  }
 }
 
 async function openSession(
