@@ -50,7 +50,13 @@ export type StatusIssue = {
   | InstancesIssue
   | ReleaseIssue
   | { readonly kind: 'election'; readonly instance: string; readonly election: FailedElection }
-  | { readonly kind: 'draft'; readonly namespace: string; readonly savedAt: number }
+  | {
+      readonly kind: 'draft';
+      readonly namespace: string;
+      readonly savedAt: number;
+      /** The number of conflicts that block its release, if it has any. */
+      readonly conflicts?: number;
+    }
   | { readonly kind: 'request'; readonly request: ApprovalRequest }
   | { readonly kind: 'unapproved'; readonly release: UnapprovedRelease }
   | { readonly kind: 'emergency'; readonly emergency: EmergencyRestore }

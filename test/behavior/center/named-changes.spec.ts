@@ -63,10 +63,12 @@ describe('the CLI', () => {
     const ref = `shop/${name}`;
     for (const each of ['primary', 'standby']) await publish(fixture, ref, hosts('info', each));
     await fixture.run(`config set ${ref} log=warn`);
-    await fixture.run(`config rollback ${ref}`);
+    expect(await fixture.run(`config rollback ${ref}`)).toContain("also changed 'database.host'");
+    expect(await fixture.run('config status')).toContain(`the draft of ${ref} has 1 conflict`);
     expect(await fixture.run(`config set ${ref} log=debug`)).toContain("also changed 'database.host'");
     expect(await fixture.run(`config release ${ref}`, 3)).toContain('--keep-draft or --take-release');
     await fixture.run(`config set ${ref} ${choice}`);
+    expect(await fixture.run('config status')).not.toContain(ref);
     await fixture.run(`config release ${ref}`);
     expect(await textOf(ref)).toBe(hosts('debug', alias));
   });
@@ -95,6 +97,15 @@ describe('the CLI', () => {
     expect(await fixture.config('set', ref, flag, '')).toMatchObject({ code: 0 });
     await fixture.run(`config release ${ref}`);
     expect(await textOf(ref)).toBe(expected);
+  });
+
+  it.each([
+    ['set shop/common --keep-draft --env prod', '--keep-draft has no value'],
+    ['set shop/common --take-release a --take-release --env=prod', '--take-release has no value'],
+    ['set shop/common --unset --env prod', '--unset has no value'],
+    ['release shop/common --without --dry-run', '--without has no value'],
+  ])('does not take an option for a path: %s', async (line, message) => {
+    expect(await fixture.run(`config ${line}`, 2)).toContain(message);
   });
 
   it('resolves only the conflicts whose values config edit changes', async () => {
@@ -174,6 +185,7 @@ describe('the CLI', () => {
     expect(await fixture.run('config app restore old')).toContain(
       "warning: old/main in 'dev' extends platform/gone, which was purged",
     );
+    expect(await fixture.run('config links')).not.toContain('platform/gone');
   });
 });
 
@@ -211,6 +223,18 @@ describe('the secrets of a hidden base', () => {
     const output = await asLi(`config import ${file} --app shop --namespace imported --env prod`);
     expect(output).toContain('keeps inherited secrets that the file leaves empty: TOKEN');
     expect(await draftOf('shop/imported')).toMatch(/^LOG: debug\nOTHER: ["']{2}\n$/);
+  });
+
+  it('do not confirm a guess of the plain values in their list', async () => {
+    const outputs = new Set<string>();
+    for (const item of ['host: a', 'host: b', 'host: a, password: own', 'host: a, pool: 1']) {
+      const content = `servers: [{ ${item} }]\n`;
+      const id = idOf('shop/imported', 'prod');
+      const seen = (await fixture.as('li').namespace(id)).draft?.revision ?? '0';
+      const saving = fixture.as('li').saveDraft(id, { content, seen, keepSecrets: 'import' });
+      outputs.add(await saving.then((draft) => draft.content, String));
+    }
+    expect([...outputs]).toEqual([expect.stringContaining("'servers' would replace a list with secrets")]);
   });
 
   it('stay inherited in a promotion', async () => {

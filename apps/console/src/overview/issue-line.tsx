@@ -112,7 +112,10 @@ function Namespace({
       <span className={`dot ${toneOfIssues([issue])}`} />
       <span className="grow problem">
         {issue.kind === 'draft'
-          ? say('draftWaits', { name, time: ago(issue.savedAt, language) })
+          ? say(issue.conflicts === undefined ? 'draftWaits' : 'draftConflicts', {
+              name,
+              time: ago(issue.savedAt, language),
+            })
           : say(issue.cause === undefined ? releaseTexts[issue.state] : `releaseFailure_${issue.cause}`, {
               name,
               number: issue.release,

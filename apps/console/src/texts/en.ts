@@ -89,6 +89,7 @@ export const en = {
   rejectedBy_other: '{{count, number}} instances rejected {{name}}',
   behind_one: '{{count, number}} instance has not applied {{name}} yet',
   behind_other: '{{count, number}} instances have not applied {{name}} yet',
+  draftConflicts: 'The draft of {{name}} conflicts with a newer release',
   draftWaits: '{{name}} has an unreleased draft, saved {{time}}',
   appliedOf: '{{applied}} of {{all}} applied',
   failedOf: '{{failed}} of {{all}} failing',

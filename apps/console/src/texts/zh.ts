@@ -84,6 +84,7 @@ export const zh: Texts = {
   rejectedBy_other: '{{count, number}} 个实例拒绝了 {{name}}',
   behind_one: '{{name}} 在 {{count, number}} 个实例上尚未生效',
   behind_other: '{{name}} 在 {{count, number}} 个实例上尚未生效',
+  draftConflicts: '{{name}} 的草稿与较新的版本冲突',
   draftWaits: '{{name}} 有未发布的草稿（{{time}}保存）',
   appliedOf: '{{applied}} / {{all}} 已生效',
   failedOf: '{{failed}} / {{all}} 运行失败',

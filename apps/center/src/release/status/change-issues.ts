@@ -5,6 +5,7 @@ import {
   type Rollout,
   type StatusIssue,
 } from '@conclave/center-api';
+import { formatRef } from '@conclave/config-model';
 import { includesRef } from '../../platform/namespace/dependents.js';
 
 const hourMs = 3_600_000;
@@ -41,12 +42,28 @@ export function approvalIssues({
   ];
 }
 
-export function draftIssues(namespaces: readonly NamespaceSummary[], now: number): readonly StatusIssue[] {
-  return namespaces.flatMap(({ app, namespace, draftSavedAt: savedAt }) =>
-    savedAt === undefined || now - savedAt < dayMs
-      ? []
-      : { kind: 'draft', app, severity: 'warning', namespace, savedAt },
-  );
+/**
+ * Drafts that have conflicts, or have not been saved for a day.
+ *
+ * @param conflictCounts by `app/namespace`.
+ */
+export function draftIssues(
+  namespaces: readonly NamespaceSummary[],
+  conflictCounts: ReadonlyMap<string, number>,
+  now: number,
+): readonly StatusIssue[] {
+  return namespaces.flatMap(({ app, namespace, draftSavedAt: savedAt }) => {
+    const conflicts = conflictCounts.get(formatRef({ app, namespace })) ?? 0;
+    if (savedAt === undefined || (conflicts === 0 && now - savedAt < dayMs)) return [];
+    return {
+      kind: 'draft',
+      app,
+      severity: 'warning',
+      namespace,
+      savedAt,
+      ...(conflicts > 0 && { conflicts }),
+    };
+  });
 }
 
 /**

@@ -7,8 +7,10 @@ import { InstanceModule } from '../../fleet/instance/instance.module.js';
 import { ScheduledJobModule } from '../../fleet/scheduled-jobs/scheduled-job.module.js';
 import { TokenModule } from '../../identity/token/token.module.js';
 import { SharingModule } from '../../pipeline/sharing/sharing.module.js';
+import { StoreModule } from '../../platform/store/store.module.js';
 import { ApprovalModule } from '../approval/approval.module.js';
 import { RolloutModule } from '../rollout/rollout.module.js';
+import { ConflictCounts } from './conflict-counts.js';
 import { StatusController } from './status.controller.js';
 import { StatusService } from './status.service.js';
 
@@ -22,10 +24,11 @@ import { StatusService } from './status.service.js';
     RolloutModule,
     ScheduledJobModule,
     SharingModule,
+    StoreModule,
     TokenModule,
     WebhookModule,
   ],
   controllers: [StatusController],
-  providers: [StatusService],
+  providers: [ConflictCounts, StatusService],
 })
 export class StatusModule {}

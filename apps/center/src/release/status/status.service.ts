@@ -15,6 +15,7 @@ import { CenterClock } from '../../platform/runtime/runtime.js';
 import { ApprovalService } from '../approval/approval.service.js';
 import { RolloutService } from '../rollout/rollout.service.js';
 import { approvalIssues, draftIssues, rolloutIssues } from './change-issues.js';
+import { ConflictCounts } from './conflict-counts.js';
 import { fleetIssues } from './fleet-issues.js';
 
 /**
@@ -36,6 +37,7 @@ export class StatusService {
     private readonly jobs: ScheduledJobService,
     private readonly webhooks: WebhookService,
     private readonly deletions: DeletionService,
+    private readonly conflicts: ConflictCounts,
   ) {}
 
   /** @param only default: all environments that the caller can view. */
@@ -120,11 +122,12 @@ export class StatusService {
   }
 
   private async changes(principal: Principal, env: string): Promise<readonly StatusIssue[]> {
-    const [approvals, rollouts, namespaces, links] = await Promise.all([
+    const [approvals, rollouts, namespaces, links, conflictCounts] = await Promise.all([
       this.approvals.list(principal, env),
       this.rollouts.list(principal, env),
       this.names.namespaces(principal, env),
       this.sharing.links(principal, env),
+      this.conflicts.of(principal, env),
     ]);
     const now = this.clock.wall();
     // A pending link concerns both teams. A rejected one concerns the team that must remove it.
@@ -139,7 +142,7 @@ export class StatusService {
         const app = principal.may('viewer', { env, app: link.app }) ? link.app : link.base.app;
         return { kind: 'link', app, severity: 'warning', link };
       }),
-      ...draftIssues(namespaces, now),
+      ...draftIssues(namespaces, conflictCounts, now),
     ];
   }
 }

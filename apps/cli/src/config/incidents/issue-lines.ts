@@ -41,8 +41,12 @@ function issueText(issue: StatusIssue, clock: WallClock): string {
           : `has yielded the leadership of ${name}, because`;
       return `${issue.instance} ${problem} ${reason}; check its log`;
     }
-    case 'draft':
-      return `the draft of ${refText({ app, namespace: issue.namespace })} is unreleased since ${exactTime(issue.savedAt, clock)}`;
+    case 'draft': {
+      const draft = `the draft of ${refText({ app, namespace: issue.namespace })}`;
+      return issue.conflicts === undefined
+        ? `${draft} is unreleased since ${exactTime(issue.savedAt, clock)}`
+        : `${draft} has ${counted(issue.conflicts, 'conflict')} with a newer release; see \`conclave config diff\``;
+    }
     case 'request': {
       const { id, kind: change, state, documents, requested } = issue.request;
       const names = documents.map(refText).join(', ');

@@ -12,6 +12,7 @@ import { warnOfDependentRequests } from '../base/open-requests.js';
 import { type ConfigSession } from '../base/session.js';
 import { withPinnedRollback } from '../base/unknown-outcome.js';
 import { namespaceOf, positiveInteger } from '../base/words.js';
+import { warnOfConflicts } from '../editing/conflicts.js';
 import { warnOfRelease } from '../reading/declared-command.js';
 import { type PolicyFlags, targetOf, withPolicy } from './policy-flags.js';
 import {
@@ -130,6 +131,7 @@ export async function rollback(
   });
   reportPreflight(session.terminal, outcome, preflight);
   session.showLines(rollbackLines(outcome, dryRun ? 'would roll back' : 'rolled back'));
+  if (!dryRun) await warnOfConflicts(session, outcome.documents);
   return conclude(session, outcome, dryRun ? undefined : target);
 }
 

@@ -19,6 +19,7 @@ import { type WaitTarget } from './release-progress.js';
 import { type ConfigSession } from '../base/session.js';
 import { exactTime, resolveTime } from '../base/times.js';
 import { commandLine, shellWord } from '../base/words.js';
+import { warnOfConflicts } from '../editing/conflicts.js';
 import { conclude } from './verdict-command.js';
 
 interface RestoreOptions extends PublishOptions {
@@ -69,6 +70,7 @@ export async function restore(session: ConfigSession, app: string, options: Rest
   });
   reportPreflight(terminal, outcome, request.preflight);
   session.showLines(resultLines(app, outcome));
+  await warnOfConflicts(session, outcome.documents);
   return finish(session, app, outcome, target);
 }
 
