@@ -95,7 +95,9 @@ class Participant implements Candidate {
 
   private onLeader(leader: LeaderInfo | null): void {
     const { state } = this;
-    const isNews = leader?.term !== this.leader?.term || leader?.revision !== this.leader?.revision;
+    // Revisions repeat in a replaced store, so they alone do not identify a leader.
+    const fields = ['term', 'revision', 'key', 'text'] as const;
+    const isNews = fields.some((field) => leader?.[field] !== this.leader?.[field]);
     this.leader = leader;
     if (state === undefined) {
       this.become({ role: 'follower', leader });
