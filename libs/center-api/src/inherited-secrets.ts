@@ -15,7 +15,7 @@ import {
 import { type CenterClient } from './center-client.js';
 import { CenterError } from './failure.js';
 import { type NamespaceState, type Transfer } from './namespace.js';
-import { hasSecret, isBlank, SecretGaps } from './secret-gaps.js';
+import { fillsEverySecret, hasSecret, isBlank, SecretGaps } from './secret-gaps.js';
 import { type InheritedValue } from './sharing.js';
 
 /** What a document inherits, as far as the caller can view it. */
@@ -115,10 +115,13 @@ function leavesOut(secret: InheritedValue, path: string, value: ConfigValue, isH
   if (isBlank(value)) return true;
   if (plainPath(secret.path).length > plainPath(path).length)
     throw rejected(`'${path}' would hide the inherited secret '${secret.path}'`);
-  if (!Array.isArray(secret.value)) return false;
+  if (!Array.isArray(secret.value) || fillsEverySecret(secret.value, value)) return false;
   // Comparing the items would confirm a guess of their values.
   if (isHidden)
-    throw rejected(`'${path}' would replace a list with secrets from a base that you cannot view`);
+    throw rejected(
+      `'${path}' would replace a list with secrets from a base that you cannot view`,
+      'give each item its secrets',
+    );
   if (new SecretGaps().add(secret.value, value, path).isEmpty) return false;
   const changes = leafChanges({ path, before: secret.value, after: value });
   if (changes.every(({ before, after }) => hasSecret(before) && isBlank(after))) return true;

@@ -12,6 +12,18 @@ export function isBlank(value: ConfigValue | undefined): boolean {
   return value === undefined || value === null || value === '';
 }
 
+/** Whether a file's value has something for each secret, whichever list items correspond. It compares no plain values. */
+export function fillsEverySecret(before: ConfigValue, given: ConfigValue | undefined): boolean {
+  if (!hasSecret(before)) return true;
+  if (isBlank(given)) return false;
+  if (Array.isArray(before) && Array.isArray(given))
+    return (before as List).every((item) => (given as List).every((own) => fillsEverySecret(item, own)));
+  if (!isTree(before) || !isTree(given!)) return true;
+  return Object.entries(before).every(([name, member]) =>
+    fillsEverySecret(member, valueAt(given, pathSegment(name))),
+  );
+}
+
 /** Collects the secrets that a file omits or leaves empty. */
 export class SecretGaps {
   /** The secrets by the paths at which the file lacks them. */

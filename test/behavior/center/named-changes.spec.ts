@@ -225,16 +225,23 @@ describe('the secrets of a hidden base', () => {
     expect(await draftOf('shop/imported')).toMatch(/^LOG: debug\nOTHER: ["']{2}\n$/);
   });
 
+  const importList = async (item: string): Promise<string> => {
+    const id = idOf('shop/imported', 'prod');
+    const seen = (await fixture.as('li').namespace(id)).draft?.revision ?? '0';
+    const content = `servers: [{ ${item} }]\n`;
+    const saving = fixture.as('li').saveDraft(id, { content, seen, keepSecrets: 'import' });
+    return saving.then((draft) => draft.content, String);
+  };
+
   it('do not confirm a guess of the plain values in their list', async () => {
     const outputs = new Set<string>();
-    for (const item of ['host: a', 'host: b', 'host: a, password: own', 'host: a, pool: 1']) {
-      const content = `servers: [{ ${item} }]\n`;
-      const id = idOf('shop/imported', 'prod');
-      const seen = (await fixture.as('li').namespace(id)).draft?.revision ?? '0';
-      const saving = fixture.as('li').saveDraft(id, { content, seen, keepSecrets: 'import' });
-      outputs.add(await saving.then((draft) => draft.content, String));
-    }
+    for (const item of ['host: a', 'host: b', 'host: a, pool: 1', "host: a, password: ''"])
+      outputs.add(await importList(item));
     expect([...outputs]).toEqual([expect.stringContaining("'servers' would replace a list with secrets")]);
+  });
+
+  it.each(['a', 'b'])('can be replaced by a list that has its own, for host %s', async (host) => {
+    expect(await importList(`host: ${host}, password: own`)).toContain(`{ host: ${host}, password: enc:v1:`);
   });
 
   it('stay inherited in a promotion', async () => {
