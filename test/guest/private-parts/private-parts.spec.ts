@@ -30,6 +30,10 @@ const parts: readonly (readonly [owner: string, name: string, result: Result])[]
   ['@nestjs/config', 'internalConfig', 'fails the start'],
   ['@nestjs/config', '_PROCESS_ENV_VALIDATED', 'fails the start'],
   ['@nestjs/config', 'envFilePaths', 'fails the start'],
+  ['@nestjs/schedule', 'addCronJob', 'fails the start'],
+  ['cron', 'fireOnTick', 'fails the start'],
+  ['cron', 'cronTime', 'fails the start'],
+  ['cron', 'getNextDateFrom', 'fails the start'],
 ];
 
 function versionOf(owner: string): string {
@@ -52,8 +56,12 @@ describe.concurrent('a new version of Nest', () => {
     return startError ?? warnings.join('\n');
   }
 
-  it('causes no warning without a change', async ({ signal }) => {
-    expect(await runBundle(bundle, signal)).toEqual({ warnings: [] });
+  it('causes no warning if it renames only parts that the SDK finds without their names', async ({
+    signal,
+  }) => {
+    const rename = (source: string): string =>
+      source.replaceAll(/SCHEDULE_MODULE_OPTIONS|__sse__|(?<=`CONFIGURATION)(?=\()/g, '$&Renamed');
+    expect(await runBundle(editPackages(bundle, rename), signal)).toEqual({ warnings: [] });
   });
 
   it.for(parts)('in which %s has renamed %s %s', async ([owner, name, result], { signal }) => {
