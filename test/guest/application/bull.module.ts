@@ -1,7 +1,7 @@
 import { integration } from '#integration';
 import { BullModule, InjectQueue, OnQueueCompleted, OnQueueFailed, Process, Processor } from '@nestjs/bull';
 import { type DynamicModule, Module } from '@nestjs/common';
-import type { Job, Queue } from 'bull';
+import { type Job, type Queue } from 'bull';
 import { jobQueue, type JobQueue } from './job-queue.js';
 import { record } from './journal.js';
 import { reach, reached } from './milestones.js';

@@ -1,5 +1,5 @@
 // Loaded with --require. Renames the words in RENAMED wherever Nest or BullMQ has them.
-const Module = require('node:module');
+const Module = process.getBuiltinModule('node:module');
 
 const words = new RegExp(`\\b(?:${process.env.RENAMED})\\b`, 'g');
 const compile = Module.prototype._compile;
