@@ -1,4 +1,4 @@
-import { objectsIn } from '../values/objects-in.js';
+import { membersOf, objectsIn } from '../values/objects-in.js';
 import { type DocumentView } from './document-view.js';
 import { type Secret, stringsIn } from './redaction.js';
 import { variableSecrets } from './variable-secrets.js';
@@ -58,7 +58,7 @@ export class KnownSecrets {
 
 function textsIn(value: unknown): string[] {
   const members = [...objectsIn(value).keys()].flatMap((object): unknown[] =>
-    object instanceof URL ? [object.href] : Object.values(object),
+    object instanceof URL ? [object.href] : membersOf(object).map(([, member]) => member),
   );
   return [value, ...members].filter(
     (member): member is string => typeof member === 'string' && member !== '',

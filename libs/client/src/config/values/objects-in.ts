@@ -1,13 +1,25 @@
 /** A value of a config class and the objects in it, each with its path of property names. A parser may return cycles. */
 export function objectsIn(value: unknown): ReadonlyMap<object, string> {
-  const found = new Map<object, string>();
-  const visit = (member: unknown, path: string): void => {
-    if (typeof member !== 'object' || member === null || found.has(member) || ArrayBuffer.isView(member))
-      return;
-    found.set(member, path);
-    const entries = member instanceof Map ? [...(member as Map<unknown, unknown>)] : Object.entries(member);
-    for (const [name, inner] of entries) visit(inner, path === '' ? String(name) : `${path}.${String(name)}`);
-  };
-  visit(value, '');
+  const found = new Map<object, string>(isContainer(value) ? [[value, '']] : []);
+  // The loop also visits the entries that it adds.
+  for (const [owner, path] of found) {
+    for (const [name, member] of membersOf(owner))
+      if (isContainer(member) && !found.has(member))
+        found.set(member, path === '' ? name : `${path}.${name}`);
+  }
   return found;
+}
+
+/** Calls no getter, because that is the application's code. */
+export function membersOf(owner: object): readonly (readonly [string, unknown])[] {
+  if (owner instanceof Map)
+    return [...(owner as Map<unknown, unknown>)].map(([key, member]) => [
+      typeof key === 'string' ? key : '*',
+      member,
+    ]);
+  return Object.keys(owner).map((name) => [name, Object.getOwnPropertyDescriptor(owner, name)?.value]);
+}
+
+function isContainer(value: unknown): value is object {
+  return typeof value === 'object' && value !== null && !ArrayBuffer.isView(value);
 }
