@@ -6,8 +6,7 @@ import { type ConfigReader } from '../admitting/config-reader.js';
 import { type DocumentView } from '../model/document-view.js';
 import { type TrackedNamespace } from '../receiving/tracked-namespace.js';
 import { newlyUnconverted, unconvertedIn } from '../values/unconverted-text.js';
-import { inputsOf } from '../receiving/effective-document.js';
-import { isOverrideEdited } from '../admitting/evaluation.js';
+import { inputsOf, isSameInput } from '../receiving/effective-document.js';
 import { type RequestedNamespace } from '../admitting/admission-state.js';
 
 interface StartValue<C> {
@@ -31,8 +30,8 @@ export function startValue<C extends object>(
   isServed: boolean,
 ): StartValue<C> {
   const { name, accepted, rejection, decided } = namespace;
-  // A rejected view can be older than the last edit of the override file.
-  const view = decided && isOverrideEdited(decided, inputsOf(namespace.view)) ? accepted : namespace.view;
+  // A rejected view can be older than the newest release, or than the last edit of the override file.
+  const view = decided && !isSameInput(decided, inputsOf(namespace.view)) ? accepted : namespace.view;
   const shown = shownName(reader.settings, name);
   const keepsLast = definition.onInvalid !== 'fail';
   const isDocumentRejected = rejection !== undefined && namespace.classRejections.length === 0;

@@ -54,6 +54,18 @@ describe('a class that rejects a release at its start', () => {
       register('x'),
     ));
 
+  it('does not run a rejected release that a later one has replaced', () =>
+    check(
+      { ...plain, classes: { x: 'a', y: 'a' }, dependents: ['a'] },
+      start(['x']),
+      release({ a: { id: 11, y: -11 } }),
+      release({ base: { baseId: 12, x: -12 }, b: { id: 13 } }),
+      { kind: 'rollback', names: ['a'] },
+      start(['x'], 'auto'),
+      release({ a: { id: 14, x: -14 } }),
+      register('y'),
+    ));
+
   it('does not hold back a namespace whose cache has only that release', () =>
     check(
       { ...plain, classes: { x: 'b', y: 'a' } },
