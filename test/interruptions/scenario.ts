@@ -78,6 +78,7 @@ class Generator {
     const { seed, members, hasAuthentication, isPortable, steps, chance } = this;
     if (chance.chance(0.85)) this.write('release-main');
     this.repeat(4, () => this.write());
+    if (chance.chance(0.3)) this.subscribe('registration.state$');
     this.repeat(8, () => this.subscribe());
     this.repeat(2 + chance.below(2), () => this.episode());
     return { seed, members, hasAuthentication, isPortable, steps };
@@ -90,11 +91,12 @@ class Generator {
     this.fault();
     if (!this.isPortable && chance.chance(0.25)) this.fault();
     this.repeat(chance.below(6), () => this.activity());
+    if (chance.chance(0.3)) steps.push({ kind: 'change-registrations' });
     if (chance.chance(0.4))
       for (const write of ['release-main', 'release-base', 'release-main'] as const) this.write(write);
     if (chance.chance(0.5)) steps.push({ kind: 'compact' });
     this.wait([0, 300, 2_000, 7_000, longWaitMs]);
-    if (chance.chance(0.3)) steps.push({ kind: 'register-successor' });
+    if (chance.chance(0.2)) steps.push({ kind: 'register-successor' });
     if (chance.chance(0.3)) steps.push({ kind: 'subscribe', name: 'config.whenLive()', variant: 0 });
     if (chance.chance(0.2)) this.replaceStore();
     steps.push({ kind: 'heal' });
@@ -130,8 +132,7 @@ class Generator {
     this.steps.push({ kind: 'write', write, key: this.chance.below(3) });
   }
 
-  private subscribe(): void {
-    const name = this.chance.pick(this.names);
+  private subscribe(name: ObservableName = this.chance.pick(this.names)): void {
     const isRepeated = this.steps.some((step) => step.kind === 'subscribe' && step.name === name);
     if (isRepeated && oncePerClient.includes(name)) return;
     this.steps.push({ kind: 'subscribe', name, variant: this.chance.below(1_000_000) });

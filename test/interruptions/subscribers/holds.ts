@@ -4,9 +4,9 @@ import { queueOf, rowsUnder } from '../history.js';
 import { keys, sharedName } from '../keys.js';
 import { type Context, endsAtDenial, Recording, show, type Subscriber } from './subscriber.js';
 
-/** A reset stream, a cut-off member and an expired token must not cost a lease. */
+/** A reset stream, a cut-off member and an expired token must not cost a lease. A denial also covers renewals. */
 function mayLoseLease(context: Context): boolean {
-  return context.hasHad('outage', 'replace-store', 'hang-login');
+  return context.hasHad('outage', 'replace-store', 'hang-login', 'deny');
 }
 
 /** The rules for the state of something that keeps a key under `prefix` until it is lost. */
