@@ -3,7 +3,7 @@ import { type DocumentView } from '../model/document-view.js';
 import {
   changedSince,
   type DocumentLayers,
-  documentOrRefusal,
+  documentOrRejection,
   documentsOf,
   extendedNames,
   inputsOf,
@@ -47,9 +47,9 @@ export function wholeReleases(updates: readonly Update[], context: WholeReleaseC
   )
     return updates;
   const rejections = new Map(
-    updates.map(({ namespace, view, refusal }) => [
+    updates.map(({ namespace, view, rejectionReason }) => [
       namespace,
-      view ? classRejectionOf(namespace, view) : refusal,
+      view ? classRejectionOf(namespace, view) : rejectionReason,
     ]),
   );
   const gaps = asked.flatMap((namespace) => {
@@ -71,13 +71,14 @@ export function wholeReleases(updates: readonly Update[], context: WholeReleaseC
   }
   return updates.map((update) => {
     const { namespace, parts } = update;
-    // Holding back the first view would leave the application without any.
-    const isHeld = held.has(namespace) && (namespace.view ?? fallback(namespace.name)) !== undefined;
-    return isHeld ? { namespace, parts, refusal: held.get(namespace) } : update;
+    // A first view can wait only on a fallback that has other releases.
+    const isHeld =
+      held.has(namespace) && (namespace.view !== undefined || differs(fallback(namespace.name), parts));
+    return isHeld ? { namespace, parts, rejectionReason: held.get(namespace) } : update;
   });
 }
 
-/** The requested namespaces that have applied a part of the releases that `rejected` has and `kept` lacks. */
+/** The requested namespaces that run a part of the releases that `rejected` has and `kept` lacks. */
 export function appliedParts(
   rejected: RequestedNamespace,
   kept: DocumentView,
@@ -88,9 +89,12 @@ export function appliedParts(
     missed.some(
       (other) => other.release.modRevision === modRevision && (other.name === name || isPartOf(other, name)),
     );
-  return asked.filter(
-    (other) => other !== rejected && !other.isRejected && documentsOf(other.decided).some(isMissed),
-  );
+  return asked.filter((other) => other !== rejected && documentsOf(inputsOf(other.accepted)).some(isMissed));
+}
+
+/** True if a fallback exists, and lacks one of these documents. */
+export function differs(fallback: DocumentView | undefined, parts: DocumentLayers | undefined): boolean {
+  return fallback !== undefined && changedSince(fallback, parts).length > 0;
 }
 
 export function togetherWith(name: string, reason: string, parts: DocumentLayers): string {
@@ -126,7 +130,7 @@ function gapsOf(
   if (reason === undefined || parts === undefined) return [];
   const { running } = namespace;
   const kept = parts.below.length === 0 ? undefined : inputsOf(running);
-  const onNewBases = kept && documentOrRefusal({ ...kept, below: parts.below }).view;
+  const onNewBases = kept && documentOrRejection({ ...kept, below: parts.below }).view;
   const rejectsBases = onNewBases !== undefined && classRejectionOf(namespace, onNewBases) !== undefined;
   return documentsOf(parts).map(({ name, release }) => ({
     name,
