@@ -1,10 +1,11 @@
-import { DiscoveryService, MetadataScanner, type ModulesContainer } from '@nestjs/core';
+import { DiscoveryService, type ModulesContainer } from '@nestjs/core';
 import { InvalidArgumentError } from '../../base/errors.js';
+import { declaredMethods, metadataOf } from '../methods/declared-methods.js';
 import { bindInstance } from './application-registry.js';
 import { type Connections } from './connections.js';
 import { logger } from './logger.js';
 import { instancesOf, type ProviderWrapper as Wrapper, wrappersOf } from './registrations.js';
-import { bindScopedInstances } from './scoped-instances.js';
+import { bindScopedInstances, releaseSingletons } from './scoped-instances.js';
 
 /** A decorated method, on an instance that Nest made. */
 export interface FeatureTarget<M = unknown> {
@@ -49,7 +50,6 @@ function features(): Map<symbol, Feature> {
 
 /** Finds the instances of the application, and their methods with the SDK's decorators. */
 export class ConclaveExplorer {
-  private readonly scanner = new MetadataScanner();
   private readonly seen = new WeakSet<object>();
   private readonly warned = new Set<string>();
   private startupModules = new Set<unknown>();
@@ -64,6 +64,7 @@ export class ConclaveExplorer {
   /** Call it once, before the first hook. */
   bindAll(): void {
     this.startupModules = new Set(this.modules.values());
+    releaseSingletons(wrappersOf(this.modules));
     for (const wrapper of this.wrappers()) {
       if (!wrapper.isDependencyTreeStatic()) this.refuse(wrapper);
       else for (const [feature, target] of this.newTargets(wrapper)) feature.bind(target);
@@ -85,6 +86,7 @@ export class ConclaveExplorer {
       .filter((module) => !this.startupModules.has(module))
       .flatMap(({ providers }) => [...providers.values()]);
     bindScopedInstances(lazy, this.connections);
+    releaseSingletons(lazy);
     for (const [feature, target] of lazy.flatMap((wrapper) => this.newTargets(wrapper))) {
       if (feature.worksLazily === true) feature.bind(target);
       else this.warnOfLazy(target);
@@ -115,10 +117,11 @@ export class ConclaveExplorer {
       this.seen.add(instance);
       bindInstance(instance, connections);
       const provider = { instance, token: wrapper.token, module: wrapper.host?.metatype, connections };
-      for (const [methodName, method] of this.methodsOf(Object.getPrototypeOf(instance) as object | null)) {
+      for (const method of declaredMethods(Reflect.getPrototypeOf(instance))) {
         for (const feature of features().values()) {
-          const metadata: unknown = Reflect.getMetadata(feature.key, method);
-          if (metadata !== undefined) targets.push([feature, { ...provider, methodName, metadata }]);
+          const metadata = metadataOf(feature.key, method);
+          if (metadata !== undefined)
+            targets.push([feature, { ...provider, methodName: method.name, metadata }]);
         }
       }
     }
@@ -127,21 +130,13 @@ export class ConclaveExplorer {
 
   private refuse(wrapper: Wrapper): void {
     const prototype = (wrapper.metatype as { readonly prototype?: object } | null)?.prototype;
-    for (const [methodName, method] of this.methodsOf(prototype ?? null)) {
+    for (const method of declaredMethods(prototype ?? null)) {
       for (const { key, onlyStatic } of features().values()) {
-        if (onlyStatic === undefined || Reflect.getMetadata(key, method) === undefined) continue;
+        if (onlyStatic === undefined || metadataOf(key, method) === undefined) continue;
         throw new InvalidArgumentError(
-          `${onlyStatic} on ${wrapper.name}.${methodName}: Nest creates this class for each request; use a class with the default scope`,
+          `${onlyStatic} on ${wrapper.name}.${method.name}: Nest creates this class for each request; use a class with the default scope`,
         );
       }
     }
-  }
-
-  private methodsOf(prototype: object | null): [string, object][] {
-    if (prototype === null || prototype === Object.prototype) return [];
-    return this.scanner
-      .getAllMethodNames(prototype)
-      .map((name): [string, object] => [name, (prototype as Record<string, object>)[name] ?? {}])
-      .filter(([, method]) => typeof method === 'function');
   }
 }
