@@ -46,7 +46,10 @@ function releasedValues(context: Context, recording: Recording<string>, expected
   const { history } = context;
   const rules = currentValues(context, recording, {
     isDefault: (value) => value === unreleased,
-    matches: (value, state) => value === expected(state),
+    // A base that cannot be read does not block the start.
+    matches: (value, state) =>
+      value === expected(state) ||
+      (context.hasHad('deny') && value === `${releaseOf(state, 'main')} over ${show(undefined)}`),
   });
   return {
     ...rules,
@@ -54,8 +57,12 @@ function releasedValues(context: Context, recording: Recording<string>, expected
       const isLost = recording.values.some((value, index) => index > 0 && value === unreleased);
       return isLost ? `the released values were lost: ${show(recording.values)}` : rules.wrongEmission();
     },
-    lag: () =>
-      expected(history.last) === unreleased && recording.values.length > 0 ? undefined : rules.lag(),
+    lag: () => {
+      const mayBeKept = expected(history.last) === unreleased && recording.values.length > 0;
+      return mayBeKept || recording.last === expected(history.last)
+        ? undefined
+        : `it stays at ${show(recording.last)}`;
+    },
   };
 }
 
