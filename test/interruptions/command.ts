@@ -16,6 +16,10 @@ const options = {
   shrink: { type: 'boolean', default: false },
 } as const;
 
+function print(line: string): void {
+  process.stdout.write(`${line}\n`);
+}
+
 async function loadSdk(checkout: string): Promise<Sdk> {
   const load = (path: string): Promise<object> =>
     import(pathToFileURL(join(checkout, 'libs/client/dist', path)).href);
@@ -41,7 +45,7 @@ export async function main(args: readonly string[]): Promise<number> {
       if (earlier.length > 0) continue;
       const shown = values.shrink ? await shrink(sdk, startSite, scenario, signature) : scenario;
       const found = values.shrink ? await violationsOf(sdk, startSite, shown) : violations;
-      console.log(
+      print(
         `${describeFailure(
           shown,
           found.filter((each) => signatureOf(each) === signature),
@@ -53,12 +57,12 @@ export async function main(args: readonly string[]): Promise<number> {
   const work = async (): Promise<void> => {
     while (next <= last) {
       const seed = next++;
-      await check(seed).catch((error: unknown) => console.log(`seed ${seed} could not run:`, error));
+      await check(seed).catch((error: unknown) => print(`seed ${seed} could not run: ${String(error)}`));
     }
   };
   await Promise.all(Array.from({ length: Number(values.parallel) }, work));
   for (const [signature, seeds] of seedsBySignature)
-    console.log(`${signature}: ${seeds.length} seeds, such as ${seeds.slice(0, 5).join(', ')}`);
-  console.log(`${passed} of ${last - first + 1} seeds passed`);
+    print(`${signature}: ${seeds.length} seeds, such as ${seeds.slice(0, 5).join(', ')}`);
+  print(`${passed} of ${last - first + 1} seeds passed`);
   return passed === last - first + 1 ? 0 : 1;
 }

@@ -96,7 +96,7 @@ async function withoutQuorum(addresses: 1 | 3): Promise<QuorumLoss> {
 it('without a quorum, one address gets at most half the connections of three, and serves serializable reads', async () => {
   const one = await withoutQuorum(1);
   const three = await withoutQuorum(3);
-  console.log({ one, three });
+  process.stdout.write(`${JSON.stringify({ one, three })}\n`);
   expect(one.connections).toBeLessThanOrEqual(three.connections / 2);
   expect(one.failedReads).toBe(0);
 }, 300_000);

@@ -1,12 +1,10 @@
-import { BehaviorSubject, endWith, filter, firstValueFrom, takeUntil } from 'rxjs';
+import { BehaviorSubject, endWith, filter, firstValueFrom, ReplaySubject, takeUntil } from 'rxjs';
 import { abortable } from '../base/cancellation.js';
 import { type ConnectionState } from '../base/connection-state.js';
 import { ClosedError, UnavailableError } from '../base/errors.js';
 import { type Clock, type Timer } from '../base/runtime.js';
-import { Stop } from '../base/stop.js';
 import { type FakeStore, type PartitionDirection } from '../memory/fake-store.js';
 import { type ClientNetwork } from '../remote/client-network.js';
-import { aborted$ } from '../watch/aborted.js';
 
 /** The default `keepalive.time` plus `keepalive.timeout`. By then, a real client has closed a silent connection. */
 const silenceLimitMs = 13_000;
@@ -41,11 +39,8 @@ export class FakeConnection {
 
   /** The connection as one client sees it, until that client closes. */
   network(): ClientNetwork {
-    const closed = new Stop();
-    const connection$ = this.states.pipe(
-      takeUntil(aborted$(closed)),
-      endWith<ConnectionState>({ kind: 'closed' }),
-    );
+    const closed$ = new ReplaySubject<void>(1);
+    const connection$ = this.states.pipe(takeUntil(closed$), endWith<ConnectionState>({ kind: 'closed' }));
     const settled$ = connection$.pipe(filter(({ kind }) => kind !== 'suspended'));
     return {
       connection$,
@@ -53,7 +48,7 @@ export class FakeConnection {
         const { kind } = await abortable(firstValueFrom(settled$), signal);
         if (kind === 'closed') throw new ClosedError();
       },
-      close: () => closed.abort(),
+      close: () => closed$.next(),
     };
   }
 
