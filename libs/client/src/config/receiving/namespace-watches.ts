@@ -118,6 +118,9 @@ export class NamespaceWatches {
         state: (state) => {
           // The namespaces that this one extends must be read too, before the gate can let it pass.
           for (const below of extendedNames(state.release)) this.watchAgain(this.track(below));
+          // One grant often covers several related namespaces, which must then change together.
+          if (tracked.failure !== undefined)
+            for (const other of this.relativesOf([name])) this.watchAgain(other);
           tracked.failure = undefined;
           if (state.cause !== 'change') tracked.freshness = { kind: 'live' };
           const needs = [...state.needs, ...this.awaitedFallbacks(), ...this.awaitedRelatives(state)];
@@ -234,6 +237,8 @@ export class NamespaceWatches {
     if (tracked.retry === undefined) return;
     tracked.retry.cancel();
     tracked.retry = undefined;
+    // It may have missed releases, so it counts as interrupted until its next state is shown.
+    if (tracked.live !== undefined) tracked.interruption = { until: 1n };
     this.watch(tracked);
   }
 }
