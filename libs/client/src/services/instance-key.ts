@@ -21,6 +21,8 @@ export class InstanceKey {
   private modRevision: Revision = 0n;
   /** True once the client has read the key. */
   hasBeenRead = false;
+  /** True if the last version that was read is older than this registration's own write, as in a restored store. */
+  isOlderThanOwn = false;
 
   constructor(
     private readonly kv: Kv,
@@ -78,6 +80,7 @@ export class InstanceKey {
         return true;
       }
       expected = rangeResult(result, 0)[0] ?? missing;
+      this.isOlderThanOwn = expected.modRevision < this.modRevision;
     } while (mayOverwrite(expected));
     return false;
   }

@@ -24,6 +24,9 @@ import { type Registration, type RegisterOptions, type RegistrationState } from 
 /** The pause before a denied watch of the key is opened again. */
 const deniedRetryMs = 30_000;
 
+/** How many TTLs a predecessor's key gets to expire. An election in the restored cluster restarts its TTL. */
+const predecessorTtls = 2;
+
 /** Why the key was lost, and whether to register again. */
 type End = { readonly again: boolean; readonly reason: LossReason };
 
@@ -186,20 +189,26 @@ export class LiveRegistration implements Registration {
     while (!this.stop.signal.aborted) {
       const end = await this.ended();
       if (this.stop.signal.aborted) return;
+      const ttlMs = this.lease?.ttlMs ?? 0;
       void this.lease?.revoke();
       this.lease = undefined;
       this.states.next({ kind: 'lost', reason: end.reason });
       if (!end.again) return void this.deregister();
-      await this.registerAgain();
+      await this.registerAgain(ttlMs);
     }
   }
 
-  private async registerAgain(): Promise<void> {
+  private async registerAgain(ttlMs: number): Promise<void> {
+    const { clock } = this.context;
     const backoff = this.context.newBackoff();
+    let takenAt: number | undefined;
     while (!this.stop.signal.aborted && this.lease === undefined) {
       try {
-        await pause(this.context.clock, backoff.next(), this.stop.signal);
+        await pause(clock, backoff.next(), this.stop.signal);
         if (await this.write('again')) return;
+        takenAt ??= clock.monotonic();
+        // A restored store can have the key of a predecessor. Unlike a successor's key, it expires.
+        if (this.key.isOlderThanOwn && clock.monotonic() - takenAt < predecessorTtls * ttlMs) continue;
         this.states.next({ kind: 'lost', reason: 'revoked' });
         await this.deregister();
       } catch (error) {

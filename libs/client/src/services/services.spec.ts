@@ -192,6 +192,22 @@ describe('services', () => {
     expect([world.store.revision, world.store.liveLeases]).toEqual([revision, []]);
   });
 
+  it.each([
+    ['registers again once the key of a predecessor has expired', 15n, 'registered'],
+    ['ends if the key of a successor stays', 600n, 'over'],
+  ])('in a replaced store, %s', async (_, ttlSeconds, state) => {
+    const world = new FakeWorld();
+    world.store.putKey('other', 'x');
+    const states = statesOf(await world.client().services.register('s', { id: 'a', address: 'x' }));
+    world.store.replaceStore();
+    const lease = await world.store.leaseGrant({ ID: 0n, TTL: ttlSeconds });
+    const revision = world.store.putKey('services/s/a', 'another instance', lease.ID);
+    await world.clock.advance(14_000);
+    expect(world.store.revision).toBe(revision);
+    await world.clock.advance(20_000);
+    expect(states.at(-1)).toBe(state);
+  });
+
   it('registers again over its own key from a write with an unknown outcome', async () => {
     const world = new FakeWorld();
     const states = statesOf(await world.client().services.register('s', { id: 'a', address: 'x' }));
