@@ -1,7 +1,7 @@
 import { currentKey, decodeInstance, instanceKey } from '@conclave/config-model';
 import { type etcdserverpb as pb } from '@conclave/protocol';
 import { firstValueFrom } from 'rxjs';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { UnauthorizedError, UnavailableError } from '../base/errors.js';
 import { type ConclaveClient } from '../client.js';
 import { configClass } from './model/config-class.js';
@@ -30,6 +30,26 @@ function centerWithHost(): FakeCenter {
   const center = new FakeCenter();
   for (const host of ['a', 'b', 'smtp']) center.publish({ mail: { content: `host: ${host}` } });
   return center;
+}
+
+function centerWithInheritedHost(): FakeCenter {
+  const center = new FakeCenter();
+  center.publish({ base: { content: 'host: smtp' } });
+  center.publish({ mail: dependent('n: 1') });
+  return center;
+}
+
+function readsBase(request: unknown): boolean {
+  return String((request as pb.RangeRequest).key).includes('/base/');
+}
+
+/** Watches stay permitted, as etcd's open watches do. */
+function denyReadsOfBase({ store }: FakeCenter): void {
+  const range = store.range.bind(store);
+  const denial = new UnauthorizedError('permission denied', { reason: 'PermissionDenied' });
+  vi.spyOn(store, 'range').mockImplementation((request, options) =>
+    readsBase(request) ? Promise.reject(denial) : range(request, options),
+  );
 }
 
 function missingWarnings(center: FakeCenter): readonly string[] {
@@ -74,6 +94,17 @@ describe('after a reconnection', () => {
     },
   );
 
+  it('a base whose read is denied holds back no release of its dependent', async () => {
+    const center = centerWithInheritedHost();
+    const { hosts } = await start(center);
+    denyReadsOfBase(center);
+    center.store.cutStreams();
+    center.publish({ mail: dependent('host: new') });
+    await center.clock.advance(3_000);
+    expect(hosts).toEqual(['smtp', 'new']);
+    expect(center.warnings.map(({ code }) => code)).toEqual(['base-unreadable']);
+  });
+
   it('an unchanged namespace is neither downloaded nor rejected again', async () => {
     const center = centerWithHost();
     const { client } = await start(center);
@@ -86,6 +117,46 @@ describe('after a reconnection', () => {
     await center.clock.advance(3_000);
     await client.config.whenLive();
     expect(center.warnings.map(({ code }) => code)).toEqual(['release-rejected']);
+  });
+});
+
+describe('a process that has started from its cache', () => {
+  async function startOffline(center: FakeCenter): ReturnType<typeof start> {
+    await (await start(center)).client.close();
+    center.store.partition();
+    return start(center);
+  }
+
+  it('resolves whenLive() only when it has the values of the store', async () => {
+    const center = centerWithInheritedHost();
+    const { client, hosts } = await startOffline(center);
+    center.publish({ base: { content: 'host: new' } });
+    const sendRequest = center.store.delayRequest('range', readsBase);
+    const seen = client.config.whenLive({ timeout: '1m' }).then(() => hosts.at(-1));
+    center.store.heal();
+    await center.clock.advance(8_000);
+    sendRequest();
+    await center.clock.advance(8_000);
+    expect(await seen).toBe('new');
+  });
+
+  it.each<[string, (center: FakeCenter) => unknown]>([
+    ['is denied', denyReadsOfBase],
+    ['cannot be parsed', (center) => center.publish({ base: { content: 'host: [', unchecked: true } })],
+  ])('keeps the values of a base that %s, until it can read the base', async (_, damage) => {
+    const center = centerWithInheritedHost();
+    const { client, hosts } = await startOffline(center);
+    damage(center);
+    center.store.heal();
+    await center.clock.advance(10_000);
+    center.publish({ mail: dependent('n: 2') });
+    await center.clock.advance(3_000);
+    expect(client.config.current('mail')?.tree).toEqual({ host: 'smtp', n: 2 });
+
+    vi.restoreAllMocks();
+    center.publish({ base: { content: 'host: new' } });
+    await center.clock.advance(31_000);
+    expect(hosts).toEqual(['smtp', 'new']);
   });
 });
 
@@ -110,7 +181,9 @@ describe('a replaced store without a release', () => {
     replace(center);
     await center.clock.advance(30_000);
     await client.config.whenLive();
-    const error = expect.stringContaining('keeps release 3, but a new one would start without it') as string;
+    const error = expect.stringContaining(
+      'keeps its values, but a new one would start without them',
+    ) as string;
     expect([hosts, missingWarnings(center)]).toEqual([['smtp'], [error]]);
     const status = (await firstValueFrom(client.config.status$)).get('mail');
     expect(status).toEqual({ state: 'applied', release: '3', error, freshness: { kind: 'live' } });
@@ -131,6 +204,25 @@ describe('a replaced store without a release', () => {
     center.store.heal();
     await center.clock.advance(30_000);
     expect([hosts, missingWarnings(center).length]).toEqual([['smtp'], 1]);
+  });
+
+  it('changes no value of a start that could not parse the newest release', async () => {
+    const center = centerWithHost();
+    await (await start(center)).client.close();
+    center.publish({ mail: { content: 'host: [', unchecked: true } });
+    const { hosts } = await start(center);
+    center.store.replaceStore();
+    await center.clock.advance(3_000);
+    expect([hosts, missingWarnings(center).length]).toEqual([['smtp'], 1]);
+  });
+
+  it('causes a warning at a new start whose cache has a release of the base', async () => {
+    const center = centerWithInheritedHost();
+    await (await start(center)).client.close();
+    center.store.replaceStore(sameCluster);
+    center.publish({ mail: dependent('n: 1') });
+    expect((await start(center)).hosts).toEqual(['localhost']);
+    expect(missingWarnings(center)).toEqual([expect.stringContaining('no release of shop/base')]);
   });
 
   it('changes no value if it denies the watch at first', async () => {

@@ -152,7 +152,7 @@ async function scopeOf(
   // Data keys are written before the check, but its watch can be faster than theirs.
   if (candidates.some(({ release }) => reader.dataKeys.lacks(release.text)))
     await reader.dataKeys.fetch(signal);
-  const current: FindRelease = (name) => reader.find(name)?.live?.release;
+  const current: FindRelease = (name) => reader.find(name)?.release;
   const proposed: FindRelease = (name) => {
     const candidate = candidates.find((one) => one.name === name);
     return candidate?.isBase === false ? candidate.release : (current(name) ?? candidate?.release);

@@ -337,7 +337,9 @@ export class ConfigReader {
     if (!this.isPrepared || this.stopping.signal.aborted) return;
     const inputs = among.flatMap(({ watch, source }) => this.layers.partsOf(watch, source) ?? []);
     for (const base of among.flatMap(({ watch }) => watch.bases)) this.warnIfUnreadable(base);
-    for (const namespace of among) this.warnIfOnlyCached(namespace);
+    const starting = among.filter(({ received }) => received === undefined);
+    for (const name of new Set(starting.flatMap(({ watch }) => [watch.name, ...watch.bases])))
+      this.warnIfOnlyCached(name);
     this.admission.propose(inputs, cause, isRetry);
     this.announce();
   }
@@ -356,8 +358,9 @@ export class ConfigReader {
   }
 
   /** A start follows the store, which may have lost its data. */
-  private warnIfOnlyCached({ name, received, watch: { live } }: RequestedNamespace): void {
-    if (received !== undefined || live === undefined || (live.release ?? live.rejected) !== undefined) return;
+  private warnIfOnlyCached(name: string): void {
+    const state = this.find(name)?.usable;
+    if (state === undefined || state.release !== undefined) return;
     const cached = this.cache?.namespace(name)?.release;
     if (cached === undefined) return;
     const namespace = shownName(this.settings, name);

@@ -26,15 +26,15 @@ export class LayerSources {
 
   /** The inputs of the current view, or undefined when there is nothing to show. */
   partsOf(tracked: TrackedNamespace, shown: ConfigSource | undefined): DocumentLayers | undefined {
-    const { name, live, freshness } = tracked;
+    const { name, live, usable, freshness } = tracked;
     const pinned = this.files.pinned.get(name);
     if (pinned !== undefined) {
       const kept: ConfigFreshness = { kind: 'pinned', source: pinned.source };
       return { ...this.commonParts(name), pinned, source: 'override', freshness: kept };
     }
-    if (live !== undefined && (live.rejected === undefined || live.release !== undefined)) {
-      const { release, revision } = live;
-      const below = this.below(release, (other) => this.tracked.get(other)?.live?.release);
+    if (usable !== undefined) {
+      const { release, revision } = usable;
+      const below = this.below(release, (other) => this.tracked.get(other)?.release);
       const fresh = freshness ?? { kind: 'live' };
       const current: DocumentLayers = {
         ...this.commonParts(name),

@@ -160,7 +160,12 @@ export class NamespaceFeed {
   /** Reads the namespace as it is now, and returns the revision. Its state arrives like any other. */
   async readNewest(): Promise<bigint> {
     const interruption = this.interrupt();
-    const revision = await this.confirm(undefined);
+    const revision = await this.confirm(undefined).catch((cause: unknown) => {
+      const error = asConclaveError(cause);
+      // etcd keeps a watch open after its permission was revoked. Related namespaces would wait for this read forever.
+      if (error.reason === 'PermissionDenied') this.parsing.add(() => this.observer.failed(error));
+      throw error;
+    });
     this.parsing.add(() => {
       if (this.interruption !== interruption || !this.isWatchLive) return;
       this.interruption = undefined;
@@ -299,7 +304,7 @@ export class NamespaceFeed {
   /** Only a store that has held a release can have deleted it. Otherwise the process keeps the release. */
   private withoutRelease(intake: Intake, needs: readonly GateNeed[]): void {
     const { cause, complete } = intake;
-    const inUse = this.last === undefined ? this.earlier.inUse() : this.good;
+    const inUse = this.good ?? this.earlier.inUse();
     const decide = (isDeleted: boolean): void =>
       this.tell(intake, isDeleted ? undefined : inUse, undefined, needs, !isDeleted);
     if (inUse === undefined) return decide(true);

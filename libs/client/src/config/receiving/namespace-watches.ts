@@ -111,7 +111,10 @@ export class NamespaceWatches {
       { ...parseRef(name), env },
       { ...this.context, traits, dataKeys: this.dataKeys, cohorts: this.cohorts },
       {
-        inUse: () => (tracked.live === undefined ? this.observer.cachedInUse(name) : tracked.live.release),
+        inUse: () => {
+          this.noteCached(tracked);
+          return tracked.release;
+        },
         isFromOtherCluster: () => tracked.isFromOtherCluster,
       },
       {
@@ -199,6 +202,7 @@ export class NamespaceWatches {
       const { release: after, rejected, cause } = state;
       if (cause === 'change' && after !== before) this.observer.released({ before, after });
       tracked.live = state;
+      this.noteCached(tracked);
       this.overdue.delete(state.name);
       tracked.waiting.abort();
       tracked.isFromOtherCluster &&= after !== undefined && (after === before || state.isKept === true);
@@ -213,6 +217,12 @@ export class NamespaceWatches {
     this.observer.shown(states);
   }
 
+  /** Must run before a dependent gets its view from the store, because that view no longer counts as cached. */
+  private noteCached(tracked: NamespaceWatch): void {
+    if (tracked.usable === undefined) tracked.cached ??= this.observer.cachedInUse(tracked.name);
+    else tracked.cached = undefined;
+  }
+
   private onStale(tracked: NamespaceWatch, error: ConclaveError): void {
     if (tracked.freshness?.kind === 'stale') return;
     tracked.freshness = { kind: 'stale', since: this.context.clock.wall(), error };
@@ -221,6 +231,7 @@ export class NamespaceWatches {
 
   private onFailed(tracked: NamespaceWatch, error: ConclaveError): void {
     tracked.failure = error;
+    this.noteCached(tracked);
     tracked.interruption = undefined;
     tracked.feed?.close();
     this.onStale(tracked, error);

@@ -5,6 +5,7 @@ import { type Freshness } from '../../watch/state.js';
 import { extendedNames } from './effective-document.js';
 import { type NamespaceFeed } from './namespace-feed.js';
 import { type StoredRows } from './release-choice.js';
+import { type LoadedRelease } from './release-content.js';
 import { type NamespaceState } from './release-gate.js';
 
 /** The watch of a namespace that is requested or extended. Only `NamespaceWatches` changes it. */
@@ -12,6 +13,8 @@ export class NamespaceWatch {
   feed: NamespaceFeed | undefined;
   /** The last state that the gate has shown. */
   live: NamespaceState | undefined;
+  /** The release that the application has got from the cache, until the store has a usable state. */
+  cached: LoadedRelease | undefined;
   /** The freshness of the watch; undefined before its first news. */
   freshness: Freshness | undefined;
   /**
@@ -32,6 +35,17 @@ export class NamespaceWatch {
 
   constructor(readonly name: string) {}
 
+  /** `live`, unless all that the store has delivered is a release that cannot be read. */
+  get usable(): NamespaceState | undefined {
+    const { live } = this;
+    return live?.rejected !== undefined && live.release === undefined ? undefined : live;
+  }
+
+  /** The release that dependents inherit. A failure to read the store does not remove one. */
+  get release(): LoadedRelease | undefined {
+    return this.usable === undefined ? this.cached : this.usable.release;
+  }
+
   /** The namespaces that the newest release in the store extends. */
   get bases(): readonly string[] {
     return extendedNames(this.live?.release);
@@ -40,13 +54,13 @@ export class NamespaceWatch {
   /** Set while the process keeps a release that the store lacks. */
   get keptNotice(): string | undefined {
     if (this.live?.isKept !== true) return undefined;
-    return `the store was replaced and has no release of ${this.name}; this process keeps release ${this.live.release?.head.release}, but a new one would start without it; restore a backup, or release the configuration again`;
+    return `the store was replaced and has no release of ${this.name}; this process keeps its values, but a new one would start without them; restore a backup, or release the configuration again`;
   }
 
   /** The store's rows, if they may be cached. */
   get liveRows(): StoredRows | undefined {
-    const { live } = this;
-    if (live === undefined || (live.rejected !== undefined && live.release === undefined)) return undefined;
+    const live = this.usable;
+    if (live === undefined) return undefined;
     // The cache of the same cluster stays as it is.
     if (live.isKept === true) return this.isFromOtherCluster ? new Map() : undefined;
     // A trial ends with its lease, which a start without the store could not notice.

@@ -76,7 +76,9 @@ export class DocumentStreams {
   /** Emits while the store has confirmed all requested namespaces. */
   live$(): Observable<unknown> {
     const { reader, freezes } = this.context;
-    const isLive = ({ watch: { freshness }, view, isValidating }: RequestedNamespace): boolean =>
+    // A watch is live while its first state still waits for its document or its bases.
+    const isLive = ({ watch: { freshness, live }, view, isValidating }: RequestedNamespace): boolean =>
+      live !== undefined &&
       freshness !== undefined &&
       freezes.freshness(freshness).kind === 'live' &&
       !(isValidating && view?.freshness.kind !== 'live');
