@@ -342,9 +342,7 @@ export class JobLedger {
   /** Resolves to true if it has started a run. */
   private async catchUp(): Promise<boolean> {
     const { catchUpMs } = this.options;
-    // During a migration, instances in the former scope run times that this record does not show.
-    if (catchUpMs === undefined || this.record === undefined || this.parts.location.former !== undefined)
-      return false;
+    if (catchUpMs === undefined || this.record === undefined) return false;
     const at = this.times.latest(this.parts.context.clock.wall(), catchUpMs);
     if (at === undefined) return false;
     // A time just before the start is not recorded as missed yet, and no timer of this instance has it.
@@ -374,6 +372,8 @@ export class JobLedger {
   }
 
   private async startIfUnclaimed(occasion: Occasion): Promise<boolean> {
+    // During a migration, instances in the former scope run times that this record does not show.
+    if (this.parts.location.former !== undefined) return false;
     const mayStart = (): boolean => occasion.at > this.pausedUntil && this.mayStart(occasion.at);
     if (!mayStart() || !(await this.writer.canRunLate(occasion)) || !mayStart()) return false;
     this.options.onOccasion(occasion);

@@ -394,6 +394,26 @@ describe('a late run', () => {
     expect([runs, await history()]).toEqual([[], ['unknown 00:05']]);
   });
 
+  it('leaves out the times of a migration, because a claim in the former scope can have expired', async () => {
+    const config = { app: 'shop', env: 'dev', cache: false, report: false } as const;
+    const schedule = { expression: '0 * * * *', timeZone: 'UTC' };
+    const startWith = (options: Partial<JobOptions>) => {
+      const client = world.client('', world.clock, config);
+      const run = ({ dueAt }: JobRun) => runs.push(hhmm(dueAt.getTime()));
+      return client.schedules.job('sync', run, { parser: CronTime, schedule, ...options });
+    };
+    const migrating = { scope: 'app', migrateFrom: 'global', ttl: '10m' } as const;
+    await world.clock.advance(60 * minute - (world.clock.wall() % (60 * minute)) + 55 * minute);
+    startWith({ scope: 'global' });
+    const job = startWith(migrating);
+    await pass(1);
+    await job.stop();
+    await pass(6);
+    startWith(migrating);
+    await pass(1);
+    expect(runs).toHaveLength(1);
+  });
+
   it('leaves out a time whose run a restore may have undone', async () => {
     await stopBefore(5);
     const header = world.store.header.bind(world.store);
