@@ -348,6 +348,19 @@ describe('@CronOnce after its time', () => {
     expect(runs).toEqual([]);
   });
 
+  it.for([
+    ['02:59:00', []],
+    ['03:01:00', ['03:00']],
+  ] as const)('with a disabled timer that was created at %s, catches up %j', async ([time, expected]) => {
+    await world.close(await start([providerOf({ catchUp: '6h' })]));
+    vi.setSystemTime(`2026-03-01T${time}Z`);
+    const timer = jobOf(await start([providerOf({ catchUp: '6h', disabled: true })]));
+    await seconds(120);
+    timer.start();
+    await seconds(20);
+    expect(runs.map((run) => run.slice(0, 5))).toEqual(expected);
+  });
+
   it('runs although the application has restarted the timer since', async () => {
     const application = await start([providerOf()]);
     await seconds(119);

@@ -138,13 +138,16 @@ export class OnceJob implements RecordedJob {
   }
 }
 
-export function onceTimers({ connection }: OnceSettings, connections: Connections): JobTimers {
+export function onceTimers(
+  { connection, disabled = false }: OnceSettings,
+  connections: Connections,
+): JobTimers {
   return {
     onTimer: (timer) => {
       // An unknown connection fails the runs of the job, not the start.
       if (!connections.has(connection ?? defaultConnection)) return;
       const clock = clockOf(connections.options(connection));
-      observeStops(timer, storeTimeOf(connections.client(connection))?.delayed(clock) ?? clock);
+      observeStops(timer, storeTimeOf(connections.client(connection))?.delayed(clock) ?? clock, disabled);
       dropRepeatedTicks(timer, clock);
     },
   };

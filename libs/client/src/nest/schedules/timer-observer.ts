@@ -13,15 +13,19 @@ export function pausedUntil(timer: CronJobLike | undefined): number {
   return timer === undefined ? Infinity : (pauses.get(timer) ?? 0);
 }
 
-/** Records the stops of a timer for {@link pausedUntil}. */
-export function observeStops(timer: CronJobLike, clock: Clock): void {
+/** Records the stops of a timer for {@link pausedUntil}. A disabled one counts as stopped since now. */
+export function observeStops(timer: CronJobLike, clock: Clock, isDisabled: boolean): void {
   const [start, stop] = [timer.start.bind(timer), timer.stop.bind(timer)];
   const source = timerSource(() => timer);
   let stoppedAt: number | undefined;
   let lastSkipped = 0;
-  timer.stop = () => {
+  const pause = (): void => {
     stoppedAt ??= clock.wall();
     pauses.set(timer, Infinity);
+  };
+  if (isDisabled) pause();
+  timer.stop = () => {
+    pause();
     return stop();
   };
   timer.start = () => {
