@@ -1,7 +1,7 @@
 import { Injectable, Scope, type Type } from '@nestjs/common';
 import { ScheduleModule } from '@nestjs/schedule';
 import { type TestingModule } from '@nestjs/testing';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { configClass } from '../../config/model/config-class.js';
 import { OnConfigChange } from '../config/on-config-change.js';
 import { RolloutHealthCheck } from '../health/rollout-health-check.js';
@@ -129,6 +129,39 @@ describe.for([
     const provider = providerWith(Traced, ours());
     Injectable({ scope: Scope.REQUEST })(provider);
     await expect(run(provider)).rejects.toThrow('Nest creates this class for each request');
+  });
+});
+
+describe.for([
+  ['@CronOnce', () => CronOnce('0 3 * * *', { name: 'bills', timeZone: 'UTC' })],
+  ['@LeaderCron', () => LeaderCron('0 3 * * *', { election: 'billing', timeZone: 'UTC' })],
+] as const)('the timer of %s', ([, ours]) => {
+  it('does not run a property that overrides the method', async () => {
+    class Override extends providerWith(ours()) {
+      override work = async (): Promise<void> => void calls.push('override');
+    }
+    await run(Override);
+    expect(calls).toEqual([]);
+    expect(world.logs.has('Override.work is not scheduled')).toBe(true);
+  });
+
+  it('runs a method that the constructor has bound', async () => {
+    class Binding extends providerWith(ours()) {
+      constructor() {
+        super();
+        this.work = this.work.bind(this);
+      }
+    }
+    await run(Binding);
+    expect(calls).toEqual(['work']);
+  });
+
+  it('names an accessor as the cause, and not the version of the scheduler', async () => {
+    const emitWarning = vi.spyOn(process, 'emitWarning');
+    onTestFinished(() => emitWarning.mockRestore());
+    await run(providerWith(Bound, ours()));
+    expect(world.logs.has('Worker.work is not scheduled', 'accessor')).toBe(true);
+    expect(emitWarning).not.toHaveBeenCalled();
   });
 });
 

@@ -1,5 +1,6 @@
 import { namesOf } from '../../base/unknown-options.js';
 import { machineZone } from '../../services/jobs/schedule-source.js';
+import { declaredMethods } from '../methods/declared-methods.js';
 import { copyMetadata, setOnMethod } from '../methods/wrapped-method.js';
 import { registerFeature } from '../module/explorer.js';
 import { schedulePackage } from './scheduler-parts.js';
@@ -73,10 +74,24 @@ const timerKey = Symbol.for('@conclave/client/nest/timer');
 registerFeature<TimerMetadata>({
   key: timerKey,
   bind: ({ instance, methodName, metadata: { scheduled, keys } }) => {
-    const method: unknown = Reflect.get(instance, methodName);
-    if (typeof method === 'function') copyMetadata(scheduled, method, keys);
+    if (isSchedulable(instance, methodName))
+      copyMetadata(scheduled, Reflect.get(instance, methodName) as object, keys);
   },
 });
+
+/**
+ * False for an accessor, which the scheduler ignores. Also false for a property of the instance, unless that is the
+ * bound method: the scheduler would call it on every instance, without a claim.
+ */
+export function isSchedulable(instance: object, methodName: string): boolean {
+  const { owner } = declaredMethods(Reflect.getPrototypeOf(instance)).find(
+    ({ name }) => name === methodName,
+  )!;
+  const declared: unknown = Reflect.getOwnPropertyDescriptor(owner, methodName)?.value;
+  const method: unknown = Reflect.get(instance, methodName);
+  if (typeof declared !== 'function' || typeof method !== 'function') return false;
+  return !Object.hasOwn(instance, methodName) || method.name === `bound ${declared.name}`;
+}
 
 /** The time zone of the job, in the notation of the package cron. */
 export function zoneOf({ timeZone, utcOffset }: CronOptions): string {

@@ -2,6 +2,7 @@ import { setOnMethod } from '../methods/wrapped-method.js';
 import { type Connections } from '../module/connections.js';
 import { registerFeature } from '../module/explorer.js';
 import { applicationOf } from '../shutdown/application.js';
+import { isSchedulable } from './cron-options.js';
 import { type RecordedJob } from './recorded-job.js';
 import { type JobTimers } from './scheduled-jobs.js';
 
@@ -30,6 +31,7 @@ registerFeature<JobMetadata>({
       title: `${instance.constructor.name}.${methodName}`,
       ...metadata.timers?.(connections),
       name: metadata.name,
+      isSchedulable: isSchedulable(instance, methodName),
       run: () => (instance as Record<string, () => Promise<unknown>>)[methodName]!(),
       open: () => metadata.open(connections),
     });
