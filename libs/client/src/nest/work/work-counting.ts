@@ -11,8 +11,8 @@ import { checkMicroservice, countMessages, onMicroservice } from './message-hand
 /** A package whose private explorer builds the workers or resolvers. */
 interface Library {
   readonly name: string;
-  /** A provider of this class shows that the application uses the package. */
-  readonly publicClass: string;
+  /** Providers of all these classes show that the application uses the package. */
+  readonly publicClasses: readonly string[];
   /** The members of the explorer. */
   readonly members: readonly string[];
   readonly consequence: string;
@@ -20,14 +20,14 @@ interface Library {
 
 const bullmq: Library = {
   name: '@nestjs/bullmq',
-  publicClass: 'WorkerHost',
+  publicClasses: ['BullModule', 'WorkerHost'],
   members: ['registerWorkers', 'handleProcessor'],
   consequence: jobsNotCounted,
 };
 
 const graphql: Library = {
   name: '@nestjs/graphql',
-  publicClass: 'GraphQLModule',
+  publicClasses: ['GraphQLModule'],
   members: ['filterResolvers', 'createContextCallback'],
   consequence: resolversNotCounted,
 };
@@ -84,12 +84,19 @@ export class WorkCounting {
   }
 
   /** It looks at the members of classes, because a bundler can rename a class, and an instance can be a proxy. */
-  private explorersOf<T extends object>({ name, publicClass, members, consequence }: Library): readonly T[] {
+  private explorersOf<T extends object>({
+    name,
+    publicClasses,
+    members,
+    consequence,
+  }: Library): readonly T[] {
     const providers = providersOf(this.modules);
     const explorers = providers.filter(
       ({ metatype }) => missingMembers(metatype?.prototype, ...members).length === 0,
     );
-    if (explorers.length === 0 && providers.some(({ metatype }) => isOrExtends(metatype, publicClass)))
+    const isProvided = (className: string): boolean =>
+      providers.some(({ metatype }) => isOrExtends(metatype, className));
+    if (explorers.length === 0 && publicClasses.every(isProvided))
       checkPrivateParts(name, members, consequence);
     return explorers
       .flatMap(({ instance }) => (instance as T | null | undefined) ?? [])
