@@ -17,9 +17,13 @@ export function requireSharedObject(ConfigService: ServiceClass): void {
 
 /** @throws InvalidArgumentError if the type of a live variable, or its value after a removal, cannot be found. */
 export function requireVariableParts(ConfigService: ServiceClass): void {
-  const service = new ConfigService({ [validatedKey]: { probe: true } });
+  const findsProbe = (shared: object): boolean => ownReader(new ConfigService(shared))('probe') === true;
+  const service = new ConfigService({});
   const missing = [
-    ...(ownReader(service)('probe') === true ? [] : [validatedKey]),
+    // A test's replacement of `get` finds neither.
+    ...(findsProbe({ probe: true }) && !findsProbe({ [validatedKey]: { probe: true } })
+      ? [validatedKey]
+      : []),
     // The first versions of the peer range have neither.
     ...('setEnvFilePaths' in service ? missingMembers(service, 'envFilePaths') : []),
   ];
