@@ -21,7 +21,6 @@ const parts: readonly (readonly [owner: string, name: string, result: Result])[]
   ['@nestjs/core', 'isTransient', 'fails the start'],
   ['@nestjs/core', 'isDependencyTreeStatic', 'fails the start'],
   ['@nestjs/core', 'getStaticTransientInstances', 'fails the start'],
-  ['@nestjs/core', 'settlementSignal', 'fails the start'],
   ['@nestjs/core', 'cloneStaticInstance', 'warns'],
   ['@nestjs/core', 'cloneTransientInstance', 'warns'],
   ['@nestjs/core', 'getCtorMetadata', 'warns'],
@@ -85,6 +84,17 @@ describe.concurrent('a new version of Nest', () => {
         .replaceAll(`this.${name}(`, `this.${name}Renamed(`)
         .replace(`async ${name}(`, `async ${name}() {} async ${name}Renamed(`);
     expect(await messagesAfter(bypass, result, signal)).toContain(name);
+  });
+
+  it('without settlementSignal, like Nest 10.0, causes no warning', async ({ signal }) => {
+    const rename = (source: string): string => source.replaceAll(/\bsettlementSignal\b/g, '$&Renamed');
+    expect(await messagesAfter(rename, 'warns', signal)).toBe('');
+  });
+
+  it('with neither settlementSignal nor donePromise fails the start', async ({ signal }) => {
+    const rename = (source: string): string =>
+      source.replaceAll(/\b(?:settlementSignal|donePromise)\b/g, '$&Renamed');
+    expect(await messagesAfter(rename, 'fails the start', signal)).toContain('settlementSignal');
   });
 
   it("that calls a factory without its provider fails the loader's start", async ({ signal }) => {

@@ -1,5 +1,5 @@
 import { type ClassProvider, type FactoryProvider, type Provider, type Type } from '@nestjs/common';
-import { ModulesContainer } from '@nestjs/core';
+import { ContextIdFactory, ModulesContainer } from '@nestjs/core';
 import { isConclaveError } from '../../base/errors.js';
 import { checkPrivateParts, missingMembers, requirePrivateParts } from '../../base/private-parts.js';
 import { Connections } from '../module/connections.js';
@@ -78,7 +78,7 @@ export function interceptServices(service: ConfigServiceLike, peer: NestConfig):
 /** Restores the methods of ConfigService, unless another application reads the store through them. */
 export function releaseServices(service: ConfigServiceLike): void {
   extension?.prototype.release(bridgeOf(service));
-  removeBridge(service);
+  closeBridge(service);
 }
 
 function isSharedObject(provider: Provider): provider is FactoryProvider<object> {
@@ -122,9 +122,13 @@ async function prepare(
 ): Promise<ConfigServiceLike> {
   const all = providersOf(modules);
   const pending = all.flatMap((wrapper) => loadOf(wrapper) ?? []);
-  if (!all.some(({ token }) => token === Connections))
-    (pending.length === 0 ? releaseServices : closeBridge)(service);
+  const hasConnections = all.some(({ token }) => token === Connections);
+  if (!hasConnections && pending.length === 0) {
+    releaseServices(service);
+    removeBridge(service);
+  }
   if (pending.length === 0) return service;
+  if (!hasConnections) closeBridge(service);
   interceptServices(service, peer);
   // Config classes fall back to the application's own values, so validation needs them.
   await created(
@@ -141,12 +145,20 @@ async function prepare(
 async function created(providers: readonly ProviderWrapper[]): Promise<void> {
   const loaders = providers.filter((wrapper) => loadOf(wrapper) !== undefined);
   const consequence = 'configCenterLoader() would load values that are not validated';
-  const canWait = loaders.every(({ settlementSignal }) => settlementSignal?.asPromise !== undefined);
+  const canWait = loaders.every((loader) => creationOf(loader) !== undefined);
   requirePrivateParts('@nestjs/core', canWait ? [] : ['settlementSignal'], consequence);
-  await Promise.all(providers.map(async ({ settlementSignal }) => settlementSignal?.asPromise()));
+  await Promise.all(providers.map(async (provider) => creationOf(provider)));
   // A loader that has recognized its provider returns no values.
   const areRecognized = loaders.every(({ instance }) => Object.keys(Object(instance) as object).length === 0);
   requirePrivateParts('@nestjs/core', areRecognized ? [] : ["a factory's provider as `this`"], consequence);
+}
+
+/** Nest 10.0 keeps the promise only next to the instance, which a static provider shares with every context. */
+function creationOf(provider: Partial<ProviderWrapper>): Promise<unknown> | undefined {
+  return (
+    provider.settlementSignal?.asPromise?.() ??
+    provider.getInstanceByContextId?.(ContextIdFactory.create()).donePromise
+  );
 }
 
 /** Lets `load` run in place of a factory, in applications that pass the factory itself to ConfigModule. */

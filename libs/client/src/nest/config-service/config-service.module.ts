@@ -89,8 +89,9 @@ function attach(
     if (hasLiveVariables(options)) requireVariableParts(peer.ConfigService);
   });
   connections.lifecycle.onStart(() => {
+    startupReads.endStartup(readsStore ? injectedObjects(modules, peer) : []);
+    // The bridge stays, because a lazy module can add a connection.
     if (!readsStore) return releaseServices(service);
-    startupReads.endStartup(injectedObjects(modules, peer));
     for (const { factory, name } of copiedVariables(modules, peer, (each) => values.variables.has(each)))
       values.variables.readers.addCopy(factory, name);
     for (const { instance } of providersOf(modules))

@@ -39,7 +39,7 @@ export function closeBridge(service: ConfigServiceLike): void {
   open = open.filter((each) => each.deref() !== bridges.get(keyOf(service)));
 }
 
-/** For an application whose services do not read the store. */
+/** For an application that does not use the SDK. */
 export function removeBridge(service: ConfigServiceLike): void {
   closeBridge(service);
   bridges.set(keyOf(service), undefined);

@@ -1,4 +1,5 @@
 import { ConfigModule, ConfigService } from '@nestjs/config';
+import { LazyModuleLoader } from '@nestjs/core';
 import { Test, type TestingModule } from '@nestjs/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { ConfigUnavailableError } from '../../base/errors.js';
@@ -90,4 +91,17 @@ it('subscribers of a class and of ConfigService read the same release from both'
   center.publish({ mail: { content: 'host: second' }, billing: { content: 'amount: 2' } });
   await center.clock.settle();
   expect(seen).toEqual(Array.from({ length: 3 }, () => [2, 2, 'second']));
+});
+
+it("ConfigService reads the namespaces of a lazy module's connection, although it read none before", async () => {
+  class LazyModule {}
+  const center = centerWithRelease();
+  const application = await start(center, { configService: false });
+  const options = connectedTo(center, { name: 'lazy', configService: { namespaces: ['mail'] } });
+  const lazy = { module: LazyModule, imports: [ConclaveModule.forRoot(options)] };
+  await withTime(
+    center,
+    application.get(LazyModuleLoader).load(() => lazy),
+  );
+  expect(application.get(ConfigService).get('host')).toBe('released');
 });
