@@ -104,7 +104,20 @@ it('moves a member, and protects a running voter that the quorum needs', async (
   await expectKeyOn(c);
 });
 
-it('lets --force update such a voter', async () => {
+it('warns a member whose URL was mistyped in an update while it was stopped', async () => {
+  const [unused] = await freePorts(1);
+  const mistyped = `http://127.0.0.1:${unused}`;
+  const operator = new Operator(leader.url);
+  await c.stop();
+  await operator.run(`member update ${c.name} --peer-urls=${mistyped}`);
+  const starting = c.start();
+  await expect.poll(() => c.output).toContain(`this member is registered at ${mistyped}`);
+  await operator.run(`member update ${c.name} --peer-urls=${c.peerUrl}`);
+  await starting;
+  await expectKeyOn(c);
+});
+
+it('lets --force update a voter that the quorum needs', async () => {
   await c.stop();
   const [unused] = await freePorts(1);
   await new Operator(leader.url).run(

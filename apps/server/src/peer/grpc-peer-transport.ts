@@ -21,6 +21,7 @@ import {
 } from '../engine/replica/peer-transport.js';
 import { decodeCondition } from './condition-codec.js';
 import { type Introduction, peerPaths } from './introduction.js';
+import { askMembers } from './member-list.js';
 import { type WireMessage } from './message-kinds.js';
 import { defaultLimits, idText, type PeerDependencies, type PeerLimits } from './peer-dependencies.js';
 import { PeerMetrics } from './peer-metrics.js';
@@ -213,6 +214,16 @@ export class GrpcPeerTransport implements PeerTransport, PeerReceiver {
         : [],
     );
     return processIds.length > 0 && !processIds.some((processId) => this.isClone(member, processId));
+  }
+
+  async requestOwnUrls(timeoutMs: number): Promise<readonly string[] | undefined> {
+    const { context } = this;
+    const urls = [...this.peers.values()].flatMap((peer) => peer.urls);
+    const views = await Promise.all(
+      urls.map((url) => askMembers(context, url, timeoutMs).catch(() => undefined)),
+    );
+    const view = views.find((each) => each?.clusterId === context.clusterId);
+    return view?.members.find(({ ID }) => ID === context.memberId)?.peerURLs;
   }
 
   private isClone(member: MemberId, processId: bigint | undefined): boolean {

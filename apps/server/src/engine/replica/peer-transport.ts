@@ -88,6 +88,8 @@ export interface PeerTransport {
    * not be registered.
    */
   respondsAt?(member: MemberId, urls: readonly string[], timeoutMs: number): Promise<boolean>;
+  /** Resolves with the peer URLs that another member has for this one, or undefined if none responds in time. */
+  requestOwnUrls?(timeoutMs: number): Promise<readonly string[] | undefined>;
   /** Returns this member's response to a request for its condition. The engine sets it. */
   condition?: (() => MemberCondition) | undefined;
   /** Called with each message that arrived. Cluster and addressee were checked. The replica sets it. */

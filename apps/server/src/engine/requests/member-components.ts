@@ -77,7 +77,7 @@ export interface MemberComponents {
    */
   readonly askForClients: (member: bigint, request: Uint8Array, timeoutMs: number) => Promise<Uint8Array>;
   /** Checks whether other members respond. */
-  readonly peers: Pick<PeerTransport, 'requestCondition' | 'respondsAt'>;
+  readonly peers: Pick<PeerTransport, 'requestCondition' | 'respondsAt' | 'requestOwnUrls'>;
   readonly passwords: Passwords;
   /** Undefined when the tokens of this member are simple ones. */
   readonly jsonWebTokens: JsonWebTokens | undefined;

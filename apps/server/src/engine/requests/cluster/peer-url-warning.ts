@@ -2,6 +2,7 @@ import { type MemberComponents } from '../member-components.js';
 import { isSameUrls } from './peer-urls.js';
 
 const checkEveryMs = 3_000;
+const responseTimeoutMs = 2_000;
 
 /**
  * Logs that the cluster calls this member at other peer URLs than those in its settings. A difference must be seen
@@ -9,6 +10,8 @@ const checkEveryMs = 3_000;
  */
 export class PeerUrlWarning {
   private dueAt = 0;
+  /** The URLs that another member has reported for this one, while this one has no leader. */
+  private reported: readonly string[] | undefined;
   /** The registered URLs at the last check, if they differed. */
   private differing: { readonly urls: string; isLogged: boolean } | undefined;
 
@@ -18,11 +21,11 @@ export class PeerUrlWarning {
   ) {}
 
   tick(): void {
-    const { clock, machine, identity } = this.parts;
+    const { clock } = this.parts;
     const now = clock.now();
     if (now < this.dueAt) return;
     this.dueAt = now + checkEveryMs;
-    const registered = machine.cluster.member(identity.memberId)?.peerURLs;
+    const registered = this.registeredUrls();
     if (registered === undefined || isSameUrls(registered, this.options.peerUrls)) {
       this.differing = undefined;
       return;
@@ -34,6 +37,14 @@ export class PeerUrlWarning {
       this.differing.isLogged = true;
       this.warn(urls);
     }
+  }
+
+  /** A member that no leader can reach never learns of an update, so it requests the others' list for the next check. */
+  private registeredUrls(): readonly string[] | undefined {
+    const { machine, identity, replica, peers } = this.parts;
+    if (replica.leader !== 0n) this.reported = undefined;
+    else void peers.requestOwnUrls?.(responseTimeoutMs).then((urls) => (this.reported = urls));
+    return this.reported ?? machine.cluster.member(identity.memberId)?.peerURLs;
   }
 
   private warn(registered: string): void {

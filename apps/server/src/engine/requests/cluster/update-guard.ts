@@ -66,7 +66,7 @@ function quorumNeeds({ ID, peerURLs }: etcdserverpb.MemberUpdateRequest): Protoc
   return ProtocolError.unnamed(
     GrpcStatus.FailedPrecondition,
     `conclave: the quorum needs member ${ID.toString(16)}, which does not respond at ` +
-      `${peerURLs.join(',')} (a clone does not count); nothing was changed; check the member's name, ` +
+      `${peerURLs.join(',')} (a clone does not count); nothing was changed; check the member and the URL, ` +
       'start the other voters first, or pass --force to stop all writes until it runs at that URL',
   );
 }
