@@ -63,6 +63,10 @@ describe('generated interruptions', () => {
     }
   });
 
+  it('show no namespace over an outdated base when a denial follows a reconnection', async () => {
+    expect(await violationsOf(sdk, startSimulatedSite, generateScenario(71_467))).toEqual([]);
+  });
+
   it.each(plantedBugs)('show %s', async (_, signature, plant) => {
     const planted: Sdk = {
       ...sdk,

@@ -230,6 +230,7 @@ export class NamespaceWatches {
   }
 
   private onFailed(tracked: NamespaceWatch, error: ConclaveError): void {
+    if (tracked.failure === undefined && tracked.live !== undefined) this.rereadHeldRelatives(tracked);
     tracked.failure = error;
     this.noteCached(tracked);
     tracked.interruption = undefined;
@@ -248,6 +249,20 @@ export class NamespaceWatches {
     if (tracked.retry === undefined) return;
     tracked.retry.cancel();
     tracked.retry = undefined;
+    this.restart(tracked);
+  }
+
+  /**
+   * Keeps a held state from being shown next to the outdated one of a namespace that has failed. One denial often covers
+   * several related namespaces, so the state returns only if its own namespace can still be read.
+   */
+  private rereadHeldRelatives(failed: NamespaceWatch): void {
+    for (const other of this.relativesOf([failed.name]))
+      if (other !== failed && this.gate.discard(other.name)) this.restart(other);
+  }
+
+  private restart(tracked: NamespaceWatch): void {
+    tracked.feed?.close();
     // It may have missed releases, so it counts as interrupted until its next state is shown.
     if (tracked.live !== undefined) tracked.interruption = { until: 1n };
     this.watch(tracked);

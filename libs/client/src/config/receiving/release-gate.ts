@@ -91,6 +91,15 @@ export class ReleaseGate {
     if (this.lines.delete(name)) this.settle();
   }
 
+  /** Drops the held states of a namespace that will be read again. False if it has none. */
+  discard(name: string): boolean {
+    const line = this.lines.get(name);
+    if (line === undefined || line.queue.length === 0) return false;
+    line.queue = [];
+    line.position = line.shown;
+    return true;
+  }
+
   hasShown(name: string, revision: bigint): boolean {
     return (this.lines.get(name)?.shown ?? 0n) >= revision;
   }
