@@ -19,7 +19,7 @@ function starvation(leaseId: LeaseId, ttlMs: number, delayMs: number): ClientWar
   const remedy = 'split long computations, move them to a worker thread, or use a longer ttl';
   return {
     code: 'keepalive-starved',
-    message: `${late} (ttl ${ttlMs} ms): the event loop was blocked; ${remedy}`,
+    message: `${late} (ttl ${ttlMs} ms): the event loop was blocked, or the process was paused; ${remedy}`,
     leaseId,
     delayMs,
   };

@@ -54,7 +54,7 @@ export class NamespaceWatch {
   /** Set while the process keeps a release that the store lacks. */
   get keptNotice(): string | undefined {
     if (this.live?.isKept !== true) return undefined;
-    return `the store was replaced and has no release of ${this.name}; this process keeps its values, but a new one would start without them; restore a backup, or release the configuration again`;
+    return `the store was replaced and has no release of ${this.name}; this process keeps its values, but a new one would start without them; restore a backup, or release the configuration again, with the same bases`;
   }
 
   /** The store's rows, if they may be cached. */
