@@ -6,7 +6,12 @@ import { type Clock, type Timer } from '../../base/runtime.js';
 import { type BatchCause } from '../../watch/revision-batch.js';
 import { type Watches } from '../../watch/watches.js';
 import { evaluateClass, evaluateEffective, type ValueFallbacks } from './class-values.js';
-import { type ConfigClassDefinition, type ConfigClassRef, definitionOf } from '../model/config-class.js';
+import {
+  type ConfigClassDefinition,
+  type ConfigClassRef,
+  type ConfigValidation,
+  definitionOf,
+} from '../model/config-class.js';
 import { type ApplicationPhase } from '../../base/application-phase.js';
 import { type ConfigSettings, namespaceName } from '../model/config-options.js';
 import { type RequestedNamespace } from '../admitting/admission-state.js';
@@ -19,7 +24,7 @@ import { type ConfigFreshness, type DocumentView } from '../model/document-view.
 import { type KnownSecrets } from '../model/known-secrets.js';
 import { PlainClassSource } from './plain-class-source.js';
 import { type Consumers } from './consumers.js';
-import { startValue } from './start-value.js';
+import { sharedFallback, startValue } from './start-value.js';
 import { type StartupValues } from './startup-values.js';
 
 export interface ClassDependencies {
@@ -181,6 +186,8 @@ export class ClassRefs {
     const { secrets, startup, freshness } = this.context;
     const { admission, settings } = reader;
     const { name } = namespace;
+    const shared = this.isServing ? undefined : sharedFallback(definition, reader, namespace);
+    if (shared !== undefined) admission.returnToCache(name, shared, true);
     const { value, view, reason } = startValue(
       definition,
       reader,
@@ -199,16 +206,24 @@ export class ClassRefs {
       const hasReturned = !this.isServing && admission.returnToCache(name, view, true);
       if (!hasReturned && isFirstReader) admission.returnToCache(name, view, false);
     }
-    const removePaths = startup.addClass(name, definition);
-    startup.received(name, view);
     const source: RefSource = {
       freshness: () => freshness(reader.freshness(name)),
       effective: (released, isFirst) => startup.effective(name, released, isFirst),
     };
-    const effective = source.effective(view);
-    const first = effective === view ? { value } : evaluateEffective(definition, view, effective, settings);
+    const withStartupValuesOf = (startupView: DocumentView): ConfigValidation<C> => {
+      const removePaths = startup.addClass(name, definition);
+      startup.received(name, startupView);
+      const effective = source.effective(view);
+      const result =
+        effective === view ? { value } : evaluateEffective(definition, view, effective, settings);
+      if ('violations' in result) removePaths();
+      return result;
+    };
+    // Restart-only values apply to every reader, so the other readers keep theirs unless the class rejects them.
+    const { accepted = view } = namespace;
+    const preferred = withStartupValuesOf(accepted);
+    const first = 'violations' in preferred && accepted !== view ? withStartupValuesOf(view) : preferred;
     if ('violations' in first) {
-      removePaths();
       admission.noteStart(name, definition, first.violations.join('; '));
       throw new ConfigInvalidError(view.namespace, view.revision, first.violations);
     }

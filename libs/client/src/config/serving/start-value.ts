@@ -3,6 +3,7 @@ import { evaluateClass } from './class-values.js';
 import { type ConfigClassDefinition } from '../model/config-class.js';
 import { shownName } from '../model/config-options.js';
 import { type ConfigReader } from '../admitting/config-reader.js';
+import { wrapperCanReturn } from '../admitting/wrapper-check.js';
 import { type DocumentView } from '../model/document-view.js';
 import { type TrackedNamespace } from '../receiving/tracked-namespace.js';
 import { newlyUnconverted, unconvertedIn } from '../values/unconverted-text.js';
@@ -64,6 +65,24 @@ export function startValue<C extends object>(
   const hint = view.exists ? [] : [`nothing is released for ${name} in '${reader.settings.env}'`];
   reader.admission.noteStart(name, definition, reason);
   throw new ConfigInvalidError(shown, view.revision, [...result.violations, ...hint]);
+}
+
+/**
+ * An earlier view for all readers, if the others reject the newest view and a new class rejects theirs. Without it, the
+ * class would run the newest view alone.
+ */
+export function sharedFallback<C extends object>(
+  definition: ConfigClassDefinition<C>,
+  reader: ConfigReader,
+  namespace: RequestedNamespace,
+): DocumentView | undefined {
+  const { name, accepted, view } = namespace;
+  if (accepted === view || definition.onInvalid === 'fail' || wrapperCanReturn(reader, namespace))
+    return undefined;
+  const accepts = (candidate: DocumentView | undefined): boolean =>
+    candidate !== undefined && 'value' in evaluateClass(definition, candidate, reader.settings);
+  if (accepts(accepted) || !accepts(view)) return undefined;
+  return [reader.startupView(name), reader.cachedView(name)].find(accepts);
 }
 
 function unavailable(shown: string, reader: ConfigReader, tracked: TrackedNamespace): ConfigUnavailableError {

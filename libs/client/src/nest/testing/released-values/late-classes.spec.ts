@@ -66,6 +66,25 @@ describe('a class that rejects a release at its start', () => {
       register('y'),
     ));
 
+  it('returns all classes to the cache instead of running alone what the others reject', () =>
+    check(
+      { ...plain, classes: { x: 'a', y: 'a' } },
+      start(['y']),
+      start(['x']),
+      release({ a: { id: 11, y: -11 } }),
+      release({ a: { id: 12, x: -12 } }),
+      register('y'),
+    ));
+
+  it('does not roll back a restart-only value that a serving process has', () =>
+    check(
+      { ...plain, classes: { x: 'a', y: 'b' }, restartOnly: 'property' },
+      start(['x'], 'auto'),
+      release({ a: { id: 11, x: -11 } }),
+      { kind: 'start', host: 'nest', up: 'auto', cache: 'kept', classes: ['y'] },
+      register('x'),
+    ));
+
   it('does not hold back a namespace whose cache has only that release', () =>
     check(
       { ...plain, classes: { x: 'b', y: 'a' } },
