@@ -57,8 +57,44 @@ jobs:
     needs: pack
     uses: ./.github/workflows/ci.yml
 
+  # Each architecture has a runner of its own, so that the check runs the image's native libraries without emulation.
+  image:
+    needs: pack
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 30
+    strategy:
+      matrix:
+        include:
+          - { architecture: amd64, runner: ubuntu-24.04 }
+          - { architecture: arm64, runner: ubuntu-24.04-arm }
+    env:
+      ARCHITECTURE: ${{ matrix.architecture }}
+      TAG: ${{ needs.pack.outputs.image }}:${{ needs.pack.outputs.version }}-${{ matrix.architecture }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@v5
+        with:
+          name: packages
+          path: dist/publish
+      - name: Build the image
+        run: docker build -f docker/Dockerfile -t "$TAG" --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" .
+      - name: Check that the image serves, and matches the SBOM
+        run: |
+          docker run --detach --name member "$TAG"
+          timeout 60 sh -c 'until docker exec member conclave endpoint health; do sleep 1; done'
+          docker exec member cat lib/node_modules/@conclave/server/sbom.cdx.json | diff - dist/publish/server/sbom.cdx.json
+          docker stop member
+      - run: docker save --output "image-$ARCHITECTURE.tar" "$TAG"
+      - uses: actions/upload-artifact@v4
+        with:
+          name: image-${{ matrix.architecture }}
+          if-no-files-found: error
+          path: image-*.tar
+
   image-and-chart:
-    needs: [pack, test]
+    needs: [pack, test, image]
     runs-on: ubuntu-latest
     timeout-minutes: 30
     permissions:
@@ -75,16 +111,9 @@ jobs:
           persist-credentials: false
       - uses: actions/download-artifact@v5
         with:
-          name: packages
+          pattern: '{packages,image-*}'
+          merge-multiple: true
           path: dist/publish
-      - name: Build the image
-        run: docker build -f docker/Dockerfile -t "$IMAGE:$VERSION" --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" .
-      - name: Check that the image serves, and matches the SBOM
-        run: |
-          docker run --detach --name member "$IMAGE:$VERSION"
-          timeout 60 sh -c 'until docker exec member conclave endpoint health; do sleep 1; done'
-          docker exec member cat lib/node_modules/@conclave/server/sbom.cdx.json | diff - dist/publish/server/sbom.cdx.json
-          docker stop member
       - name: Package the chart with this image as its default
         run: |
           sed -i "s|^  repository: ''$|  repository: $IMAGE|" docker/helm/conclave/values.yaml
@@ -97,10 +126,15 @@ jobs:
         run: |
           docker login "$REGISTRY" --username "$GITHUB_ACTOR" --password-stdin <<< "$TOKEN"
           helm registry login "$REGISTRY" --username "$GITHUB_ACTOR" --password-stdin <<< "$TOKEN"
-          docker push "$IMAGE:$VERSION" | tee image.log
+          for architecture in amd64 arm64; do
+            docker load --input "dist/publish/image-$architecture.tar"
+            docker push "$IMAGE:$VERSION-$architecture"
+          done
+          docker buildx imagetools create --tag "$IMAGE:$VERSION" "$IMAGE:$VERSION-amd64" "$IMAGE:$VERSION-arm64"
+          docker buildx imagetools inspect "$IMAGE:$VERSION" | tee image.log
           helm push "dist/publish/conclave-$VERSION.tgz" "oci://$IMAGE/charts" 2>&1 | tee chart.log
           for name in image chart; do
-            digest=$(grep -ioP 'digest: \Ksha256:\w+' "$name.log")
+            digest=$(grep -ioP --max-count=1 'digest: +\Ksha256:\w+' "$name.log")
             echo "$name=$digest" >> "$GITHUB_OUTPUT"
           done
       - uses: actions/attest-build-provenance@v3
@@ -138,10 +172,7 @@ jobs:
       - uses: actions/download-artifact@v5
         with:
           name: packages
-      - run: |
-          registry=$(npm config get registry)
-          npm config set "${registry#https:}:_authToken=$NODE_AUTH_TOKEN"
-          npm publish --provenance --access=public "$TARBALL"
+      # npm exchanges this job's identity token for a short-lived one, because each package trusts this workflow.
+      - run: npm publish --provenance --access=public "$TARBALL"
         env:
           TARBALL: ./conclave-${{ matrix.package }}-${{ needs.pack.outputs.version }}.tgz
-          NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
