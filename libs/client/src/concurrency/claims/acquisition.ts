@@ -11,7 +11,7 @@ import { type ClaimKeys, claimKeys } from './claim-keys.js';
 import { type ConcurrencyContext } from './context.js';
 import { type ReleaseOnExit } from './exit-claims.js';
 import { holdsAlready } from './held-chain.js';
-import { isHeldLocally, isUnanswered, placeAfterOccupant } from './local-holders.js';
+import { isHeldLocally, isUnanswered, localQueuesOf, placeAfterOccupant } from './local-holders.js';
 import { type QueueTicket, type Turn } from './local-queue.js';
 import { withGrant } from './permission-error.js';
 import { shortQueueMax } from './queue-watch.js';
@@ -105,7 +105,7 @@ export function acquirer<T>(
       const { wait = 'forever', signal, onQueued } = options;
       const waitMs = wait === 'forever' ? undefined : durationMs(wait, 'wait');
       if (waitMs === 0) return acquireNow(context, target, options).then(own);
-      refuseDeadlock(context, target, undefined);
+      refuseDeadlock(context, target, target.session?.lease.clusterId);
       const mayEndAlone = waitMs !== undefined || onQueued !== undefined;
       const stop = mayEndAlone
         ? new AcquisitionStop(context, signal)
@@ -146,7 +146,7 @@ function enter(
   stop: AcquisitionStop,
   onQueued: OnQueued,
 ): Promise<Turn<AcquisitionStop>> {
-  return context.queues.enter(target.localQueue, stop, onQueued, target.places);
+  return localQueuesOf(context, target).enter(target.localQueue, stop, onQueued, target.places);
 }
 
 async function takeTurn(
@@ -184,6 +184,14 @@ function refuseDeadlock(context: ConcurrencyContext, target: Target, clusterId: 
   );
 }
 
+/** True when a response of the store has ended the session, as opposed to an outage. */
+function isEndedByStore(error: unknown): boolean {
+  return (
+    error instanceof LeaseExpiredError &&
+    ['lease-expired-server', 'revoked', 'store-replaced'].includes(error.lossReason)
+  );
+}
+
 /** All names of a claim have the same last key segment. */
 function keysOf(target: Target, session: LiveSession): ClaimKeys {
   const { location, further, prefix, blockers, cession, limit } = target;
@@ -212,11 +220,11 @@ class Acquisition {
     // waiting.
     const forget = this.context.outage.whenAway(() => this.stop.abort(this.context.outage.error()));
     try {
-      const place =
-        this.context.queues.tryEnter(this.target.localQueue, this.target.places) ??
-        (await placeAfterOccupant(this.context, this.target, this.stop));
-      if (place === undefined) return null;
-      return await this.contend(place, (claim) => claim.enqueueIfFree(this.stop));
+      return await this.claimIfFree().catch((error: unknown) => {
+        // An idle session learns of its end only at its next renewal, so this attempt can be the first to notice it.
+        if (this.canBeginAgain(error) && isEndedByStore(error)) return this.claimIfFree();
+        throw error;
+      });
     } catch (error) {
       const isOutage = isUnanswered(error) || this.canBeginAgain(error);
       if (isOutage && isHeldLocally(this.context, this.target)) return null;
@@ -225,6 +233,14 @@ class Acquisition {
       this.stop.leave();
       forget();
     }
+  }
+
+  private async claimIfFree(): Promise<Acquired | null> {
+    const { context, target, stop } = this;
+    const place =
+      localQueuesOf(context, target).tryEnter(target.localQueue, target.places) ??
+      (await placeAfterOccupant(context, target, stop));
+    return place === undefined ? null : this.contend(place, (claim) => claim.enqueueIfFree(stop));
   }
 
   async contendUntilOwner(place: QueueTicket, onQueued: OnQueued): Promise<Acquired> {

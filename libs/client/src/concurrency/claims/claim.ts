@@ -318,10 +318,10 @@ export class Claim {
   }
 
   /**
-   * Runs a transaction that may safely be sent again, until it is answered. `stop` ends the wait, but not the
+   * Runs a request that may safely be sent again, until it is answered. `stop` ends the wait, but not the
    * request itself: a withdrawal must come after it.
    */
-  private async repeat(stop: StopSignal, puts: boolean, run: () => Promise<TxnResult>): Promise<TxnResult> {
+  private async repeat<T>(stop: StopSignal, puts: boolean, run: () => Promise<T>): Promise<T> {
     const backoff = this.context.newBackoff();
     for (;;) {
       throwIfCancelled(stop);
@@ -345,7 +345,7 @@ export class Claim {
   }
 
   /** Counts the put if its outcome stays unknown. Settles with the attempt and never rejects. */
-  private accountFor(attempt: Promise<TxnResult>): Promise<void> {
+  private accountFor(attempt: Promise<unknown>): Promise<void> {
     return attempt.then(
       () => undefined,
       (error: unknown) => {
@@ -368,7 +368,9 @@ export class Claim {
         revision: revision > since ? revision : since,
       };
     };
-    const queues = await abortable(Promise.all(this.keys.map(({ blockers }) => read(blockers))), stop);
+    const queues = await this.repeat(stop, false, () =>
+      Promise.all(this.keys.map(({ blockers }) => read(blockers))),
+    );
     return queues.reduce((a, b) => (b.keys.length > a.keys.length ? b : a));
   }
 
@@ -379,7 +381,7 @@ export class Claim {
       const favoured = /^[0-9]+$/.test(text) ? BigInt(text) : 0n;
       if (favoured <= this.created) continue;
       const that = { prefix: true, keysOnly: true, minCreateRevision: favoured, maxCreateRevision: favoured };
-      const { entries } = await abortable(this.context.kv.range(prefix, that), stop);
+      const { entries } = await this.repeat(stop, false, () => this.context.kv.range(prefix, that));
       if (entries.length > 0) throw new StandBack();
     }
   }

@@ -4,6 +4,8 @@ import { LeaseExpiredError } from '../../base/errors.js';
 import { type Holder, type Release } from '../../base/process-hold.js';
 import { type LeaseState } from '../../lease/lease.js';
 import { type LiveLease } from '../../lease/live-lease.js';
+import { type AcquisitionStop } from './acquisition-stop.js';
+import { LocalQueues } from './local-queue.js';
 import { SessionWork } from './session-work.js';
 import { type Session } from './session.js';
 
@@ -13,6 +15,8 @@ import { type Session } from './session.js';
  */
 export class LiveSession implements Session {
   readonly work = new SessionWork();
+  /** For the callers that pass this session. They share its keys, whichever client they use. */
+  readonly queues = new LocalQueues<AcquisitionStop>();
   private uses = 0;
   private isRetired = false;
   private release: Release | undefined;

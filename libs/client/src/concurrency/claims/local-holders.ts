@@ -1,9 +1,11 @@
 import { abortable, settledWithin } from '../../base/cancellation.js';
 import { type ConclaveError, isConclaveError, UnavailableError } from '../../base/errors.js';
 import { type Stop } from '../../base/stop.js';
+import { type AcquisitionStop } from './acquisition-stop.js';
 import { type ConcurrencyContext } from './context.js';
 import { HeldClaim } from './held-claim.js';
-import { type QueueTicket } from './local-queue.js';
+import { type LiveSession } from './live-session.js';
+import { type LocalQueues, type QueueTicket } from './local-queue.js';
 
 /** The members of an acquisition's target that identify its queues. */
 interface Target {
@@ -14,6 +16,15 @@ interface Target {
   readonly limit?: number;
   readonly localQueue: string;
   readonly places: number;
+  readonly session: LiveSession | undefined;
+}
+
+/** The queues belong to the owner of the lease, because the lease names the keys. */
+export function localQueuesOf(
+  { queues }: ConcurrencyContext,
+  { session }: Target,
+): LocalQueues<AcquisitionStop> {
+  return session?.queues ?? queues;
 }
 
 /** True when the store has not responded, or the outcome is unknown. */
@@ -41,10 +52,13 @@ export function isHeldLocally(
  * @returns a place if the occupant was only leaving, or undefined for a busy lock.
  */
 export async function placeAfterOccupant(
-  { queues, kv, clock }: ConcurrencyContext,
-  { localQueue, places, prefix, what }: Target,
+  context: ConcurrencyContext,
+  target: Target,
   stop: Stop,
 ): Promise<QueueTicket | undefined> {
+  const { kv, clock } = context;
+  const { localQueue, places, prefix, what } = target;
+  const queues = localQueuesOf(context, target);
   const occupant = queues.newest(localQueue);
   if (occupant === undefined || occupant.claim?.isOwner === true) return undefined;
   const withdrawal = occupant.claim?.withdrawal;

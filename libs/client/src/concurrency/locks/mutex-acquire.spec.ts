@@ -2,6 +2,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { LockTimeoutError, MaybeAppliedError } from '../../base/errors.js';
 import { FakeWorld } from '../../testing/fake-client.js';
 import { outcomeOf } from '../../testing/outcome.js';
+import { type AcquireOptions } from '../claims/acquisition.js';
 
 describe('mutex: acquire and release', () => {
   const lockPut = (request: unknown): boolean =>
@@ -183,6 +184,43 @@ describe('mutex: acquire and release', () => {
     await second.value?.release();
     await world.clock.settle();
     expect(third.value?.isHeld()).toBe(true);
+  });
+
+  it('P14 queues the callers of all clients that use one session', async () => {
+    const world = new FakeWorld();
+    const session = await world.client().locks.session();
+    const [one, other] = [world.client(), world.client()].map(({ locks }) => locks.mutex('m', { session }));
+    const first = await one!.acquire();
+    const second = outcomeOf(other!.acquire());
+    await world.clock.settle();
+    expect([second.settled, await other!.tryAcquire()]).toEqual([false, null]);
+    await expect(first.runWithin(() => other!.acquire())).rejects.toMatchObject({ code: 'deadlock' });
+    await first.release();
+    await world.clock.settle();
+    expect(second.value?.token).toBeGreaterThan(first.token);
+  });
+
+  it('grants a free lock without a wait after the store has revoked the idle session', async () => {
+    const world = new FakeWorld();
+    const mutex = world.client().locks.mutex('m');
+    const leaseId = await mutex.run((handle) => Promise.resolve(handle.leaseId));
+    await world.clock.settle();
+    world.store.expireLease(leaseId);
+    expect((await mutex.tryAcquire())?.isHeld()).toBe(true);
+  });
+
+  it('keeps the place of a waiter when the read for onQueued fails', async () => {
+    const world = new FakeWorld();
+    const holder = await world.client().locks.mutex('m').acquire();
+    const acquire = (options: AcquireOptions) => outcomeOf(world.client().locks.mutex('m').acquire(options));
+    world.store.refuse('range');
+    const early = acquire({ onQueued: () => undefined });
+    await world.clock.settle();
+    const late = acquire({});
+    await world.clock.advance(1_000);
+    await holder.release();
+    await world.clock.settle();
+    expect([early.settled, late.settled]).toEqual([true, false]);
   });
 
   it('P15 an abort while waiting rejects with an AbortError and takes the key away', async () => {
