@@ -89,6 +89,16 @@ describe('lease', () => {
     expect(lease.remainingMs()).toBe(8_000);
   });
 
+  it('can be revoked by a subscriber when a renewal is overdue', async () => {
+    const world = new FakeWorld();
+    const lease = await world.client().leases.grant({ ttl: '9s', margin: '1s' });
+    lease.state$.subscribe(({ kind }) => kind === 'suspect' && void lease.revoke());
+    await world.clock.advance(3_000);
+    world.store.holdKeepAlives();
+    await world.clock.advance(6_000);
+    expect([lease.lossReason, world.store.liveLeases]).toEqual(['closed', []]);
+  });
+
   it('P28 stays alive behind a proxy that answers each request later than the next is due', async () => {
     const world = new FakeWorld();
     const lease = await world.client().leases.grant({ ttl: '9s', margin: '1s' });

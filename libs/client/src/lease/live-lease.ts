@@ -90,6 +90,10 @@ export class LiveLease implements Lease {
     return this.term.grantedMs;
   }
 
+  get marginMs(): number {
+    return this.term.marginMs;
+  }
+
   remainingMs(): number {
     return this.isAlive() ? this.term.remainingMs() : 0;
   }
@@ -193,11 +197,12 @@ export class LiveLease implements Lease {
     if (lateMs > this.term.grantedMs / 6 && !isCovered) this.events.starved(lateMs);
     if (!this.isAlive()) return;
     if (this.current?.sent !== undefined) {
-      this.suspect();
       this.overdue?.requests.cancel('stalled');
       this.overdue = this.current;
       this.overdue.requests.doubt?.();
       this.current = undefined;
+      this.suspect();
+      if (this.loss !== undefined) return;
     }
     this.isRenewalWanted = false;
     this.current ??= this.open();
@@ -238,8 +243,8 @@ export class LiveLease implements Lease {
     if (renewals !== this.current) return;
     this.current = undefined;
     if (!this.isAlive()) return;
-    this.suspect();
     this.wake(Math.min(retryMs, this.term.grantedMs / 6));
+    this.suspect();
   }
 
   private endOverdue(): void {
@@ -247,6 +252,7 @@ export class LiveLease implements Lease {
     this.overdue = undefined;
   }
 
+  /** A subscriber can end the lease during this call. */
   private suspect(): void {
     this.states.next({ kind: 'suspect', deadline: this.term.deadline() });
   }
