@@ -59,7 +59,7 @@ export class CoordinationLog {
     return session;
   }
 
-  /** A rollout's last step includes the leaders. @param ended aborts at the end of the leadership. */
+  /** A rollout's last step includes the leaders. @param ended aborts at a resignation or a loss. */
   leads(ended: AbortSignal): void {
     if (this.scopes.settings.app === undefined || ended.aborted) return;
     const change = (by: number): void => {

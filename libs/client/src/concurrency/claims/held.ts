@@ -63,7 +63,8 @@ export interface Held extends AsyncDisposable {
   /**
    * Commits a transaction only if this is still held. The store checks that atomically, in the same transaction.
    *
-   * @throws FencedOffError (rejects) when it is no longer held. Nothing was changed.
+   * @throws (rejects) the errors of {@link assertHeld} when this process already knows that it is no longer held, and
+   * FencedOffError when the store finds that. In both cases, nothing was changed.
    */
   guardTxn(build: (txn: TxnBuilder) => TxnBuilder, options?: CallOptions): Promise<TxnResult>;
   /**

@@ -109,6 +109,25 @@ describe("a leader's drain", () => {
     },
   );
 
+  it('keeps a resign() from a timer waiting for the transfer once the function has ended', async () => {
+    let keysAtResignation: readonly string[] | undefined;
+    const work: Work = async (own, sleep) => {
+      own.waitUntil(sleep(3_000));
+      void sleep(1_000).then(async () => {
+        await own.resign();
+        keysAtResignation = world.store.keys();
+      });
+      await sleep(2_000);
+    };
+    const { world, clock, leadership } = await leading(work);
+    const applyDeletion = world.store.delayRequest('txn');
+    await clock.advance(3_000);
+    applyDeletion();
+    await clock.settle();
+    expect(keysAtResignation).toHaveLength(2);
+    expect(keysAtResignation).not.toContain(leadership.key);
+  });
+
   it('transfers to the candidate that the function names during close()', async () => {
     const { clock, client, second, third } = await leading(async (own, sleep) => {
       await sleep(1_000);

@@ -45,7 +45,7 @@ export interface CampaignOptions extends AcquireOptions {
 export interface ResumeOptions {
   readonly margin?: Duration;
   readonly signal?: AbortSignal;
-  /** The time limit for taking over the lease, in milliseconds. Default: the client's request timeout. */
+  /** The time limit for taking over the lease, in milliseconds. Default: 5 s. */
   readonly timeoutMs?: number;
 }
 
@@ -155,7 +155,7 @@ export class Election {
     fn: (leadership: Leadership) => Promise<void>,
     options: RunAsLeaderOptions = {},
   ): Promise<void> {
-    const task = new LeaderTask(this, this.context, fn, options, this.target.marginMs);
+    const task = new LeaderTask(this, this.context, fn, options);
     return heldUntil(this.context.host, () => task.run());
   }
 
@@ -202,7 +202,7 @@ export class Election {
 
   private begun(claim: Claim, done: () => void): Leadership {
     const leadership = new LiveLeadership(this.context, claim, this.kind, done).begin();
-    this.context.log.leads(leadership.signal);
+    this.context.log.leads(leadership.stopping);
     const holding = { kind: 'leadership', name: this.name } as const;
     observeHeld(this.context.host.telemetry, leadership, holding, false);
     return leadership;

@@ -104,6 +104,23 @@ describe('runAsLeader', () => {
     expect(result.error).toBeInstanceOf(LeadershipLostError);
   });
 
+  it.each([
+    ['5s', 500],
+    ['60s', 6_000],
+  ] as const)('exits after the margin of its own session with a TTL of %s', async (ttl, marginMs) => {
+    const world = new FakeWorld();
+    const work = new Work();
+    const client = world.client();
+    const session = await client.locks.session({ ttl });
+    outcomeOf(client.elections.election('e', { session }).runAsLeader(work.fn, { onLost: 'exit' }));
+    await world.clock.settle();
+    world.store.deleteKey(work.leadership?.key ?? '');
+    await world.clock.advance(marginMs - 1);
+    expect(world.exits).toEqual([]);
+    await world.clock.advance(1);
+    expect(world.exits).toEqual([1]);
+  });
+
   it('does not end the process when the function stops in time', async () => {
     const world = new FakeWorld();
     const work = new Work();

@@ -59,7 +59,6 @@ export class LeaderTask implements Candidate {
     private readonly context: ConcurrencyContext,
     private readonly fn: (leadership: Leadership) => Promise<void>,
     private readonly options: RunAsLeaderOptions,
-    private readonly marginMs: number,
   ) {
     this.settings = campaignSettings(options);
   }
@@ -91,7 +90,7 @@ export class LeaderTask implements Candidate {
   }
 
   private async conclude(
-    leadership: Leadership,
+    leadership: LiveLeadership,
     finished: Promise<Outcome>,
     resigned: Promise<void>,
     end: TermEnd,
@@ -105,10 +104,10 @@ export class LeaderTask implements Candidate {
     }
     if (loss instanceof LeadershipLostError && outcome?.kind !== 'completed') {
       const message = `the leadership is lost (${loss.lossReason}) while its function ran`;
-      return this.followOnLost(new LeadershipLostError(message, loss.lossReason), finished);
+      return this.followOnLost(leadership, new LeadershipLostError(message, loss.lossReason), finished);
     }
     await resigned;
-    if (outcome?.kind === 'lost') return this.followOnLost(outcome.error, finished);
+    if (outcome?.kind === 'lost') return this.followOnLost(leadership, outcome.error, finished);
     // After a resignation while the function ran, it runs again at the next election.
     return outcome?.kind === 'completed' ? 'end' : 'again';
   }
@@ -121,7 +120,11 @@ export class LeaderTask implements Candidate {
     throw cancellationOf(signal);
   }
 
-  private async followOnLost(error: LeadershipLostError, finished: Promise<Outcome>): Promise<Sequel> {
+  private async followOnLost(
+    leadership: LiveLeadership,
+    error: LeadershipLostError,
+    finished: Promise<Outcome>,
+  ): Promise<Sequel> {
     const { onLost = 'restart' } = this.options;
     const { clock, host, closing } = this.context;
     switch (onLost) {
@@ -133,7 +136,7 @@ export class LeaderTask implements Candidate {
         await settledWithin(clock, this.settings.drainMs, finished);
         throw error;
       case 'exit':
-        await settledWithin(clock, this.marginMs, finished);
+        await settledWithin(clock, leadership.marginMs, finished);
         if ((await ifSettled(finished)) === undefined) host.exit(1);
         throw error;
     }

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { assembleClient } from '../../client.js';
 import { FakeWorld } from '../../testing/fake-client.js';
 import { outcomeOf } from '../../testing/outcome.js';
 
@@ -120,6 +121,27 @@ describe('resigning', () => {
     await second?.value?.resign({ to: 'nobody' });
     await world.clock.advance(1_000);
     expect(world.store.keys().filter((key) => !key.startsWith('elections/e/'))).toEqual([]);
+  });
+
+  it.each([
+    ['heir', 'txn was rejected'],
+    ['unknown', 'no other candidate has that key or value'],
+  ])('logs why a transfer to %s has failed', async (to, problem) => {
+    const world = new FakeWorld();
+    const lines: string[] = [];
+    const ignore = (): void => undefined;
+    const logger = { debug: ignore, info: ignore, error: ignore, warn: (line: string) => lines.push(line) };
+    const client = assembleClient(
+      { endpoints: ['memory'], clock: world.clock, telemetry: { logger } },
+      () => ({ store: world.store, network: world.connection.network() }),
+    );
+    const leadership = await client.elections.election('e').campaign();
+    const [next] = await queueOf(world, ['next', 'heir']);
+    if (to === 'heir') world.store.refuse('txn');
+    await leadership.resign({ to });
+    await world.clock.settle();
+    expect(next?.value?.isHeld()).toBe(true);
+    expect(lines).toEqual([expect.stringContaining(`to '${to}' has failed (${problem})`)]);
   });
 
   it('P19 waits for work until its limit, is idempotent, and asks the store once', async () => {

@@ -41,7 +41,7 @@ export interface Leadership extends Held {
   /**
    * Replaces the value that observers see. It is idempotent, so you can retry it after a lost response.
    *
-   * @throws FencedOffError (rejects) when another candidate leads; MaybeAppliedError when the response was lost.
+   * @throws (rejects) the errors of {@link guardTxn}; MaybeAppliedError when the response was lost.
    */
   proclaim(value: Value, options?: CallOptions): Promise<void>;
   /**

@@ -1,5 +1,6 @@
 import { abortable } from '../../base/cancellation.js';
 import { durationMs } from '../../base/duration.js';
+import { asConclaveError } from '../../base/error-mapping.js';
 import {
   CancelledError,
   type ConclaveError,
@@ -68,6 +69,11 @@ export class LiveLeadership extends HeldClaim implements Leadership {
     return this.token;
   }
 
+  /** The margin of its session, which can differ from the election's options. */
+  get marginMs(): number {
+    return this.claim.session.lease.marginMs;
+  }
+
   async proclaim(value: Value, options?: CallOptions): Promise<void> {
     const puts = this.claim.keys.map(({ key }) => op.put(key, value, { lease: this.leaseId }));
     await this.guardOwn((txn) => txn.do(...puts), options);
@@ -117,7 +123,9 @@ export class LiveLeadership extends HeldClaim implements Leadership {
   async resign(options: ResignOptions = {}): Promise<void> {
     const ownCalls = callsInChain(this).filter((call) => this.work.has(call));
     const resigned = this.stepDown(options);
-    await (ownCalls.length === 0 ? resigned : Promise.race([resigned, this.work.othersEnded(ownCalls)]));
+    if (ownCalls.length > 0) await Promise.race([resigned, this.work.othersEnded(ownCalls)]);
+    // A function that has ended does not await this call, which may come from one of its timers.
+    if (!ownCalls.some((call) => this.work.has(call))) await resigned;
   }
 
   /**
@@ -210,8 +218,11 @@ export class LiveLeadership extends HeldClaim implements Leadership {
   private async drainAndDelete(): Promise<void> {
     // A hold that `close()` has ended waits too, so that an exit in the same tick still follows `releaseOnExit`.
     if (this.hasWork || !this.isHeld()) await (this.drained = this.finishWork());
-    if (this.successor !== undefined && this.keepsKeys)
-      await this.cede(this.successor).catch(() => undefined);
+    const to = this.successor;
+    if (to !== undefined && this.keepsKeys)
+      await this.cede(to).catch((error: unknown) =>
+        this.logFailedTransfer(to, asConclaveError(error).message),
+      );
     while (this.hasWork && this.isHeld()) await (this.drained = this.finishWork());
     await this.giveBack();
     await this.deleteKeys();
@@ -229,7 +240,7 @@ export class LiveLeadership extends HeldClaim implements Leadership {
     const heir = candidates.find(
       ({ key, text, token }) => token !== this.token && (key === to || text === to),
     );
-    if (heir === undefined) return;
+    if (heir === undefined) return this.logFailedTransfer(to, 'no other candidate has that key or value');
     const notes = keys.flatMap(({ cession }) =>
       cession === undefined ? [] : [op.put(cession, String(heir.token), { lease: heir.leaseId })],
     );
@@ -239,6 +250,14 @@ export class LiveLeadership extends HeldClaim implements Leadership {
       .if(...this.isMine())
       .do(...notes)
       .commit({ timeoutMs });
+  }
+
+  private logFailedTransfer(to: string, problem: string): void {
+    const [{ name }] = this.claim.keys;
+    this.context.host.telemetry?.logger?.warn(
+      `the transfer of the leadership of '${name}' to '${to}' has failed (${problem}), so the next candidate in the queue may lead; check the result with leader()`,
+      { name, to },
+    );
   }
 
   protected override lost(message: string, reason: LossReason): ConclaveError {
