@@ -7,6 +7,7 @@ import { namesOf } from '../../base/unknown-options.js';
 import { type MarkedParameters } from '../methods/marked-parameters.js';
 import {
   type AsyncMethod,
+  hasMark,
   type MethodCall,
   type MethodSite,
   type Skippable,
@@ -107,7 +108,9 @@ function keeping(
   const proceed = async (): Promise<unknown> => {
     const { stopping } = hold.held;
     const within = hold.held instanceof LiveLeadership ? hold.held.withinThisCall() : undefined;
-    const signal = site.parameters.length === 0 ? stopping : AbortSignal.any([stopping, unsubscribed.signal]);
+    const signal = hasMark(site, 'leaderSignal', 'stopSignal')
+      ? AbortSignal.any([stopping, unsubscribed.signal])
+      : stopping;
     const result = await call.proceed({ leaderSignal: signal, stopSignal: signal });
     return keep(result, { ...hold, abort, within, graceMs: defaultAbortGraceMs });
   };

@@ -5,7 +5,7 @@ import { lazyKindOf, lazyResultWarning } from '../../concurrency/locks/lazy-resu
 import { LiveLockHandle } from '../../concurrency/locks/live-lock-handle.js';
 import { type DistributedMutex, isHeldByClient, type LockHandle } from '../../concurrency/locks/mutex.js';
 import { type KeepHold } from '../methods/held-result.js';
-import { type MethodCall, type MethodSite } from '../methods/wrapped-method.js';
+import { hasMark, type MethodCall, type MethodSite } from '../methods/wrapped-method.js';
 import { logger } from '../module/logger.js';
 import { waitOfRequest } from './request-end.js';
 import { type LockPlan } from './with-lock.js';
@@ -80,8 +80,10 @@ export class LockedCall {
 
   private proceed(handle: LockHandle | undefined): Promise<unknown> {
     this.hasBegun = true;
-    const { stopping } = this.context;
-    const stopSignal = handle === undefined ? stopping : AbortSignal.any([stopping, handle.signal]);
+    const { stopping, site } = this.context;
+    // In Node.js 20, `stopping` keeps a reference for each combined signal, for as long as the application runs.
+    const isCombined = handle !== undefined && hasMark(site, 'stopSignal');
+    const stopSignal = isCombined ? AbortSignal.any([stopping, handle.signal]) : stopping;
     return this.call.proceed({ heldLock: handle, stopSignal });
   }
 

@@ -1,4 +1,5 @@
 import { IncomingMessage } from 'node:http';
+import { Duplex, Readable } from 'node:stream';
 import { CancelledError } from '../../base/errors.js';
 
 /**
@@ -16,18 +17,22 @@ export interface WaitOfRequest {
  * Node's as `raw`. Without a request there is no signal.
  */
 export function waitOfRequest(args: readonly unknown[]): WaitOfRequest {
-  const request = args.map(messageOf).find((message) => message !== undefined);
-  if (request === undefined) return { signal: undefined, forget: () => undefined };
-  const { socket } = request;
+  const connection = args.map(connectionOf).find((each) => each !== undefined);
+  if (connection === undefined) return { signal: undefined, forget: () => undefined };
   const gone = new AbortController();
   const onClose = (): void => gone.abort(new CancelledError('the connection of the request was closed'));
-  if (socket.destroyed) onClose();
-  else socket.once('close', onClose);
-  return { signal: gone.signal, forget: () => socket.off('close', onClose) };
+  if (connection.destroyed) onClose();
+  else connection.once('close', onClose);
+  return { signal: gone.signal, forget: () => connection.off('close', onClose) };
 }
 
-function messageOf(argument: unknown): IncomingMessage | undefined {
-  if (argument instanceof IncomingMessage) return argument;
-  if (typeof argument !== 'object' || argument === null || !('raw' in argument)) return undefined;
-  return argument.raw instanceof IncomingMessage ? argument.raw : undefined;
+/** The socket of a request, or with HTTP/2 its own stream. */
+function connectionOf(argument: unknown): Duplex | undefined {
+  if (argument instanceof IncomingMessage) return argument.socket;
+  if (typeof argument !== 'object' || argument === null) return undefined;
+  const request = 'raw' in argument ? argument.raw : argument;
+  if (request instanceof IncomingMessage) return request.socket;
+  // Importing `node:http2` for its class would slow down the start of every application.
+  const isHttp2 = request instanceof Readable && 'httpVersionMajor' in request && 'stream' in request;
+  return isHttp2 && request.stream instanceof Duplex ? request.stream : undefined;
 }

@@ -1,8 +1,9 @@
+import { connect } from 'node:http2';
 import { Controller, Get, Injectable, Req, SetMetadata } from '@nestjs/common';
 import { FastifyAdapter, type NestFastifyApplication } from '@nestjs/platform-fastify';
 import { Cron } from '@nestjs/schedule';
 import { filter, firstValueFrom, ReplaySubject } from 'rxjs';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { LockTimeoutError } from '../../base/errors.js';
 import { type Waiter } from '../../concurrency/locks/lock-queue.js';
 import { currentLock, type LockHandle } from '../../concurrency/locks/mutex.js';
@@ -116,6 +117,14 @@ describe('@WithLock', () => {
     await world.clock.settle();
     expect([second.value, other.value]).toEqual(['eu 1 6', 'eu 2 7']);
     expect(world.store.keys()).toEqual([]);
+  });
+
+  it('combines no signals for a method without @StopSignal, because Node.js 20 would never free them', async () => {
+    const [a] = (await instances(1)) as [Billing];
+    const any = vi.spyOn(AbortSignal, 'any');
+    onTestFinished(() => any.mockRestore());
+    await a.regional('7');
+    expect(any).not.toHaveBeenCalled();
   });
 
   it('asks the instance for the name, and is found by currentLock', async () => {
@@ -242,6 +251,24 @@ describe('@WithLock on a controller', () => {
     expect(await (await fetch(address)).text()).toBe('made');
     subscription.unsubscribe();
     await world.close(server);
+  });
+
+  it('stops waiting when an HTTP/2 request is cancelled, although its connection stays open', async () => {
+    const module = await world.compile({ controllers: [Exports] });
+    const server = module.createNestApplication(new FastifyAdapter({ http2: true }), { logger: world.logs });
+    await server.listen(0, '127.0.0.1');
+    const mutex = world.client().locks.mutex('export');
+    await mutex.acquire();
+    const connection = connect(await server.getUrl());
+    try {
+      const request = connection.request({ ':path': '/' });
+      await expect.poll(() => mutex.queue()).toHaveLength(2);
+      request.destroy();
+      await expect.poll(() => mutex.queue()).toHaveLength(1);
+    } finally {
+      connection.destroy();
+      await world.close(server);
+    }
   });
 });
 

@@ -78,6 +78,11 @@ export function hasWrappedMethod(prototype: unknown): boolean {
   return typeof prototype === 'object' && prototype !== null && Reflect.hasMetadata(wrappedKey, prototype);
 }
 
+/** True when a parameter of the method gets one of these values. */
+export function hasMark({ parameters }: MethodSite, ...marks: readonly (keyof MarkedParameters)[]): boolean {
+  return parameters.some(([, mark]) => marks.includes(mark));
+}
+
 /** `Class.method`. */
 export function titleOf(target: object, key: string | symbol): string {
   return `${typeof target === 'function' ? target.name : target.constructor.name}.${String(key)}`;
