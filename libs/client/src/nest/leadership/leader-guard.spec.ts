@@ -124,6 +124,14 @@ describe('LeaderGuard', () => {
     ]);
   });
 
+  it('does not redirect to itself while its key from before a crash still leads', async () => {
+    const advertiseUrl = (): string => 'http://web-1:3000';
+    await world.client().elections.election('admin').campaign({ value: advertiseUrl() });
+    const restarted = await serve({ elections: { advertiseUrl } });
+    const response = await restarted.inject({ url: '/admin/jobs/7', headers: { host: 'web-1:3000' } });
+    expect([response.statusCode, response.headers['location']]).toEqual([503, undefined]);
+  });
+
   it('never redirects to another host than the leader, whatever the path', async () => {
     await serve({ elections: { advertiseUrl: 'http://leader:3000' } });
     const follower = await serve();

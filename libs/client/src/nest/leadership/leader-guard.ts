@@ -1,3 +1,4 @@
+import { type IncomingMessage } from 'node:http';
 import {
   type CanActivate,
   type ExecutionContext,
@@ -25,6 +26,9 @@ export interface LeaderGuardOptions {
   /** The name of the connection; default `default`. */
   readonly connection?: string;
 }
+
+/** What the requests of Express and Fastify have in common. */
+type Request = Pick<IncomingMessage, 'headers'>;
 
 const optionNames = namesOf<LeaderGuardOptions>()({
   status: true,
@@ -67,9 +71,10 @@ export function LeaderGuard(election: string, options: LeaderGuardOptions = {}):
     private refuse(context: ExecutionContext, role: LeaderRole, message: string): never {
       const { httpAdapter } = this.http;
       const response: unknown = context.switchToHttp().getResponse();
-      const leaderUrl = redirectToLeader ? this.otherUrl(role) : undefined;
+      const request = context.switchToHttp().getRequest<Request>();
+      const leaderUrl = redirectToLeader ? this.otherUrl(role, request) : undefined;
       if (leaderUrl !== undefined) {
-        const path = httpAdapter.getRequestUrl(context.switchToHttp().getRequest<unknown>()) as string;
+        const path = httpAdapter.getRequestUrl(request) as string;
         httpAdapter.setHeader(response, 'Location', leaderUrl + path);
         throw new HttpException({ statusCode: 307, message, leader: leaderUrl }, 307);
       }
@@ -79,12 +84,14 @@ export function LeaderGuard(election: string, options: LeaderGuardOptions = {}):
     }
 
     /**
-     * The URL of the leader, unless that is this instance itself: its leadership may have just ended, and a
-     * redirect to itself would lead nowhere.
+     * The URL of the leader, unless that is this instance itself: its leadership may have just ended, or its key
+     * may be left from before a crash. The request shows that also when `advertiseUrl` is a function.
      */
-    private otherUrl(role: LeaderRole): string | undefined {
+    private otherUrl(role: LeaderRole, { headers }: Request): string | undefined {
       const { advertiseUrl } = this.connections.options(connection).elections ?? {};
-      return role.leader === advertiseUrl ? undefined : urlOf(role.leader);
+      const url = urlOf(role.leader);
+      const isRequested = url?.replace(/^https?:\/\//, '') === (headers[':authority'] ?? headers.host);
+      return role.leader === advertiseUrl || isRequested ? undefined : url;
     }
 
     private role(): LeaderRole {

@@ -1,4 +1,5 @@
 import { type Subscription } from 'rxjs';
+import { pause } from '../../base/cancellation.js';
 import { type Timer } from '../../base/runtime.js';
 import { type ConclaveClient } from '../../client.js';
 import { type LeaderInfo } from '../../concurrency/elections/election.js';
@@ -12,7 +13,7 @@ import { logger } from '../module/logger.js';
 import { RoleListener, type RoleDependencies } from './role-listener.js';
 import { Candidacy } from './candidacy.js';
 
-/** The pause after a failed participation (a missing permission, for example), in milliseconds. */
+/** The pause after a failed participation (a missing permission, for example) or proclamation, in milliseconds. */
 const failureRestMs = 5_000;
 
 /**
@@ -151,9 +152,7 @@ export class LeaderRole {
     this.candidacy.follow(leadership);
     if (leadership === undefined) return;
     if (this.surroundings.logs) this.log(leadership);
-    this.proclaim(leadership).catch((error: unknown) => {
-      logFailure(`the leader of '${this.election}' could not proclaim its URL`, error);
-    });
+    void this.proclaim(leadership);
     for (const listener of this.listeners.values()) listener.follow(leadership);
   }
 
@@ -165,9 +164,20 @@ export class LeaderRole {
     });
   }
 
+  /** Retries while this application leads, because it can be elected before its server listens. Never rejects. */
   private async proclaim(leadership: Leadership): Promise<void> {
     const { advertiseUrl } = this.options;
-    if (typeof advertiseUrl === 'function') await leadership.proclaim(await advertiseUrl());
+    if (typeof advertiseUrl !== 'function') return;
+    const { stopping } = leadership;
+    for (let attempt = 1; !stopping.aborted; attempt += 1) {
+      try {
+        return await leadership.proclaim(await advertiseUrl());
+      } catch (error) {
+        if (attempt === 1)
+          logFailure(`the leader of '${this.election}' could not proclaim its URL; retrying`, error);
+      }
+      await pause(this.surroundings.clock, failureRestMs, stopping).catch(() => undefined);
+    }
   }
 
   private onFailure(error: unknown): void {

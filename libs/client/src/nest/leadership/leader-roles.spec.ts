@@ -212,6 +212,21 @@ describe('an election that decorators name', () => {
     expect(leader?.text).toBe('http://late:81');
   });
 
+  it.each(['its function', 'the write'])('retries to proclaim its URL when %s has failed', async (part) => {
+    let calls = 0;
+    const advertiseUrl = (): string => {
+      calls += 1;
+      if (calls === 1 && part === 'its function') throw new Error('the server does not listen yet');
+      if (calls === 1) world.store.refuse('txn');
+      return 'http://late:81';
+    };
+    await world.start({ providers: [Worker] }, { elections: { advertiseUrl } });
+    expect(world.logs.has('could not proclaim its URL')).toBe(true);
+    await world.clock.advance(10_000);
+    const leader = await world.client().elections.election('billing').leader();
+    expect([leader?.text, calls]).toEqual(['http://late:81', 2]);
+  });
+
   it('is a line of the log at each change, unless the client has a logger', async () => {
     const leads = (): readonly string[] => world.logs.lines.filter((line) => line.includes('billing'));
     const module = await world.start({ providers: [Worker] });
