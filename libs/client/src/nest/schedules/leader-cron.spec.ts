@@ -203,6 +203,30 @@ describe('@LeaderCron that is registered twice', () => {
     expect(runs.sort()).toEqual(['OtherReport', 'Report', 'Report']);
   });
 
+  it('runs a job with the same default name in its own election, and warns', async () => {
+    class Namesake {
+      async send(): Promise<void> {
+        runs.push('namesake');
+        await waitsFor;
+      }
+    }
+    Object.defineProperty(Namesake, 'name', { value: 'Report' });
+    const { prototype } = Namesake;
+    const descriptor = Object.getOwnPropertyDescriptor(prototype, 'send')!;
+    LeaderCron('* * * * *', { election: 'other', timeZone: 'UTC' })(prototype, 'send', descriptor);
+    Object.defineProperty(prototype, 'send', descriptor);
+    const leadership = await world.client().elections.election('other').campaign();
+    await startAtJobTime({ imports: [scheduler()], providers: [Report, Namesake] });
+    await pass(60_000);
+    expect(runs).toEqual(['Report']);
+    await leadership.resign();
+    await world.clock.settle();
+    await pass(60_000);
+    expect(runs.sort()).toEqual(['Report', 'Report', 'namesake']);
+    expect(await entriesOf('Report.send')).toHaveLength(2);
+    expect(world.logs.has("job name 'Report.send'", 'runs without a record')).toBe(true);
+  });
+
   it('does not overlap a run with waitForCompletion', async () => {
     await startAtJobTime({ imports: [scheduler(), scheduler(), owner()] });
     let end = (): void => undefined;

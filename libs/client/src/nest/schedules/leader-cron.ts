@@ -73,7 +73,7 @@ export function LeaderCron(expression: string, options: LeaderCronOptions) {
     const guarded = withConnections(connection, async (call, connections) => {
       const { jobs } = applicationOf(connections);
       const run = (): Promise<unknown> =>
-        jobs.recorded(name, () => new LeaderJob(settings, connections)).tick(call);
+        jobs.recorded(name, () => new LeaderJob(settings, connections), ticks).tick(call);
       const clock = clockOf(connections.options(connection));
       if (jobs.isCalled(name)) return run();
       return ticks.get(connections)?.once(call.instance, clock, run) ?? run();

@@ -53,7 +53,7 @@ export class LeaderJob implements RecordedJob {
     this.clock = clockOf(options);
     this.time = storeTimeOf(connections.client(connection));
     const timers = (): readonly CronJobLike[] => timersOf(settings, jobs);
-    if (timers().length === 0) return;
+    if (timers().length === 0 || !jobs.ownsRecord(name, settings.context)) return;
     this.ledger = jobSupportOf(connections.client(connection).schedules)?.open(
       name,
       { scope },

@@ -67,7 +67,8 @@ export interface JobTimers {
 /** The `@LeaderCron` and `@CronOnce` jobs of one application. */
 export class ScheduledJobs {
   private readonly jobs: Job[] = [];
-  private readonly opened = new Map<string, RecordedJob>();
+  /** By name, or by context for a job that does not own the record of its name. */
+  private readonly opened = new Map<string | object, RecordedJob>();
   /** Why a method is being called, if not by its timer. `next`: a test has fired it. */
   private readonly pending = new Map<string, (Occasion | 'next')[]>();
   private readonly firedDues = new Map<string, number>();
@@ -118,6 +119,10 @@ export class ScheduledJobs {
     this.duplicates.set(job.name, message);
     // Older schedulers accept a duplicate, and keep the last one. `@LeaderCron` merges its duplicates.
     if (job.context === undefined) logger.warn(message);
+    else if (job.context !== other.context)
+      logger.warn(
+        `two methods have the job name '${job.name}', so the second runs without a record; set the option name on one of them`,
+      );
   }
 
   /** Replaces the scheduler's error about a duplicate name by one that names the cause. */
@@ -179,14 +184,21 @@ export class ScheduledJobs {
     return at === undefined ? undefined : { at };
   }
 
+  /** False if an earlier method has the same job name. Two classes with one name have the same default job names. */
+  ownsRecord(name: string, context: object): boolean {
+    const first = this.jobs.find((job) => job.name === name);
+    return first === undefined || first.context === context;
+  }
+
   /** The state of a job in this application. The first call starts its record. */
-  recorded<T extends RecordedJob>(name: string, open: () => T): T {
-    const known = this.opened.get(name);
+  recorded<T extends RecordedJob>(name: string, open: () => T, context?: object): T {
+    const key = context === undefined || this.ownsRecord(name, context) ? name : context;
+    const known = this.opened.get(key);
     if (known !== undefined) return known as T;
     const job = open();
     // Its timer may not exist yet.
     if (!this.isOpen && job.ledger === undefined) return job;
-    this.opened.set(name, job);
+    this.opened.set(key, job);
     if (this.isOpen && !this.isEnded) job.ledger?.start();
     return job;
   }
@@ -264,11 +276,11 @@ export class ScheduledJobs {
     this.isOpen = true;
     for (const { ledger } of this.opened.values()) ledger?.start();
     for (const job of this.jobs) {
-      const { name, open, onTimers } = job;
+      const { name, context, open, onTimers } = job;
       try {
         this.checkTimers(job);
         onTimers?.();
-        this.recorded(name, open);
+        this.recorded(name, open, context);
       } catch (error) {
         logFailure(`the job '${name}' cannot be scheduled`, error);
       }
