@@ -1,5 +1,4 @@
 import { IncomingMessage } from 'node:http';
-import { Duplex, Readable } from 'node:stream';
 import { CancelledError } from '../../base/errors.js';
 
 /**
@@ -27,12 +26,24 @@ export function waitOfRequest(args: readonly unknown[]): WaitOfRequest {
 }
 
 /** The socket of a request, or with HTTP/2 its own stream. */
-function connectionOf(argument: unknown): Duplex | undefined {
+interface Connection {
+  readonly destroyed: boolean;
+  once(event: 'close', listener: () => void): unknown;
+  off(event: 'close', listener: () => void): unknown;
+}
+
+/** Its class is not imported, because loading `node:http2` would slow down the start of every application. */
+interface Http2Request {
+  readonly httpVersionMajor?: unknown;
+  readonly stream?: Connection;
+}
+
+function connectionOf(argument: unknown): Connection | undefined {
   if (argument instanceof IncomingMessage) return argument.socket;
   if (typeof argument !== 'object' || argument === null) return undefined;
   const request = 'raw' in argument ? argument.raw : argument;
   if (request instanceof IncomingMessage) return request.socket;
-  // Importing `node:http2` for its class would slow down the start of every application.
-  const isHttp2 = request instanceof Readable && 'httpVersionMajor' in request && 'stream' in request;
-  return isHttp2 && request.stream instanceof Duplex ? request.stream : undefined;
+  const http2 = Object(request) as Http2Request;
+  const isHttp2 = 'httpVersionMajor' in http2 && typeof http2.stream?.once === 'function';
+  return isHttp2 ? http2.stream : undefined;
 }
