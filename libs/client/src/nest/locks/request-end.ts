@@ -16,18 +16,34 @@ export interface WaitOfRequest {
  * Node's as `raw`. Without a request there is no signal.
  */
 export function waitOfRequest(args: readonly unknown[]): WaitOfRequest {
-  const request = args.map(messageOf).find((message) => message !== undefined);
-  if (request === undefined) return { signal: undefined, forget: () => undefined };
-  const { socket } = request;
+  const connection = args.map(connectionOf).find((each) => each !== undefined);
+  if (connection === undefined) return { signal: undefined, forget: () => undefined };
   const gone = new AbortController();
   const onClose = (): void => gone.abort(new CancelledError('the connection of the request was closed'));
-  if (socket.destroyed) onClose();
-  else socket.once('close', onClose);
-  return { signal: gone.signal, forget: () => socket.off('close', onClose) };
+  if (connection.destroyed) onClose();
+  else connection.once('close', onClose);
+  return { signal: gone.signal, forget: () => connection.off('close', onClose) };
 }
 
-function messageOf(argument: unknown): IncomingMessage | undefined {
-  if (argument instanceof IncomingMessage) return argument;
-  if (typeof argument !== 'object' || argument === null || !('raw' in argument)) return undefined;
-  return argument.raw instanceof IncomingMessage ? argument.raw : undefined;
+/** The socket of a request, or with HTTP/2 its own stream. */
+interface Connection {
+  readonly destroyed: boolean;
+  once(event: 'close', listener: () => void): unknown;
+  off(event: 'close', listener: () => void): unknown;
+}
+
+/** Its class is not imported, because loading `node:http2` would slow down the start of every application. */
+interface Http2Request {
+  readonly httpVersionMajor?: unknown;
+  readonly stream?: Connection;
+}
+
+function connectionOf(argument: unknown): Connection | undefined {
+  if (argument instanceof IncomingMessage) return argument.socket;
+  if (typeof argument !== 'object' || argument === null) return undefined;
+  const request = 'raw' in argument ? argument.raw : argument;
+  if (request instanceof IncomingMessage) return request.socket;
+  const http2 = Object(request) as Http2Request;
+  const isHttp2 = 'httpVersionMajor' in http2 && typeof http2.stream?.once === 'function';
+  return isHttp2 ? http2.stream : undefined;
 }
