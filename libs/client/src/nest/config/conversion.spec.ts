@@ -223,3 +223,19 @@ describe('a @Transform that throws', () => {
     expect(outcomeOf(Settings, { other: 2, mode: 'bad' }).violations).toEqual(['mode: bad is not allowed']);
   });
 });
+
+it('converts the properties of the classes in a Map or a Set', () => {
+  class Tenant {
+    @IsInt() port: number = 1;
+    @ConfigKey('isActive') isActive: boolean = true;
+  }
+  class Settings {
+    @ValidateNested() @Type(() => Tenant) byName: Map<string, Tenant> = new Map();
+    @ValidateNested() @Type(() => Tenant) all: Set<Tenant> = new Set();
+  }
+  const stored = { a: { port: '80', isActive: 'off' }, b: { port: '', isActive: '' } };
+  const converted = { a: { port: 80, isActive: false }, b: { port: 1, isActive: false } };
+  expect(outcomeOf(Settings, { byName: stored, all: Object.values(stored) })).toEqual({
+    value: { byName: new Map(Object.entries(converted)), all: new Set(Object.values(converted)) },
+  });
+});

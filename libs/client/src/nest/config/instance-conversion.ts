@@ -7,7 +7,7 @@ import {
 } from '@conclave/config-model';
 import { isInstanceOfClass, isOwnClass, isPlain, propertyType, scalarTypes } from './declared-types.js';
 import { castsToBoolean, transformer } from './nested-classes.js';
-import { memberAt, type PropertyPath } from './property-path.js';
+import { itemsOf, memberAt, type PropertyPath } from './property-path.js';
 import { warnOfUnknownType } from './type-warnings.js';
 
 /** A stored value that its property has received although it does not have the property's type. */
@@ -41,9 +41,8 @@ export class InstanceConversion {
       const converted = this.converted(value, owner, name, path);
       if (!Object.is(converted, value)) members[name] = converted;
       if (isInstanceOfClass(converted)) this.convert(converted, path);
-      if (!Array.isArray(converted)) continue;
-      for (const [index, item] of (converted as unknown[]).entries())
-        if (isInstanceOfClass(item)) this.convert(item, [...path, { owner: undefined, name: String(index) }]);
+      for (const [step, item] of itemsOf(converted))
+        if (isInstanceOfClass(item)) this.convert(item, [...path, step]);
     }
   }
 

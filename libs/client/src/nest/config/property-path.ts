@@ -28,11 +28,20 @@ export function isSamePath(a: PropertyPath, b: PropertyPath): boolean {
   return a.length === b.length && a.every(({ name }, depth) => name === b[depth]?.name);
 }
 
+/** The items of a list, `Set` or `Map`, each with the step that leads to it. Empty for any other value. */
+export function itemsOf(value: unknown): readonly (readonly [Step, unknown])[] {
+  if (value instanceof Map)
+    return [...value].map(([key, item]) => [{ owner: Map.prototype, name: String(key) }, item]);
+  const items: readonly unknown[] = Array.isArray(value) || value instanceof Set ? [...value] : [];
+  return items.map((item, index) => [{ owner: undefined, name: String(index) }, item]);
+}
+
 export function memberAt(root: unknown, path: PropertyPath): unknown {
-  return path.reduce<unknown>(
-    (value, { name }) => (typeof value === 'object' && value !== null ? Reflect.get(value, name) : undefined),
-    root,
-  );
+  return path.reduce<unknown>((value, { name }) => {
+    if (value instanceof Map || value instanceof Set)
+      return itemsOf(value).find(([step]) => step.name === name)?.[1];
+    return typeof value === 'object' && value !== null ? Reflect.get(value, name) : undefined;
+  }, root);
 }
 
 /** A copy in which the member at an existing path is replaced, or removed if `member` is undefined. */
