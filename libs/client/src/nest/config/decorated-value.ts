@@ -1,7 +1,6 @@
 import { inspect } from 'node:util';
 import { declareSecrets } from '../../config/model/known-secrets.js';
-import { secretsOf } from './secrets.js';
-import { isInstanceOfClass } from './declared-types.js';
+import { secretOwnersIn } from './secret-owners.js';
 
 /** Replaces a secret in output. */
 export const redacted = '[redacted]';
@@ -9,33 +8,32 @@ export const redacted = '[redacted]';
 /**
  * Freezes an instance with everything in it that comes from the document. Objects with secrets show
  * `[redacted]` instead of them when they are logged or written as JSON. Values that a parser has made
- * (`exempt`) stay as they are.
+ * (`exempt`) are not frozen.
  */
 export function frozenAndDiscreet<C extends object>(instance: C, exempt: ReadonlySet<string>): C {
+  for (const [owner, secrets] of secretOwnersIn(instance.constructor as new () => object, instance))
+    hideSecrets(owner, secrets);
   for (const [name, value] of Object.entries(instance)) {
     if (!exempt.has(name)) freeze(value);
   }
-  return Object.freeze(discreet(instance));
+  return Object.freeze(instance);
 }
 
 function freeze(value: unknown): void {
   if (typeof value !== 'object' || value === null || Object.isFrozen(value)) return;
-  const isOwn = isInstanceOfClass(value);
-  if (!isOwn && Object.prototype.toString.call(value) !== '[object Object]' && !Array.isArray(value)) return;
+  if (Object.prototype.toString.call(value) !== '[object Object]' && !Array.isArray(value)) return;
   for (const member of Object.values(value)) freeze(member);
-  Object.freeze(isOwn ? discreet(value) : value);
+  Object.freeze(value);
 }
 
-function discreet<C extends object>(instance: C): C {
-  const secrets = secretsOf(Object.getPrototypeOf(instance) as object);
-  if (secrets.size === 0) return instance;
+function hideSecrets(instance: object, secrets: ReadonlySet<string>): void {
   declareSecrets(instance, secrets);
   const shown = (): object => {
     const hidden = [...secrets].filter((name) => name in instance).map((name) => [name, redacted]);
     const copy = Object.create(Object.getPrototypeOf(instance) as object) as object;
     return Object.assign(copy, instance, Object.fromEntries(hidden));
   };
-  if (!('toJSON' in instance)) Object.defineProperty(instance, 'toJSON', { value: () => ({ ...shown() }) });
-  if (!(inspect.custom in instance)) Object.defineProperty(instance, inspect.custom, { value: shown });
-  return instance;
+  // These have no effect on an object that the application has frozen.
+  if (!('toJSON' in instance)) Reflect.defineProperty(instance, 'toJSON', { value: () => ({ ...shown() }) });
+  if (!(inspect.custom in instance)) Reflect.defineProperty(instance, inspect.custom, { value: shown });
 }

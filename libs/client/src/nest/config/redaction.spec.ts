@@ -1,6 +1,9 @@
-import { Equals, IsInt, Max, MaxLength, ValidateNested } from 'class-validator';
+import { Transform, Type } from 'class-transformer';
+import { Equals, IsInt, Matches, Max, MaxLength, ValidateNested } from 'class-validator';
+import { inspect } from 'node:util';
 import { describe, expect, it } from 'vitest';
-import { configClass, type ConfigClassRef } from '../../config/model/config-class.js';
+import { z } from 'zod';
+import { configClass, type ConfigClassRef, definitionOf } from '../../config/model/config-class.js';
 import { sealSecret } from '../../config/model/secret-keys.js';
 import { FakeCenter } from '../../config/testing/fake-center.js';
 import { ConfigClass, ConfigKey, Secret } from './decorators.js';
@@ -117,5 +120,74 @@ describe('a secret property that is not encrypted', () => {
     expect(center.warnings.map(({ code }) => code)).toEqual(['handler-failed']);
     expect(center.warnings[0]?.message).not.toContain(secretOf(ref.value));
     await client.close();
+  });
+
+  @ConfigClass({ namespace })
+  class InMap {
+    @ValidateNested() @Type(() => Login) logins: Map<string, Login> = new Map();
+  }
+
+  @ConfigClass({ namespace })
+  class Parsed {
+    @ConfigKey('login', { parse: (login) => Object.assign(new Login(), login) }) login!: Login;
+  }
+
+  const schema = z.object({ login: z.object({ password: z.string() }) });
+
+  @ConfigClass({ namespace, schema })
+  class Annotated {
+    @ConfigKey('login') login!: Login;
+  }
+
+  @ConfigClass({ namespace, schema })
+  class Initialized {
+    login = new Login();
+  }
+
+  it.each<ConfigClassRef<object>>([InMap, Parsed, Annotated, Initialized])(
+    'is not printed from the nested object of %o',
+    async (Class) => {
+      const center = new FakeCenter();
+      const login = '{ password: planted }';
+      center.publish({ billing: { content: `login: ${login}\nlogins: { eu: ${login} }` } });
+      const client = center.client();
+      const { value } = await client.config.ref(Class);
+      expect(inspect(value)).toContain("password: '[redacted]'");
+      expect(JSON.stringify(value)).not.toContain('planted');
+      await client.close();
+    },
+  );
+
+  it('is quoted by no violation, as an item of a list or by the rule of another property', () => {
+    @ConfigClass({ namespace })
+    class Keys {
+      @Secret() @Matches(/^k-/, { each: true, message: ({ value }) => `bad: ${value}` }) keys: string[] = [];
+      @Equals('x', { message: ({ object }) => `is not in ${(object as Keys).keys.join()}` }) active = '';
+    }
+    expect(definitionOf(Keys).validate({ keys: ['planted'] })).toEqual({
+      violations: ['keys: does not satisfy matches', 'active: does not satisfy equals'],
+    });
+  });
+
+  it('is not quoted by the @Transform of another property', () => {
+    @ConfigClass({ namespace })
+    class Composed {
+      @Secret() password = '';
+      @Transform(({ obj, value }) => BigInt(`${obj.password}${value}`)) suffix = '';
+    }
+    expect(definitionOf(Composed).validate({ password: 'planted', suffix: '1' })).toEqual({
+      violations: ['suffix: cannot be transformed'],
+    });
+  });
+
+  it("is not quoted from a nested object by a schema's violation", () => {
+    const password = z.number({ error: ({ input }) => `received ${String(input)}` });
+    @ConfigClass({ namespace, schema: z.object({ login: z.object({ password }) }) })
+    class Quoting {
+      login = new Login();
+    }
+    expect(definitionOf(Quoting).validate({ login: { password: 'planted' } })).toEqual({
+      violations: ['login.password: does not satisfy its schema'],
+    });
   });
 });

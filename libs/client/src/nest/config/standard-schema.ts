@@ -3,7 +3,8 @@ import { type ConfigClassRef, type ConfigValidation } from '../../config/model/c
 import { overInitializers } from './declared-shape.js';
 import { frozenAndDiscreet } from './decorated-value.js';
 import { secretsOf } from './secrets.js';
-import { withoutSecret } from './violations.js';
+import { secretTextsIn, textsIn } from './secret-owners.js';
+import { withoutSecrets } from './violations.js';
 import { applySchema, schemaInputs, type StandardSchema } from '../../config/model/standard-schema.js';
 import { declareInputs } from '../../config/values/converted-values.js';
 
@@ -23,8 +24,10 @@ export function validateBySchema(
   const result = applySchema(schema, overInitializers(configClass, values), {
     name: configClass.name,
     pathOf: (property) => paths.get(property),
-    redact: (message, property) =>
-      secrets.has(property) ? withoutSecret(message, values[property], 'its schema') : message,
+    redact: (message, property) => {
+      const own = secrets.has(property) ? textsIn(values[property]) : [];
+      return withoutSecrets(message, [...secretTextsIn(configClass, values), ...own], 'its schema');
+    },
   });
   if ('violations' in result) return result;
   const value = frozenAndDiscreet(Object.assign(new configClass(), result.value), new Set());

@@ -5,9 +5,10 @@ import { keepInitializers } from './declared-shape.js';
 import { InstanceConversion, type Mismatch } from './instance-conversion.js';
 import { transformer } from './nested-classes.js';
 import { isSecretPath, memberAt } from './property-path.js';
+import { secretTextsIn } from './secret-owners.js';
 import { transformFailures } from './transform-failures.js';
 import { validator } from './validation-rules.js';
-import { type Violation, violationsOf } from './violations.js';
+import { quotesAny, type Violation, violationsOf } from './violations.js';
 
 /** The result of converting and validating one input. */
 export interface Attempt {
@@ -26,9 +27,10 @@ export function attempt(type: ConfigClassRef<object>, plain: ConfigTree, parsed:
   } catch (error) {
     const failures = error instanceof ExitAttempt ? [] : transformFailures(type, plain, instantiate);
     if (failures.length === 0) throw error;
+    const secrets = secretTextsIn(type, { ...plain, ...parsed });
     const violations = failures.map(({ path, message }) => ({
       path,
-      message: isSecretPath(path) ? 'cannot be transformed' : message,
+      message: isSecretPath(path) || quotesAny(message, secrets) ? 'cannot be transformed' : message,
     }));
     return { plain, instance: undefined, violations, mismatches: [] };
   }
@@ -41,7 +43,7 @@ export function attempt(type: ConfigClassRef<object>, plain: ConfigTree, parsed:
   return {
     plain,
     instance: errors.length === 0 ? instance : undefined,
-    violations: violationsOf(errors),
+    violations: errors.length === 0 ? [] : violationsOf(errors, secretTextsIn(type, instance)),
     mismatches: converted.mismatches.filter((mismatch) => !switches.includes(mismatch)),
   };
 }

@@ -1,5 +1,6 @@
 import { inspect } from 'node:util';
 import { isSecretPath, type PropertyPath } from './property-path.js';
+import { textsIn } from './secret-owners.js';
 
 /** The errors of class-validator for one property. */
 export interface PropertyError {
@@ -16,9 +17,10 @@ export interface Violation {
   readonly message: string;
 }
 
-/** One violation for each violated rule. */
+/** One violation for each violated rule. @param secrets those of the whole instance. */
 export function violationsOf(
   errors: readonly PropertyError[],
+  secrets: readonly string[],
   parent: PropertyPath = [],
   isInList = false,
 ): readonly Violation[] {
@@ -29,20 +31,25 @@ export function violationsOf(
       const words = message.startsWith(`${property} `) ? message.slice(property.length + 1) : message;
       return {
         path,
-        message: isSecretPath(path) ? withoutSecret(words, value, rule) : `${words}${shown(value)}`,
+        message: isSecretPath(path)
+          ? withoutSecrets(words, [...secrets, ...textsIn(value)], rule)
+          : withoutSecrets(`${words}${shown(value)}`, secrets, rule),
       };
     });
-    return [...own, ...violationsOf(children, path, Array.isArray(value))];
+    return [...own, ...violationsOf(children, secrets, path, Array.isArray(value))];
   });
 }
 
 /**
- * Returns the message, or a neutral one if the message contains the secret value. Messages of custom rules
+ * Returns the message, or a neutral one if the message contains a secret. Messages of custom rules
  * may do so.
  */
-export function withoutSecret(words: string, value: unknown, rule: string): string {
-  const isTold = (typeof value === 'string' && value !== '') || typeof value === 'number';
-  return isTold && words.includes(String(value)) ? `does not satisfy ${rule}` : words;
+export function withoutSecrets(words: string, secrets: readonly string[], rule: string): string {
+  return quotesAny(words, secrets) ? `does not satisfy ${rule}` : words;
+}
+
+export function quotesAny(words: string, secrets: readonly string[]): boolean {
+  return secrets.some((secret) => words.includes(secret));
 }
 
 function shown(value: unknown): string {
