@@ -2,13 +2,14 @@ import { Injectable, type LoggerService, type OnModuleDestroy, type OnModuleInit
 import { Test } from '@nestjs/testing';
 import { IsInt, Max } from 'class-validator';
 import { describe, expect, it } from 'vitest';
+import { sealSecret } from '../../config/model/secret-keys.js';
 import { type ConfigChange, type ConfigRef } from '../../config/serving/config-ref.js';
 import { FakeCenter } from '../../config/testing/fake-center.js';
 import { ConclaveModule } from '../module/conclave.module.js';
 import { Connections } from '../module/connections.js';
 import { InjectConfig } from '../module/inject.js';
 import { connectedTo } from '../testing/connected-to.js';
-import { ConfigClass } from './decorators.js';
+import { ConfigClass, ConfigKey, Secret } from './decorators.js';
 import { OnConfigChange, type OnConfigChangeOptions } from './on-config-change.js';
 
 @ConfigClass({ namespace: 'billing' })
@@ -153,6 +154,41 @@ describe('@OnConfigChange', () => {
     await app.close();
   });
 
+  it('an error is logged with its stack, but without old or new secrets', async () => {
+    @ConfigClass({ namespace: 'billing' })
+    class Login {
+      @Secret() declared = '';
+      @ConfigKey('encrypted') encrypted = '';
+    }
+    @Injectable()
+    class Worker {
+      @OnConfigChange(Login) reconnect({ previous, current }: ConfigChange<Login>): void {
+        throw new Error(`denied: ${[previous, current].flatMap(Object.values).join(', ')}`);
+      }
+    }
+    const [center, key, errors] = [new FakeCenter(), Buffer.alloc(32, 7), [] as unknown[]];
+    const publish = (version: number): void => {
+      const place = { id: { env: 'dev', app: 'shop', namespace: 'billing' }, path: 'encrypted' };
+      const encrypted = sealSecret('k1', key, place, `hunter-${version}`);
+      center.publish({ billing: { content: JSON.stringify({ declared: `planted-${version}`, encrypted }) } });
+    };
+    publish(1);
+    const imports = [
+      ConclaveModule.forRoot(connectedTo(center, { secretKeys: { k1: key } })),
+      ConclaveModule.forFeature([Login]),
+    ];
+    const app = await Test.createTestingModule({ imports, providers: [Worker] })
+      .setLogger({ log() {}, warn() {}, error: (_, stack) => errors.push(stack) })
+      .compile();
+    await app.init();
+    publish(2);
+    await center.clock.settle();
+    expect(errors).toEqual([
+      expect.stringMatching(/^Error: denied: (\[secret\](, |\n)){4} +at Worker.reconnect/),
+    ]);
+    await app.close();
+  });
+
   it('a release that is refused is no change', async () => {
     const { app, calls, publish } = await application();
     await publish(101);
@@ -210,6 +246,33 @@ describe('@OnConfigChange', () => {
     await center.clock.settle();
     await app.close();
     expect(events).toEqual(['init', 'a=1', 'destroy']);
+  });
+
+  it('no handler of an object is called while its shutdown waits for another one', async () => {
+    const center = new FakeCenter();
+    release(center, 1);
+    const calls: string[] = [];
+    @Injectable()
+    class Worker {
+      @OnConfigChange(Billing, { keys: ['a'] }) first(): void {
+        calls.push('first');
+      }
+      @OnConfigChange(Billing, { keys: ['b'] }) second(): Promise<void> {
+        calls.push('second');
+        return new Promise(() => undefined);
+      }
+    }
+    const imports = [ConclaveModule.forRoot(connectedTo(center)), ConclaveModule.forFeature([Billing])];
+    const app = await Test.createTestingModule({ imports, providers: [Worker] }).compile();
+    await app.init();
+    release(center, 1, 1);
+    await center.clock.settle();
+    const closing = app.close();
+    await center.clock.settle();
+    release(center, 2, 1);
+    await center.clock.advance(8_000);
+    await closing;
+    expect(calls).toEqual(['second']);
   });
 
   it('a class that no forFeature names is told at the start', async () => {

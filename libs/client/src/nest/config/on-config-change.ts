@@ -1,6 +1,7 @@
 import { settledWithin } from '../../base/cancellation.js';
 import { InvalidArgumentError } from '../../base/errors.js';
 import { type Clock } from '../../base/runtime.js';
+import { snapshotOf } from '../../base/snapshot-of.js';
 import { type ConfigClassRef } from '../../config/model/config-class.js';
 import { type ConfigChange, type ConfigRef } from '../../config/serving/config-ref.js';
 import { namesOf } from '../../base/unknown-options.js';
@@ -25,6 +26,7 @@ import {
   chosenConnection,
   rejectStandardDecorator,
 } from '../module/option-checks.js';
+import { HandlerSecrets } from './handler-secrets.js';
 
 export interface OnConfigChangeOptions<C extends object = object>
   extends ChangeOptions<C>, ConnectionChoice {}
@@ -111,10 +113,12 @@ function bindHandler(target: FeatureTarget, { configClass, options }: Handled): 
   const clock = clockOf(settings);
   const handlers = internalsOf(connections.client(name).config)?.handlers ?? unreported(target, clock);
   const ref = refOf(target, configClass, name);
+  const secrets = new HandlerSecrets(connections.client(name), configClass);
+  secrets.remember(snapshotOf(ref));
   const handler = handlers.create(
     ref,
     shownTarget(target),
-    (change) => call(target, configClass, change),
+    (change) => call(target, configClass, change, secrets),
     options,
   );
   handler.catchUp(connections.configs.changesDuringStartup(ref));
@@ -155,31 +159,39 @@ async function call(
   target: FeatureTarget,
   configClass: ConfigClassRef<object>,
   change: ConfigChange<object>,
+  secrets: HandlerSecrets,
 ): Promise<void> {
   const { instance, methodName, connections } = target;
   const shown = shownTarget(target);
+  secrets.remember(change.previous, change.current);
   try {
     await (instance as Record<string, ConfigChangeHandler<object>>)[methodName]?.(change);
     connections.configs.handled(shown, true);
   } catch (error) {
     connections.configs.handled(shown, false);
     const what = `${shown} failed to handle a change of ${configClass.name}, revision ${change.revision}`;
-    logger.error(what, error instanceof Error ? error.stack : String(error));
+    logger.error(what, secrets.redactedStack(error));
     throw error;
   }
 }
 
+const stopsOfInstances = new WeakMap<object, (() => Promise<void>)[]>();
+
 /**
- * Stops the handler when its object is destroyed. Nest destroys dependent modules first, so the SDK's own
- * modules would hear of the shutdown too late.
+ * Stops all handlers of an object together when it is destroyed. Nest destroys dependent modules first, so the
+ * SDK's own modules would hear of the shutdown too late.
  */
 function stopWithInstance(instance: object, stop: () => Promise<void>): void {
+  const known = stopsOfInstances.get(instance);
+  if (known !== undefined) return void known.push(stop);
+  const stops = [stop];
+  stopsOfInstances.set(instance, stops);
   const destroy = (instance as { onModuleDestroy?: () => unknown }).onModuleDestroy;
   Object.defineProperty(instance, 'onModuleDestroy', {
     configurable: true,
     writable: true,
     value: async function (this: object): Promise<void> {
-      await stop();
+      await Promise.all(stops.map((each) => each()));
       await destroy?.call(this);
     },
   });
