@@ -108,7 +108,7 @@ async function loadLayers(
   const client = clientOf(all);
   const reading = new Subscription();
   try {
-    const layers = namespaces.map((namespace) => new LiveLayer(client, namespace, all.environment));
+    const layers = namespaces.map((namespace) => new LiveLayer(client, namespace, all));
     for (const namespace of namespaces) reading.add(readDocuments(client, namespace));
     await firstValueFrom(client.config.snapshot$());
     const statuses = await firstValueFrom(client.config.status$);

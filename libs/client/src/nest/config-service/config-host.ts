@@ -130,19 +130,21 @@ async function prepare(
   if (pending.length === 0) return service;
   if (!hasConnections) closeBridge(service);
   interceptServices(service, peer);
-  // Config classes fall back to the application's own values, so validation needs them.
-  await created(
-    all.filter(
-      ({ host, token }) =>
-        host?.metatype === peer.ConfigModule && token !== peer.ConfigService && token !== peer.ConfigModule,
-    ),
-  );
+  await ownValuesLoaded(modules, peer);
   for (const load of pending) await load(bridgeOf(service), modules);
   return service;
 }
 
-/** Waits for the providers of ConfigModule. @throws InvalidArgumentError if Nest has changed (rejects). */
-async function created(providers: readonly ProviderWrapper[]): Promise<void> {
+/**
+ * Waits for the factories of ConfigModule. Config classes fall back to their values, so validation needs them.
+ *
+ * @throws InvalidArgumentError if Nest has changed (rejects).
+ */
+export async function ownValuesLoaded(modules: ModulesContainer, peer: NestConfig): Promise<void> {
+  const providers = providersOf(modules).filter(
+    ({ host, token }) =>
+      host?.metatype === peer.ConfigModule && token !== peer.ConfigService && token !== peer.ConfigModule,
+  );
   const loaders = providers.filter((wrapper) => loadOf(wrapper) !== undefined);
   const consequence = 'configCenterLoader() would load values that are not validated';
   const canWait = loaders.every((loader) => creationOf(loader) !== undefined);

@@ -77,8 +77,7 @@ export class ConfigServiceBridge implements ServiceHooks {
   }
 
   private other(path: string, rest: readonly unknown[], own: ReadOwn): unknown {
-    // The application has validated and converted such a variable, and the environment may override it.
-    if (this.variables?.permits(path) === true) return own(path, ...rest);
+    if (this.isOwnVariable(path)) return own(path, ...rest);
     const stored = this.values.get(path);
     this.startupReads.served(path, stored, rest);
     if (stored === undefined) return own(path, ...rest);
@@ -104,8 +103,13 @@ export class ConfigServiceBridge implements ServiceHooks {
     return value === undefined ? stored : value;
   }
 
+  /** The application has validated and converted such a variable, and the environment may override it. */
+  private isOwnVariable(path: string): boolean {
+    return !this.live.has(path) && this.variables?.permits(path) === true;
+  }
+
   private isStored(path: unknown): boolean {
-    return typeof path === 'string' && this.values.get(path) !== undefined;
+    return typeof path === 'string' && !this.isOwnVariable(path) && this.values.get(path) !== undefined;
   }
 }
 

@@ -12,6 +12,7 @@ import {
   interceptServices,
   loadOf,
   type NestConfig,
+  ownValuesLoaded,
   releaseServices,
 } from './config-host.js';
 import { LiveValues } from './live-values.js';
@@ -64,12 +65,12 @@ function makeModules(peer: NestConfig): readonly Type[] {
 }
 
 /** Returns whether the application uses ConfigService. */
-function attach(
+async function attach(
   service: ConfigServiceLike,
   connections: Connections,
   modules: ModulesContainer,
   peer: NestConfig,
-): boolean {
+): Promise<boolean> {
   requirePrivateParts(
     '@nestjs/core',
     missingMembers(providersOf(modules)[0], 'isAlias'),
@@ -103,5 +104,6 @@ function attach(
   if (!isUsed) return false;
   connections.values = values;
   connections.configs.applicationValue = (path) => bridge.classFallback(path);
+  await ownValuesLoaded(modules, peer);
   return true;
 }

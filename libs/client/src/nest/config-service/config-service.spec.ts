@@ -328,6 +328,28 @@ describe('ConfigService', () => {
     expect(config.get('db.host')).toBeUndefined();
   });
 
+  it('has only the live variables with configService: false', async () => {
+    center.publish({ env: { content: 'GREETING: hello\nREGION: eu' } });
+    const imports = [...ours({ configService: false, liveVariables: ['GREETING'] }), forRoot()];
+    const { config } = (await start(imports)).get(Reader);
+    expect(config.get('GREETING')).toBe('hello');
+    center.publish({ env: { content: 'GREETING: hi\nREGION: us' } });
+    await center.clock.settle();
+    expect([config.get('GREETING'), config.get('REGION')]).toEqual(['hi', undefined]);
+  });
+
+  it('ignores an empty variable exactly if its class does', async () => {
+    @ConfigClass({ namespace: 'billing' })
+    class Limits {
+      @ConfigKey('retry.max', { env: 'RETRY_MAX' }) @IsInt() retryMax = 3;
+    }
+    const imports = ours({ environment: { RETRY_MAX: '', TEST_DB_HOST: '' } });
+    const { config } = (await start([...imports, ConclaveModule.forFeature([Limits]), forRoot()])).get(
+      Reader,
+    );
+    expect([config.get('retry.max'), config.get('db.host')]).toEqual([5, '']);
+  });
+
   it('a malformed name of a namespace fails the start', async () => {
     const imports = [...ours({ configService: { namespaces: ['a/b/c'] } }), forRoot()];
     await expect(start(imports)).rejects.toThrow(/a\/b\/c/);

@@ -1,7 +1,9 @@
+import { firstValueFrom } from 'rxjs';
 import { type ConclaveClient } from '../../client.js';
 import { type ConfigClassRef, definitionOf } from '../../config/model/config-class.js';
 import { refsOf } from '../config/load-refs.js';
 import { type ConclaveModuleOptions } from '../module/options.js';
+import { readDocuments } from './live-layer.js';
 import { type LiveValues } from './live-values.js';
 import { liveSource, type LiveSourceOption } from './live-variables.js';
 import { missingNamespaceError } from './missing-namespace.js';
@@ -31,17 +33,17 @@ export class FollowedNamespaces {
    */
   async start(classes: Classes): Promise<void> {
     const { values, client, options } = this;
-    if (options.configService === false) return;
-    const named = [
-      ...(options.configService?.namespaces ?? options[addedNamespaces] ?? []),
-      ...(options[liveSource]?.namespaces ?? []),
-    ];
+    const live = options[liveSource]?.namespaces ?? [];
+    if (options.configService === false) return this.requestOnly(live, classes);
+    const named = [...(options.configService?.namespaces ?? options[addedNamespaces] ?? []), ...live];
     const loaded = values.loadedFor(client);
+    const all = [...named, ...this.namespacesOf(classes), ...loaded];
+    values.rank(client, all);
     if (named.length + loaded.length === 0) return;
     values.shareLoaded(client);
     for (const namespace of [...named, ...loaded]) values.request(client, namespace);
     await refsOf(client, classes);
-    await this.follow([...named, ...this.namespacesOf(classes), ...loaded], classes);
+    await this.follow(all, classes);
     // The namespaces of live variables may be missing, because the process has their values already.
     const missing = options.configService?.namespaces?.find((namespace) => values.lacks(client, namespace));
     if (missing !== undefined) throw await missingNamespaceError(client, missing, options);
@@ -50,6 +52,16 @@ export class FollowedNamespaces {
   /** Call this after the classes have their values. */
   async addClasses(classes: Classes): Promise<void> {
     if (this.options.configService !== false) await this.follow(this.namespacesOf(classes), classes);
+  }
+
+  /** Live variables follow releases even if ConfigService shows no other key of their namespaces. */
+  private async requestOnly(namespaces: readonly string[], classes: Classes): Promise<void> {
+    const { client } = this;
+    if (namespaces.length === 0) return;
+    // The client keeps reading them. A subscription would also keep the process running.
+    for (const namespace of namespaces) readDocuments(client, namespace).unsubscribe();
+    await refsOf(client, classes);
+    await firstValueFrom(client.config.snapshot$(), { defaultValue: undefined });
   }
 
   private namespacesOf(classes: Classes): readonly string[] {

@@ -5,6 +5,7 @@ import { internalsOf } from '../../config/config-internals.js';
 import { type ConfigClassDefinition } from '../../config/model/config-class.js';
 import { namespaceName } from '../../config/model/config-options.js';
 import { type DocumentView } from '../../config/model/document-view.js';
+import { environmentPaths } from '../../config/serving/class-values.js';
 import { type DocumentValues, withEnvironment } from '../../config/serving/environment-layer.js';
 import { type ConclaveModuleOptions } from '../module/options.js';
 
@@ -23,7 +24,7 @@ export class LiveLayer {
   constructor(
     readonly client: ConclaveClient,
     readonly namespace: string,
-    private readonly environment: ConclaveModuleOptions['environment'],
+    private readonly options: Pick<ConclaveModuleOptions, 'environment' | 'moduleValues'>,
     private readonly loaded?: DocumentView,
   ) {}
 
@@ -70,10 +71,22 @@ export class LiveLayer {
   private values(): DocumentValues | undefined {
     const { view } = this;
     if (view === undefined || view.format === 'text') return undefined;
-    if (view !== this.seen)
-      this.shown = withEnvironment(view, this.definitions, this.environment ?? process.env);
+    if (view !== this.seen) this.shown = this.withVariables(view);
     this.seen = view;
     return this.shown;
+  }
+
+  /** A variable that its class ignores, because it is empty, does not override the document here either. */
+  private withVariables(view: DocumentView): DocumentValues {
+    const { environment = process.env, moduleValues: moduleValue = () => undefined } = this.options;
+    const used = [...this.definitions].map((definition) => {
+      const paths = environmentPaths(definition, view, { environment, moduleValue });
+      const overridden = Object.entries(definition.properties ?? {}).filter(([name, { path = name }]) =>
+        paths.includes(path),
+      );
+      return { properties: Object.fromEntries(overridden) };
+    });
+    return withEnvironment(view, used, environment);
   }
 }
 

@@ -41,6 +41,8 @@ type Values = ReadonlyMap<string, ConfigValue>;
 export class LiveValues {
   private readonly followed: LiveLayer[] = [];
   private readonly loaded: LiveLayer[] = [];
+  /** The order of the followed layers. Others, as of a lazy module, come after these. */
+  private readonly ranked: { readonly client: ConclaveClient; readonly namespace: string }[] = [];
   /** The followed layers, then the loaded ones that no followed layer replaces. */
   private layers: readonly LiveLayer[] = [];
   private readonly arrivals = new Map<ConclaveClient, Promise<unknown>>();
@@ -102,6 +104,11 @@ export class LiveValues {
     }
   }
 
+  /** Sets the precedence of namespaces, because their first documents arrive in any order. */
+  rank(client: ConclaveClient, namespaces: readonly string[]): void {
+    this.ranked.push(...namespaces.map((namespace) => ({ client, namespace })));
+  }
+
   /** Starts to read a namespace without showing it. @throws InvalidArgumentError for a malformed name. */
   request(client: ConclaveClient, namespace: string): void {
     this.subscriptions.add(readDocuments(client, namespace, () => this.update()));
@@ -110,7 +117,7 @@ export class LiveValues {
   /** Shows namespaces that {@link request} or a config class reads. Classes of other namespaces have no effect. */
   follow(
     client: ConclaveClient,
-    { environment }: ConclaveModuleOptions,
+    options: ConclaveModuleOptions,
     namespaces: readonly string[],
     definitions: readonly ConfigClassDefinition<object>[],
   ): void {
@@ -118,7 +125,7 @@ export class LiveValues {
       if (this.layerOf(client, namespace) !== undefined) continue;
       if (this.hasService) this.request(client, namespace);
       const loaded = this.loaded.find((layer) => layer.matches(client, namespace))?.view;
-      this.followed.push(new LiveLayer(client, namespace, environment, loaded));
+      this.followed.push(new LiveLayer(client, namespace, options, loaded));
     }
     for (const definition of definitions)
       if (definition.namespace !== undefined)
@@ -155,7 +162,11 @@ export class LiveValues {
   private rearrange(): void {
     const isReplaced = ({ client, namespace }: LiveLayer): boolean =>
       this.followed.some((layer) => layer.matches(client, namespace));
-    this.layers = [...this.followed, ...this.loaded.filter((layer) => !isReplaced(layer))];
+    const ranked = this.ranked.flatMap(({ client, namespace }) => this.layerOf(client, namespace) ?? []);
+    this.layers = [
+      ...new Set([...ranked, ...this.followed]),
+      ...this.loaded.filter((layer) => !isReplaced(layer)),
+    ];
     this.trees.clear();
     this.update();
   }

@@ -149,6 +149,17 @@ async function start(setup: Setup = {}) {
   };
 }
 
+it('ConfigService.set changes a preloaded variable that is not live, with an event and no warning', async () => {
+  const { module, logs } = await start();
+  const service = module.get(ConfigService);
+  const changes: unknown[] = [];
+  service.changes$.subscribe((change) => changes.push(change));
+  service.set('SECRET', 'own');
+  expect(service.get('SECRET')).toBe('own');
+  expect(changes).toEqual([{ path: 'SECRET', oldValue: 'one', newValue: 'own' }]);
+  expect(logs.has('has no effect')).toBe(false);
+});
+
 describe('a live variable', () => {
   it('follows releases with its type, while the others await a restart', async () => {
     const { publish, values, flags, reported } = await start();

@@ -2,6 +2,7 @@ import { ConfigModule, ConfigService } from '@nestjs/config';
 import { LazyModuleLoader } from '@nestjs/core';
 import { Test, type TestingModule } from '@nestjs/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { pause } from '../../base/cancellation.js';
 import { ConfigUnavailableError } from '../../base/errors.js';
 import { type ConfigRef } from '../../config/serving/config-ref.js';
 import { FakeCenter } from '../../config/testing/fake-center.js';
@@ -104,4 +105,38 @@ it("ConfigService reads the namespaces of a lazy module's connection, although i
     application.get(LazyModuleLoader).load(() => lazy),
   );
   expect(application.get(ConfigService).get('host')).toBe('released');
+});
+
+it('a class starts with the values of a load factory that is slower than the store', async () => {
+  const center = new FakeCenter();
+  const load = async (): Promise<Record<string, unknown>> => {
+    await pause(center.clock, 3_000);
+    return { amount: 7 };
+  };
+  const imports = [
+    ConfigModule.forRoot({ ignoreEnvFile: true, load: [load] }),
+    ConclaveModule.forRoot(connectedTo(center)),
+    ConclaveModule.forFeature([Billing]),
+  ];
+  const application = await withTime(center, Test.createTestingModule({ imports }).compile());
+  onTestFinished(() => withTime(center, application.close()));
+  expect(application.get<ConfigRef<Billing>>(getConfigToken(Billing)).value.amount).toBe(7);
+});
+
+it('the namespace of the first imported class takes precedence, even if it arrives last', async () => {
+  @ConfigClass({ namespace: 'mail' })
+  class Mail {}
+  const center = new FakeCenter();
+  center.publish({ base: { content: 'currency: EUR' } });
+  center.publish({ billing: { content: 'host: billing', extends: ['shop/base'] } });
+  center.publish({ mail: { content: 'host: mail' } });
+  const imports = [
+    ConfigModule.forRoot({ ignoreEnvFile: true }),
+    ConclaveModule.forRoot(connectedTo(center)),
+    ConclaveModule.forFeature([Billing]),
+    ConclaveModule.forFeature([Mail]),
+  ];
+  const application = await withTime(center, Test.createTestingModule({ imports }).compile());
+  onTestFinished(() => withTime(center, application.close()));
+  expect(application.get(ConfigService).get('host')).toBe('billing');
 });
