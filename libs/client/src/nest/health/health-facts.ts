@@ -1,9 +1,10 @@
 import { firstValueFrom } from 'rxjs';
 import { settledWithin } from '../../base/cancellation.js';
 import { type ConnectionState } from '../../base/connection-state.js';
+import { isConclaveError } from '../../base/errors.js';
 import { definitionOf } from '../../config/model/config-class.js';
 import { type ConfigFreshness, type NamespaceStatus } from '../../config/model/document-view.js';
-import { type Connections } from '../module/connections.js';
+import { type Connections, type NamedConnection } from '../module/connections.js';
 import { clockOf } from '../module/started-client.js';
 import { applicationOf } from '../shutdown/application.js';
 
@@ -30,18 +31,31 @@ export async function healthFacts(
   const newest = (): Promise<ConnectionState> => firstValueFrom(client.connection$, { defaultValue: closed });
   const { kind } = await newest();
   if (kind === 'idle' || kind === 'connecting') await settledWithin(clock, limitMs, client.ready());
-  const namespaces = options.app === undefined ? noStatuses : await firstValueFrom(client.config.status$);
+  const namespaces = await namespaceStatuses({ name, client, options });
   const { roles } = applicationOf(connections);
   return {
-    connection: await newest(),
-    config: new Map([...namespaces, ...plainKeys(connections, name)]),
+    connection: namespaces === undefined ? closed : await newest(),
+    config: new Map([...(namespaces ?? []), ...plainKeys(connections, name)]),
     overdueLeaders: roles.overdue(name),
     now: clock.wall(),
   };
 }
 
 const closed: ConnectionState = { kind: 'closed' };
-const noStatuses: ReadonlyMap<string, NamespaceStatus> = new Map();
+
+/** Undefined once the client has begun to close. */
+export async function namespaceStatuses({
+  client,
+  options,
+}: NamedConnection): Promise<ReadonlyMap<string, NamespaceStatus> | undefined> {
+  if (options.app === undefined) return new Map();
+  try {
+    return await firstValueFrom(client.config.status$);
+  } catch (error) {
+    if (isConclaveError(error) && error.code === 'closed') return undefined;
+    throw error;
+  }
+}
 
 function plainKeys(connections: Connections, name: string): [string, NamespaceStatus][] {
   return connections.configs.all().flatMap(({ name: of, configClass, ref }): [string, NamespaceStatus][] => {

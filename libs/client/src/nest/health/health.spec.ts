@@ -115,7 +115,7 @@ describe('the health indicator, in @nestjs/terminus', () => {
     const { app } = await application();
     await app.close();
     const indicator = app.get(ConclaveHealthIndicator);
-    expect(judgeHealth(factsWith({ connection: { kind: 'closed' } }), 1)).toMatchObject({ status: 'down' });
+    expect(await indicator.isHealthy('x')).toMatchObject({ x: { status: 'down', connection: 'closed' } });
     await expect(indicator.isHealthy('x', { name: 'other' })).rejects.toThrow("no connection 'other'");
     await expect(indicator.isHealthy('x', { maxStale: 'long' as '1s' })).rejects.toThrow('maxStale: long');
   });

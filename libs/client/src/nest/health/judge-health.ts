@@ -3,7 +3,7 @@ import { ageOf, type HealthFacts } from './health-facts.js';
 
 export type HealthStatus = 'up' | 'degraded' | 'down';
 
-/** The details of the health check, for operators and dashboards. They contain no configuration values. */
+/** The details of the health check, for operators and dashboards. They can quote a rejected value, but no secret. */
 export interface HealthDetails {
   readonly connection: string;
   readonly endpoint?: string;

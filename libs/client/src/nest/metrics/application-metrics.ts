@@ -1,7 +1,8 @@
 import { firstValueFrom } from 'rxjs';
 import { type ConnectionState } from '../../base/connection-state.js';
-import { ageOf } from '../health/health-facts.js';
-import { type Connections, type NamedConnection } from '../module/connections.js';
+import { type NamespaceStatus } from '../../config/model/document-view.js';
+import { ageOf, namespaceStatuses } from '../health/health-facts.js';
+import { type Connections } from '../module/connections.js';
 import { clockOf } from '../module/started-client.js';
 import { applicationOf } from '../shutdown/application.js';
 
@@ -93,25 +94,18 @@ export const applicationMetrics: readonly ApplicationMetric[] = [
   },
 ];
 
-type Status = Awaited<ReturnType<typeof statuses>>[number][1];
-
 async function namespaceSamples(
   connections: Connections,
-  valueOf: (status: Status, now: number) => number,
+  valueOf: (status: NamespaceStatus, now: number) => number,
 ): Promise<Sample[]> {
   const all = await Promise.all(
     connections.all().map(async (connection) => {
       const now = clockOf(connection.options).wall();
-      return (await statuses(connection)).map(([namespace, status]) => ({
+      return [...((await namespaceStatuses(connection)) ?? [])].map(([namespace, status]) => ({
         labels: { connection: connection.name, namespace },
         value: valueOf(status, now),
       }));
     }),
   );
   return all.flat();
-}
-
-async function statuses({ client, options }: NamedConnection) {
-  if (options.app === undefined) return [];
-  return [...(await firstValueFrom(client.config.status$))];
 }

@@ -4,10 +4,12 @@ import { IsInt, Max } from 'class-validator';
 import { Registry } from 'prom-client';
 import { describe, expect, it } from 'vitest';
 import { FakeCenter } from '../../config/testing/fake-center.js';
+import { type ConclaveClient } from '../../client.js';
 import { ConfigClass } from '../config/decorators.js';
 import { OnConfigChange } from '../config/on-config-change.js';
 import { ConclaveModule } from '../module/conclave.module.js';
 import { type ConclaveModuleOptions } from '../module/options.js';
+import { getConclaveToken } from '../module/tokens.js';
 import { connectedTo } from '../testing/connected-to.js';
 import { ConclaveMetrics } from './conclave-metrics.js';
 
@@ -79,6 +81,23 @@ describe('metrics', () => {
     await one.close();
     expect(await registry.metrics()).toContain('conclave_connected{connection="default"} 1');
     await two.close();
+  });
+
+  it('show a closed client as disconnected, and do not fail the scrape', async () => {
+    const registry = new Registry();
+    const app = await application(new FakeCenter(), { metrics: { registry } });
+    await app.get<ConclaveClient>(getConclaveToken()).close();
+    expect(await registry.metrics()).toContain('conclave_connected{connection="default"} 0');
+    await app.close();
+  });
+
+  it('return to a registry that was cleared after an earlier application', async () => {
+    const registry = new Registry();
+    await (await application(new FakeCenter(), { metrics: { registry } })).close();
+    registry.clear();
+    const app = await application(new FakeCenter(), { metrics: { registry } });
+    expect(await registry.metrics()).toContain('conclave_connected{connection="default"} 1');
+    await app.close();
   });
 
   it('are nowhere without the option', async () => {

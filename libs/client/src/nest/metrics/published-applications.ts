@@ -19,13 +19,11 @@ export function publishApplication(
   registry: PromRegistryLike,
   prom: PromClient,
 ): () => void {
-  const known = published().get(registry);
-  const applications = known ?? new Set<Connections>();
-  applications.add(connections);
-  if (known === undefined) {
-    published().set(registry, applications);
-    for (const metric of applicationMetrics) declare(metric, registry, applications, prom);
-  }
+  const applications = published().get(registry) ?? new Set<Connections>();
+  published().set(registry, applications.add(connections));
+  // Tests often clear the registry between two applications.
+  for (const metric of applicationMetrics)
+    if (registry.getSingleMetric(metric.name) === undefined) declare(metric, registry, applications, prom);
   return () => applications.delete(connections);
 }
 
