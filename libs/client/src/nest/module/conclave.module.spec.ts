@@ -1,5 +1,6 @@
 import { Inject, Injectable, Module, type OnModuleInit, Scope } from '@nestjs/common';
 import { Test } from '@nestjs/testing';
+import { firstValueFrom, Subject } from 'rxjs';
 import { describe, expect, it } from 'vitest';
 import { type ConclaveClient } from '../../client.js';
 import { type Election } from '../../concurrency/elections/election.js';
@@ -174,6 +175,21 @@ describe('ConclaveModule', () => {
     expect(start.error?.message).toContain('could not be reached within 3000 ms');
     expect(start.error?.code).toBe('config-unavailable');
     expect(isClosed).toBe(true);
+  });
+
+  it('start.mode require-live does not count the time in which the event loop is blocked', async () => {
+    const center = new FakeCenter();
+    const connected = new Subject<void>();
+    const connecting = Object.assign(center.client(), { ready: () => firstValueFrom(connected) });
+    const options = connectedTo(center, { start: { mode: 'require-live' }, clientFactory: () => connecting });
+    const start = Test.createTestingModule({ imports: [ConclaveModule.forRoot(options)] }).compile();
+    const outcome = outcomeOf(start);
+    await center.clock.advance(100);
+    center.clock.stall(10_000);
+    await center.clock.advance(100);
+    expect(outcome.settled).toBe(false);
+    connected.next();
+    await (await start).close();
   });
 });
 

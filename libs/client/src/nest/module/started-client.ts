@@ -1,8 +1,9 @@
 import { type ModulesContainer } from '@nestjs/core';
-import { settledWithin } from '../../base/cancellation.js';
+import { pauseWithoutStalls } from '../../base/cancellation.js';
 import { durationMs } from '../../base/duration.js';
 import { ConfigUnavailableError, InvalidArgumentError } from '../../base/errors.js';
 import { type Clock, nodeRuntime } from '../../base/runtime.js';
+import { Stop } from '../../base/stop.js';
 import { type ClientOptions, type ConclaveClient, assembleClient, optionWarningsOf } from '../../client.js';
 import { stepsOf } from '../../base/application-phase.js';
 import { type ConfigOptions, internal, isUpManual } from '../../config/model/config-options.js';
@@ -194,9 +195,10 @@ async function reached(
     () => true,
     () => false,
   );
-  let isReady = false;
-  void ready.then((value) => (isReady = value));
-  await settledWithin(clockOf(options), limitMs, ready);
+  const waiting = new Stop();
+  const limit = pauseWithoutStalls(clockOf(options), limitMs, waiting).catch(() => undefined);
+  const isReady = await Promise.race([ready, limit.then(() => false)]);
+  waiting.abort();
   if (isReady) return;
   await connections.abandon();
   throw new ConfigUnavailableError(
