@@ -16,7 +16,13 @@ import { schemaIn } from './schema.js';
 import { type PreloadPlan, Variables } from './variables.js';
 
 const key = instanceKey({ env: 'dev', app: 'shop', instance: 'pod-1' });
-const schema = Joi.object({ PORT: Joi.number().port().required() });
+const schema = Joi.object({
+  PORT: Joi.number().port().required(),
+  TIMEOUT: Joi.number()
+    .max(60)
+    .custom((seconds: number) => seconds * 1_000),
+  apiKey: Joi.string().when('PAYMENTS', { is: 'on', then: Joi.required() }),
+});
 
 let center: FakeCenter;
 let files: Record<string, string>;
@@ -167,6 +173,26 @@ describe('preloaded variables', () => {
     await own.close();
     files['.env'] = 'PORT=1';
     expect((await preload({}, { hasSchema: true })).values).toEqual({ apiKey: 'a' });
+  });
+
+  it("are validated without the schema's own results, which ConfigModule copies into the environment", async () => {
+    const environment: Environment = {};
+    files['.env'] = 'TIMEOUT=30';
+    await preload(environment, { hasSchema: true });
+    environment['TIMEOUT'] = '30000';
+    await publish('PORT: "81"');
+    expect(await reported()).toMatchObject({
+      state: 'applied',
+      awaitsRestart: expect.arrayContaining(['PORT']),
+    });
+  });
+
+  it('are validated with the variables that the application has loaded from another file', async () => {
+    const environment: Environment = {};
+    await preload(environment, { hasSchema: true });
+    environment['PAYMENTS'] = 'on';
+    await publish('PORT: "81"');
+    expect((await reported()).error).toBe('"apiKey" is required');
   });
 
   it.each([

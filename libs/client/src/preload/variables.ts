@@ -1,4 +1,5 @@
 import {
+  isScalar,
   mergeNamespaces,
   plainPath,
   renderVariables,
@@ -14,7 +15,7 @@ import { differs } from '../config/serving/startup-values.js';
 import { type Environment, setMarked } from '../process/marks.js';
 import { type ProcessPlan, variablesToSet, variableText } from '../process/process-plan.js';
 import { type EnvFiles } from './env-files.js';
-import { redactedViolations, type ReleasedEnvironment, type SchemaCheck } from './schema.js';
+import { type Exports, redactedViolations, type ReleasedEnvironment, type SchemaCheck } from './schema.js';
 
 /** By the names that the SDK shows, which omit the own app. */
 export type Documents = ReadonlyMap<string, DocumentView>;
@@ -47,6 +48,8 @@ export class Variables {
   /** What the schema gives the applied variables when a release lacks them. Undefined until it has returned values. */
   defaults: Map<string, unknown> | undefined;
   private readonly preset: ReadonlySet<string>;
+  /** The schema's defaults and conversions at the start, as `NAME=value`. ConfigModule copies them into the environment. */
+  private readonly startResults = new Set<string>();
   private applied: ReadonlyMap<string, string> = new Map();
   private views: ReadonlyMap<string, DocumentView> = new Map();
   private schema: Promise<SchemaCheck> | undefined;
@@ -72,8 +75,7 @@ export class Variables {
   async validate(documents: Documents): Promise<readonly string[]> {
     const variables = this.render(documents);
     const check = await this.schemaWith(variables);
-    const others = Object.entries(this.context.environment).filter(([name]) => !this.applied.has(name));
-    const all = { ...this.context.fileValues, ...Object.fromEntries([...others, ...variables]) };
+    const all = { ...this.context.fileValues, ...Object.fromEntries([...this.otherInputs(), ...variables]) };
     if (check === undefined) return [];
     const recording: SchemaCheck = (input) =>
       check(input, (output) => {
@@ -81,11 +83,25 @@ export class Variables {
           [...variables.keys()].map((name) => [`${name}=${input[name]}`, output[name]]),
         );
         this.conversions = [results, ...this.conversions].slice(0, rememberedValidations);
+        if (this.views.size === 0) this.rememberStartResults(input, output);
         this.defaults ??= new Map();
         for (const name of this.applied.keys())
           if (!variables.has(name)) this.defaults.set(name, name in output ? output[name] : input[name]);
       });
     return redactedViolations(recording, { ...all, ...this.secretMark(documents, variables) });
+  }
+
+  /** The variables that the next start has without a release. A schema may reject its own result as an input. */
+  private otherInputs(): readonly (readonly [string, string | undefined])[] {
+    return Object.entries(this.context.environment).filter(
+      ([name, value]) =>
+        this.preset.has(name) || !(this.applied.has(name) || this.startResults.has(`${name}=${value}`)),
+    );
+  }
+
+  private rememberStartResults(input: Environment, output: Exports): void {
+    for (const [name, result] of Object.entries(output))
+      if (isScalar(result) && String(result) !== input[name]) this.startResults.add(`${name}=${result}`);
   }
 
   /** Reading a result renews it. One that is not read is forgotten after some validations. */
