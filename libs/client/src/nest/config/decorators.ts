@@ -20,8 +20,8 @@ const remedies = {
 /**
  * Declares a config class, whose properties are read from the store and follow every valid release. Its properties are
  * those with {@link ConfigKey}, a class-validator decorator, or an initial value, which is their default. The class is
- * validated as a whole, and each value is a frozen instance of it. A subclass inherits everything, and may be decorated
- * again.
+ * validated as a whole, and each value is a frozen instance of it. A subclass inherits everything. If you decorate it
+ * again, the new options replace all of these, including `schema`.
  *
  * Values are converted to the property's declared type (number, boolean, bigint or string). Nested classes need
  * `@ValidateNested()`, and arrays of them also need `@Type(() => Item)`. Requires class-validator and
