@@ -34,13 +34,17 @@ export function decodeInstance(
   value: Uint8Array,
 ): ServiceInstance {
   const parsed: unknown = JSON.parse(Buffer.from(value).toString('utf8'));
-  const body = typeof parsed === 'object' && parsed !== null ? (parsed as Record<string, unknown>) : {};
-  const { v, address, metadata, healthy } = body;
-  if (v !== 1 || typeof address !== 'string' || typeof healthy !== 'boolean' || !isTextRecord(metadata)) {
-    throw new Error(`${key} holds no instance of format 1`);
-  }
+  if (!isInstanceValue(parsed)) throw new Error(`${key} holds no instance of format 1`);
+  const { address, metadata, healthy } = parsed;
   const id = unescapeScopedName(key.slice(prefix.length));
   return Object.freeze({ service, id, address, metadata: Object.freeze(metadata), healthy });
+}
+
+/** @param parsed the JSON value of a key. */
+export function isInstanceValue(parsed: unknown): parsed is InstanceBody {
+  const body = typeof parsed === 'object' && parsed !== null ? (parsed as Record<string, unknown>) : {};
+  const { v, address, metadata, healthy } = body;
+  return v === 1 && typeof address === 'string' && typeof healthy === 'boolean' && isTextRecord(metadata);
 }
 
 function isTextRecord(value: unknown): value is Record<string, string> {

@@ -18,7 +18,7 @@ import { delayed$ } from '../watch/delayed.js';
 import { type RevisionBatch } from '../watch/revision-batch.js';
 import { type ServiceContext } from './context.js';
 import { InstanceKey } from './instance-key.js';
-import { encodeInstance, type InstanceBody, instanceKey } from './instance.js';
+import { encodeInstance, type InstanceBody, instanceKey, isInstanceValue } from './instance.js';
 import { type Registration, type RegisterOptions, type RegistrationState } from './registration.js';
 
 /** The pause before a denied watch of the key is opened again. */
@@ -47,6 +47,8 @@ export class LiveRegistration implements Registration {
   private readonly backoff: Backoff;
   private retryTimer: Timer | undefined;
   private hasWarned = false;
+  /** False while the data has a type that the readers of the list reject. */
+  private isListable = true;
   private leaving: Promise<void> | undefined;
   private readonly release: Release | undefined;
 
@@ -73,13 +75,14 @@ export class LiveRegistration implements Registration {
     });
     if (this.context.phase.current === 'stopping') this.leaveList();
     else this.context.phase.on('stopping', this.leaveList);
+    this.context.open.add(this);
     try {
+      throwIfCancelled(this.context.closing);
       await this.write('first');
     } catch (error) {
       await this.deregister();
       throw error;
     }
-    this.context.open.add(this);
     void this.stay();
     return this;
   }
@@ -113,7 +116,8 @@ export class LiveRegistration implements Registration {
   };
 
   private change(change: Partial<InstanceBody>): Promise<void> {
-    this.body.next({ ...this.body.value, ...change });
+    const given = Object.entries({ ...change }).filter(([, value]) => value !== undefined);
+    this.body.next({ ...this.body.value, ...Object.fromEntries(given) });
     return this.publish();
   }
 
@@ -129,7 +133,7 @@ export class LiveRegistration implements Registration {
     this.retryTimer?.cancel();
     if (lease === undefined || this.stop.signal.aborted) return;
     try {
-      await this.key.update(encodeInstance(this.body.value), lease.id);
+      await this.key.update(this.encode(this.body.value), lease.id);
     } catch (error) {
       this.report(error);
       this.retryTimer = this.context.clock.setTimer(this.backoff.next(), () => {
@@ -148,8 +152,8 @@ export class LiveRegistration implements Registration {
     });
     const content = this.body.value;
     try {
-      if (attempt === 'first') await this.key.replace(encodeInstance(content), lease.id);
-      else if (!(await this.key.restore(encodeInstance(content), lease.id))) return false;
+      if (attempt === 'first') await this.key.replace(this.encode(content), lease.id);
+      else if (!(await this.key.restore(this.encode(content), lease.id))) return false;
       throwIfCancelled(this.stop.signal);
       this.lease = lease;
     } finally {
@@ -160,6 +164,18 @@ export class LiveRegistration implements Registration {
     this.states.next({ kind: 'registered' });
     if (this.body.value !== content) await this.publish().catch(() => undefined);
     return true;
+  }
+
+  /** Warns when the data becomes invalid. It is still written, so that the application keeps running. */
+  private encode(body: InstanceBody): string {
+    const value = encodeInstance(body);
+    const wasListable = this.isListable;
+    this.isListable = isInstanceValue(JSON.parse(value));
+    if (wasListable && !this.isListable)
+      this.warn(
+        'has data that instances$ cannot list; pass strings as the address and the metadata values, and booleans in healthy$',
+      );
+    return value;
   }
 
   private succeeded(): void {
@@ -173,12 +189,15 @@ export class LiveRegistration implements Registration {
     const isTransient = retryable || code === 'maybe-applied' || code === 'lease-not-found';
     if (isTransient || this.hasWarned || this.stop.signal.aborted) return;
     this.hasWarned = true;
+    this.warn(
+      `could not publish its data (${message}); it keeps retrying, and needs read and write permission for ${this.key.name}`,
+    );
+  }
+
+  private warn(problem: string): void {
     const { name } = this.service;
-    this.context.host.warn({
-      code: 'registration-failed',
-      name,
-      message: `instance '${this.id}' of service '${name}' could not publish its data (${message}); it keeps retrying, and needs read and write permission for ${this.key.name}`,
-    });
+    const message = `instance '${this.id}' of service '${name}' ${problem}`;
+    this.context.host.warn({ code: 'registration-failed', name, message });
   }
 
   /**

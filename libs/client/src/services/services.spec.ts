@@ -1,5 +1,5 @@
 import { protocolErrors } from '@conclave/protocol';
-import { BehaviorSubject } from 'rxjs';
+import { BehaviorSubject, firstValueFrom } from 'rxjs';
 import { describe, expect, it, vi } from 'vitest';
 import { toConclaveError } from '../base/error-mapping.js';
 import { type ConclaveError, MaybeAppliedError } from '../base/errors.js';
@@ -269,6 +269,47 @@ describe('services', () => {
       code: 'invalid-argument',
     });
   });
+
+  it('rejects if the client closes during the first write', async () => {
+    const world = new FakeWorld();
+    const client = world.client();
+    const respond = world.store.holdAnswer('put');
+    const registering = outcomeOf(client.services.register('s', { id: 'a', address: 'x' }));
+    await world.clock.settle();
+    await client.close();
+    respond();
+    await world.clock.advance(10_000);
+    expect([registering.error?.code, world.store.keys(), world.clock.timers]).toEqual(['closed', [], 0]);
+  });
+
+  it('keeps the fields that an update passes as undefined', async () => {
+    const world = new FakeWorld();
+    const { services } = world.client();
+    const registration = await services.register('s', { address: 'x', metadata: { zone: 'z' } });
+    await registration.update({ address: undefined, metadata: { zone: 'y' } });
+    await registration.update({ metadata: undefined });
+    expect(await firstValueFrom(services.instances$('s'))).toMatchObject([
+      { address: 'x', metadata: { zone: 'y' } },
+    ]);
+  });
+
+  it.each([{ address: 3000 }, { metadata: { port: 3000 } }])(
+    'warns once of %j, which no list shows',
+    async (data) => {
+      const world = new FakeWorld();
+      const { services } = world.client();
+      await services.register('first', { address: 'x', ...data } as never);
+      const registration = await services.register('updated', { address: 'x' });
+      await registration.update(data as never);
+      await registration.update(data as never);
+      await services.register('valid', { address: 'x', metadata: { version: undefined as never } });
+      expect(await firstValueFrom(services.instances$('first'))).toEqual([]);
+      expect(world.warnings.filter(({ code }) => code === 'registration-failed')).toMatchObject([
+        { name: 'first' },
+        { name: 'updated' },
+      ]);
+    },
+  );
 
   it('overlooks keys that are no instances', async () => {
     const world = new FakeWorld();
