@@ -2,6 +2,7 @@ import { Buffer } from 'node:buffer';
 import { pause, throwIfCancelled } from '../base/cancellation.js';
 import { type LeaseId, type Revision } from '../base/entry.js';
 import { asConclaveError } from '../base/error-mapping.js';
+import { type ConclaveError } from '../base/errors.js';
 import { type CallOptions } from '../base/kv-store.js';
 import { compare, op } from '../kv/operations.js';
 import { rangeResult, type TxnResult } from '../kv/txn.js';
@@ -29,7 +30,8 @@ const attempts = 5;
  * Puts a key that does not exist yet. When the response is lost, the transaction is sent again and finds its
  * own value.
  *
- * @throws MaybeAppliedError (rejects) when every response was lost; any other ConclaveError.
+ * @throws MaybeAppliedError (rejects) when a response was lost and no later attempt has succeeded; any other
+ * ConclaveError.
  */
 export async function putOnce(
   context: ServiceContext,
@@ -41,9 +43,11 @@ export async function putOnce(
   const value = typeof put.value === 'string' ? Buffer.from(put.value, 'utf8') : put.value;
   const keys = put.twin === undefined ? [put.key] : [put.key, put.twin];
   const written = keys.map((key) => op.put(key, value, put.lease === undefined ? {} : { lease: put.lease }));
+  let unknownOutcome: ConclaveError | undefined;
   for (let left = attempts; ; left -= 1) {
-    throwIfCancelled(closing);
     try {
+      if (unknownOutcome !== undefined) await pause(clock, backoff.next(), closing);
+      throwIfCancelled(closing);
       const result = await kv
         .txn()
         .if(...keys.map((key) => compare.missing(key)))
@@ -53,9 +57,10 @@ export async function putOnce(
       return outcomeOf(result, value);
     } catch (caught) {
       const error = asConclaveError(caught);
-      if (error.code !== 'maybe-applied' || left === 1) throw error;
+      // A later failure does not undo an earlier attempt, so the caller must not take it as safe to repeat.
+      if (error.code !== 'maybe-applied' || left === 1) throw unknownOutcome ?? error;
+      unknownOutcome = error;
     }
-    await pause(clock, backoff.next(), closing);
   }
 }
 

@@ -77,11 +77,15 @@ export class TopicReader {
       this.position = this.after;
       return undefined;
     }
-    const result = await this.read(() => this.context.kv.txn().do(op.get(this.keys.floor)).commit());
-    const isBeginning = this.after === 'beginning';
-    this.position = isBeginning ? floorOf(rangeResult(result, 0)[0]) : result.revision;
+    if (this.after === 'beginning') return undefined;
+    const { revision } = await this.read(() => this.context.kv.txn().do(op.get(this.keys.floor)).commit());
+    this.startAt(revision);
+    return revision;
+  }
+
+  private startAt(position: bigint): void {
+    this.position = position;
     this.hasPosition = true;
-    return isBeginning ? undefined : result.revision;
   }
 
   /**
@@ -94,7 +98,10 @@ export class TopicReader {
       const result = await this.read(() => this.context.kv.txn().do(op.get(this.keys.floor), first).commit());
       const { revision } = result;
       if (this.stop.signal.aborted) return revision;
-      this.checkPosition(revision, floorOf(rangeResult(result, 0)[0]));
+      const floor = floorOf(rangeResult(result, 0)[0]);
+      // The beginning is read together with the first messages, so that no removal can come between the two.
+      if (!this.hasPosition) this.startAt(floor);
+      this.checkPosition(revision, floor);
       const page = rangeResult(result, 1);
       if (page.length < pageSize) {
         this.deliverAll([...page].sort((a, b) => (a.modRevision < b.modRevision ? -1 : 1)));

@@ -1,3 +1,4 @@
+import { type etcdserverpb as pb } from '@conclave/protocol';
 import { describe, expect, it } from 'vitest';
 import { type StoreClient } from '../client.js';
 import { FakeWorld } from '../testing/fake-client.js';
@@ -126,6 +127,23 @@ describe('topics', () => {
     expect(world.store.keys().filter((key) => key.startsWith('topics/t/messages/'))).toHaveLength(3);
   });
 
+  it('begins with the oldest message that is kept, if a publisher removes expired ones during the start', async () => {
+    const world = new FakeWorld();
+    const client = world.client();
+    await client.topics.publish('t', 'expires', { keep: '1m' });
+    await client.topics.publish('t', 'stays');
+    await world.clock.advance(2 * 60_000);
+    const readsMessages = (request: unknown): boolean => (request as pb.TxnRequest).success.length > 1;
+    const arrive = world.store.delayRequest('txn', readsMessages);
+    const listener = new Listener(world.client(), 't', 'beginning');
+    await world.clock.settle();
+    await client.topics.publish('t', 'new');
+    await world.clock.settle();
+    arrive();
+    await world.clock.settle();
+    expect([listener.error, listener.texts]).toEqual([undefined, ['stays', 'new']]);
+  });
+
   it('removes nothing behind a message that is still to be kept', async () => {
     const world = new FakeWorld();
     const client = world.client();
@@ -175,6 +193,39 @@ describe('topics', () => {
     await world.clock.advance(10_000);
     expect(lost.error).toMatchObject({ code: 'maybe-applied' });
     expect(listener.texts).toEqual(['once', 'lost']);
+  });
+
+  it.each<[string, (world: FakeWorld, client: StoreClient) => unknown]>([
+    ['the store becomes unreachable', (world) => world.store.partition()],
+    ['the client closes', (_, client) => client.close()],
+  ])('reports an unknown outcome if a response is lost and then %s', async (_, interrupt) => {
+    const world = new FakeWorld();
+    const client = world.client();
+    world.store.dropAnswers('txn');
+    const published = outcomeOf(client.topics.publish('t', 'stored'));
+    await world.clock.settle();
+    await interrupt(world, client);
+    await world.clock.advance(10_000);
+    expect([published.error?.code, world.store.keys().length]).toEqual(['maybe-applied', 1]);
+  });
+
+  it('removes expired messages before a publisher has closed, and waits at most 1 s for that', async () => {
+    const world = new FakeWorld();
+    await world.client().topics.publish('t', 'expires', { keep: '1m' });
+    await world.clock.advance(2 * 60_000);
+    const [client, delayed] = [world.client(), world.client()];
+    const arrive = world.store.delayRequest('range');
+    await client.topics.publish('t', 'stays');
+    const keysAtClose = client.close().then(() => world.store.keys());
+    await world.clock.advance(100);
+    arrive();
+    expect(await keysAtClose).toEqual(['topics/t/floor', expect.stringContaining('topics/t/messages/')]);
+
+    world.store.delayRequest('range');
+    await delayed.topics.publish('t', 'later');
+    const closing = outcomeOf(delayed.close());
+    await world.clock.advance(1_000);
+    expect(closing.settled).toBe(true);
   });
 
   it('errors when the store is another one, and completes when the client closes', async () => {

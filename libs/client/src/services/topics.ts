@@ -1,9 +1,11 @@
 import { Observable } from 'rxjs';
+import { settledWithin } from '../base/cancellation.js';
 import { InvalidArgumentError } from '../base/errors.js';
 import { type Duration, durationMs } from '../base/duration.js';
 import { type Entry } from '../base/entry.js';
 import { bytesOf } from '../base/key-range.js';
 import { heldUntil, heldWhileSubscribed } from '../base/process-hold.js';
+import { type Closable } from '../concurrency/claims/closing.js';
 import { explain, explained } from '../concurrency/claims/permission-error.js';
 import { type ScopeOptions } from '../concurrency/claims/scopes.js';
 import { compare, op } from '../kv/operations.js';
@@ -38,6 +40,8 @@ export interface SubscribeOptions extends ScopeOptions {
 const removalsAtOnce = 100;
 /** Each publisher removes expired messages at most this often. */
 const tidyEveryMs = 60_000;
+/** How long `close()` waits for a removal that has begun. */
+const tidyAtCloseMs = 1_000;
 
 /**
  * Delivers small messages to all subscribers. It is not a work queue: every subscriber gets every message. Each
@@ -57,8 +61,8 @@ export class Topics {
    * Publishes a message. Resolves with its position when it is as durable as any write. If the response is
    * lost, the call is retried without publishing twice.
    *
-   * @throws MaybeAppliedError when every response was lost; InvalidArgumentError; any ConclaveError of the
-   * store (rejects).
+   * @throws MaybeAppliedError when a response was lost and no retry has succeeded; InvalidArgumentError; any
+   * ConclaveError of the store (rejects).
    */
   async publish(topic: string, body: string | Uint8Array, options: PublishOptions = {}): Promise<Cursor> {
     const location = this.context.scopes.locateInOneScope('topics', topic, options);
@@ -104,13 +108,20 @@ export class Topics {
   }
 
   private tidyNowAndThen(keys: TopicKeys): void {
-    const now = this.context.clock.monotonic();
+    const { clock, open } = this.context;
+    const now = clock.monotonic();
     const last = this.tidiedAt.get(keys.floor);
     if (last !== undefined && now - last < tidyEveryMs) return;
     this.forgetQuietTopics(now);
     this.tidiedAt.set(keys.floor, now);
     // A failure does no harm: the next publisher removes what is left.
-    this.tidy(keys).catch(() => undefined);
+    const tidying = this.tidy(keys).catch(() => undefined);
+    // Otherwise a topic whose publishers all close right after their message would grow without limit.
+    const work: Closable = {
+      drain: ({ lockMs }) => settledWithin(clock, Math.min(lockMs, tidyAtCloseMs), tidying),
+    };
+    open.add(work);
+    void tidying.then(() => open.delete(work));
   }
 
   /** An application may use each topic only once. */
