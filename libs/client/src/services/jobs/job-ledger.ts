@@ -1,11 +1,12 @@
 import { type JobEntry, jobEntriesMax, type JobRecord, type JobRequest } from '@conclave/config-model';
-import { Subscription } from 'rxjs';
+import { EMPTY, type Observable, retry, Subscription } from 'rxjs';
 import { pause } from '../../base/cancellation.js';
 import { isConclaveError } from '../../base/errors.js';
 import { type Timer } from '../../base/runtime.js';
 import { Stop } from '../../base/stop.js';
 import { explained, withGrant } from '../../concurrency/claims/permission-error.js';
 import { type Location } from '../../concurrency/claims/scopes.js';
+import { delayed$ } from '../../watch/delayed.js';
 import { type ServiceContext } from '../context.js';
 import { randomName } from '../own-put.js';
 import { type ClaimLeases } from './claim-leases.js';
@@ -122,6 +123,7 @@ export class JobLedger {
       busy: () => this.busy,
       onRecord: (record, missed) => this.onRecord(record, missed),
     });
+    this.subscriptions.add(() => source.config?.stop());
   }
 
   /** The schedule by which this instance ticks. */
@@ -144,22 +146,27 @@ export class JobLedger {
     this.createdAt = this.parts.context.clock.wall();
     this.isBehind = this.options.kind === 'once' && this.options.startsLater !== true;
     const review = (): void => void this.review();
-    // The review reports a missing permission.
-    const error = (): void => undefined;
     const requested = (request: JobRequest): void => {
       if (this.isActive()) onOccasion({ ...request, trigger: 'request' });
     };
     this.subscriptions.add(this.parts.access.configuration.add(this.parts.location.name));
-    this.subscriptions.add(this.store.requests$().subscribe({ next: requested, error }));
+    this.subscriptions.add(this.reopened(this.store.requests$()).subscribe(requested));
     this.subscriptions.add(this.parts.lease.losses$.subscribe(() => this.unsaved.size > 0 && review()));
     if (source.config !== undefined) {
       const next = (record: JobRecord): void => this.onRecord(record, []);
-      this.subscriptions.add(this.store.records$().subscribe({ next, error }));
+      this.subscriptions.add(this.reopened(this.store.records$()).subscribe(next));
       this.subscriptions.add(source.config.changes$.subscribe(() => this.onConfigChange()));
-      this.subscriptions.add(() => source.config?.stop());
     }
     this.subscriptions.add(this.runWhileAhead());
     review();
+  }
+
+  /** Opens a denied watch again, because the permission can be granted later. The review reports the denial. */
+  private reopened<T>(rows$: Observable<T>): Observable<T> {
+    const delayMs = this.options.kind === 'leader' ? deniedRetryMs : pollMs;
+    const delay = (error: unknown): Observable<void> =>
+      isDenied(error) ? delayed$(this.clock, delayMs) : EMPTY;
+    return rows$.pipe(retry({ delay }));
   }
 
   private runWhileAhead(): Subscription {

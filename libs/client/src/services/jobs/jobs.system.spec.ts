@@ -1,6 +1,9 @@
 import { jobRows, withEndedRuns } from '@conclave/config-model';
+import { protocolErrors } from '@conclave/protocol';
 import { CronTime } from 'cron';
 import { beforeEach, describe, expect, it } from 'vitest';
+import { toConclaveError } from '../../base/error-mapping.js';
+import { TransportError } from '../../base/transport.js';
 import { FakeWorld } from '../../testing/fake-client.js';
 import { type JobRun } from './job-runner.js';
 import { machineZone } from './schedule-source.js';
@@ -526,6 +529,16 @@ describe('a job', () => {
     world.store.heal();
     await pass(1);
     expect(await history()).toEqual(['succeeded 00:01 request']);
+  });
+
+  it('runs for a request once a missing permission is granted', async () => {
+    await start();
+    const { code, message } = protocolErrors.PermissionDenied;
+    world.store.cutStreams(toConclaveError(new TransportError(code, message, true)));
+    await pass(1);
+    world.store.putKey(`${prefix}request`, jobRows.request.encode({ id: 'r', at: wall(), by: 'ann' }));
+    await pass(1);
+    expect(await history()).toEqual(['succeeded 00:02 request']);
   });
 
   it('aborts its run at the close of the client, and records the result', async () => {

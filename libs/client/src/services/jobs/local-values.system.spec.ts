@@ -127,3 +127,15 @@ describe('a local expression', () => {
     expect(runs.flat().toSorted((a, b) => a - b)).toEqual([30, 40]);
   });
 });
+
+describe('a job that is stopped before the application is up', () => {
+  it('no longer rejects a release with an invalid schedule', async () => {
+    await release({ expression: at(10) });
+    const client = center.client({ environment: { PASSWORD: 'p' }, start: { up: 'manual' } });
+    const config = await client.config.ref(configClass(definitionOf(at(5))));
+    const options = { parser: CronTime, config, schedule: (value: CronSchedule) => value };
+    await client.schedules.job('purge', () => undefined, options).stop();
+    await release({ expression: 'never' });
+    expect(config.value.expression).toBe('never');
+  });
+});
