@@ -42,7 +42,9 @@ export class FakeMvcc {
     const wanted = inRange.filter((kv) => passes(request, kv));
     sort(request, wanted);
     const limit = request.limit > 0n ? Number(request.limit) : wanted.length;
-    const kvs = request.count_only ? [] : wanted.slice(0, limit).map((kv) => copy(kv, request.keys_only));
+    const kvs = request.count_only
+      ? []
+      : wanted.slice(0, limit).map((kv) => copyOf(request.keys_only ? withoutValue(kv) : kv));
     return {
       header: undefined,
       kvs,
@@ -71,18 +73,18 @@ export class FakeMvcc {
     const name = request.key.toString('latin1');
     const prev = this.current.get(name);
     const revision = this.revision + 1n;
-    const kv: KeyValue = {
+    const kv = copyOf({
       key: request.key,
       value: request.ignore_value && prev !== undefined ? prev.value : request.value,
       create_revision: prev?.create_revision ?? revision,
       mod_revision: revision,
       version: (prev?.version ?? 0n) + 1n,
       lease: request.ignore_lease ? (prev?.lease ?? 0n) : request.lease,
-    };
+    });
     this.current.set(name, kv);
     const before = prev === undefined ? undefined : committedEntry(prev, written);
     written.events.push({ revision, type: mvccpb.Event_EventType.PUT, kv, prev: before });
-    return { header: undefined, prev_kv: request.prev_kv ? prev : undefined };
+    return { header: undefined, prev_kv: request.prev_kv ? prev && copyOf(prev) : undefined };
   }
 
   deleteRange(request: pb.DeleteRangeRequest, written: Written): pb.DeleteRangeResponse {
@@ -91,7 +93,11 @@ export class FakeMvcc {
       .filter((kv) => covers(request.key, request.range_end, kv.key))
       .sort((a, b) => Buffer.compare(a.key, b.key));
     for (const prev of gone) this.remove(prev, written);
-    return { header: undefined, deleted: BigInt(gone.length), prev_kvs: request.prev_kv ? gone : [] };
+    return {
+      header: undefined,
+      deleted: BigInt(gone.length),
+      prev_kvs: request.prev_kv ? gone.map(copyOf) : [],
+    };
   }
 
   deleteLease(lease: bigint, written: Written): void {
@@ -331,6 +337,11 @@ function compares(condition: pb.Compare, kv: KeyValue | undefined): boolean {
   }
 }
 
-function copy(kv: KeyValue, keysOnly: boolean): KeyValue {
-  return keysOnly ? { ...kv, value: Buffer.alloc(0) } : { ...kv };
+function withoutValue(kv: KeyValue): KeyValue {
+  return { ...kv, value: Buffer.alloc(0) };
+}
+
+/** Every entry that enters or leaves the store is copied, as by a network, because callers may reuse their buffers. */
+export function copyOf(kv: KeyValue): KeyValue {
+  return { ...kv, key: Buffer.from(kv.key), value: Buffer.from(kv.value) };
 }

@@ -2,7 +2,7 @@ import { type etcdserverpb as pb, mvccpb, type etcdserverpb } from '@conclave/pr
 import { Buffer } from 'node:buffer';
 import { type ConclaveError } from '../base/errors.js';
 import { type RequestStream, type StreamObserver } from '../base/kv-store.js';
-import { type FakeEvent } from './fake-mvcc.js';
+import { copyOf, type FakeEvent } from './fake-mvcc.js';
 import { covers } from './fake-requests.js';
 
 /** What a stream needs from its store. */
@@ -111,7 +111,8 @@ export class FakeWatchStream implements RequestStream<pb.WatchRequest> {
     if (request === undefined || !covers(request.key, request.range_end, event.kv.key)) return undefined;
     const filter = event.type === mvccpb.Event_EventType.PUT ? 0 : 1;
     if (request.filters.some((unwanted) => (unwanted as number) === filter)) return undefined;
-    return { type: event.type, kv: event.kv, prev_kv: request.prev_kv ? event.prev : undefined };
+    const prev = request.prev_kv ? event.prev : undefined;
+    return { type: event.type, kv: copyOf(event.kv), prev_kv: prev && copyOf(prev) };
   }
 
   private response(parts: Partial<pb.WatchResponse>): pb.WatchResponse {

@@ -26,6 +26,28 @@ describe('fakeConclave', () => {
     expect(seen).toEqual([1.75, 1]);
   });
 
+  it('keeps the time of a stall that outlasts the current advance', async () => {
+    const conclave = fakeConclave();
+    conclave.clock.setTimer(1_000, () => conclave.stallEventLoop('20s'));
+    await conclave.advance('2s');
+    expect(conclave.clock.monotonic()).toBe(21_000);
+  });
+
+  it('shares no buffer with its callers', async () => {
+    const conclave = fakeConclave();
+    const { kv, watch } = conclave.client();
+    watch.events('a').subscribe(({ changes }) => {
+      for (const change of changes) if (change.type === 'put') change.value.fill('w'.charCodeAt(0));
+    });
+    await conclave.settle();
+    const written = Buffer.from('1');
+    await kv.put('a', written);
+    await conclave.settle();
+    written.fill('p');
+    (await kv.get('a'))?.value.fill('g'.charCodeAt(0));
+    expect((await kv.get('a'))?.text).toBe('1');
+  });
+
   it('both directions cut: nothing is done, and callers know it', async () => {
     const conclave = fakeConclave();
     const [cut, after] = [conclave.client(), conclave.client()];

@@ -51,7 +51,8 @@ export class VirtualClock implements Clock {
       next.callback();
       await this.settle();
     }
-    this.nowMs = until;
+    // A timer may have stalled the process beyond this time.
+    this.nowMs = Math.max(this.nowMs, until);
     await this.settle();
   }
 
