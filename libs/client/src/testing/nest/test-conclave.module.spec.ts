@@ -124,6 +124,26 @@ describe('TestConclaveModule', () => {
     await module.close();
   });
 
+  it('merges into the last release of a shared store, whichever application has published it', async () => {
+    const fake = fakeConclave();
+    const one = await start({ fake, config: { billing: { 'retry.max': 5 } } });
+    const two = await start({ fake });
+    await two.conclave.publish('billing', { 'limits.daily': 7 });
+    expect(one.payments.config.value).toEqual({ retryMax: 5, daily: 7 });
+    const three = await start({ fake, config: { billing: { 'retry.max': 4 } } });
+    expect(three.payments.config.value).toEqual({ retryMax: 4, daily: 1 });
+    await Promise.all([one, two, three].map(({ module }) => module.close()));
+  });
+
+  it('keeps nothing of a release that it rejects', async () => {
+    const { module, payments, conclave } = await start();
+    const rejected = conclave.publishAll({ billing: { 'retry.max': 5 }, mail: { at: new Date() } });
+    await expect(rejected).rejects.toThrow('mail: at');
+    await conclave.publish('billing', { 'limits.daily': 7 });
+    expect(payments.config.value).toEqual({ retryMax: 3, daily: 7 });
+    await module.close();
+  });
+
   it('lets two applications of a test share one store', async () => {
     const fake = fakeConclave();
     const [one, two] = [await start({ fake }), await start({ fake })];

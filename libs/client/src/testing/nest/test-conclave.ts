@@ -1,18 +1,7 @@
-import {
-  type ConfigValue,
-  formatRef,
-  type NamespaceRef,
-  parseRef,
-  publicationRows,
-  type PublishedDocument,
-} from '@conclave/config-model';
-import { createHash } from 'node:crypto';
 import { InvalidArgumentError } from '../../base/errors.js';
-import { type ConclaveClient } from '../../client.js';
-import { op } from '../../kv/operations.js';
 import { type FakeConclave } from '../fake-conclave.js';
-import { type PublishListener } from './startup-variables.js';
-import { documentOf, type TestValues, withChanges } from './test-documents.js';
+import { type TestValues } from './test-documents.js';
+import { TestPublisher } from './test-publisher.js';
 
 type CronRunner = (job: string) => Promise<unknown>;
 
@@ -23,26 +12,23 @@ export function attachCronRunner(control: TestConclave, runner: CronRunner): voi
   cronRunners.set(control, runner);
 }
 
-const publishListeners = new WeakMap<TestConclave, PublishListener>();
+const publishers = new WeakMap<TestConclave, TestPublisher>();
 
-export function attachPublishListener(control: TestConclave, listener: PublishListener): void {
-  publishListeners.set(control, listener);
+/** Like the runner, the publisher stays out of the public API. */
+export function publisherOf(control: TestConclave): TestPublisher {
+  const publisher = publishers.get(control) ?? new TestPublisher(control.fake, control.app, control.env);
+  publishers.set(control, publisher);
+  return publisher;
 }
 
 /** Lets a test control the store of its application: `module.get(TestConclave)`. */
 export class TestConclave {
-  private readonly values = new Map<string, ReadonlyMap<string, ConfigValue>>();
-  private readonly releases = new Map<string, bigint>();
-  private readonly publisher: ConclaveClient;
-
   constructor(
     /** The in-memory store. Use it to advance the clock, expire leases and simulate partitions. */
     readonly fake: FakeConclave,
     readonly app: string,
     readonly env: string,
-  ) {
-    this.publisher = fake.client();
-  }
+  ) {}
 
   /**
    * Releases a namespace (or `app/namespace` of another app). The given values are merged over those of the
@@ -57,14 +43,7 @@ export class TestConclave {
 
   /** Publishes several namespaces in one release. */
   async publishAll(changes: Readonly<Record<string, TestValues>>): Promise<void> {
-    const documents = Object.entries(changes).map(([namespace, values]) => this.next(namespace, values));
-    const about = { author: 'test', comment: '', createdAt: this.fake.clock.wall() };
-    const rows = publicationRows(documents, about);
-    await this.publisher.kv
-      .txn()
-      .do(...rows.map(({ key, value }) => op.put(key, value)))
-      .commit();
-    await this.fake.settle();
+    await publisherOf(this).publish(changes, 'last-release');
   }
 
   /**
@@ -79,19 +58,5 @@ export class TestConclave {
     if (fire === undefined)
       throw new InvalidArgumentError('fireCron() needs an application; use module.get(TestConclave)');
     return fire(job);
-  }
-
-  private next(namespace: string, changes: TestValues): PublishedDocument {
-    const ref: NamespaceRef = namespace.includes('/') ? parseRef(namespace) : { app: this.app, namespace };
-    const name = formatRef(ref);
-    const before = this.values.get(name) ?? new Map<string, ConfigValue>();
-    const values = withChanges(before, changes, namespace);
-    publishListeners.get(this)?.(name, before, values);
-    const basedOn = this.releases.get(name) ?? 0n;
-    this.values.set(name, values);
-    this.releases.set(name, basedOn + 1n);
-    const content = documentOf(values, namespace);
-    const sha256 = createHash('sha256').update(content).digest('hex');
-    return { id: { ...ref, env: this.env }, number: basedOn + 1n, basedOn, format: 'json', content, sha256 };
   }
 }
