@@ -24,6 +24,11 @@ export interface FollowerContext {
 const firstRetryMs = 1_000;
 const lastRetryMs = 30_000;
 
+/** The pause after a number of consecutive failures to install a configuration. */
+function retryMsAfter(failures: number): number {
+  return Math.min(firstRetryMs * 2 ** (failures - 1), lastRetryMs);
+}
+
 /** Empty accepts a release. `pending` neither accepts nor rejects it. */
 type Verdict = readonly string[] | 'pending';
 
@@ -62,6 +67,8 @@ export class ReleaseFollower {
   private failedRestart:
     | { readonly candidate: Rendering; readonly violations: readonly string[] }
     | undefined;
+  /** The failed attempts to return to the accepted configuration, and what cancels the wait for the next one. */
+  private failedReturn: { readonly failures: number; readonly retry: AbortController } | undefined;
 
   constructor(private readonly context: FollowerContext) {}
 
@@ -98,7 +105,12 @@ export class ReleaseFollower {
   }
 
   reconcileSoon(): void {
-    this.enqueue(() => this.reconcile()).catch((error: unknown) => this.onError(error));
+    void this.enqueue(async () => {
+      const { failures = 0, retry } = this.failedReturn ?? {};
+      retry?.abort();
+      this.failedReturn = undefined;
+      await this.reconcile().catch((error: unknown) => this.onError(error, failures + 1));
+    });
   }
 
   private enqueue<T>(task: () => Promise<T>): Promise<T> {
@@ -144,11 +156,12 @@ export class ReleaseFollower {
     signal: AbortSignal,
     checked: OnChecked,
   ): Promise<Verdict> {
-    for (let waitMs = firstRetryMs; ; waitMs = Math.min(2 * waitMs, lastRetryMs)) {
+    for (let failures = 1; ; failures++) {
       try {
         return await this.change(candidate, signal, checked);
       } catch (error) {
         if (!(error instanceof FileWriteError) || !this.context.installation.isRunning) throw error;
+        const waitMs = retryMsAfter(failures);
         this.context.log(`${error.message}; retrying ${candidate.label} in ${waitMs / 1_000} s`);
         await this.context.wait(waitMs, signal);
       }
@@ -285,8 +298,17 @@ export class ReleaseFollower {
     this.finish();
   }
 
-  private onError(error: unknown): void {
-    if (!this.context.installation.isRunning) return this.fail(error);
-    this.context.log(`cannot return to the last good configuration: ${(error as Error).message}`);
+  /** A running command has a configuration that is not accepted, so the return is retried. */
+  private onError(error: unknown, failures: number): void {
+    const { installation, log, wait } = this.context;
+    if (!installation.isRunning) return this.fail(error);
+    const waitMs = retryMsAfter(failures);
+    const { message } = error as Error;
+    log(`cannot return to the last good configuration: ${message}; retrying in ${waitMs / 1_000} s`);
+    this.failedReturn = { failures, retry: new AbortController() };
+    wait(waitMs, this.failedReturn.retry.signal).then(
+      () => this.reconcileSoon(),
+      () => undefined,
+    );
   }
 }
