@@ -195,6 +195,25 @@ describe('P31 the file cache', () => {
     expect(warnings.map((warning) => warning.code)).toEqual(['cache-not-written']);
   });
 
+  it('keeps the previous pinned content while the file is invalid, and warns once', async () => {
+    const path = join(directory, 'config+dev+shop.pinned.json');
+    const cache = cacheWith();
+    const pinnedAfter = async (text: string): Promise<unknown> => {
+      writeFileSync(path, text);
+      return (await cache.pinned?.(id))?.entries.get('billing');
+    };
+    expect(await pinnedAfter('{ "version": 1, "entries": { "billing": 1 } }')).toBe(1);
+    expect(await pinnedAfter('{ "version": 1, "entries": { "billing": 2 }')).toBe(1);
+    expect(await pinnedAfter('{ "version": 1, "entries": { "billing": 2 }')).toBe(1);
+    expect(warnings).toMatchObject([
+      { code: 'pinned-unusable', message: expect.stringContaining('previous content') as string },
+    ]);
+    expect(await pinnedAfter('{ "version": 1, "entries": { "billing": 2 } }')).toBe(2);
+    rmSync(path);
+    expect(await cache.pinned?.(id)).toBeUndefined();
+    expect(await pinnedAfter('{')).toBeUndefined();
+  });
+
   it('reads what an operator pinned, and says what is wrong with it', async () => {
     const path = join(directory, 'config+dev+shop.pinned.json');
     writeFileSync(path, '{ "version": 1, "entries": { "billing": { "format": "text", "content": "x" } } }');

@@ -51,6 +51,14 @@ interface WaitingSave {
   readonly done: Promise<void>;
 }
 
+/** The result of the last read of a pinned file. */
+interface Pin {
+  /** The last valid content. */
+  readonly state: PinnedState | undefined;
+  /** Why the file is invalid now. */
+  readonly problem?: string;
+}
+
 /**
  * Invariant: for each id at most one write is under way, and at most one state waits behind it, the newest.
  */
@@ -62,6 +70,7 @@ class FileCache implements CacheStore {
   private readonly files: CacheFiles;
   private readonly writing = new Map<string, Promise<void>>();
   private readonly waiting = new Map<string, WaitingSave>();
+  private readonly pins = new Map<string, Pin>();
   /** Pinned files are polled, so an untrusted folder is reported only once. */
   private hasWarnedOfFolder = false;
 
@@ -107,11 +116,12 @@ class FileCache implements CacheStore {
     const path = this.pathOf(id, 'pinned.json');
     try {
       const file = await this.read(path);
-      return file === undefined ? undefined : decodePinned(pinnedText(file), path);
+      if (file === undefined) this.pins.delete(path);
+      else this.pins.set(path, { state: decodePinned(pinnedText(file), path) });
     } catch (error) {
-      this.warn('pinned-unusable', `${path} is ignored: ${messageOf(error)}`);
-      return undefined;
+      this.keepPin(path, messageOf(error));
     }
+    return this.pins.get(path)?.state;
   }
 
   save(id: readonly string[], state: CachedState): Promise<void> {
@@ -132,6 +142,15 @@ class FileCache implements CacheStore {
     };
     this.waiting.set(path, next);
     return next.done;
+  }
+
+  /** A typing error must not end a pin. The file is polled, so each problem is reported once. */
+  private keepPin(path: string, problem: string): void {
+    const last = this.pins.get(path);
+    if (last?.problem === problem) return;
+    this.pins.set(path, { state: last?.state, problem });
+    const effect = last?.state === undefined ? '' : '; its previous content still applies';
+    this.warn('pinned-unusable', `${path} is ignored: ${problem}${effect}`);
   }
 
   /** A file in an untrusted folder counts as missing. */
