@@ -1,13 +1,15 @@
 import { Test } from '@nestjs/testing';
+import { BehaviorSubject, type Observable, of } from 'rxjs';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { InvalidArgumentError } from './base/errors.js';
 import { createClient } from './client.js';
+import { internal } from './config/model/config-options.js';
 import { ConclaveModule } from './nest/module/conclave.module.js';
 import { Connections } from './nest/module/connections.js';
 import { clientOptionsOf } from './nest/module/started-client.js';
 import { TestConclaveModule } from './testing/nest/test-conclave.module.js';
 import { fromUrl } from './remote/remote-network.js';
-import { resolveOptions } from './url-options.js';
+import { inThisProcess, resolveOptions } from './url-options.js';
 
 const appKey = `ak-1:${'SECRET'.padEnd(43, 'k')}`;
 const url = `conclave://127.0.0.1:1,127.0.0.1:2?env=prod&app=shop&scope=app&token=shop:SECRET&key=${appKey}`;
@@ -69,5 +71,22 @@ describe('CONCLAVE_URL', () => {
     const application = await Test.createTestingModule({ imports: [TestConclaveModule.with()] }).compile();
     expect(application.get(Connections).options()).toMatchObject({ app: 'test', env: 'dev' });
     await application.close();
+  });
+});
+
+describe('endpoints from an Observable', () => {
+  it('are accepted when the Observable already has a subscriber', async () => {
+    const endpoints = new BehaviorSubject<readonly string[]>([]);
+    endpoints.subscribe();
+    await using client = createClient({ endpoints, config: { app: 'shop', cache: false } });
+    expect(client.config).toBeDefined();
+  });
+
+  it('let clients share a report only if they have the same Observable', () => {
+    const connectionOf = (endpoints: Observable<readonly string[]>): string | undefined =>
+      inThisProcess({ endpoints, config: { app: 'shop' } }, undefined)?.[internal]?.connection;
+    const [first$, second$] = [of(['first:1']), of(['second:1'])];
+    expect(connectionOf(first$)).toBe(connectionOf(first$));
+    expect(connectionOf(first$)).not.toBe(connectionOf(second$));
   });
 });

@@ -1,5 +1,6 @@
 import { appKeyFor, type ConnectionUrl, type ScopeKind } from '@conclave/config-model';
-import { isObservable } from 'rxjs';
+import { randomUUID } from 'node:crypto';
+import { isObservable, type Observable } from 'rxjs';
 import { InvalidArgumentError } from './base/errors.js';
 import { type ConfigOptions, internal, type InternalConfigOptions } from './config/model/config-options.js';
 import { currentPreloaded } from './config/model/preloaded.js';
@@ -73,9 +74,21 @@ export function inThisProcess(
 ): InternalConfigOptions | undefined {
   const config: InternalConfigOptions | undefined = given;
   if (config === undefined) return undefined;
-  const connection = JSON.stringify([Array.isArray(endpoints) ? endpoints.toSorted() : endpoints, username]);
+  const connection = JSON.stringify([
+    isObservable(endpoints) ? idOf(endpoints) : endpoints.toSorted(),
+    username,
+  ]);
   const process = config.start?.up === 'manual' ? thisProcess() : undefined;
   return { ...config, [internal]: { process, ...config[internal], connection } };
+}
+
+const observableIds = new WeakMap<Observable<unknown>, string>();
+
+/** Two Observables may lead to different clusters. The ID is random, because all copies of the SDK compare it. */
+function idOf(endpoints$: Observable<unknown>): string {
+  const id = observableIds.get(endpoints$) ?? randomUUID();
+  observableIds.set(endpoints$, id);
+  return id;
 }
 
 function configOf(given: GivenOptions['config'], url: ConnectionUrl | undefined): ConfigOptions | undefined {
