@@ -11,6 +11,7 @@ export type ConnectionState =
   | {
       readonly kind: 'connected';
       readonly endpoint: string;
+      /** Like `revision` and `raftTerm`, it is 0n if the member has denied its status before the login. */
       readonly clusterId: bigint;
       /** The revision that the member had applied when the connection was established. */
       readonly revision: bigint;

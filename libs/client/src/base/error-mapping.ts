@@ -43,6 +43,13 @@ const interruptions: ReadonlySet<GrpcStatus> = new Set([
   GrpcStatus.Aborted,
 ]);
 
+/** With these codes, an error that etcd names may pass, and a write may have been applied. */
+const unfinished: ReadonlySet<GrpcStatus> = new Set([
+  GrpcStatus.Unavailable,
+  GrpcStatus.Canceled,
+  GrpcStatus.DeadlineExceeded,
+]);
+
 /** What one failed attempt means for the call and for the connection. */
 export interface Failure {
   /** The attempt changed nothing, so the call can be made again without doing anything twice. */
@@ -60,18 +67,15 @@ export interface Failure {
 /** Judges a failed attempt by the table of etcd's errors and, where etcd names none, by the code. */
 export function classify(error: TransportError): Failure {
   const reason = protocolErrorNamed(error.message);
+  const notApplied = !error.sent || (reason !== undefined && rejectedWithoutEffect.has(reason));
   if (reason !== undefined) {
     return {
-      notApplied: rejectedWithoutEffect.has(reason),
-      transient:
-        error.code === GrpcStatus.Unavailable ||
-        error.code === GrpcStatus.Canceled ||
-        rejectedWithoutEffect.has(reason),
+      notApplied,
+      transient: notApplied || unfinished.has(error.code),
       member: memberCannotServe.has(reason) ? 'unable' : 'fine',
       error,
     };
   }
-  const notApplied = !error.sent;
   switch (error.code) {
     case GrpcStatus.Unavailable:
       return { notApplied, transient: true, member: 'lost', error };

@@ -41,6 +41,8 @@ describe('errors', () => {
     expect(unknown(GrpcStatus.Internal, 'stream reset')).toBe(true);
     expect(unknown(GrpcStatus.Unknown, 'anything')).toBe(true);
     expect(unknown(GrpcStatus.Unavailable, protocolErrors.Stopped.message)).toBe(true);
+    expect(unknown(GrpcStatus.DeadlineExceeded, protocolErrors.DeadlineExceeded.message)).toBe(true);
+    expect(unknown(GrpcStatus.Unavailable, protocolErrors.Stopped.message, false)).toBe(false);
     expect(unknown(GrpcStatus.Unavailable, protocolErrors.NoLeader.message)).toBe(false);
     expect(unknown(GrpcStatus.Unknown, protocolErrors.RequestTooManyRequests.message)).toBe(false);
     expect(unknown(GrpcStatus.InvalidArgument, protocolErrors.EmptyKey.message)).toBe(false);

@@ -168,7 +168,10 @@ export class CompactedError extends ConclaveError {
   }
 }
 
-/** The store behind the endpoints was replaced by another one, or restored to an earlier revision. */
+/**
+ * The store behind the endpoints was replaced by another one, or restored to an earlier revision. A write that
+ * discovers this rejects with MaybeAppliedError, whose `cause` is this error.
+ */
 export class StoreReplacedError extends ConclaveError {
   constructor(message: string, details?: ErrorDetails) {
     super('store-replaced', message, true, details);

@@ -99,7 +99,7 @@ export class RemoteKvStore implements KvStore {
       this.mustAnswer(methods.readTxn, linearizable(pb.TxnRequest.create()), undefined),
     );
     this.streamMetadata = options.requireLeader ? { hasleader: 'true' } : {};
-    this.rangeStreams = new RangeStreams(connection, tokens);
+    this.rangeStreams = new RangeStreams(connection, caller, tokens);
     this.watchStreams = new WatchStreams(
       (observer) => this.open(methods.watch, observer),
       tokens,
@@ -177,7 +177,7 @@ export class RemoteKvStore implements KvStore {
   }
 
   rangeStream(request: pb.RangeRequest, options?: CallOptions): AsyncIterable<pb.RangeResponse> | undefined {
-    return this.rangeStreams.isSupported ? this.rangeStreams.open(request, options?.signal) : undefined;
+    return this.rangeStreams.isSupported ? this.rangeStreams.open(request, options) : undefined;
   }
 
   watch(observer: StreamObserver<pb.WatchResponse>): RequestStream<pb.WatchRequest> {

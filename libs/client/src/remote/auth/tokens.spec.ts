@@ -198,7 +198,7 @@ describe('tokens', () => {
     expect(door.logins).toHaveLength(1);
   });
 
-  it('asks a token function on first need and after a refusal, and never takes the same token again', async () => {
+  it('asks a token function on first need and after a refusal, and does not send the rejected token at once', async () => {
     let token = 'x1';
     let asked = 0;
     const give = () => {
@@ -219,6 +219,40 @@ describe('tokens', () => {
     door.valid.add('x2');
     await client.kv.put('a', '4');
     expect(door.logins).toEqual([]);
+  });
+
+  it('sends a rejected token again after a delay that doubles', async () => {
+    const { clock, door, client, puts } = world({ auth: { token: () => Promise.resolve('given') } });
+    const putEvery100MsFor = async (durationMs: number): Promise<void> => {
+      for (let ms = 0; ms < durationMs; ms += 100) {
+        outcomeOf(client.kv.put('a', '1'));
+        await clock.advance(100);
+      }
+    };
+    await putEvery100MsFor(6_000);
+    expect(puts()).toHaveLength(3);
+    door.valid.add('given');
+    await clock.advance(2_000);
+    await expect(client.kv.put('a', '1')).resolves.toMatchObject({ revision: 10n });
+  });
+
+  it('keeps a new connection when a login fails on the previous one', async () => {
+    let provide: (password: string) => void = () => undefined;
+    const password = new Promise<string>((resolve) => (provide = resolve));
+    const auth = { username: 'app', password: () => password };
+    const { clock, network, door, client } = world({ endpoints: [here, 'b'], auth });
+    network.add('b', { answer: door.answer });
+    await client.ready();
+    network.crash(here);
+    await clock.advance(500);
+    const states: string[] = [];
+    client.connection$.subscribe(({ kind }) => states.push(kind));
+    const put = outcomeOf(client.kv.put('a', '1'));
+    await clock.settle();
+    provide('one');
+    await clock.advance(1_000);
+    expect(put.value).toBeDefined();
+    expect(states).toEqual(['connected']);
   });
 
   it('a function that fails makes the call fail as one that may be made again', async () => {
@@ -287,6 +321,38 @@ describe('tokens', () => {
     expect(put).toMatchObject({ settled: true });
     expect(put.error).toBeUndefined();
     expect(puts(network)).toEqual(['b']);
+  });
+
+  it.for(['LeaderChanged', 'Timeout'] as const)(
+    'sends a write after its login has failed with %s',
+    async (reason) => {
+      const { clock, network, door, client, puts } = world();
+      network.add(here, { answer: () => refusal(reason) });
+      const put = outcomeOf(client.kv.put('a', '1'));
+      await clock.settle();
+      network.add(here, { answer: door.answer });
+      await clock.advance(1_000);
+      expect(put.error).toBeUndefined();
+      expect(puts()).toHaveLength(1);
+    },
+  );
+
+  it('logs in for the status of a member, first and after its token has expired', async () => {
+    const { network, door, client } = world();
+    const beforeResponse = async (path: string, options: UnaryOptions): Promise<void> => {
+      if (path.endsWith('/Status')) await door.answer(path, new Uint8Array(), options);
+    };
+    network.add(here, { answer: door.answer, beforeResponse });
+    expect(await client.cluster.status(here)).toMatchObject({ memberId: 1n });
+    door.valid.clear();
+    expect(await client.cluster.status(here)).toMatchObject({ memberId: 1n });
+    expect(door.logins).toHaveLength(2);
+  });
+
+  it('needs no login for the status of a member that does not require one', async () => {
+    const { network, client } = world();
+    network.add(here, { hasLeader: false, answer: () => refusal('NoLeader') });
+    expect(await client.cluster.status(here)).toMatchObject({ leaderId: 0n });
   });
 
   it('leaves a member that does not answer a login, even when no call waits for it any more', async () => {

@@ -46,10 +46,12 @@ interface Refusal {
 /**
  * The token of this client, one for all its calls.
  *
- * Invariants: at most one login is under way (`renewing`); a token that was refused is never `current` again;
- * the token `proven` was accepted by a member since it was issued.
+ * Invariants: at most one login is under way (`renewing`); a rejected token is `current` again only after the
+ * delay of a `refusal`; the token `proven` was accepted by a member since it was issued.
  */
 export class Tokens {
+  /** The authorization of a request without a token. */
+  readonly anonymous: Authorization;
   private current: Authorization | undefined;
   private proven: Authorization | undefined;
   private issuedAt = 0;
@@ -61,7 +63,8 @@ export class Tokens {
   private loginRequest: Uint8Array | undefined;
 
   constructor(private readonly options: TokensOptions) {
-    if (options.credentials === undefined) this.current = { token: '', metadata: options.metadata };
+    this.anonymous = { token: '', metadata: options.metadata };
+    if (options.credentials === undefined) this.current = this.anonymous;
   }
 
   /** True when the client has credentials. */
@@ -121,7 +124,9 @@ export class Tokens {
 
   /** Records that a member accepted this authorization. */
   accepted(used: Authorization): void {
-    if (used !== this.proven && used === this.current) this.proven = used;
+    if (used === this.proven || used !== this.current) return;
+    this.proven = used;
+    this.refusal = undefined;
   }
 
   /**
@@ -163,7 +168,6 @@ export class Tokens {
     }
     const token =
       secret.username === undefined ? this.checkGiven(secret) : await this.authenticate(secret, link);
-    this.refusal = undefined;
     // Streams belong to an authorization. They go on while members still let everybody in.
     if (token === '' && this.current?.token === '') return this.current;
     const { metadata, clock } = this.options;
@@ -186,11 +190,12 @@ export class Tokens {
   }
 
   /**
-   * Refuses a token that the server has refused before. Otherwise a function that returns it again would make
-   * every call loop.
+   * Delays a token that the server has just rejected. Otherwise a function that returns it again would make every
+   * call loop. It is sent again after the delay, because the member may have been at fault.
    */
   private checkGiven(secret: LoginSecret): string {
     if (secret.text !== this.lastRefusedToken) return secret.text;
+    this.lastRefusedToken = undefined;
     throw this.refuse(
       secret,
       new UnauthorizedError('auth.token returned the token that the server rejected; return a valid one', {

@@ -1,12 +1,9 @@
 import { type etcdserverpb as pb } from '@conclave/protocol';
 import { type Observable, of } from 'rxjs';
-import { abortable } from '../../base/cancellation.js';
 import { type Revision } from '../../base/entry.js';
-import { asConclaveError, toConclaveError } from '../../base/error-mapping.js';
 import { InvalidArgumentError, UnavailableError } from '../../base/errors.js';
 import { type CallOptions } from '../../base/kv-store.js';
 import { heldUntil, heldWhileSubscribed, type Holder } from '../../base/process-hold.js';
-import { TransportError } from '../../base/transport.js';
 import { type Caller } from '../connection/caller.js';
 import { type ClusterConnection } from '../connection/connection.js';
 import { parseEndpoint } from '../connection/endpoint.js';
@@ -92,7 +89,6 @@ export class RemoteCluster implements ClusterApi {
   constructor(
     private readonly connection: ClusterConnection,
     private readonly caller: Caller,
-    private readonly requestTimeoutMs: number,
   ) {
     this.endpoints$ = connection.endpoints$;
   }
@@ -113,15 +109,8 @@ export class RemoteCluster implements ClusterApi {
 
   async status(endpoint: string, options: CallOptions = {}): Promise<MemberStatus> {
     parseEndpoint(endpoint);
-    const timeoutMs = options.timeoutMs ?? this.requestTimeoutMs;
-    try {
-      return statusOf(
-        endpoint,
-        await abortable(this.connection.dialer.ask(endpoint, timeoutMs), options.signal),
-      );
-    } catch (error) {
-      throw error instanceof TransportError ? toConclaveError(error, endpoint) : asConclaveError(error);
-    }
+    const status = await this.caller.callMember(endpoint, adminCodec('status')!, {}, options, 'on demand');
+    return statusOf(endpoint, status);
   }
 
   async call<M extends AdminMethod>(

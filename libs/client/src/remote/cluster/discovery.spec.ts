@@ -1,6 +1,7 @@
-import { etcdserverpb as pb } from '@conclave/protocol';
+import { etcdserverpb as pb, protocolErrors } from '@conclave/protocol';
 import { BehaviorSubject } from 'rxjs';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { TransportError } from '../../base/transport.js';
 import { type ClientOptions, createClient } from '../../client.js';
 import { FakeNetwork } from '../../testing/fake-transport.js';
 import { outcomeOf } from '../../testing/outcome.js';
@@ -64,6 +65,18 @@ describe('discovery', () => {
     await clock.advance(100_000);
     expect(lists).toHaveLength(1);
     expect(clock.timers).toBe(0);
+  });
+
+  it('keeps the connection to a member that has denied its status before the login', async () => {
+    const { clock, network, answer, client, states, endpoints } = world(listed('a', 'b', 'c'));
+    const { code, message } = protocolErrors.UserEmpty;
+    const beforeResponse = (path: string): Promise<void> =>
+      path.endsWith('/Status') ? Promise.reject(new TransportError(code, message, true)) : Promise.resolve();
+    network.add('seed', { answer, beforeResponse });
+    await client.ready();
+    await clock.advance(1_000);
+    expect(endpoints.at(-1)).toEqual(['a', 'b', 'c']);
+    expect(states).toEqual(['seed']);
   });
 
   it('stops using a member that left', async () => {

@@ -1,11 +1,18 @@
 import { type etcdserverpb, GrpcStatus } from '@conclave/protocol';
-import { Backoff } from '../../base/backoff.js';
+import { Backoff, type BackoffOptions } from '../../base/backoff.js';
 import { abortable, pause, throwIfCancelled } from '../../base/cancellation.js';
-import { classify, maybeApplied, outcomeUnknown, toConclaveError } from '../../base/error-mapping.js';
+import {
+  classify,
+  type Failure,
+  maybeApplied,
+  outcomeUnknown,
+  toConclaveError,
+} from '../../base/error-mapping.js';
 import { asConclaveError } from '../../base/error-mapping.js';
 import {
   type ConclaveError,
   isConclaveError,
+  MaybeAppliedError,
   StoreReplacedError,
   TimeoutError,
   TlsError,
@@ -43,7 +50,7 @@ export interface MessageCodec<Q, S> {
 export interface CallerOptions {
   readonly runtime: Runtime;
   readonly requestTimeoutMs: number;
-  readonly retry: { readonly baseMs: number; readonly maxMs: number };
+  readonly retry: BackoffOptions;
   readonly tokens: Tokens;
   readonly budget: RetryBudget;
   /**
@@ -116,7 +123,7 @@ export class Caller {
         const mark = this.connection.identity.mark();
         const answer = codec.decode(await this.send(codec, request, link, used, attempts));
         tokens.accepted(used);
-        return this.admit(answer, mark, older, link) ? answer : undefined;
+        return this.admit(codec, answer, mark, older, link) ? answer : undefined;
       } catch (caught) {
         if (!(caught instanceof TransportError)) throw asConclaveError(caught);
         await this.afterFailure(codec, link, caught, used, attempts);
@@ -127,6 +134,7 @@ export class Caller {
   /**
    * Calls one member over a separate connection, without failover. Only a rejected token is retried.
    *
+   * @param login `on demand` logs in only if the member requires it, because a login needs a quorum.
    * @throws ConclaveError (rejects).
    */
   async callMember<Q, S>(
@@ -134,13 +142,16 @@ export class Caller {
     codec: MessageCodec<Q, S>,
     request: Q,
     call: CallOptions | undefined,
+    login: 'first' | 'on demand' = 'first',
   ): Promise<S> {
     const { tokens } = this.options;
     const attempts = this.begin(call);
     for (; ; attempts.renewals += 1) {
       throwIfCancelled(attempts.signal);
+      const withoutLogin = login === 'on demand' && attempts.renewals === 0 ? tokens.anonymous : undefined;
       // A learner cannot issue a token, so it comes from the client's own connection.
-      const used = tokens.now() ?? (await this.authorized(codec.path, attempts)).authorization;
+      const used =
+        tokens.now() ?? withoutLogin ?? (await this.authorized(codec.path, attempts)).authorization;
       try {
         const bytes = await this.connection.dialer.withLink(endpoint, (link) =>
           this.send(codec, request, link, used, attempts),
@@ -151,8 +162,8 @@ export class Caller {
         if (!(caught instanceof TransportError)) throw asConclaveError(caught);
         throwIfCancelled(attempts.signal);
         if (tokens.judge(used, caught) === 'renewable' && attempts.renewals < renewalsPerCall) continue;
-        const isUnknown = codec.repeat === 'write' && outcomeUnknown(classify(caught));
-        throw isUnknown ? maybeApplied(codec.path, caught, endpoint) : toConclaveError(caught, endpoint);
+        this.throwIfEnded(codec, classify(caught), endpoint);
+        throw toConclaveError(caught, endpoint);
       }
     }
   }
@@ -214,32 +225,36 @@ export class Caller {
       attempts.renewals += 1;
       return;
     }
-    this.failed(codec, link, error, attempts.signal);
-    attempts.backoff ??= new Backoff({ ...retry, jitter: 'full' }, runtime.random);
+    const failure = classify(error);
+    // A failed login is reported for its own link, which may be an earlier one.
+    if (used !== undefined) this.connection.report(link, failure);
+    if (error.code === GrpcStatus.Canceled) throwIfCancelled(attempts.signal);
+    this.throwIfEnded(codec, failure, link.endpoint);
+    const mayRetry = failure.notApplied || (codec.repeat !== 'write' && failure.transient);
+    if (!mayRetry) throw toConclaveError(error, link.endpoint);
+    attempts.backoff ??= new Backoff(retry, runtime.random);
     const delayMs = attempts.backoff.next();
     const isLate = runtime.clock.monotonic() + delayMs >= attempts.deadline;
     if (isLate || !budget.take()) throw toConclaveError(error, link.endpoint);
     this.options.onRetry?.(codec.path);
-    await pause(runtime.clock, delayMs, attempts.signal);
+    // After the close, the timer of the pause does not keep the process running.
+    await abortable(pause(runtime.clock, delayMs, attempts.signal), this.connection.closed);
   }
 
-  /** Returns when the call may be tried again. @throws ConclaveError when it may not. */
-  private failed<Q, S>(
-    codec: MessageCodec<Q, S>,
-    link: Link,
-    error: TransportError,
-    signal: AbortSignal | undefined,
-  ): void {
-    const failure = classify(error);
-    this.connection.report(link, failure);
-    if (signal?.aborted === true && error.code === GrpcStatus.Canceled) throwIfCancelled(signal);
+  /** @throws MaybeAppliedError for a write with an unknown outcome; otherwise ClosedError if the client is closed. */
+  private throwIfEnded<Q, S>(codec: MessageCodec<Q, S>, failure: Failure, endpoint: string): void {
     if (codec.repeat === 'write' && outcomeUnknown(failure))
-      throw maybeApplied(codec.path, error, link.endpoint);
-    const again = failure.notApplied || (codec.repeat !== 'write' && failure.transient);
-    if (!again) throw toConclaveError(error, link.endpoint);
+      throw maybeApplied(codec.path, failure.error, endpoint);
+    throwIfCancelled(this.connection.closed);
   }
 
-  private admit(answer: Headed, mark: ReadMark, older: boolean | 'ignored', link: Link): boolean {
+  private admit<Q, S extends Headed>(
+    codec: MessageCodec<Q, S>,
+    answer: S,
+    mark: ReadMark,
+    older: boolean | 'ignored',
+    link: Link,
+  ): boolean {
     const { identity } = this.connection;
     link.noteHeader(answer.header);
     const known = older === 'ignored' ? { ...mark, revision: 0n } : mark;
@@ -258,7 +273,12 @@ export class Caller {
     // Another cluster answers behind this address. The client connects again, to find out whether the known
     // cluster still exists elsewhere.
     if (verdict === 'foreign') this.connection.drop(link, error);
-    throw error;
+    if (codec.repeat !== 'write') throw error;
+    // That store has executed the write, so the error must not be retryable.
+    throw new MaybeAppliedError(
+      `${codec.path} was executed by a replaced store (${error.message}); read the store before you retry`,
+      { cause: error, endpoint: link.endpoint },
+    );
   }
 
   /** Waits for a link until the deadline. Nothing was sent so far, so a failure here is always retryable. */

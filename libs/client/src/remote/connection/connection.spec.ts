@@ -26,6 +26,17 @@ describe('connection', () => {
     expect(network.connections).toEqual(['a']);
   });
 
+  it('opens one connection when a subscriber of its state makes a call', async () => {
+    const { clock, network, client, states } = world();
+    client.connection$.subscribe(({ kind }) => {
+      if (kind === 'connecting') outcomeOf(client.kv.get('k'));
+    });
+    await client.ready();
+    await clock.settle();
+    expect(states).toEqual(['idle', 'connecting', 'connected a']);
+    expect(network.connections).toEqual(['a']);
+  });
+
   it('goes to the next member when one is down, in one round and without a pause', async () => {
     const { network, client, states } = world();
     network.crash('a');
@@ -288,6 +299,38 @@ describe('connection', () => {
     expect(replaced).toHaveLength(1);
   });
 
+  it.for([
+    { store: 'went back', change: { revision: 3n } },
+    { store: 'is another cluster', change: { clusterId: 2n } },
+  ])('P11 does not offer to retry a write that was applied by a store that $store', async ({ change }) => {
+    const { network, client } = world({}, ['a']);
+    await client.kv.get('k');
+    Object.assign(network.members.get('a') ?? {}, change);
+    await expect(client.kv.put('k', 'v')).rejects.toMatchObject({
+      code: 'maybe-applied',
+      retryable: false,
+      cause: { code: 'store-replaced' },
+    });
+  });
+
+  it("P11 reports an unknown outcome when a write ends with etcd's own deadline error", async () => {
+    const { network, client } = world({}, ['a']);
+    const { code, message } = protocolErrors.DeadlineExceeded;
+    network.add('a', { answer: failWith(code, message) });
+    await expect(client.kv.put('k', 'v')).rejects.toMatchObject({ code: 'maybe-applied' });
+  });
+
+  it('delays the retry of a call as retry.jitter specifies', async () => {
+    const { clock, network, client } = world({ retry: { base: '1s', jitter: 'decorrelated' } }, ['a']);
+    network.add('a', { answer: failWith(GrpcStatus.Aborted, 'stream reset') });
+    const attempts = (): number => network.calls.filter(({ path }) => path.endsWith('/Range')).length;
+    outcomeOf(client.kv.get('k'));
+    await clock.advance(1_499);
+    expect(attempts()).toBe(1);
+    await clock.advance(1);
+    expect(attempts()).toBe(2);
+  });
+
   it('P26 two answers that cross each other are no sign of another store', async () => {
     const { clock, network, client } = world({}, ['a']);
     await client.ready();
@@ -375,6 +418,35 @@ describe('connection', () => {
     expect(states.at(-1)).toBe('closed');
     expect(network.connections).toEqual([]);
     expect(clock.timers).toBe(0);
+  });
+
+  // After the close, no timer keeps the process running, so a call that waited for one might never settle.
+  it.for([
+    { title: 'waits for its response', answer: () => new Promise<never>(() => undefined) },
+    { title: 'waits for its retry', answer: failWith(GrpcStatus.Aborted, 'stream reset') },
+    { title: 'may not be retried', answer: () => new Promise<never>(() => undefined), retryBudget: 0 },
+  ])('closing at once rejects a read that $title', async ({ answer, retryBudget = 10 }) => {
+    const { clock, network, client } = world({ retryBudget });
+    await client.ready();
+    Object.assign(network.members.get('a') ?? {}, { answer });
+    const read = outcomeOf(client.kv.get('k'));
+    await clock.settle();
+    await client.close();
+    await clock.settle();
+    expect(read.error).toMatchObject({ code: 'closed' });
+  });
+
+  it('closing ends the calls to single members, and rejects later ones', async () => {
+    const { clock, network, client } = world();
+    network.add('b', { mode: 'silent' });
+    const status = outcomeOf(client.cluster.status('b'));
+    const transfer = outcomeOf(client.cluster.call('moveLeader', { targetID: 2n }, { endpoint: 'b' }));
+    await clock.settle();
+    await client.close();
+    await clock.settle();
+    expect(network.connections).toEqual([]);
+    expect([status.error?.code, transfer.error?.code]).toEqual(['closed', 'maybe-applied']);
+    await expect(client.cluster.status('a')).rejects.toMatchObject({ code: 'closed' });
   });
 
   it('refuses options that cannot work, with what is allowed', () => {

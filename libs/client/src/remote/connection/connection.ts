@@ -39,9 +39,9 @@ export class ClusterConnection {
   private readonly states = new BehaviorSubject<ConnectionState>({ kind: 'idle' });
   readonly state$: Observable<ConnectionState> = this.states.asObservable();
   private readonly stop = new AbortController();
+  /** Aborts with a ClosedError. */
+  readonly closed: StopSignal = this.stop.signal;
   private link: Link | undefined;
-  /** The id of the connected member; 0n while there is no link, or when the member did not tell its id. */
-  private memberId = 0n;
   private connectedAt = 0;
   private dialing: Promise<Link> | undefined;
   private checking = false;
@@ -91,11 +91,13 @@ export class ClusterConnection {
     if (this.stop.signal.aborted) return Promise.reject(new ClosedError());
     if (this.link !== undefined) return Promise.resolve(this.link);
     if (this.dialing === undefined) {
-      const dialing = this.dial();
+      // The subscribers that dialing notifies may make calls, so the promise must exist before it begins.
+      let begin: (dialing: Promise<Link>) => void = () => undefined;
+      this.dialing = new Promise((resolve) => (begin = resolve));
       // Callers that wait get this error through their own promise. Without a caller it is no unhandled
       // rejection.
-      dialing.catch(() => undefined);
-      this.dialing = dialing;
+      this.dialing.catch(() => undefined);
+      begin(this.dial());
     }
     return abortable(this.dialing, signal);
   }
@@ -179,9 +181,8 @@ export class ClusterConnection {
     this.endpoints.stop();
     this.options.tls.stop();
     this.listChanged?.();
-    const { link } = this;
     this.setLink(undefined);
-    link?.close();
+    this.dialer.close();
     this.states.next({ kind: 'closed' });
     this.states.complete();
     this.identity.close();
@@ -358,7 +359,6 @@ export class ClusterConnection {
     const clusterId = status?.header?.cluster_id ?? 0n;
     this.setLink(link);
     this.connectedAt = this.options.runtime.clock.monotonic();
-    this.memberId = status?.header?.member_id ?? 0n;
     this.dialing = undefined;
     // A connection to a member without a leader is not yet a success, so the pauses before the next rounds go
     // on growing.
@@ -381,7 +381,7 @@ export class ClusterConnection {
     this.listChanged?.();
     this.listChanged = undefined;
     const link = this.link;
-    if (link !== undefined && !this.endpoints.includes(link.endpoint, this.memberId)) {
+    if (link !== undefined && !this.endpoints.includes(link.endpoint, link.header?.member_id)) {
       this.drop(link, new UnavailableError(`${link.endpoint} is no longer in the list of endpoints`));
     }
   }

@@ -1,8 +1,9 @@
 import { type etcdserverpb, GrpcStatus, protocolErrorNamed } from '@conclave/protocol';
 import { abortable, throwIfCancelled } from '../../base/cancellation.js';
+import { ClosedError } from '../../base/errors.js';
 import { type ClientWarning } from '../../base/host.js';
 import { type Runtime } from '../../base/runtime.js';
-import { type StopSignal } from '../../base/stop.js';
+import { Stop, type StopSignal } from '../../base/stop.js';
 import { TransportError, type TransportFactory, type TransportOptions } from '../../base/transport.js';
 import { type Tokens } from '../auth/tokens.js';
 import { tlsFailure } from '../tls/tls-failure.js';
@@ -61,6 +62,7 @@ const ownMachine = /^(localhost|127\.\d+\.\d+\.\d+|::1)$/;
 /** Connects to members and finds out what they can do. */
 export class Dialer {
   private readonly warnings = new Set<string>();
+  private readonly closed = new Stop();
   /** The interval between pings. It doubles whenever a server complains (gRPC's proposal A8). */
   private pingEveryMs: number;
 
@@ -68,7 +70,7 @@ export class Dialer {
     this.pingEveryMs = options.keepalive.timeMs;
   }
 
-  /** @throws TlsError, CancelledError, or TransportError for every other failure (rejects). */
+  /** @throws TlsError, CancelledError, ClosedError, or TransportError for every other failure (rejects). */
   async dial(
     endpoint: string,
     identity: StoreIdentity,
@@ -92,9 +94,9 @@ export class Dialer {
     }
   }
 
-  /** Asks the member for its status, on a connection of its own. @throws as {@link dial} */
-  ask(endpoint: string, timeoutMs: number): Promise<etcdserverpb.StatusResponse> {
-    return this.withLink(endpoint, (link) => link.probe(timeoutMs, this.options.tokens.metadata));
+  /** Closes every link, including separate ones and retired ones with running calls, and opens no more. */
+  close(): void {
+    this.closed.abort(new ClosedError());
   }
 
   /** Opens a separate connection for the duration of `use`. @throws as {@link dial} */
@@ -175,6 +177,7 @@ export class Dialer {
     const { transports, keepalive, tls, tokens, runtime } = this.options;
     const { host, scheme } = parseEndpoint(endpoint);
     const options = scheme === 'http' ? undefined : await tls.next();
+    throwIfCancelled(this.closed);
     const isClear = scheme === 'http' || (scheme === undefined && options === undefined);
     if (isClear && tokens.areUsed && !ownMachine.test(host)) {
       const message = `auth: the connection to ${endpoint} is not encrypted, so others can read the credentials; use https://`;
@@ -186,7 +189,7 @@ export class Dialer {
       ...events,
       ...(options === undefined ? {} : { tls: options, nextTls: () => tls.next() }),
     };
-    return new Link(endpoint, transports, transportOptions, runtime.clock);
+    return new Link(endpoint, transports, transportOptions, runtime.clock, this.closed);
   }
 
   private pingLess(endpoint: string): void {

@@ -83,10 +83,10 @@ export class Endpoints {
     return new Set([...this.current, ...this.given]).size + this.fallback.size;
   }
 
-  /** True when this address still belongs to a member in use. */
-  includes(endpoint: string, memberId: bigint): boolean {
-    if (this.fallback.includes(endpoint)) return true;
-    return this.discovered?.ids.has(memberId) ?? this.given.includes(endpoint);
+  /** True when this address still belongs to a member in use. The ID is undefined until the member has responded with it. */
+  includes(endpoint: string, memberId: bigint | undefined): boolean {
+    if (this.discovered === undefined || memberId === undefined) return this.all.includes(endpoint);
+    return this.discovered.ids.has(memberId);
   }
 
   /**

@@ -1,6 +1,7 @@
 import { etcdserverpb, GrpcStatus } from '@conclave/protocol';
 import { ChurnSet } from '../../base/churn-map.js';
 import { inMicrotask, type Clock, type Timer } from '../../base/runtime.js';
+import { type Forget, type StopSignal, whenAborted } from '../../base/stop.js';
 import {
   type Metadata,
   type PausableStream,
@@ -28,6 +29,7 @@ const stillOverdueMs = 2_000;
  */
 export class Link {
   private readonly transport: Transport;
+  private readonly forgetClosed: Forget;
   private readonly streams = new Set<GuardedObserver>();
   /** Rejects each running call that can be repeated elsewhere. */
   private readonly repeatable = new ChurnSet<(error: TransportError) => void>();
@@ -45,8 +47,11 @@ export class Link {
     factory: TransportFactory,
     private readonly options: TransportOptions,
     private readonly clock: Clock,
+    /** Closes the link, even if calls are running. */
+    clientClosed: StopSignal,
   ) {
     this.transport = factory(endpoint, options);
+    this.forgetClosed = whenAborted(clientClosed, () => this.close());
   }
 
   /** Identifies the member and the newest term that it has reported. */
@@ -170,6 +175,7 @@ export class Link {
   close(): void {
     if (this.gone) return;
     this.gone = true;
+    this.forgetClosed();
     this.overdueTimer?.cancel();
     this.retired = true;
     this.endStreams('the connection was closed');

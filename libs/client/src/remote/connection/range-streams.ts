@@ -1,9 +1,10 @@
 import { decodeRangeStreamResponse, etcdserverpb as pb, GrpcStatus } from '@conclave/protocol';
-import { abortable } from '../../base/cancellation.js';
 import { asConclaveError, classify, toConclaveError } from '../../base/error-mapping.js';
 import { type ConclaveError, StoreReplacedError, UnavailableError } from '../../base/errors.js';
+import { type CallOptions } from '../../base/kv-store.js';
 import { TransportError } from '../../base/transport.js';
 import { type Authorization, type Tokens } from '../auth/tokens.js';
+import { type Caller } from './caller.js';
 import { type ClusterConnection } from './connection.js';
 import { type Link } from './link.js';
 import { pulled } from './pulled-stream.js';
@@ -16,6 +17,7 @@ export class RangeStreams {
 
   constructor(
     private readonly connection: ClusterConnection,
+    private readonly caller: Caller,
     private readonly tokens: Tokens,
   ) {}
 
@@ -25,15 +27,15 @@ export class RangeStreams {
   }
 
   /**
+   * The time limit of the call applies only to the wait for a connection and a token.
+   *
    * @throws ConclaveError during the iteration. The error is retryable when the rest of the range can be read
    * in another way.
    */
-  async *open(request: pb.RangeRequest, signal: AbortSignal | undefined): AsyncGenerator<pb.RangeResponse> {
-    const link = await this.connection.acquire(signal);
-    let used: Authorization | undefined;
+  async *open(request: pb.RangeRequest, call: CallOptions | undefined): AsyncGenerator<pb.RangeResponse> {
+    const { link, authorization: used } = await this.caller.prepareStream(path, call);
     try {
-      used = this.tokens.now() ?? (await abortable(this.tokens.on(link), signal));
-      for await (const chunk of this.chunks(link, request, used, signal)) {
+      for await (const chunk of this.chunks(link, request, used, call?.signal)) {
         const { range_response: piece } = chunk;
         if (piece === undefined) continue;
         this.check(piece.header, link);
@@ -77,13 +79,13 @@ export class RangeStreams {
     throw error;
   }
 
-  private failure(error: TransportError, link: Link, used: Authorization | undefined): ConclaveError {
+  private failure(error: TransportError, link: Link, used: Authorization): ConclaveError {
     const { endpoint } = link;
     if (error.code === GrpcStatus.Unimplemented) {
       this.isRefused = true;
       return new UnavailableError(`${endpoint} does not implement ${path}`, { cause: error, endpoint });
     }
-    if (used !== undefined && this.tokens.judge(used, error) === 'renewable') {
+    if (this.tokens.judge(used, error) === 'renewable') {
       return new UnavailableError(`${path}: ${error.message}`, { cause: error, endpoint });
     }
     this.connection.report(link, classify(error));
