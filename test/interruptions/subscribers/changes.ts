@@ -68,7 +68,7 @@ function optionsOf({ chance, subscribedAt, history }: Context): WatchOptions {
   const past = oldest + BigInt(chance.below(Number(revision - oldest) + 1));
   const starts = [past, revision, revision, revision + 4n].map((each) => ({ fromRevision: each + 1n }));
   return {
-    ...chance.pick<WatchOptions>([{}, { initial: true }, ...starts]),
+    ...chance.pick<WatchOptions>([{}, { fromRevision: 0n }, { initial: true }, ...starts]),
     ...chance.pick<WatchOptions>([{}, {}, {}, { filter: ['put'] }, { filter: ['delete'] }]),
     prefix: chance.chance(0.7),
     prevKv: chance.chance(0.3),
@@ -90,6 +90,8 @@ function batchOf(batch: RevisionBatch): Batch {
 class WatchModel {
   private readonly hasPuts: boolean;
   private readonly hasDeletes: boolean;
+  /** 0n means from now on. */
+  private readonly fromRevision: bigint;
 
   constructor(
     private readonly history: History,
@@ -99,13 +101,14 @@ class WatchModel {
   ) {
     this.hasPuts = options.filter?.includes('put') ?? true;
     this.hasDeletes = options.filter?.includes('delete') ?? true;
+    this.fromRevision = options.fromRevision ?? 0n;
   }
 
   positionsAfter(batches: readonly Batch[]): readonly Position[] {
     const { history, subscribedAt } = this;
-    const { fromRevision } = this.options;
+    const { fromRevision } = this;
     let positions: readonly Position[] =
-      fromRevision === undefined
+      fromRevision === 0n
         ? history.beginnings(subscribedAt)
         : [{ ...subscribedAt, revision: fromRevision - 1n }];
     for (const [index, batch] of batches.entries()) {
@@ -160,8 +163,7 @@ class WatchModel {
     const expected = this.difference(this.rowsOf(this.history.at(from)), rows);
     const deleted = deletesOf(changes);
     // Without its keys, a watch that omits puts can report neither the deletions nor the remaining keys.
-    const knowsKeys =
-      this.hasPuts || (this.options.trackKeys === true && this.options.fromRevision === undefined);
+    const knowsKeys = this.hasPuts || (this.options.trackKeys === true && this.fromRevision === 0n);
     return (
       isSame(putsOf(changes), putsOf(expected)) &&
       !rows.some(({ key }) => deleted.includes(key)) &&

@@ -4,3 +4,13 @@ import { throwError } from 'rxjs';
 export function throwUncaught(error: unknown): void {
   throwError(() => error).subscribe();
 }
+
+/** Calls a function of the application. If it throws, the error is reported as uncaught, and the result is undefined. */
+export function reportingUncaught<T>(callback: () => T): T | undefined {
+  try {
+    return callback();
+  } catch (error) {
+    throwUncaught(error);
+    return undefined;
+  }
+}

@@ -1,4 +1,5 @@
-import { etcdserverpb as pb, GrpcStatus } from '@conclave/protocol';
+import { etcdserverpb as pb, GrpcStatus, protocolErrors } from '@conclave/protocol';
+import { firstValueFrom } from 'rxjs';
 import { describe, expect, it } from 'vitest';
 import { type Entry } from '../base/entry.js';
 import {
@@ -213,7 +214,7 @@ function member(knowsStreams = true) {
     };
   };
   const client = createClient({ endpoints: ['a'], clock, random: () => 0.25, transport });
-  return { clock, client, requests, streams, opened: () => opened };
+  return { clock, network, client, requests, streams, opened: () => opened };
 }
 
 const everything = Array.from({ length: 100 }, (_, i) => `k${String(i).padStart(3, '0')}`);
@@ -269,6 +270,39 @@ describe('stream', () => {
     streams[1]?.end();
     await clock.settle();
     expect(reading.value?.map((entry) => entry.key)).toEqual(everything);
+  });
+
+  it('times out when the store becomes unreachable after the first page', async () => {
+    const { clock, network, client } = member();
+    const options = { prefix: true, pageSize: 10, timeoutMs: 1_000 };
+    const entries = client.kv.stream('k', options)[Symbol.asyncIterator]();
+    for (let i = 0; i < 10; i += 1) await entries.next();
+    network.crash('a');
+    const next = outcomeOf(entries.next());
+    await clock.advance(2_000);
+    expect(next.error).toMatchObject({ code: 'timeout' });
+    await client.close();
+  });
+
+  it('lets a watch list its range again when the store goes back between two pages', async () => {
+    const { clock, network, client } = member(false);
+    const { code, message } = protocolErrors.FutureRev;
+    const earlier = { cluster_id: 1n, member_id: 1n, revision: 5n, raft_term: 3n };
+    let isRestored = false;
+    network.add('a', {
+      revision: 40n,
+      answer: (_, bytes) => {
+        const request = pb.RangeRequest.decode(bytes);
+        if (request.revision > earlier.revision) return Promise.reject(new Failure(code, message, true));
+        const page = isRestored ? pb.RangeResponse.create({ header: earlier }) : piece(request, 100, 10);
+        isRestored = true;
+        return Promise.resolve(pb.RangeResponse.encode(page).finish());
+      },
+    });
+    const view = outcomeOf(firstValueFrom(client.watch.state('k')));
+    await clock.advance(1_000);
+    expect(view.error).toBeUndefined();
+    expect(view.value?.revision).toBe(5n);
   });
 
   it('reads pages where the server does not know streams, and remembers it', async () => {

@@ -107,6 +107,21 @@ describe('iterating over a watch', () => {
     expect(value && told(value)).toBe('4 store-replaced! x3: +a=1 +b=1');
   });
 
+  it('keeps a delete that precedes a replaced store when it merges batches', async () => {
+    const world = new FakeWorld();
+    world.store.putKey('k/old', '1');
+    const batches = world.client().watch.iterate('k/', { prefix: true, initial: true, highWaterMark: 1 });
+    const iterator = batches[Symbol.asyncIterator]();
+    await iterator.next();
+    await world.clock.settle();
+    world.store.deleteKey('k/old');
+    await world.clock.settle();
+    world.store.replaceStore();
+    await world.clock.advance(1_000);
+    const { value } = await iterator.next();
+    expect(value).toMatchObject({ cause: 'store-replaced', changes: [{ type: 'delete', key: 'k/old' }] });
+  });
+
   it('tells an error once, after everything that was before it', async () => {
     const source = new Subject<RevisionBatch>();
     const iterator = iterateBatches(source, 10)[Symbol.asyncIterator]();

@@ -71,8 +71,9 @@ class Conflation {
   private isReplaced = false;
 
   add(batch: RevisionBatch): void {
-    // A complete batch names every key that exists, so all earlier changes are obsolete.
-    if (batch.complete) this.changes.clear();
+    // A complete batch names every key that exists, so earlier puts are obsolete. It does not repeat earlier deletes.
+    if (batch.complete)
+      for (const [name, { type }] of this.changes) if (type === 'put') this.changes.delete(name);
     this.complete ||= batch.complete;
     this.isReplaced ||= batch.cause === 'store-replaced';
     this.revision = batch.revision;

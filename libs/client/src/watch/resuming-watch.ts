@@ -66,6 +66,10 @@ function hasOneEvent({ events }: pb.WatchResponse): boolean {
   return events.length === 1;
 }
 
+function isRevisionMissing({ code }: ConclaveError): boolean {
+  return code === 'compacted' || code === 'future-revision';
+}
+
 /**
  * The watch of one subscriber.
  *
@@ -135,7 +139,9 @@ class ResumingWatch {
     if (initial) {
       this.listChanges((listing, listed) => this.begin(listing, listed));
     } else if (fromRevision === undefined) {
-      this.list({ values: false, revision: 0n }, (listing) => this.begin(listing, undefined));
+      // Without tracking, only the revision of the list is needed.
+      const limit = trackKeys ? 0n : 1n;
+      this.list({ values: false, revision: 0n, limit }, (listing) => this.begin(listing, undefined));
     } else if (this.known === undefined && trackKeys) {
       this.readBaseline(fromRevision);
     } else {
@@ -184,7 +190,7 @@ class ResumingWatch {
       // The revision is compacted or does not exist yet. The watch begins without knowing which keys existed
       // before.
       (error) => {
-        if (error.code !== 'compacted' && error.code !== 'future-revision') return false;
+        if (!isRevisionMissing(error)) return false;
         this.open();
         return true;
       },
@@ -371,8 +377,8 @@ class ResumingWatch {
     this.work?.unsubscribe();
     if (this.subscriber.closed) return;
     if (error.code === 'closed') return this.subscriber.complete();
-    // The revision of a long list may be compacted between two pages. The list begins again then.
-    if (!error.retryable && error.code !== 'compacted') return this.subscriber.error(error);
+    // Between two pages, a list can lose its revision to a compaction or a replaced store. It then begins again.
+    if (!error.retryable && !isRevisionMissing(error)) return this.subscriber.error(error);
     // Proxies end streams that are quiet for a minute. If a stream has lasted long enough, its end does not
     // count as a repeated failure.
     const hasLasted = this.runtime.clock.monotonic() - this.liveSince >= this.options.backoff.maxMs;

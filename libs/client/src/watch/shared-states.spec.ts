@@ -24,6 +24,27 @@ function unhandled(count: number): Promise<readonly unknown[]> {
 }
 
 describe('shared states', () => {
+  it('P33 applies the rest of a batch after onInvalid or equals has thrown', async () => {
+    const thrown = unhandled(2);
+    const world = new FakeWorld();
+    const fail = (): never => {
+      throw new Error('of the application');
+    };
+    const codec = { decode: (value: Uint8Array): unknown => JSON.parse(String(value)) };
+    world.store.putKey('s/a', 'invalid');
+    world.store.putKey('s/b', '1');
+    const seen: unknown[] = [];
+    world
+      .client()
+      .watch.state('s/', { codec, onInvalid: fail, equals: fail })
+      .subscribe(({ entries }) => seen.push(entries.get('s/b')?.value));
+    await world.clock.settle();
+    world.store.putKey('s/b', '2');
+    await world.clock.settle();
+    expect(seen).toEqual([1, 2]);
+    expect(await thrown).toHaveLength(2);
+  });
+
   it('P33 what one subscriber throws reaches neither the others nor the watch', async () => {
     const thrown = unhandled(3);
     const world = new FakeWorld();

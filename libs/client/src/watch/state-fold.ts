@@ -2,6 +2,7 @@ import { Buffer } from 'node:buffer';
 import { Entry } from '../base/entry.js';
 import { type Clock } from '../base/runtime.js';
 import { forEachInSteps, type Steps } from '../base/sliced-work.js';
+import { reportingUncaught } from '../base/uncaught.js';
 import { type CachedState, type PinnedState } from '../cache/cache-store.js';
 import { KeptRows } from './kept-rows.js';
 import { type WatchSignal } from './resuming-watch.js';
@@ -166,7 +167,7 @@ export class StateFold<T> {
     if (old !== undefined && isSameStore && this.rows?.has(change) === true) return false;
     const entry = this.read(change);
     if (entry === undefined) return false;
-    if (old !== undefined && this.reading.equals?.(old.value, entry.value) === true) return false;
+    if (old !== undefined && this.areEqual(old.value, entry.value)) return false;
     this.entries = this.entries.with(change.key, entry);
     return true;
   }
@@ -179,7 +180,7 @@ export class StateFold<T> {
       this.rows?.set({ key, value, modRevision });
       return entry;
     } catch (error) {
-      this.reading.onInvalid?.(entryOf(change), error);
+      this.reportInvalid(entryOf(change), error);
       return undefined;
     }
   }
@@ -190,9 +191,19 @@ export class StateFold<T> {
       return this.entry(key, value, modRevision);
     } catch (error) {
       const bytes = Buffer.from(value);
-      this.reading.onInvalid?.(new Entry(Buffer.from(key), bytes, 0n, modRevision, 0n, 0n), error);
+      this.reportInvalid(new Entry(Buffer.from(key), bytes, 0n, modRevision, 0n, 0n), error);
       return undefined;
     }
+  }
+
+  /** An error of the application's function must not interrupt a batch, whose other changes would be lost. */
+  private areEqual(a: T, b: T): boolean {
+    const { reading } = this;
+    return reading.equals !== undefined && reportingUncaught(() => reading.equals?.(a, b)) === true;
+  }
+
+  private reportInvalid(entry: Entry, error: unknown): void {
+    reportingUncaught(() => this.reading.onInvalid?.(entry, error));
   }
 
   private entry(key: string, bytes: Uint8Array, modRevision: bigint): StateEntry<T> {

@@ -18,6 +18,8 @@ export interface ListOptions {
   readonly values: boolean;
   /** The revision to read. 0n means now, including every write that was acknowledged before. */
   readonly revision: bigint;
+  /** The maximum number of entries. Default, and with 0n: all. */
+  readonly limit?: bigint;
   /**
    * Called with the entries piece by piece, in order, before the list is complete. So they can be processed
    * while the rest arrives.
@@ -98,9 +100,10 @@ export class StoreWatchSource implements WatchSource {
   }
 
   /** Reads the whole range at the revision of the first piece. */
-  private async read({ revision, values, arrived }: ListOptions, signal: AbortSignal): Promise<Listing> {
+  private async read(options: ListOptions, signal: AbortSignal): Promise<Listing> {
+    const { revision, values, limit = 0n, arrived } = options;
     const { start: key, end: range_end } = this.range;
-    const request = pb.RangeRequest.create({ key, range_end, revision, keys_only: !values });
+    const request = pb.RangeRequest.create({ key, range_end, revision, limit, keys_only: !values });
     const reader = new RangeReader(this.store, request, { pageSize: 'by bytes', call: { signal } });
     const kvs: mvccpb.KeyValue[] = [];
     for await (const piece of reader.pieces()) {

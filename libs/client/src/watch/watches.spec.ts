@@ -1,4 +1,5 @@
-import { describe, expect, it } from 'vitest';
+import { type Observable } from 'rxjs';
+import { describe, expect, it, vi } from 'vitest';
 import { FakeWorld } from '../testing/fake-client.js';
 import { type RevisionBatch } from './revision-batch.js';
 import { type StateView } from './state.js';
@@ -93,19 +94,66 @@ describe('watches on a store', () => {
     expect(seen).toEqual(['7 change: +k']);
   });
 
-  it('completes when its signal aborts, and watches no more', async () => {
+  it('P24 resumes without a gap when the first revision is 0n', async () => {
     const world = new FakeWorld();
-    const stop = new AbortController();
-    let completed = false;
+    const seen: string[] = [];
     world
       .client()
-      .watch.events('k', { signal: stop.signal })
-      .subscribe({ complete: () => (completed = true) });
+      .watch.events('k', { fromRevision: 0n })
+      .subscribe((batch) => seen.push(tell(batch)));
     await world.clock.settle();
-    expect(world.store.watchers).toHaveLength(1);
-    stop.abort();
-    expect(completed).toBe(true);
-    expect(world.store.watchers).toEqual([]);
+    world.store.cutStreams();
+    world.store.putKey('k', '1');
+    await world.clock.advance(1_000);
+    expect(seen).toEqual(['2 change: +k']);
+  });
+
+  it('forgets a deleted key although its filter omits deletes', async () => {
+    const world = new FakeWorld();
+    world
+      .client()
+      .watch.open('k', { filter: ['put'], auditEveryMs: 1_000 })
+      .subscribe();
+    await world.clock.settle();
+    world.store.putKey('k', '1');
+    world.store.deleteKey('k');
+    world.store.putKey('other', '1');
+    await world.clock.settle();
+    world.store.sendProgress();
+    await world.clock.advance(2_000);
+    expect(world.warnings).toEqual([]);
+  });
+
+  it.for(['events', 'open'] as const)(
+    '%s completes when its signal aborts, and watches no more',
+    async (method) => {
+      const world = new FakeWorld();
+      const stop = new AbortController();
+      let completed = false;
+      const watch$: Observable<unknown> = world.client().watch[method]('k', { signal: stop.signal });
+      watch$.subscribe({ complete: () => (completed = true) });
+      await world.clock.settle();
+      expect(world.store.watchers).toHaveLength(1);
+      stop.abort();
+      expect(completed).toBe(true);
+      expect(world.store.watchers).toEqual([]);
+    },
+  );
+
+  it('reads at most one key at its start if it does not track keys', async () => {
+    const world = new FakeWorld();
+    for (const key of ['k/a', 'k/b', 'k/c']) world.store.putKey(key, '1');
+    const range = vi.spyOn(world.store, 'range');
+    const seen: string[] = [];
+    world
+      .client()
+      .watch.events('k/', { prefix: true, trackKeys: false })
+      .subscribe((batch) => seen.push(tell(batch)));
+    await world.clock.settle();
+    world.store.putKey('k/d', '1');
+    await world.clock.settle();
+    expect(range.mock.calls.map(([{ limit }]) => limit)).toEqual([1n]);
+    expect(seen).toEqual(['5 change: +k/d']);
   });
 
   it('lists long ranges page by page at one revision', async () => {

@@ -24,11 +24,11 @@ import { type MonitorOf, warningMonitor } from './watch-monitor.js';
 import { StoreWatchSource } from './watch-source.js';
 
 export interface WatchOptions extends RangeSelection {
-  /** The first revision to deliver, which may be in the past; default: from now on. */
+  /** The first revision to deliver, which may be in the past. Default, and with 0n: from now on. */
   readonly fromRevision?: Revision;
   /**
-   * Begins with one batch of everything that exists, with the cause `initial`. Default false. Cannot be
-   * combined with `fromRevision`.
+   * Begins with one batch of everything that exists, with the cause `initial`. Default false. It takes
+   * precedence over `fromRevision`.
    */
   readonly initial?: boolean;
   /** Delivers the value before each change as well. */
@@ -141,11 +141,10 @@ export class Watches {
   /** Calls no public method, which would warn of the same unknown option again. */
   private batches(key: Key, options: WatchOptions): Observable<RevisionBatch> {
     const signals$ = heldWhileSubscribed(this.surroundings, this.signals(key, options));
-    const batches$ = signals$.pipe(
+    return signals$.pipe(
       filter((signal) => signal.kind === 'batch'),
       map((signal) => signal.batch),
     );
-    return options.signal === undefined ? batches$ : batches$.pipe(takeUntil(aborted$(options.signal)));
   }
 
   /**
@@ -218,15 +217,16 @@ export class Watches {
     const trackKeys = options.trackKeys ?? true;
     const source = new StoreWatchSource(this.store, this.names.range(key, options), {
       prevKv: options.prevKv ?? false,
-      // The deletion of a key in a gap is only found if the key's creation was seen.
+      // Tracking the keys needs both kinds of changes, whichever the subscriber gets.
       puts: puts || trackKeys,
-      deletes,
+      deletes: deletes || trackKeys,
     });
     const signals$ = resumingWatch(
       source,
       this.names,
       {
-        fromRevision: options.fromRevision,
+        // For etcd, 0n means from now on. A watch that resumed there would skip the changes in between.
+        fromRevision: options.fromRevision === 0n ? undefined : options.fromRevision,
         initial: options.initial ?? false,
         trackKeys,
         ...(options.baseline === undefined
@@ -244,6 +244,8 @@ export class Watches {
     const noteCluster = (signal: WatchSignal): void => {
       if (signal.kind === 'batch') this.clusterIdSeen = signal.clusterId;
     };
-    return signals$.pipe(tap(noteCluster), takeUntil(aborted$(this.closed)));
+    const untilClosed$ = signals$.pipe(tap(noteCluster), takeUntil(aborted$(this.closed)));
+    const { signal } = options;
+    return signal === undefined ? untilClosed$ : untilClosed$.pipe(takeUntil(aborted$(signal)));
   }
 }
