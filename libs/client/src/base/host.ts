@@ -110,7 +110,7 @@ export interface OptionWarning {
   readonly option: string;
 }
 
-/** The store has rejected a write of a service registration, which keeps retrying. */
+/** A service registration has data that cannot be listed, or keeps retrying a write that the store has rejected. */
 export interface RegistrationWarning {
   readonly code: 'registration-failed';
   readonly message: string;

@@ -9,7 +9,7 @@ export interface TelemetryOptions {
   readonly activeSpan?: () => SpanLike | undefined;
   /** Records metrics, such as `prometheusMeter(prom)`. Default: none. */
   readonly meter?: ClientMeter;
-  /** Receives log lines, and warnings unless `onWarning` is set. Default: none. */
+  /** Receives log lines and warnings. Default: none. */
   readonly logger?: LoggerLike;
 }
 
