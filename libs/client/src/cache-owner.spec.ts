@@ -58,11 +58,7 @@ describe('the cached configuration', () => {
   it('is used online with other endpoints of its cluster, and then knows both', async () => {
     const { center, cache } = await cachedBy('old:2379');
     center.publish({ main: { content: 'database: bad' } });
-    const answer = center.store.holdAnswer(
-      'range',
-      (request) => (request as { count_only: boolean }).count_only,
-    );
-    center.clock.setTimer(1_000, answer);
+    center.clock.setTimer(1_000, center.store.holdAnswer('range'));
     expect(await start(center, cache, 'new:2379')).toBe('team');
     center.store.partition();
     expect([await start(center, cache, 'old:2379'), await start(center, cache, 'new:2379')]).toEqual([

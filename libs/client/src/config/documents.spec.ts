@@ -249,10 +249,8 @@ describe('releases of several namespaces', () => {
   it('wait for a namespace whose first list is older than the release', async () => {
     const center = new FakeCenter();
     center.publish({ a: { content: 'v: 1' }, b: { content: 'v: 1' } });
-    const isListOfA = (request: unknown): boolean => {
-      const { key, count_only } = request as pb.RangeRequest;
-      return key.toString().includes('/a/') && !count_only;
-    };
+    const isListOfA = (request: unknown): boolean =>
+      (request as pb.RangeRequest).key.toString().includes('/a/');
     const answerA = center.store.holdAnswer('range', isListOfA);
     const delayB = center.store.delayRequest('range', (request) =>
       (request as pb.RangeRequest).key.toString().includes('/b/'),

@@ -1,6 +1,5 @@
-import { currentKey } from '@conclave/config-model';
-import { type etcdserverpb as pb } from '@conclave/protocol';
-import { describe, expect, it } from 'vitest';
+import { currentKey, namespacePrefix } from '@conclave/config-model';
+import { describe, expect, it, vi } from 'vitest';
 import { UnauthorizedError } from '../base/errors.js';
 import { outcomeOf } from '../testing/outcome.js';
 import { configClass } from './model/config-class.js';
@@ -185,16 +184,26 @@ describe('a start without the store', () => {
   it('P31 a process that ends at once leaves its configuration in the cache', async () => {
     const center = new FakeCenter();
     center.publish({ billing: { content: 'max: 1' } });
-    const isIdentification = (request: unknown): boolean => (request as pb.RangeRequest).count_only;
-    const answer = center.store.holdAnswer('range', isIdentification);
     const client = center.client();
     await client.config.ref(billing);
-    const closing = client.close();
-    await center.clock.settle();
-    answer();
-    await closing;
+    await client.close();
     expect(center.cache.states.get('config/dev/shop')?.entries).toHaveLength(1);
     expect(center.clock.timers).toBe(0);
+  });
+
+  it('P31 a client that may read only its own namespace caches it too', async () => {
+    const center = new FakeCenter();
+    center.publish({ billing: { content: 'max: 1' } });
+    const permitted = namespacePrefix({ env: 'dev', app: 'shop', namespace: 'billing' });
+    const range = center.store.range.bind(center.store);
+    vi.spyOn(center.store, 'range').mockImplementation((request, options) =>
+      String(request.key).startsWith(permitted)
+        ? range(request, options)
+        : Promise.reject(new UnauthorizedError('permission denied')),
+    );
+    await center.client().config.ref(billing);
+    await center.clock.advance(1_000);
+    expect(center.cache.states.get('config/dev/shop')?.entries).toHaveLength(1);
   });
 
   it('P31 the cache never holds halves of two releases', async () => {

@@ -1,6 +1,7 @@
 import { filter, firstValueFrom, type Observable, Subject } from 'rxjs';
-import { abortable } from '../../base/cancellation.js';
+import { abortable, pauseWithoutStalls } from '../../base/cancellation.js';
 import { ClosedError, UnavailableError } from '../../base/errors.js';
+import { Stop } from '../../base/stop.js';
 import { type BatchCause } from '../../watch/revision-batch.js';
 import { type ConfigSettings, namespaceName, shownName } from '../model/config-options.js';
 import { DataKeys } from '../receiving/data-keys.js';
@@ -19,7 +20,6 @@ import { type AdmissionContext, ReleaseAdmission, type ViewChange } from './rele
 import { type StoredRows } from '../receiving/release-choice.js';
 import { type LoadedRelease } from '../receiving/release-content.js';
 import { type NamespaceState } from '../receiving/release-gate.js';
-import { CacheIdentity } from '../receiving/cache-identity.js';
 import {
   isInterrupted,
   NamespaceWatches,
@@ -57,7 +57,8 @@ export class ConfigReader {
   readonly failedStart: FailedStart | undefined;
   /** The rows that the cache gets instead of the accepted ones, until the validators have decided. */
   private candidate: ReadonlyMap<string, StoredRows> | undefined;
-  private readonly identity: CacheIdentity | undefined;
+  /** Ends the wait for the cluster ID. */
+  private readonly identified = new Stop();
   readonly files: LocalFiles;
   readonly dataKeys: DataKeys;
   private readonly changes = new Subject<ViewChange>();
@@ -117,10 +118,13 @@ export class ConfigReader {
         );
     }
     this.cache = this.lastRun ?? (state && new StateCache(state));
-    this.identity = this.cache && new CacheIdentity(context, settings, this.cache);
     this.files = new LocalFiles(settings, id, clock, () => this.refresh('change'));
     this.dataKeys = new DataKeys(context, settings, () => this.retryRejected());
     this.watches = new NamespaceWatches(context, settings, this.dataKeys, {
+      identified: (clusterId) => {
+        this.cache?.identify(clusterId);
+        this.identified.abort();
+      },
       cachedInUse: (name) => this.cachedInUse(name),
       released: (change) => this.releaseChanges.next(change),
       shown: (states) => this.onShown(states),
@@ -266,19 +270,15 @@ export class ConfigReader {
 
   /** Saves at once, for a process that may exit without closing its client. */
   async saveCache(): Promise<void> {
-    if (this.identity?.isMissing === true) await this.identity.wait();
     await Promise.all([this.cache?.saveNow(), this.dataKeys.saved()]);
   }
 
   async close(): Promise<void> {
-    // A process with a short life should also leave its configuration in the cache. The cluster id may still
-    // be missing for that.
-    if (this.identity?.isMissing === true) await this.identity.wait();
     this.stopping.abort(new ClosedError());
     this.watches.close();
     this.admission.close();
     this.files.close();
-    this.identity?.close();
+    this.identified.abort();
     await Promise.all([this.cache?.close(), this.dataKeys.close()]);
     this.changes.complete();
     this.news.complete();
@@ -299,13 +299,15 @@ export class ConfigReader {
       this.refresh('initial');
       this.updated();
     });
-    this.identity?.start(this.stopping.signal);
   }
 
   /** A state that lists other endpoints may still be from this cluster, and a start on a rejected release needs it. */
   private async loadCache(): Promise<void> {
     await this.cache?.load();
-    if (this.cache?.doubt !== undefined) await this.identity?.wait(this.settings.startMs);
+    if (this.cache?.doubt !== undefined)
+      await pauseWithoutStalls(this.context.clock, this.settings.startMs, this.identified).catch(
+        () => undefined,
+      );
     const message = this.cache?.doubt;
     if (message !== undefined && !this.stopping.signal.aborted)
       this.settings.warn({ code: 'cache-unusable', message });

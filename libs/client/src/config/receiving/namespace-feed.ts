@@ -51,6 +51,8 @@ export interface EarlierRelease {
 }
 
 export interface FeedObserver {
+  /** Receives the ID of the cluster, before the states that come from it. */
+  identified(clusterId: bigint): void;
   /** Receives each state of the namespace, in the order of revisions. */
   state(state: NamespaceState): void;
   live(): void;
@@ -239,6 +241,7 @@ export class NamespaceFeed {
     this.isWatchLive = signal.kind !== 'stale';
     if (signal.kind === 'batch') {
       this.hasBegun = true;
+      if (signal.batch.cause !== 'change') this.observer.identified(signal.clusterId);
       yield* this.take(signal.batch);
     } else if (signal.kind === 'live') {
       this.readMissed();

@@ -21,6 +21,7 @@ export interface ReleaseChange {
 }
 
 export interface WatchObserver {
+  identified(clusterId: bigint): void;
   /** The release of a namespace or base that the application has got from the cache. */
   cachedInUse(name: string): LoadedRelease | undefined;
   released(change: ReleaseChange): void;
@@ -60,6 +61,7 @@ export class NamespaceWatches {
     });
     this.cohorts = new CohortLookup(context.kv, { env, app, instance: traits.instanceId });
     this.replacements = context.store.replaced$.subscribe(({ previousClusterId, clusterId }) => {
+      observer.identified(clusterId);
       if (clusterId === previousClusterId) return;
       for (const tracked of this.watches.values()) tracked.isFromOtherCluster = true;
     });
@@ -118,6 +120,7 @@ export class NamespaceWatches {
         isFromOtherCluster: () => tracked.isFromOtherCluster,
       },
       {
+        identified: (clusterId) => this.observer.identified(clusterId),
         state: (state) => {
           // The namespaces that this one extends must be read too, before the gate can let it pass.
           for (const below of extendedNames(state.release)) this.watchAgain(this.track(below));

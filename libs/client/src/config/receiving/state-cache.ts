@@ -152,11 +152,6 @@ export class StateCache {
     this.timer ??= this.context.clock.setTimer(saveAfterMs, () => void this.save());
   }
 
-  /** True when there is something to save, and only the cluster id is missing. */
-  get awaitsIdentity(): boolean {
-    return this.isDue && this.clusterId === 0n;
-  }
-
   /** Saves what has not been saved yet. */
   async saveNow(): Promise<void> {
     if (this.isDue && this.clusterId !== 0n) void this.save();
