@@ -1,6 +1,7 @@
 import { currentKey, namespacePrefix } from '@conclave/config-model';
 import { describe, expect, it, vi } from 'vitest';
 import { UnauthorizedError } from '../base/errors.js';
+import { type CacheStore } from '../cache/cache-store.js';
 import { outcomeOf } from '../testing/outcome.js';
 import { configClass } from './model/config-class.js';
 import { type ConfigOptions } from './model/config-options.js';
@@ -52,6 +53,34 @@ describe('a start without the store', () => {
     await center.clock.advance(1_000);
     expect((await client.config.ref(billing)).value).toEqual({ max: 9 });
     await client.close();
+    center.store.partition();
+    const { outcome } = await startedWith(center, {});
+    expect(outcome.value?.value).toEqual({ max: 1 });
+  });
+
+  it('does not use a trial that another instance on the same machine has seen', async () => {
+    const center = await centerWithCache();
+    const neighbor = center.client({ instanceId: 'pod-2' });
+    await neighbor.config.ref(billing);
+    const gray = { rule: 'trial:pod-1', match: { instances: ['pod-1'] }, trial: 'abc' };
+    center.publish({ billing: { content: 'max: 9', gray } });
+    await center.clock.advance(1_000);
+    await neighbor.close();
+    center.store.partition();
+    const { outcome } = await startedWith(center, {});
+    expect(outcome.value?.value).toEqual({ max: 1 });
+  });
+
+  it('finds a large current release in the cache of a canary that had another ID', async () => {
+    const center = new FakeCenter();
+    center.publish({ billing: { content: 'max: 1', byReference: true } });
+    const canary = center.client({ instanceId: 'pod-2' });
+    await canary.config.ref(billing);
+    center.publish({
+      billing: { content: 'max: 9', gray: { rule: 'canary', match: { instances: ['pod-2'] } } },
+    });
+    await center.clock.advance(1_000);
+    await canary.close();
     center.store.partition();
     const { outcome } = await startedWith(center, {});
     expect(outcome.value?.value).toEqual({ max: 1 });
@@ -277,6 +306,34 @@ describe('a start without the store', () => {
     expect(ref.value).toEqual({ max: 1 });
     expect(center.warnings.map((warning) => warning.code)).toEqual(['cache-unusable', 'cache-not-written']);
   });
+
+  it('a read-only cache folder causes few warnings, and gets the release once it is writable', async () => {
+    const center = new FakeCenter();
+    center.publish({ billing: { content: 'max: 1' } });
+    let failures = 0;
+    let isWritable = false;
+    // Like the file cache, it warns of a failure instead of rejecting.
+    const cache: CacheStore = {
+      load: (id) => center.cache.load(id),
+      save: (id, state) =>
+        isWritable ? center.cache.save(id, state) : Promise.resolve(void (failures += 1)),
+    };
+    await center.client({ cache }).config.ref(billing);
+    await center.clock.advance(120_000);
+    expect(failures).toBeLessThan(10);
+    isWritable = true;
+    await center.clock.advance(120_000);
+    expect(center.cache.states.size).toBe(1);
+  });
+
+  it('a save that has failed is retried', async () => {
+    const center = new FakeCenter();
+    center.publish({ billing: { content: 'max: 1' } });
+    vi.spyOn(center.cache, 'save').mockRejectedValueOnce(new Error('no space left'));
+    await center.client().config.ref(billing);
+    await center.clock.advance(2_000);
+    expect(center.cache.states.size).toBe(1);
+  });
 });
 
 describe('a pinned document', () => {
@@ -300,6 +357,24 @@ describe('a pinned document', () => {
     await center.clock.advance(5_000);
     expect(ref.value).toEqual({ max: 1 });
     expect(ref.freshness).toEqual({ kind: 'live' });
+  });
+
+  it('does not let the invalid release that it replaces into the cache', async () => {
+    const center = await centerWithCache();
+    const limited = configClass<Billing>({
+      name: 'Limited',
+      namespace: 'billing',
+      validate: ({ max }) => (Number(max) <= 10 ? { value: { max: Number(max) } } : { violations: ['max'] }),
+    });
+    center.publish({ billing: { content: 'max: 99' } });
+    const entries = new Map<string, unknown>([['billing', { format: 'json', content: { max: 5 } }]]);
+    center.cache.pinnedState = { source: '/pinned.json', entries };
+    const pinned = center.client();
+    await pinned.config.ref(limited);
+    await center.clock.advance(1_000);
+    await pinned.close();
+    center.cache.pinnedState = undefined;
+    expect((await center.client().config.ref(limited)).value).toEqual({ max: 1 });
   });
 
   it('is enough to start with, without the store and without waiting', async () => {

@@ -30,8 +30,9 @@ export class AcceptedRows {
 
   update(cache: StateCache): void {
     const { all, asked } = this.reader;
+    // No validator sees the releases that a pinned document replaces.
     const waiting = asked.filter(
-      (one) => one.isRejected || one.isValidating || one.failedStart !== undefined,
+      (one) => one.isRejected || one.isValidating || (one.failedStart ?? one.decided?.pinned) !== undefined,
     );
     const withheld = this.withheld(waiting);
     const needed = new Set(asked.flatMap((one) => (withheld.has(one.name) ? [] : one.watch.bases)));

@@ -454,6 +454,7 @@ export class NamespaceFeed {
       revision,
       cause,
       release: good,
+      current: this.current,
       rows: goodRows,
       rejected: problem,
       isKept: problem === undefined ? isKept : this.last?.isKept === true,

@@ -114,7 +114,12 @@ export function basesOf(row: StoredRow): readonly string[] {
   return headOf(row)?.extends.map(formatRef) ?? [];
 }
 
-function headOf(row: StoredRow): CurrentRow | undefined {
+export function isTrialRow(row: StoredRow): boolean {
+  const head = headOf(row);
+  return head !== undefined && 'trial' in head && head.trial !== undefined;
+}
+
+function headOf(row: StoredRow): CurrentRow | GrayRow | undefined {
   try {
     const key = parseKey(row.key);
     return key?.kind === 'current'

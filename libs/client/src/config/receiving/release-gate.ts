@@ -30,6 +30,8 @@ export interface NamespaceState {
   readonly cause: BatchCause;
   /** Undefined when nothing is released. */
   readonly release: LoadedRelease | undefined;
+  /** The last release that applied without a gray rule. */
+  readonly current?: LoadedRelease | undefined;
   /** The rows that `release` comes from. */
   readonly rows: StoredRows;
   /** Set when the newest release could not be read. `release` is the last good one then. */

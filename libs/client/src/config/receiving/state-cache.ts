@@ -43,6 +43,8 @@ const saveAfterMs = 200;
  * latest.
  */
 const checkAfterMs = 1_000;
+/** That time doubles while repeated saves have no effect, as in a read-only folder, because each of them causes a warning. */
+const checkAfterMaxMs = 300_000;
 
 /**
  * Keeps the last good configuration for a start without the store. One state holds all namespaces of the app,
@@ -65,6 +67,8 @@ export class StateCache {
   private timer: Timer | undefined;
   private saving: Promise<void> = Promise.resolve();
   private check: Timer | undefined;
+  /** The number of consecutive checks that have missed this program's rows. */
+  private losses = 0;
 
   constructor(private readonly context: StateCacheDependencies) {}
 
@@ -201,11 +205,12 @@ export class StateCache {
         ),
       );
       this.written = new Map([...used].map(([name, rows]) => [name, newestOf(rows)]));
-      this.check?.cancel();
-      this.check = clock.setTimer(checkAfterMs, () => void this.checkSaved());
     } catch (error) {
       this.warn('cache-not-written', `the configuration could not be cached: ${messageOf(error)}`);
     }
+    this.check?.cancel();
+    const checkMs = Math.min(checkAfterMs * 2 ** Math.max(0, this.losses - 1), checkAfterMaxMs);
+    this.check = clock.setTimer(checkMs, () => void this.checkSaved());
   }
 
   /** A config class that starts late can reject a release that this process has saved. The one from its start returns. */
@@ -225,7 +230,7 @@ export class StateCache {
     return state?.clusterId === this.clusterId ? state : undefined;
   }
 
-  /** Saves again when another program has replaced the state without this program's namespaces. */
+  /** Saves again when a save has failed, or another program has replaced the state without this program's namespaces. */
   private async checkSaved(): Promise<void> {
     this.check?.cancel();
     this.check = undefined;
@@ -233,6 +238,7 @@ export class StateCache {
     const isLost = [...this.context.collect()].some(
       ([name, rows]) => newestOf(saved.get(name)) < newestOf(rows),
     );
+    this.losses = isLost ? this.losses + 1 : 0;
     if (isLost) this.saveSoon();
   }
 

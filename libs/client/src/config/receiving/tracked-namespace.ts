@@ -4,7 +4,7 @@ import { Stop } from '../../base/stop.js';
 import { type Freshness } from '../../watch/state.js';
 import { extendedNames } from './effective-document.js';
 import { type NamespaceFeed } from './namespace-feed.js';
-import { type StoredRows } from './release-choice.js';
+import { isTrialRow, type StoredRows } from './release-choice.js';
 import { type LoadedRelease } from './release-content.js';
 import { type NamespaceState } from './release-gate.js';
 
@@ -65,8 +65,10 @@ export class NamespaceWatch {
     if (live.isKept === true) return this.isFromOtherCluster ? new Map() : undefined;
     // A trial ends with its lease, which a start without the store could not notice.
     if (live.release?.isTrial === true) return undefined;
-    const content = live.release?.contentRow;
-    return content === undefined ? live.rows : new Map([...live.rows, [content.key, content]]);
+    // The cache may start another instance, which other gray rules select.
+    const contents = [live.current, live.release].flatMap((release) => release?.contentRow ?? []);
+    const rows = [...live.rows.values(), ...contents].filter((row) => !isTrialRow(row));
+    return new Map(rows.map((row) => [row.key, row]));
   }
 }
 
