@@ -1,7 +1,9 @@
+import { encodeReaderKey, readerKeyPlace, readerKeysPrefix } from '@conclave/config-model';
 import { describe, expect, it } from 'vitest';
+import { UnauthorizedError } from '../base/errors.js';
 import { configClass } from './model/config-class.js';
 import { type DocumentView, type NamespaceStatus } from './model/document-view.js';
-import { sealSecret } from './model/secret-keys.js';
+import { encryptSealed, sealSecret } from './model/secret-keys.js';
 import { FakeCenter } from './testing/fake-center.js';
 
 const key = Buffer.alloc(32, 7);
@@ -131,6 +133,24 @@ describe('sealed values', () => {
     await center.clock.advance(10_000);
     expect(strict.views).toEqual([]);
     await strict.client.close();
+  });
+
+  it('open with a data key that arrives after its watch was denied for a while', async () => {
+    const center = new FakeCenter();
+    const appKey = { id: 'app1', bytes: Buffer.alloc(32, 9) };
+    const keyId = 'dk-0123456789abcdef';
+    center.publish({ billing: { content: `p: "${sealed('hunter2', 'p', billing, keyId)}"` } });
+    const { views, status } = watch(center, { appKey: `${appKey.id}:${appKey.bytes.toString('base64url')}` });
+    await center.clock.advance(1_000);
+    expect(status()?.state).toBe('rejected');
+    const prefix = readerKeysPrefix(billing);
+    const watcher = center.store.watchers.find(({ created }) => String(created?.key) === prefix);
+    watcher!.fail(new UnauthorizedError('permission denied'));
+    await center.clock.settle();
+    const wrapped = [encryptSealed(appKey, readerKeyPlace('dev', billing, keyId), key)];
+    center.store.putKey(prefix + keyId, encodeReaderKey({ namespace: billing, wrapped }));
+    await center.clock.advance(31_000);
+    expect(views.at(-1)?.tree).toEqual({ p: 'hunter2' });
   });
 
   it('never appear in messages about the class that refuses them', async () => {

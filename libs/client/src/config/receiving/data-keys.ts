@@ -6,6 +6,7 @@ import { type Kv } from '../../kv/kv.js';
 import { type Watches } from '../../watch/watches.js';
 import { type ConfigSettings } from '../model/config-options.js';
 import { type StoredRow, textOf } from './release-choice.js';
+import { retriedWatch } from './retried-watch.js';
 
 interface DataKeyDependencies {
   readonly kv: Kv;
@@ -41,12 +42,11 @@ export class DataKeys {
   async start(): Promise<void> {
     if (!this.settings.secretKeys.hasAppKey) return;
     this.saving = this.loadCached();
+    const { watches, clock } = this.context;
+    const signals$ = watches.open(this.prefix, { prefix: true, initial: true });
     // `fetch` reports a denied read as a missing key, with the release that needs it.
-    this.subscription = this.context.watches.open(this.prefix, { prefix: true, initial: true }).subscribe({
-      next: (signal) => {
-        if (signal.kind === 'batch') this.receive(signal.batch.changes.filter((one) => one.type === 'put'));
-      },
-      error: () => undefined,
+    this.subscription = retriedWatch(signals$, clock).subscribe((signal) => {
+      if (signal.kind === 'batch') this.receive(signal.batch.changes.filter((one) => one.type === 'put'));
     });
     await this.saving;
   }

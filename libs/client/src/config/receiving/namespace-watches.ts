@@ -9,6 +9,7 @@ import { extendedNames } from './effective-document.js';
 import { type FeedDependencies, NamespaceFeed } from './namespace-feed.js';
 import { type LoadedRelease } from './release-content.js';
 import { type GateNeed, type NamespaceState, ReleaseGate } from './release-gate.js';
+import { retryFailedMs } from './retried-watch.js';
 import { NamespaceWatch, type TrackedNamespace } from './tracked-namespace.js';
 
 export interface WatchDependencies extends Omit<FeedDependencies, 'traits' | 'dataKeys' | 'cohorts'> {
@@ -30,9 +31,6 @@ export interface WatchObserver {
   /** The watch of this namespace was lost or restored, or the time limit for its first state is over. */
   changed(name: string, cause: 'change' | 'initial'): void;
 }
-
-/** A request that the store denied is sent again after this time. */
-export const retryFailedMs = 30_000;
 
 /** Watches namespaces and their bases until it closes, and retries watches that failed. */
 export class NamespaceWatches {

@@ -21,7 +21,7 @@ import { asConclaveError } from '../../base/error-mapping.js';
 import { type LastReport, type ProcessEnd } from '../../base/exit/last-report.js';
 import { type Host } from '../../base/host.js';
 import { heldUntil, type Holder } from '../../base/process-hold.js';
-import { type Clock, type Timer } from '../../base/runtime.js';
+import { type Timer } from '../../base/runtime.js';
 import { type Lease } from '../../lease/lease.js';
 import { type ClientLeases } from '../../lease/client-leases.js';
 import { capabilities } from './capabilities.js';
@@ -40,7 +40,6 @@ export interface ReportDependencies extends PlacementDependencies {
   readonly end: ProcessEnd;
   readonly random: () => number;
   readonly leases: ClientLeases;
-  readonly clock: Clock;
   readonly newBackoff: () => Backoff;
   /** Returns the scope, lock leases and declared names, if the instance has any. */
   readonly coordination: () => Coordination | undefined;

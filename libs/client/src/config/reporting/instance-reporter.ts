@@ -309,7 +309,7 @@ export class InstanceReporter {
       passesHealthCheck: () => this.healthChecks.passesNow(),
       requestSamples: (period) => (this.requests === undefined ? [] : [this.requests.sample(period)]),
       redactRoute: (route) => redactRoute(route, this.parts.secrets.all),
-      failed: () => report.due(),
+      watchingChanged: () => report.due(),
     });
   }
 }

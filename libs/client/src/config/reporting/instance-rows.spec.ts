@@ -77,12 +77,23 @@ describe('clients with the same instance id', () => {
     start(center, 'a');
     start(center, 'b');
     await rowsOf(center);
-    center.store.cutStreams(new UnauthorizedError('permission denied'));
+    const watchers = center.store.watchers.filter(({ created }) => String(created?.key).startsWith(prefix));
+    expect(watchers).toHaveLength(2);
+    for (const watcher of watchers) watcher.fail(new UnauthorizedError('permission denied'));
     center.store.refuse('txn', 1_000);
     center.publish({ billing: { content: 'max: 2' } });
-    await center.clock.advance(40_000);
     const rows = [...(await rowsOf(center)).values()];
     expect(rows.map(({ namespaces }) => namespaces.get('shop/billing')?.release)).toEqual([2n, 2n]);
+  });
+
+  it('notice each other again after a denial has ended', async () => {
+    const center = centerWith();
+    start(center, 'older');
+    await rowsOf(center);
+    center.store.cutStreams(new UnauthorizedError('permission denied'));
+    await center.clock.advance(40_000);
+    start(center, 'newer');
+    expect(await rolesOf(center)).toEqual(['newer', 'older']);
   });
 
   it('mark every row as stopping before they delete it, including an alias', async () => {

@@ -6,11 +6,13 @@ import {
   encodeCandidate,
   encodeCheck,
   instanceKey,
+  preflightCapability,
   verdictKey,
   type VerdictRow,
 } from '@conclave/config-model';
 import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
+import { UnauthorizedError } from '../../base/errors.js';
 import { requestSourceOf } from '../../requests/counter-source.js';
 import { RequestCounter } from '../../requests/request-counter.js';
 import { configClass } from '../model/config-class.js';
@@ -145,6 +147,20 @@ describe('the response to a check', () => {
     expect(verdict?.violations).toMatchObject([
       { message: expect.stringContaining('cannot be decrypted') as string },
     ]);
+  });
+
+  it('resumes after a denial has ended, and the report says whether it can be expected', async () => {
+    const { center } = await started();
+    const { kv } = center.world.client();
+    const capabilities = async (): Promise<readonly string[] | undefined> =>
+      decodeInstance((await kv.get(instanceKey({ ...id, instance: 'pod-1' })))?.text ?? '').capabilities;
+    for (const watcher of [...center.store.watchers])
+      watcher.fail(new UnauthorizedError('permission denied'));
+    await center.clock.advance(5_000);
+    expect(await capabilities()).not.toContain(preflightCapability);
+    await center.clock.advance(30_000);
+    expect(await capabilities()).toContain(preflightCapability);
+    expect((await verdictOn(center, 'password: bad'))?.violations).toHaveLength(1);
   });
 
   it('applies the override file', async () => {

@@ -17,7 +17,6 @@ import { firstValueFrom, Subscription } from 'rxjs';
 import { abortable } from '../../base/cancellation.js';
 import { asConclaveError } from '../../base/error-mapping.js';
 import { isExitViolation } from '../../base/exit-guard.js';
-import { type Clock } from '../../base/runtime.js';
 import { type ReportMember } from '../../base/shared-report.js';
 import { SlicedWork, type Steps } from '../../base/sliced-work.js';
 import { type KeyChange } from '../../watch/revision-batch.js';
@@ -35,18 +34,18 @@ import { combinedVerdict, isReady } from './combined-report.js';
 import { redactedSample } from './redacted-sample.js';
 import { type InstanceReport } from './instance-report.js';
 import { textOf } from '../receiving/release-choice.js';
+import { retriedWatch } from '../receiving/retried-watch.js';
 import { type PlacementDependencies } from './row-placement.js';
 
 export interface ResponderDependencies extends PlacementDependencies, CheckContext {
-  readonly clock: Clock;
   readonly reader: CheckContext['reader'] & Pick<ConfigReader, 'news$'>;
   readonly report: Pick<InstanceReport, 'instance' | 'startedAt' | 'group'>;
   readonly passesHealthCheck: () => Promise<boolean>;
   /** Empty if this client does not count requests. */
   readonly requestSamples: (period: RequestPeriod) => readonly RequestSample[];
   readonly redactRoute: (route: string) => string;
-  /** Called when the checks cannot be watched, for example without the permission. */
-  readonly failed: () => void;
+  /** Called when the checks cannot be watched, for example without the permission, and when they can again. */
+  readonly watchingChanged: () => void;
 }
 
 interface ReceivedCheck {
@@ -69,6 +68,7 @@ export class PreflightResponder {
   private readonly notes: CheckNotes;
   /** The checks in progress, by key. */
   private readonly running = new Map<string, AbortController>();
+  private isDenied = false;
 
   constructor(private readonly context: ResponderDependencies) {
     const { env, app, traits } = context.settings;
@@ -81,16 +81,18 @@ export class PreflightResponder {
       link.serve(this.respondAsMember);
       return;
     }
-    this.subscription = context.watches.open(this.prefix, { prefix: true, initial: true }).subscribe({
-      next: (signal) => {
-        if (signal.kind === 'batch') for (const change of signal.batch.changes) this.onChange(change);
+    const signals$ = context.watches.open(this.prefix, { prefix: true, initial: true });
+    this.subscription = retriedWatch(signals$, context.clock, () => this.setDenied(true)).subscribe(
+      (signal) => {
+        if (signal.kind !== 'batch') return;
+        this.setDenied(false);
+        for (const change of signal.batch.changes) this.onChange(change);
       },
-      error: () => context.failed(),
-    });
+    );
   }
 
   get isWatching(): boolean {
-    return !this.subscription.closed;
+    return !this.subscription.closed && !this.isDenied;
   }
 
   close(): void {
@@ -98,6 +100,12 @@ export class PreflightResponder {
     this.parsing.stop();
     this.notes.close();
     for (const check of this.running.values()) check.abort();
+  }
+
+  private setDenied(isDenied: boolean): void {
+    if (isDenied === this.isDenied) return;
+    this.isDenied = isDenied;
+    this.context.watchingChanged();
   }
 
   private onChange(change: KeyChange): void {

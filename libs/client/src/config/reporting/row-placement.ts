@@ -2,14 +2,17 @@ import { byteLength, instanceKey } from '@conclave/config-model';
 import { type Subscription } from 'rxjs';
 import { type LeaseId, type Revision } from '../../base/entry.js';
 import { type Ending, marked } from '../../base/exit/last-report.js';
+import { type Clock } from '../../base/runtime.js';
 import { type Kv } from '../../kv/kv.js';
 import { compare, op } from '../../kv/operations.js';
 import { type RevisionBatch } from '../../watch/revision-batch.js';
 import { type Watches, type WatchOptions } from '../../watch/watches.js';
 import { type ConfigSettings } from '../model/config-options.js';
+import { retriedWatch } from '../receiving/retried-watch.js';
 
 export interface PlacementDependencies {
   readonly kv: Kv;
+  readonly clock: Clock;
   readonly watches: Watches;
   readonly settings: ConfigSettings;
 }
@@ -41,6 +44,8 @@ export class RowPlacement {
   private aliasedAt: Revision | undefined;
   private ignoresPuts = false;
   private watching: Subscription | undefined;
+  /** Credentials that may only write the row still report, but cannot notice another client. */
+  private isDenied = false;
 
   /** @param misplaced is called when the row has to be written again. */
   constructor(
@@ -76,7 +81,7 @@ export class RowPlacement {
     const aliasKey = this.keyOf(alias);
     this.hasAliasRow = true;
     // The comparison needs the read permission that the watch was denied.
-    if (this.watching?.closed === true) return void (await kv.put(aliasKey, row, { lease, signal }));
+    if (this.isDenied) return void (await kv.put(aliasKey, row, { lease, signal }));
     const { succeeded, revision } = await kv
       .txn()
       .if(holder === undefined || this.isDisplaced ? compare.missing(key) : compare.lease(key).equals(holder))
@@ -120,12 +125,11 @@ export class RowPlacement {
   private follow(options: WatchOptions, onBatch: (batch: RevisionBatch) => void): void {
     this.watching?.unsubscribe();
     this.ignoresPuts = options.filter !== undefined;
-    this.watching = this.context.watches.open(this.key, options).subscribe({
-      next: (signal) => {
-        if (signal.kind === 'batch') onBatch(signal.batch);
-      },
-      // Credentials that may only write the row still report, but cannot notice another client.
-      error: () => undefined,
+    const { watches, clock } = this.context;
+    const signals$ = retriedWatch(watches.open(this.key, options), clock, () => (this.isDenied = true));
+    this.watching = signals$.subscribe((signal) => {
+      if (signal.kind !== 'stale') this.isDenied = false;
+      if (signal.kind === 'batch') onBatch(signal.batch);
     });
   }
 
