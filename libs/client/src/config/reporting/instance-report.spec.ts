@@ -62,6 +62,23 @@ describe('the report of an instance', () => {
     expect(row?.namespaces.get('shop/billing')?.error).toContain('line 1');
   });
 
+  it('returns to an earlier state after a write whose response was lost', async () => {
+    const center = new FakeCenter();
+    center.publish({ billing: { content: 'a: 1', spreadMs: 0 } });
+    center.client({ report: true }).config.document$('billing').subscribe();
+    await center.clock.advance(1_000);
+    const release = async (): Promise<bigint | undefined> =>
+      (await reported(center))?.namespaces.get('shop/billing')?.release;
+    center.store.dropAnswers('put');
+    const gray = { rule: 'trial:rollout:x', trial: 'rollout:x', match: { instances: ['pod-1'] } };
+    center.publish({ billing: { content: 'a: 2', spreadMs: 0, gray } });
+    await center.clock.advance(100);
+    expect(await release()).toBe(2n);
+    center.remove(canaryKey);
+    await center.clock.advance(15_000);
+    expect(await release()).toBe(1n);
+  });
+
   it('names what the namespace extends, where it comes from, and which paths have other values here', async () => {
     const center = new FakeCenter();
     center.publish({ 'base/defaults': { content: 'retry:\n  max: 1\n  backoff: 1s' } });

@@ -397,7 +397,8 @@ export class InstanceReport implements ReportPeer {
 
   private async store(own: InstanceRow, lease: Lease): Promise<void> {
     const row = this.encoded(own);
-    if (row === this.told && this.placement.isSettled) return;
+    // After a write with an unknown outcome, the store can have either row.
+    if (row === this.told && row === this.sent && this.placement.isSettled) return;
     const { signal } = this.stopping;
     this.sent = row;
     this.sentAt = this.context.clock.monotonic();
