@@ -2,6 +2,7 @@ import { decodeInstance, instanceKey } from '@conclave/config-model';
 import { describe, expect, it } from 'vitest';
 import { configClass } from '../model/config-class.js';
 import { type HealthCheck } from './health-checks.js';
+import { declareSecrets } from '../model/known-secrets.js';
 import { sealSecret } from '../model/secret-keys.js';
 import { FakeCenter } from '../testing/fake-center.js';
 
@@ -71,6 +72,18 @@ describe('the reported health reason', () => {
     config.addValidator(() => ['rejected']);
     await release(url);
     expect(await reasonOf(failing(url))).toBe('[secret]');
+  });
+
+  it.each<[string, unknown]>([
+    ['a list', ['Hn4vT9qL']],
+    ['a Set', new Set(['Hn4vT9qL'])],
+    ['a Map', new Map([['partner', 'Hn4vT9qL']])],
+  ])('does not contain an item of a secret property that is %s', async (_, apiKeys) => {
+    const { config, reasonOf } = await instanceWith(url);
+    const value = { apiKeys };
+    declareSecrets(value, new Set(['apiKeys']));
+    await config.ref(configClass({ name: 'Api', namespace: 'db', validate: () => ({ value }) }));
+    expect(await reasonOf(failing('Hn4vT9qL has expired'))).toBe('[secret] has expired');
   });
 
   it('keeps no remainder of a secret that contains an earlier one', async () => {

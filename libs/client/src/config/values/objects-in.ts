@@ -12,6 +12,7 @@ export function objectsIn(value: unknown): ReadonlyMap<object, string> {
 
 /** Calls no getter, because that is the application's code. */
 export function membersOf(owner: object): readonly (readonly [string, unknown])[] {
+  if (owner instanceof Set) return [...(owner as Set<unknown>)].map((member, at) => [String(at), member]);
   if (owner instanceof Map)
     return [...(owner as Map<unknown, unknown>)].map(([key, member]) => [
       typeof key === 'string' ? key : '*',
