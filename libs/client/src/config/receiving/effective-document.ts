@@ -199,6 +199,6 @@ export function extendedNames(release: LoadedRelease | undefined): readonly stri
 /** Freezes plain objects and lists with everything in them. */
 export function deepFrozen<T extends ConfigTree | ConfigValue>(value: T): T {
   if (typeof value !== 'object' || value === null || Object.isFrozen(value)) return value;
-  for (const member of Object.values(value)) deepFrozen(member as ConfigValue);
-  return Object.freeze(value);
+  for (const member of Object.values(Object.freeze(value))) deepFrozen(member as ConfigValue);
+  return value;
 }

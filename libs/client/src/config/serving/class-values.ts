@@ -32,6 +32,7 @@ import {
 import { recordConversion } from '../values/converted-values.js';
 import { noteUnconverted, unconvertedIn } from '../values/unconverted-text.js';
 import { type Fingerprint, fingerprintOf } from '../values/fingerprint.js';
+import { writableCopy } from '../values/writable-copy.js';
 
 /** A shorter secret occurs in unrelated messages by coincidence. */
 const distinctiveLength = 8;
@@ -178,7 +179,7 @@ function evaluateWith<C extends object>(
   const sources: ValueSources = {
     document: withEnvironment(view, [definition], surroundings.environment),
     overridden: overriddenPaths(view),
-    own: (path) => surroundings.moduleValue(path, view.namespace),
+    own: (path) => detached(surroundings.moduleValue(path, view.namespace)),
   };
   const inputs = new Map<string, Fingerprint>(
     Object.keys(values).map((name) => [name, fingerprintOf(view.tree[name])]),
@@ -247,21 +248,22 @@ function documentValue({ values, tree, format }: DocumentValues, path: string): 
 
 /** Freezes the value with the plain objects and lists in it. Instances of other classes stay as they are. */
 export function frozenValue<C extends object>(value: C): Readonly<C> {
-  for (const member of Object.values(value) as unknown[]) {
-    if (isPlain(member)) deepFrozen(member);
-  }
+  for (const member of Object.values(value) as unknown[]) if (isPlainData(member)) deepFrozen(member);
   return Object.freeze(value);
 }
 
-function isPlain(value: unknown): value is ConfigTree | readonly ConfigValue[] {
-  if (Array.isArray(value))
-    return value.every((item) => typeof item !== 'object' || item === null || isPlain(item));
-  if (typeof value !== 'object' || value === null || !isTree(value as ConfigValue)) return false;
+/** Copies what {@link frozenValue} would freeze, because the application may still change its own objects. */
+function detached(value: ConfigValue | undefined): ConfigValue | undefined {
+  return isPlainData(value) ? writableCopy(value) : value;
+}
+
+/** @param seen ends the cycles that a parser may return. */
+function isPlainData(value: unknown, seen = new Set<object>()): value is ConfigValue {
+  if (typeof value !== 'object' || value === null || seen.has(value)) return true;
+  seen.add(value);
   const prototype: unknown = Object.getPrototypeOf(value);
-  return (
-    (prototype === Object.prototype || prototype === null) &&
-    Object.values(value).every((item) => typeof item !== 'object' || item === null || isPlain(item))
-  );
+  const isPlain = Array.isArray(value) || prototype === Object.prototype || prototype === null;
+  return isPlain && Object.values(value).every((member) => isPlainData(member, seen));
 }
 
 function messageOf(error: unknown): string {

@@ -117,6 +117,40 @@ describe('config classes', () => {
     expect(views[0]?.tree).toEqual({ db: { host: 'a', port: '2' } });
   });
 
+  it.each(['max: 1', 'max: 1\nlimits: { perHour: 2 }'])(
+    "the application's own objects stay writable, with the release %j",
+    async (content) => {
+      const center = new FakeCenter();
+      center.publish({ billing: { content } });
+      const own = { burst: { size: 1 } };
+      const client = center.client({ moduleValues: (path) => (path === 'limits' ? own : undefined) });
+      const { value } = await client.config.ref(billingClass());
+      own.burst.size = 2;
+      expect(value.limits).toMatchObject({ burst: { size: 1 } });
+    },
+  );
+
+  it('a parser can return objects that refer to each other', async () => {
+    const center = new FakeCenter();
+    center.publish({ billing: { content: 'root: a' } });
+    const parse = (name: unknown): object => {
+      const root = { name, children: [] as object[] };
+      root.children.push({ parent: root });
+      return root;
+    };
+    const Menu = configClass({
+      name: 'Menu',
+      namespace: 'billing',
+      properties: { root: { parse } },
+      validate: (value) => ({ value }),
+    });
+    const ref = await center.client().config.ref(Menu);
+    center.publish({ billing: { content: 'root: b' } });
+    await center.clock.settle();
+    expect(ref.value['root']).toEqual(parse('b'));
+    expect(ref.value['root']).toSatisfy(Object.isFrozen);
+  });
+
   it('the values are frozen', async () => {
     const center = new FakeCenter();
     center.publish({ billing: { content: 'max: 1\nlimits: { perMinute: 5 }' } });
