@@ -1,10 +1,5 @@
 import { formatRef } from '@conclave/config-model';
-import {
-  documentOrRejection,
-  documentsOf,
-  extendedNames,
-  inputsOf,
-} from '../receiving/effective-document.js';
+import { documentsOf, extendedNames, inputsOf, viewOf } from '../receiving/effective-document.js';
 import { type StoredRows } from '../receiving/release-choice.js';
 import { type LoadedRelease } from '../receiving/release-content.js';
 import { type StateCache } from '../receiving/state-cache.js';
@@ -88,7 +83,7 @@ export class AcceptedRows {
     const isRunning = parts.below.every((base, at) => base.release === below[at]?.release);
     // Validators are asynchronous and compare namespaces, so only a combination that they have seen is known to pass.
     if (isRunning || this.validators.count > 0) return isRunning;
-    const { view } = documentOrRejection(parts);
+    const view = viewOf(parts);
     return view !== undefined && convert(namespace, () => view).values !== undefined;
   }
 }

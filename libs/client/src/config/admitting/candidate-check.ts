@@ -12,7 +12,7 @@ import { type Steps } from '../../base/sliced-work.js';
 import { type ConfigReader } from './config-reader.js';
 import { type ConfigValidation } from '../model/config-class.js';
 import { type DocumentView } from '../model/document-view.js';
-import { documentOrRejection, documentsOf } from '../receiving/effective-document.js';
+import { documentOrRejection, documentsOf, viewOf } from '../receiving/effective-document.js';
 import { type LoadedRelease, loadRelease } from '../receiving/release-content.js';
 import { type Validators } from './validators.js';
 
@@ -130,7 +130,7 @@ export async function tryResources(
   const { proposed, affected, changedIn } = await scopeOf(candidates, context, signal);
   const permitted = affected.filter((name) => changedIn(name).every((each) => marked.includes(each)));
   const attempts = permitted.flatMap((namespace) => {
-    const { view } = documentOrRejection(context.reader.partsWith(namespace, proposed));
+    const view = viewOf(context.reader.partsWith(namespace, proposed));
     const resources = view === undefined ? [] : context.resources(namespace, view);
     return resources.map(async (each) => ({ namespace, name: each.name, ...(await each.try()) }));
   });
@@ -172,8 +172,7 @@ function changedKeysOf(
   const [restartKeys, startupKeys, uncheckedKeys]: [RestartKey[], RestartKey[], RestartKey[]] = [[], [], []];
   for (const [namespace, view] of views) {
     let built: DocumentView | undefined;
-    const before = (): DocumentView | undefined =>
-      (built ??= documentOrRejection(reader.partsWith(namespace, current)).view);
+    const before = (): DocumentView | undefined => (built ??= viewOf(reader.partsWith(namespace, current)));
     for (const path of restartPaths(namespace, before, view)) restartKeys.push({ namespace, path });
     for (const path of startupPaths(namespace, before, view)) startupKeys.push({ namespace, path });
     // A validator gets whole documents, so it may cover any key.
@@ -209,7 +208,7 @@ async function findings(
     // `decided` lags behind the store while a release is being validated.
     const newest =
       live === undefined || decided?.pinned !== undefined ? decided : reader.partsWith(name, find);
-    return made.get(name)?.view ?? (newest && documentOrRejection(newest).view) ?? view ?? [];
+    return made.get(name)?.view ?? viewOf(newest) ?? view ?? [];
   });
   const messages = await validators.run(views, { purpose: 'preflight', signal });
   return { validators: count, found: [...found, ...messages.map((message) => ({ message }))], views: built };

@@ -6,12 +6,7 @@ import { type BatchCause } from '../../watch/revision-batch.js';
 import { type ConfigSettings, namespaceName, shownName } from '../model/config-options.js';
 import { DataKeys } from '../receiving/data-keys.js';
 import { type ConfigFreshness, type DocumentView, type NamespaceStatus } from '../model/document-view.js';
-import {
-  type DocumentLayers,
-  documentOrRejection,
-  documentsOf,
-  inputsOf,
-} from '../receiving/effective-document.js';
+import { type DocumentLayers, documentsOf, inputsOf, viewOf } from '../receiving/effective-document.js';
 import { LayerSources } from '../receiving/layer-sources.js';
 import { LocalFiles } from '../receiving/local-files.js';
 import { AcceptedRows } from './accepted-rows.js';
@@ -227,20 +222,17 @@ export class ConfigReader {
 
   /** The document that the variables of this process came from. */
   startupView(name: string): DocumentView | undefined {
-    const parts = this.layers.startupParts(name);
-    return parts && documentOrRejection(parts).view;
+    return viewOf(this.layers.startupParts(name));
   }
 
   /** The document with which the previous process has run. */
   lastRunView(name: string): DocumentView | undefined {
-    const parts = this.layers.lastRunParts(name);
-    return parts && documentOrRejection(parts).view;
+    return viewOf(this.layers.lastRunParts(name));
   }
 
   /** The cached document, for a start whose newest release is rejected. */
   cachedView(name: string): DocumentView | undefined {
-    const parts = this.layers.cachedParts(name);
-    return parts && documentOrRejection(parts).view;
+    return viewOf(this.layers.cachedParts(name));
   }
 
   /** Never rejects. @param differs whether the resource that has failed would get other values from a view. */
@@ -249,8 +241,7 @@ export class ConfigReader {
       const last = source === 'server' ? this.layers.lastRunParts(each) : undefined;
       return last && current ? { current, ran: last } : [];
     });
-    const ran = choices.find(({ current }) => current.name === name)?.ran;
-    const view = ran && documentOrRejection(ran).view;
+    const view = viewOf(choices.find(({ current }) => current.name === name)?.ran);
     if (view !== undefined && differs(view)) await this.failedStart?.record(choices);
   }
 

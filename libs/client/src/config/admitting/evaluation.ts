@@ -1,11 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type DocumentView } from '../model/document-view.js';
-import {
-  type DocumentLayers,
-  documentOrRejection,
-  inputsOf,
-  isSameInput,
-} from '../receiving/effective-document.js';
+import { type DocumentLayers, inputsOf, isSameInput, viewOf } from '../receiving/effective-document.js';
 import {
   type Candidate,
   type ClassRejection,
@@ -131,9 +126,7 @@ function runsInAllClasses(parts: DocumentLayers, { accepted, values }: Kept): bo
 function overrideOfKept({ namespace, parts: { override } }: Update): Kept | undefined {
   const edited = (view: DocumentView): DocumentView | undefined => {
     const inputs = inputsOf(view);
-    return inputs && inputs.override !== override
-      ? documentOrRejection({ ...inputs, override }).view
-      : undefined;
+    return inputs && inputs.override !== override ? viewOf({ ...inputs, override }) : undefined;
   };
   const accepted = namespace.accepted && edited(namespace.accepted);
   if (accepted === undefined) return undefined;

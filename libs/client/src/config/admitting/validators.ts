@@ -4,6 +4,7 @@ import { withoutExitAsync } from '../../base/exit-guard.js';
 import { type Clock } from '../../base/runtime.js';
 import { type ConfigValidator, type ValidationContext } from '../model/config-validator.js';
 import { type DocumentView } from '../model/document-view.js';
+import { messageOf } from '../model/error-message.js';
 import { type KnownSecrets } from '../model/known-secrets.js';
 import { redactMessages } from '../model/redaction.js';
 import { type ApplicationPhase } from '../../base/application-phase.js';
@@ -88,11 +89,7 @@ export class Validators {
       return ['the validator must return a list of violations, which is empty for valid documents'];
     } catch (error) {
       if (signal.aborted) return [`the validator did not finish within ${timeoutMs} ms`];
-      return redactMessages(
-        [error instanceof Error ? error.message : String(error)],
-        this.secretsFor(views),
-        views,
-      );
+      return redactMessages([messageOf(error)], this.secretsFor(views), views);
     } finally {
       timer.cancel();
       outer.removeEventListener('abort', abort);

@@ -3,11 +3,11 @@ import { type DocumentView } from '../model/document-view.js';
 import {
   changedSince,
   type DocumentLayers,
-  documentOrRejection,
   documentsOf,
   extendedNames,
   inputsOf,
   revisionIn,
+  viewOf,
 } from '../receiving/effective-document.js';
 import { type TrackedNamespace } from '../receiving/tracked-namespace.js';
 import { reasonsOf, type RequestedNamespace } from './admission-state.js';
@@ -130,7 +130,7 @@ function gapsOf(
   if (reason === undefined || parts === undefined) return [];
   const { running } = namespace;
   const kept = parts.below.length === 0 ? undefined : inputsOf(running);
-  const onNewBases = kept && documentOrRejection({ ...kept, below: parts.below }).view;
+  const onNewBases = kept && viewOf({ ...kept, below: parts.below });
   const rejectsBases = onNewBases !== undefined && classRejectionOf(namespace, onNewBases) !== undefined;
   return documentsOf(parts).map(({ name, release }) => ({
     name,

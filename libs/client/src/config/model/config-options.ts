@@ -17,6 +17,7 @@ import { type ReportLink, type ReportMembers } from '../../base/shared-report.js
 import { type CacheFiles, nodeCacheFiles } from '../../cache/cache-files.js';
 import { type CacheStore } from '../../cache/cache-store.js';
 import { fileCache } from '../../cache/file-cache.js';
+import { messageOf } from './error-message.js';
 import { type Preloaded } from './preloaded.js';
 import { SecretKeys } from './secret-keys.js';
 
@@ -278,7 +279,7 @@ function named<T>(make: () => T): T {
   try {
     return make();
   } catch (error) {
-    throw new InvalidArgumentError(error instanceof Error ? error.message : String(error), { cause: error });
+    throw new InvalidArgumentError(messageOf(error), { cause: error });
   }
 }
 

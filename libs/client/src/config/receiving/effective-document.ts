@@ -56,7 +56,7 @@ export function inputsOf(view: DocumentView | undefined): DocumentLayers | undef
 }
 
 /** @throws ConfigModelError `invalid-overlay`, or `invalid-secret` when a sealed value cannot be opened. */
-export function effectiveDocument(parts: DocumentLayers): DocumentView {
+function effectiveDocument(parts: DocumentLayers): DocumentView {
   const { namespace, release, pinned, override, freshness } = parts;
   const layers = layersOf(parts);
   layers.push(...variableLayers(layers, parts));
@@ -97,6 +97,11 @@ export function documentOrRejection(
     if (error instanceof ConfigModelError) return { rejectionReason: error.message };
     throw error;
   }
+}
+
+/** Undefined without inputs, and for those that give no document. */
+export function viewOf(parts: DocumentLayers | undefined): DocumentView | undefined {
+  return parts && documentOrRejection(parts).view;
 }
 
 /** True when both make the same document. Losing or regaining the connection changes only the status. */

@@ -10,6 +10,7 @@ import { type Clock, type Timer } from '../../base/runtime.js';
 import { type PinnedState } from '../../cache/cache-store.js';
 import { decodePinned, pinnedText } from '../../cache/pinned-format.js';
 import { type ConfigSettings, namespaceName } from '../model/config-options.js';
+import { messageOf } from '../model/error-message.js';
 import { correctionsOf } from './release-content.js';
 
 /** A document that an operator pinned. */
@@ -140,8 +141,4 @@ export class LocalFiles {
   private warn(message: string): void {
     this.settings.warn({ code: 'pinned-unusable', message });
   }
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

@@ -17,7 +17,6 @@ import { type ReaderTraits } from '../model/config-options.js';
 import {
   chooseRelease,
   groupOf,
-  nameOf,
   type ReleaseChoice,
   shardedRuleOf,
   type StoredRow,
@@ -128,7 +127,7 @@ export class NamespaceFeed {
     private readonly earlier: EarlierRelease,
     private readonly observer: FeedObserver,
   ) {
-    this.name = nameOf(id);
+    this.name = formatRef(id);
     this.parsing = new SlicedWork(context.clock);
     const prefix = namespacePrefix(id);
     const signals$ = context.watches.open(prefix, { prefix: true, initial: true, auditEveryMs });
@@ -294,13 +293,11 @@ export class NamespaceFeed {
     if (known !== undefined && intake.cause !== 'store-replaced' && isSameChoice(known, chosen)) {
       return this.tell(intake, known, undefined, needs);
     }
-    if (chosen.head.content !== undefined && !this.context.dataKeys.lacks(chosen.head.content)) {
-      const { release, problem: refusal } = yield* this.load(chosen, undefined);
-      return this.tell(intake, release, refusal, needs);
-    }
+    if (chosen.head.content !== undefined && !this.context.dataKeys.lacks(chosen.head.content))
+      return yield* this.loadAndTell(intake, chosen, undefined, needs);
     this.awaitRead(
       () => this.fetch(chosen.head),
-      (row) => this.fetched(intake, chosen, row, needs),
+      (row) => this.loadAndTell(intake, chosen, row, needs),
     );
   }
 
@@ -341,7 +338,7 @@ export class NamespaceFeed {
     yield* this.work();
   }
 
-  private *fetched(
+  private *loadAndTell(
     intake: Intake,
     chosen: ReleaseChoice,
     row: StoredRow | undefined,

@@ -7,7 +7,6 @@ import {
   type DocumentHead,
   formatRef,
   type GrayRow,
-  type NamespaceId,
   parseKey,
   rolloutOfRule,
 } from '@conclave/config-model';
@@ -145,11 +144,6 @@ function currentOf(row: StoredRow): CurrentRow {
 function grayOf(row: StoredRow, rule: string): GrayRow {
   if (!grayRows.has(row)) grayRows.set(row, decodeGray(textOf(row.value), rule));
   return grayRows.get(row)!;
-}
-
-/** The full name of a namespace in the SDK, `app/namespace`. */
-export function nameOf(id: NamespaceId): string {
-  return formatRef(id);
 }
 
 export function textOf(value: Uint8Array): string {

@@ -1,6 +1,5 @@
 import {
   decodeRelease,
-  type DocumentHead,
   type NamespaceId,
   type DocumentWarning,
   type ParsedDocument,
@@ -8,17 +7,12 @@ import {
   releaseKey,
 } from '@conclave/config-model';
 import { createHash } from 'node:crypto';
-import { type Revision } from '../../base/entry.js';
 import { type Steps } from '../../base/sliced-work.js';
 import { type Kv } from '../../kv/kv.js';
 import { type ReleaseChoice, type StoredRow, textOf } from './release-choice.js';
 
 /** A release with its parsed document. */
-export interface LoadedRelease {
-  readonly head: DocumentHead;
-  readonly gray: string | undefined;
-  readonly isTrial: boolean;
-  readonly modRevision: Revision;
+export interface LoadedRelease extends ReleaseChoice {
   readonly text: string;
   readonly document: ParsedDocument;
   /** The parts of the document that would be refused today, and were corrected. */

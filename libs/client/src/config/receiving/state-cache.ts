@@ -1,17 +1,11 @@
-import { atOnce, type InstanceTraits, parseKey } from '@conclave/config-model';
+import { atOnce, formatRef, type InstanceTraits, parseKey } from '@conclave/config-model';
 import { type OnConfigWarning } from '../../base/config-warning.js';
 import { type Clock, type Timer } from '../../base/runtime.js';
 import { type CacheOwner, endpointsAfter, whyForeign } from '../../cache/cache-owner.js';
 import { type CachedState, type CacheStore } from '../../cache/cache-store.js';
 import { type ConfigSettings } from '../model/config-options.js';
-import {
-  basesOf,
-  chooseRelease,
-  groupOf,
-  nameOf,
-  type StoredRow,
-  type StoredRows,
-} from './release-choice.js';
+import { messageOf } from '../model/error-message.js';
+import { basesOf, chooseRelease, groupOf, type StoredRow, type StoredRows } from './release-choice.js';
 import { correctionsOf, loadRelease, type LoadedRelease } from './release-content.js';
 
 /** The cached state of one namespace. */
@@ -173,10 +167,7 @@ export class StateCache {
 
   protected stateOf(namespaces: Namespaces, earlier = this.loaded): CachedState {
     const entries = [...namespaces.values()].flatMap((rows) => [...rows.values()]);
-    const revision = entries.reduce(
-      (newest, row) => (row.modRevision > newest ? row.modRevision : newest),
-      0n,
-    );
+    const revision = newestOf(entries);
     const savedAt = this.context.clock.wall();
     return { clusterId: this.clusterId, ...endpointsAfter(earlier, this.owner), revision, savedAt, entries };
   }
@@ -248,7 +239,7 @@ export class StateCache {
       try {
         const key = parseKey(row.key);
         if (key === undefined || key.kind === 'instance') continue;
-        const name = nameOf(key.id);
+        const name = formatRef(key.id);
         all.set(name, (all.get(name) ?? new Map<string, StoredRow>()).set(row.key, row));
       } catch (error) {
         this.warn('cache-unusable', `a cached row is skipped: ${messageOf(error)}`);
@@ -316,13 +307,9 @@ function withUnused(used: Namespaces, saved: Namespaces, running: Namespaces): N
   return all;
 }
 
-export function newestOf(rows: StoredRows | undefined): bigint {
+export function newestOf(rows: StoredRows | readonly StoredRow[] | undefined): bigint {
   return [...(rows?.values() ?? [])].reduce(
     (max, row) => (row.modRevision > max ? row.modRevision : max),
     0n,
   );
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

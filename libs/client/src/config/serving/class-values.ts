@@ -13,6 +13,7 @@ import {
   type ConfigValidation,
 } from '../model/config-class.js';
 import { type ConfigSettings } from '../model/config-options.js';
+import { messageOf } from '../model/error-message.js';
 import { type DocumentView } from '../model/document-view.js';
 import { deepFrozen } from '../receiving/effective-document.js';
 import {
@@ -264,8 +265,4 @@ function isPlainData(value: unknown, seen = new Set<object>()): value is ConfigV
   const prototype: unknown = Object.getPrototypeOf(value);
   const isPlain = Array.isArray(value) || prototype === Object.prototype || prototype === null;
   return isPlain && Object.values(value).every((member) => isPlainData(member, seen));
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

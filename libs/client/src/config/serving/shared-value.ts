@@ -2,7 +2,7 @@ import { plainPath } from '@conclave/config-model';
 import { type ConfigClassDefinition } from '../model/config-class.js';
 import { type DocumentView } from '../model/document-view.js';
 import { currentPreloaded } from '../model/preloaded.js';
-import { documentOrRejection, inputsOf } from '../receiving/effective-document.js';
+import { inputsOf, viewOf } from '../receiving/effective-document.js';
 import { evaluateClass, type ValueFallbacks } from './class-values.js';
 import { isTouched } from './environment-layer.js';
 import { differs, pathsOf, withValuesOf } from './startup-values.js';
@@ -52,8 +52,7 @@ function releasedView(view: DocumentView): DocumentView | undefined {
   const layers = inputsOf(view);
   // A view of plain keys has no local layers.
   if (layers === undefined) return view;
-  return documentOrRejection({ ...layers, pinned: undefined, override: undefined, localValue: undefined })
-    .view;
+  return viewOf({ ...layers, pinned: undefined, override: undefined, localValue: undefined });
 }
 
 function fallbacksWithout<C extends object>(
