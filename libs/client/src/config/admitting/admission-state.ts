@@ -22,7 +22,8 @@ export interface ClassRejection {
 }
 
 /** The inputs of a namespace, with either their view or the reason why they get none. */
-export interface Candidate {
+export interface Update {
+  readonly namespace: RequestedNamespace;
   readonly parts: DocumentLayers;
   readonly view?: DocumentView | undefined;
   readonly rejectionReason?: string | undefined;
@@ -35,7 +36,7 @@ export interface Candidate {
  */
 export class AdmissionState {
   /** The newest inputs, which wait for a decision while `isValidating` is set. */
-  received: Candidate | undefined;
+  received: Update | undefined;
   isValidating = false;
   /** The inputs of the last decision, and of the last one that accepted its inputs. */
   decided: DocumentLayers | undefined;

@@ -43,6 +43,8 @@ export class ConfigReader {
   private readonly watches: NamespaceWatches;
   private readonly tracked: ReadonlyMap<string, TrackedNamespace>;
   readonly admission: ReleaseAdmission;
+  /** The namespaces that the application has requested, in the order in which their watches began. */
+  asked: readonly RequestedNamespace[] = [];
   private readonly accepted: AcceptedRows;
   /** The bases that cannot be read, once the application has been warned of them. */
   private readonly unreadable = new Set<string>();
@@ -145,8 +147,10 @@ export class ConfigReader {
   ask(asked: string): string {
     const name = namespaceName(this.settings, asked);
     this.start();
-    if (this.requested(name) === undefined)
-      this.refresh('initial', [this.admission.add(this.watches.request(name))]);
+    if (this.requested(name) !== undefined) return name;
+    const added = this.admission.add(this.watches.request(name));
+    this.asked = this.all.flatMap((each) => this.requested(each.name) ?? []);
+    this.refresh('initial', [added]);
     return name;
   }
 
@@ -158,11 +162,6 @@ export class ConfigReader {
     if (this.isSettled(namespace)) return;
     const settled$ = this.news$.pipe(filter(() => this.isSettled(namespace)));
     await abortable(firstValueFrom(settled$), this.stopping.signal);
-  }
-
-  /** The namespaces that the application has requested. */
-  get asked(): readonly RequestedNamespace[] {
-    return this.all.flatMap(({ name }) => this.requested(name) ?? []);
   }
 
   /** The requested namespaces and their bases. */
@@ -211,13 +210,7 @@ export class ConfigReader {
   partsWith(name: string, find: (name: string) => LoadedRelease | undefined): DocumentLayers {
     const release = find(name);
     const below = this.layers.below(release, find);
-    return {
-      ...this.layers.commonParts(name),
-      release,
-      below,
-      source: 'server',
-      freshness: { kind: 'live' },
-    };
+    return this.layers.parts(name, 'server', { kind: 'live' }, { release, below });
   }
 
   /** The document that the variables of this process came from. */
@@ -306,16 +299,15 @@ export class ConfigReader {
 
   private onShown(states: readonly NamespaceState[]): void {
     const cause = states.map((state) => state.cause).find((other) => other !== 'change') ?? 'change';
-    this.refresh(cause, this.affectedBy(states.map(({ name }) => name)));
+    this.propose(cause, this.affectedBy(states.map(({ name }) => name)));
     this.updated();
   }
 
   /** The requested namespaces whose views can change with new states of these namespaces. */
   private affectedBy(names: readonly string[]): readonly RequestedNamespace[] {
-    const changed = new Set(names);
     return this.asked.filter(
       ({ name, source = 'server', watch }) =>
-        source !== 'server' || changed.has(name) || watch.bases.some((base) => changed.has(base)),
+        source !== 'server' || names.includes(name) || watch.bases.some((base) => names.includes(base)),
     );
   }
 
@@ -325,16 +317,24 @@ export class ConfigReader {
     if (rejected.length > 0) this.refresh('change', rejected, true);
   }
 
-  /** Proposes the newest inputs of these namespaces together. */
   private refresh(cause: BatchCause, among = this.asked, isRetry = false): void {
-    if (!this.isPrepared || this.stopping.signal.aborted) return;
-    const inputs = among.flatMap(({ watch, source }) => this.layers.partsOf(watch, source) ?? []);
-    for (const base of among.flatMap(({ watch }) => watch.bases)) this.warnIfUnreadable(base);
+    if (this.propose(cause, among, isRetry)) this.announce();
+  }
+
+  /** Proposes the newest inputs of these namespaces together. False while nothing may be shown. */
+  private propose(cause: BatchCause, among: readonly RequestedNamespace[], isRetry = false): boolean {
+    if (!this.isPrepared || this.stopping.signal.aborted) return false;
+    const inputs = among.map(({ watch, source }) => this.layers.partsOf(watch, source));
+    for (const { watch } of among) for (const base of watch.bases) this.warnIfUnreadable(base);
     const starting = among.filter(({ received }) => received === undefined);
     for (const name of new Set(starting.flatMap(({ watch }) => [watch.name, ...watch.bases])))
       this.warnIfOnlyCached(name);
-    this.admission.propose(inputs, cause, isRetry);
-    this.announce();
+    this.admission.propose(
+      inputs.filter((parts) => parts !== undefined),
+      cause,
+      isRetry,
+    );
+    return true;
   }
 
   private announce(): void {

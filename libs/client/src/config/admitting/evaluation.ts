@@ -2,15 +2,11 @@ import { isDeepStrictEqual } from 'node:util';
 import { type DocumentView } from '../model/document-view.js';
 import { type DocumentLayers, inputsOf, isSameInput, viewOf } from '../receiving/effective-document.js';
 import {
-  type Candidate,
   type ClassRejection,
   type RegisteredClass,
   type RequestedNamespace,
+  type Update,
 } from './admission-state.js';
-
-export interface Update extends Candidate {
-  readonly namespace: RequestedNamespace;
-}
 
 type StartupView = (name: string) => DocumentView | undefined;
 
@@ -26,6 +22,9 @@ export interface Decision extends Update {
   readonly values?: ReadonlyMap<RegisteredClass, Converted> | undefined;
 }
 
+/** A function, because only validators need the list. */
+type Views = () => readonly DocumentView[];
+
 type Kept = Pick<Decision, 'accepted' | 'values'>;
 
 /**
@@ -36,11 +35,13 @@ export function* evaluate(
   updates: readonly Update[],
   requested: readonly RequestedNamespace[],
   startupView: StartupView,
-): Generator<readonly DocumentView[], readonly Decision[], readonly string[]> {
-  const viewsWith = (among: readonly Decision[], key: 'view' | 'accepted'): readonly DocumentView[] =>
-    requested.flatMap(
-      (each) => among.find(({ namespace }) => namespace === each)?.[key] ?? each.accepted ?? [],
-    );
+): Generator<Views, readonly Decision[], readonly string[]> {
+  const viewsWith =
+    (among: readonly Decision[], key: 'view' | 'accepted'): Views =>
+    () =>
+      requested.flatMap(
+        (each) => among.find(({ namespace }) => namespace === each)?.[key] ?? each.accepted ?? [],
+      );
   const violations = updates.some(({ view }) => view !== undefined) ? yield viewsWith(updates, 'view') : [];
   const validated = violations.length === 0 ? updates : updates.map((one) => rejected(one, violations));
   const decisions = decide(validated, startupView);
@@ -92,14 +93,15 @@ function rejected({ namespace, parts, rejectionReason }: Update, violations: rea
 }
 
 function decide(updates: readonly Update[], startupView: StartupView): readonly Decision[] {
-  // If only the override file is rejected, the kept releases would be the same candidate again.
-  const hasOtherRelease = updates.some((update) => !hasKeptRelease(update));
   return updates.map((update) => {
     const { namespace, parts, view } = update;
     const result = view && convert(namespace, () => view);
-    if (result?.values !== undefined) return { ...update, ...result, accepted: view };
+    if (result?.values !== undefined)
+      return { namespace, parts, view, classRejections: [], accepted: view, values: result.values };
     // Without an accepted view there are no classes yet.
     if (namespace.accepted === undefined) return { ...update, accepted: startupView(namespace.name) };
+    // If only the override file is rejected, the kept releases would be the same candidate again.
+    const hasOtherRelease = !updates.every(hasKeptRelease);
     const isEdited = isOverrideEdited(parts, inputsOf(namespace.accepted));
     const kept = hasOtherRelease && (isEdited || hasKeptRelease(update)) ? overrideOfKept(update) : undefined;
     // The override may have let a class that had fallen back alone join the others on this release.

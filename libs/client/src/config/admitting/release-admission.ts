@@ -1,3 +1,4 @@
+import { Stop } from '../../base/stop.js';
 import { type BatchCause } from '../../watch/revision-batch.js';
 import { type ConfigSettings, shownName } from '../model/config-options.js';
 import { type DocumentView } from '../model/document-view.js';
@@ -22,7 +23,6 @@ import {
   evaluate,
   isOnKeptRelease,
   isOverrideEdited,
-  type Update,
 } from './evaluation.js';
 import { type Validators } from './validators.js';
 import {
@@ -44,7 +44,7 @@ export interface ViewChange {
   readonly cause: BatchCause;
 }
 
-export interface AdmissionContext extends Omit<WholeReleaseContext, 'asked'> {
+export interface AdmissionContext extends WholeReleaseContext {
   readonly settings: ConfigSettings;
   readonly validators: Validators;
   /** False while the application is starting, so that its readers may still return to the cache. */
@@ -66,7 +66,7 @@ export class ReleaseAdmission {
   private readonly states = new Map<string, AdmissionState>();
   readonly requested: ReadonlyMap<string, RequestedNamespace> = this.states;
   private cause: BatchCause = 'change';
-  private validation: AbortController | undefined;
+  private validation: Stop | undefined;
 
   constructor(private readonly context: AdmissionContext) {}
 
@@ -89,7 +89,8 @@ export class ReleaseAdmission {
       state.isValidating ||= state.rejectionReason !== undefined && !!state.received?.view;
     for (const parts of changed) {
       const state = this.states.get(parts.name)!;
-      state.received = { parts, ...documentOrRejection(parts) };
+      const { view, rejectionReason } = documentOrRejection(parts);
+      state.received = { namespace: state, parts, view, rejectionReason };
       state.isValidating = true;
     }
     this.close();
@@ -149,22 +150,20 @@ export class ReleaseAdmission {
   }
 
   private async decide(all: readonly AdmissionState[]): Promise<void> {
-    const { validators } = this.context;
-    const { signal } = (this.validation = new AbortController());
+    const { validators, startupView } = this.context;
+    const validation = (this.validation = new Stop());
     const pending = all.filter(({ isValidating }) => isValidating);
-    const updates = pending.map((namespace): Update => ({ namespace, ...namespace.received! }));
-    const steps = evaluate(
-      wholeReleases(updates, { ...this.context, asked: all }),
-      all,
-      this.context.startupView,
-    );
+    const updates = pending.map(({ received }) => received!);
+    const steps = evaluate(wholeReleases(updates, all, this.context), all, startupView);
     const classCount = (): number => all.reduce((sum, { classes }) => sum + classes().length, 0);
     const known = classCount();
     let step = steps.next();
     while (step.done !== true) {
       const violations =
-        validators.count === 0 ? [] : await validators.run(step.value, { purpose: 'release', signal });
-      if (signal.aborted) return;
+        validators.count === 0
+          ? []
+          : await validators.run(step.value(), { purpose: 'release', signal: validation.signal });
+      if (validation.aborted) return;
       // A class that has registered meanwhile may reject a part of a release, which then holds back the others.
       if (classCount() !== known) return this.decide(all);
       step = steps.next(violations);
@@ -178,17 +177,20 @@ export class ReleaseAdmission {
       if (rejectionReason && accepted && appliedParts(state, accepted, all).length > 0)
         this.returnToCache(name, accepted, true);
     }
+    if (validators.count === 0 || all.length === 1) return;
     // The validators may have rejected the other updates only for overrides that have now been replaced.
     const isEdited = step.value.some((one) => isOnKeptRelease(one) && !first.includes(one.namespace));
     const rejected = all.flatMap(({ rejectionReason, received }) =>
       rejectionReason && received?.view ? [received.parts] : [],
     );
-    if (isEdited && validators.count > 0 && all.length > 1) this.propose(rejected, this.cause, true);
+    if (isEdited) this.propose(rejected, this.cause, true);
   }
 
   private commit(decisions: readonly Decision[], cause: BatchCause, isReturn: boolean): void {
     for (const decision of decisions) this.warnOf(decision);
-    const [views, accepted] = [new Map<string, DocumentView>(), new Map<string, DocumentView>()];
+    const views = new Map<string, DocumentView>();
+    const accepted = new Map<string, DocumentView>();
+    const values = new Map<RegisteredClass, Converted>();
     for (const decision of decisions) {
       const state = this.states.get(decision.namespace.name)!;
       const before = { view: state.view, accepted: state.accepted };
@@ -202,8 +204,8 @@ export class ReleaseAdmission {
       if (state.view !== before.view) state.failedStart = undefined;
       if (state.view && (decision.view ?? state.view !== before.view)) views.set(state.name, state.view);
       if (state.accepted && state.accepted !== before.accepted) accepted.set(state.name, state.accepted);
+      for (const [registered, converted] of decision.values ?? []) values.set(registered, converted);
     }
-    const values = new Map(decisions.flatMap((decision) => [...(decision.values ?? [])]));
     this.context.committed({ views, accepted, values, isReturn, cause });
   }
 

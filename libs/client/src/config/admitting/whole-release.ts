@@ -10,13 +10,12 @@ import {
   viewOf,
 } from '../receiving/effective-document.js';
 import { type TrackedNamespace } from '../receiving/tracked-namespace.js';
-import { reasonsOf, type RequestedNamespace } from './admission-state.js';
-import { convert, type Update } from './evaluation.js';
+import { reasonsOf, type RequestedNamespace, type Update } from './admission-state.js';
+import { convert } from './evaluation.js';
 
 type Document = DocumentLayers['below'][number];
 
 export interface WholeReleaseContext {
-  readonly asked: readonly RequestedNamespace[];
   readonly find: (name: string) => TrackedNamespace | undefined;
   /** The view to use when the first one is rejected. */
   readonly fallback: (name: string) => DocumentView | undefined;
@@ -37,8 +36,11 @@ interface Gap {
  * of a base with several readers. A part waits until the rejected namespace gets a valid release, or until it is
  * released on its own.
  */
-export function wholeReleases(updates: readonly Update[], context: WholeReleaseContext): readonly Update[] {
-  const { asked, find, fallback } = context;
+export function wholeReleases(
+  updates: readonly Update[],
+  asked: readonly RequestedNamespace[],
+  { find, fallback }: WholeReleaseContext,
+): readonly Update[] {
   const isGrouped = ({ parts }: Update): boolean =>
     documentsOf(parts).some(({ release }) => release.head.group.length > 1);
   if (

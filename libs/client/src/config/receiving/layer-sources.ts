@@ -28,29 +28,19 @@ export class LayerSources {
   partsOf(tracked: TrackedNamespace, shown: ConfigSource | undefined): DocumentLayers | undefined {
     const { name, live, usable, freshness } = tracked;
     const pinned = this.files.pinned.get(name);
-    if (pinned !== undefined) {
-      const kept: ConfigFreshness = { kind: 'pinned', source: pinned.source };
-      return { ...this.commonParts(name), pinned, source: 'override', freshness: kept };
-    }
+    if (pinned !== undefined)
+      return this.parts(name, 'override', { kind: 'pinned', source: pinned.source }, { pinned });
     if (usable !== undefined) {
       const { release, revision } = usable;
       const below = this.below(release, (other) => this.tracked.get(other)?.release);
-      const fresh = freshness ?? { kind: 'live' };
-      const current: DocumentLayers = {
-        ...this.commonParts(name),
-        release,
-        revision,
-        below,
-        source: 'server',
-        freshness: fresh,
-      };
+      const current = this.parts(name, 'server', freshness ?? { kind: 'live' }, { release, below, revision });
       if (shown === 'server') return current;
       return this.failedStart?.insteadOf(current, () => this.lastRunParts(name)) ?? current;
     }
     if (live === undefined && (!tracked.isOverdue || this.settings.mode === 'require-live')) return undefined;
     const cached = this.startupParts(name) ?? this.cachedParts(name);
     if (cached !== undefined || live !== undefined || this.settings.mode !== 'defaults') return cached;
-    return { ...this.commonParts(name), freshness: freshness ?? this.unknown };
+    return this.parts(name, 'default', freshness ?? this.unknown, {});
   }
 
   /** The releases that the preload or `conclave run` has turned into this process's variables. */
@@ -63,7 +53,7 @@ export class LayerSources {
       );
     this.startup.set(name, found);
     const freshness: ConfigFreshness = { kind: 'cached', savedAt: this.createdAt };
-    return found && { ...this.commonParts(name), ...found, source: 'cache', isStartup: true, freshness };
+    return found && { ...this.parts(name, 'cache', freshness, found), isStartup: true };
   }
 
   lastRunParts(name: string): DocumentLayers | undefined {
@@ -75,10 +65,16 @@ export class LayerSources {
     if (cached === undefined) return undefined;
     const below = this.below(cached.release, (other) => cache?.namespace(other)?.release);
     const freshness: ConfigFreshness = { kind: 'cached', savedAt: cache?.savedAt ?? 0 };
-    return { ...this.commonParts(name), ...cached, below, source: 'cache', freshness };
+    return this.parts(name, 'cache', freshness, { ...cached, below });
   }
 
-  commonParts(name: string): Omit<DocumentLayers, 'freshness'> {
+  /** Adds what every source shares to the documents of one source. */
+  parts(
+    name: string,
+    source: ConfigSource,
+    freshness: ConfigFreshness,
+    { release, below = [], pinned, revision = 0n }: Partial<DocumentLayers>,
+  ): DocumentLayers {
     const namespace = shownName(this.settings, name);
     const override = this.files.overrides.get(name);
     const { env, secretKeys: keys, wiring } = this.settings;
@@ -88,11 +84,12 @@ export class LayerSources {
       name,
       override,
       localValue: wiring.localValue,
-      release: undefined,
-      below: [],
-      pinned: undefined,
-      source: 'default',
-      revision: 0n,
+      release,
+      below,
+      pinned,
+      source,
+      freshness,
+      revision,
     };
   }
 

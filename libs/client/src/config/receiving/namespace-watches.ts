@@ -1,6 +1,7 @@
 import { parseRef } from '@conclave/config-model';
 import { type Subscription } from 'rxjs';
 import { pauseWithoutStalls } from '../../base/cancellation.js';
+import { type ConfigWarningCode } from '../../base/config-warning.js';
 import { type ConclaveError } from '../../base/errors.js';
 import { type KvStore } from '../../base/kv-store.js';
 import { type ConfigSettings, shownName } from '../model/config-options.js';
@@ -139,11 +140,13 @@ export class NamespaceWatches {
         stale: (error) => this.onStale(tracked, error),
         failed: (error) => this.onFailed(tracked, error),
         remark: (message) => warn({ code: 'release-rejected', message: `${name}: ${message}` }),
-        corrected: (release, corrections) => {
-          const namespace = shownName(this.settings, name);
-          const message = `release ${release} of '${namespace}' uses syntax that new releases reject, and is read with these corrections: ${corrections}`;
-          warn({ code: 'document-corrected', namespace, message });
-        },
+        corrected: (release, corrections) =>
+          this.warn(
+            'document-corrected',
+            name,
+            (shown) =>
+              `release ${release} of '${shown}' uses syntax that new releases reject, and is read with these corrections: ${corrections}`,
+          ),
       },
     );
   }
@@ -208,14 +211,22 @@ export class NamespaceWatches {
       tracked.waiting.abort();
       tracked.isFromOtherCluster &&= after !== undefined && (after === before || state.isKept === true);
       this.endInterruption(tracked);
-      const namespace = shownName(this.settings, state.name);
       const notice = wasKept === true ? undefined : tracked.keptNotice;
-      if (notice !== undefined) this.settings.warn({ code: 'release-missing', namespace, message: notice });
+      if (notice !== undefined) this.warn('release-missing', state.name, () => notice);
       if (rejected === undefined || rejected === known) continue;
-      const message = `the configuration '${namespace}' keeps its last good release: release ${rejected.release} was rejected: ${rejected.message}`;
-      this.settings.warn({ code: 'release-rejected', namespace, message });
+      this.warn(
+        'release-rejected',
+        state.name,
+        (shown) =>
+          `the configuration '${shown}' keeps its last good release: release ${rejected.release} was rejected: ${rejected.message}`,
+      );
     }
     this.observer.shown(states);
+  }
+
+  private warn(code: ConfigWarningCode, name: string, messageFor: (shown: string) => string): void {
+    const namespace = shownName(this.settings, name);
+    this.settings.warn({ code, namespace, message: messageFor(namespace) });
   }
 
   /** Must run before a dependent gets its view from the store, because that view no longer counts as cached. */

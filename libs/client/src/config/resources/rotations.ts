@@ -63,6 +63,7 @@ export class Rotations {
       known.delete(path);
       if (next !== undefined) known.set(path, next);
     }
+    if (known.size <= rotatedPathsMax) return;
     // Secrets that are not read must not displace the others.
     const byImportance = [...known].sort(([, a], [, b]) => Number(a.isUsed) - Number(b.isUsed));
     for (const [path] of byImportance.slice(0, -rotatedPathsMax)) known.delete(path);

@@ -215,6 +215,8 @@ export class Outcomes {
   }
 
   private all(): readonly Evidence[] {
-    return [...this.namespaces.values()].flatMap(({ evidence }) => [...evidence.values()]);
+    const all: Evidence[] = [];
+    for (const { evidence } of this.namespaces.values()) all.push(...evidence.values());
+    return all;
   }
 }

@@ -129,6 +129,7 @@ export class StartupValues {
   }
 
   withheld(name: string, view: DocumentView): readonly WithheldPath[] {
+    if (this.rulesOf(name).length === 0) return [];
     const plain = this.plain.get(name);
     return [...this.differences(name, view)].map(([path, startup]) => ({
       path: plainPath(path),

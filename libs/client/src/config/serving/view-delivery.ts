@@ -46,7 +46,8 @@ export class ViewDelivery {
   deliver(change: ViewChange): void {
     const { secrets, startup, classes, outcomes, telemetry } = this.context;
     const { views, accepted, values, isReturn, cause } = change;
-    const newest = new Map([...views, ...accepted]);
+    const newest = new Map(views);
+    for (const [name, view] of accepted) newest.set(name, view);
     secrets.remember(new Set([...views.values(), ...accepted.values()]), 'applied');
     this.tellOfCache(change);
     for (const name of isReturn ? accepted.keys() : []) {
@@ -55,12 +56,13 @@ export class ViewDelivery {
     }
     for (const [name, view] of accepted) startup.received(name, view);
     tracedApplying(telemetry, change, () => {
-      const announcements = [...newest.keys()].map((name) => classes.adopt(name, values, cause));
-      for (const [at, [name, view]] of [...newest].entries()) {
-        const effect = announcements[at]!.length > 0 ? 'changed' : 'none';
+      const announcements = new Map<string, (() => void)[]>();
+      for (const name of newest.keys()) announcements.set(name, classes.adopt(name, values, cause));
+      for (const [name, view] of newest) {
+        const effect = announcements.get(name)!.length > 0 ? 'changed' : 'none';
         outcomes.received(name, view, accepted.has(name) ? effect : 'rejected');
       }
-      for (const announce of announcements.flat()) announce();
+      for (const ofNamespace of announcements.values()) for (const announce of ofNamespace) announce();
       this.changes.next(change);
     });
     for (const name of newest.keys()) {
