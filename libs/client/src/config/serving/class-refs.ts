@@ -262,6 +262,7 @@ export class ClassRefs {
     const source = this.plainSource(prefix);
     const startMs = this.context.settings?.startMs ?? 5_000;
     const view = await source.first(startMs);
+    this.context.checkOpen();
     if (view === undefined) {
       throw new ConfigUnavailableError(`the keys under '${prefix}' could not be read within ${startMs} ms`);
     }

@@ -368,6 +368,17 @@ describe('config classes', () => {
     await client.close();
   });
 
+  it('a class of plain keys that waits for the store rejects with ClosedError when the client closes', async () => {
+    const center = new FakeCenter();
+    center.store.partition();
+    const client = center.world.client();
+    const outcome = outcomeOf(client.config.ref(configClass({ name: 'Plain', keys: 'cfg/', validate })));
+    await center.clock.settle();
+    await client.close();
+    await center.clock.settle();
+    expect(outcome.error?.name).toBe('ClosedError');
+  });
+
   it('a client without an identity says what it needs', async () => {
     const client = new FakeCenter().world.client();
     await expect(client.config.ref(billingClass())).rejects.toThrow("createClient({ config: { app: '…' } })");
