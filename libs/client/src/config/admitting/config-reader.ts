@@ -1,16 +1,12 @@
 import { filter, firstValueFrom, type Observable, Subject } from 'rxjs';
-import { abortable } from '../../base/cancellation.js';
+import { abortable, pauseWithoutStalls } from '../../base/cancellation.js';
 import { ClosedError, UnavailableError } from '../../base/errors.js';
+import { Stop } from '../../base/stop.js';
 import { type BatchCause } from '../../watch/revision-batch.js';
 import { type ConfigSettings, namespaceName, shownName } from '../model/config-options.js';
 import { DataKeys } from '../receiving/data-keys.js';
 import { type ConfigFreshness, type DocumentView, type NamespaceStatus } from '../model/document-view.js';
-import {
-  type DocumentLayers,
-  documentOrRejection,
-  documentsOf,
-  inputsOf,
-} from '../receiving/effective-document.js';
+import { type DocumentLayers, documentsOf, inputsOf, viewOf } from '../receiving/effective-document.js';
 import { LayerSources } from '../receiving/layer-sources.js';
 import { LocalFiles } from '../receiving/local-files.js';
 import { AcceptedRows } from './accepted-rows.js';
@@ -19,7 +15,6 @@ import { type AdmissionContext, ReleaseAdmission, type ViewChange } from './rele
 import { type StoredRows } from '../receiving/release-choice.js';
 import { type LoadedRelease } from '../receiving/release-content.js';
 import { type NamespaceState } from '../receiving/release-gate.js';
-import { CacheIdentity } from '../receiving/cache-identity.js';
 import {
   isInterrupted,
   NamespaceWatches,
@@ -48,6 +43,8 @@ export class ConfigReader {
   private readonly watches: NamespaceWatches;
   private readonly tracked: ReadonlyMap<string, TrackedNamespace>;
   readonly admission: ReleaseAdmission;
+  /** The namespaces that the application has requested, in the order in which their watches began. */
+  asked: readonly RequestedNamespace[] = [];
   private readonly accepted: AcceptedRows;
   /** The bases that cannot be read, once the application has been warned of them. */
   private readonly unreadable = new Set<string>();
@@ -57,7 +54,8 @@ export class ConfigReader {
   readonly failedStart: FailedStart | undefined;
   /** The rows that the cache gets instead of the accepted ones, until the validators have decided. */
   private candidate: ReadonlyMap<string, StoredRows> | undefined;
-  private readonly identity: CacheIdentity | undefined;
+  /** Ends the wait for the cluster ID. */
+  private readonly identified = new Stop();
   readonly files: LocalFiles;
   readonly dataKeys: DataKeys;
   private readonly changes = new Subject<ViewChange>();
@@ -117,10 +115,13 @@ export class ConfigReader {
         );
     }
     this.cache = this.lastRun ?? (state && new StateCache(state));
-    this.identity = this.cache && new CacheIdentity(context, settings, this.cache);
     this.files = new LocalFiles(settings, id, clock, () => this.refresh('change'));
     this.dataKeys = new DataKeys(context, settings, () => this.retryRejected());
     this.watches = new NamespaceWatches(context, settings, this.dataKeys, {
+      identified: (clusterId) => {
+        this.cache?.identify(clusterId);
+        this.identified.abort();
+      },
       cachedInUse: (name) => this.cachedInUse(name),
       released: (change) => this.releaseChanges.next(change),
       shown: (states) => this.onShown(states),
@@ -146,8 +147,10 @@ export class ConfigReader {
   ask(asked: string): string {
     const name = namespaceName(this.settings, asked);
     this.start();
-    if (this.requested(name) === undefined)
-      this.refresh('initial', [this.admission.add(this.watches.request(name))]);
+    if (this.requested(name) !== undefined) return name;
+    const added = this.admission.add(this.watches.request(name));
+    this.asked = this.all.flatMap((each) => this.requested(each.name) ?? []);
+    this.refresh('initial', [added]);
     return name;
   }
 
@@ -159,11 +162,6 @@ export class ConfigReader {
     if (this.isSettled(namespace)) return;
     const settled$ = this.news$.pipe(filter(() => this.isSettled(namespace)));
     await abortable(firstValueFrom(settled$), this.stopping.signal);
-  }
-
-  /** The namespaces that the application has requested. */
-  get asked(): readonly RequestedNamespace[] {
-    return this.all.flatMap(({ name }) => this.requested(name) ?? []);
   }
 
   /** The requested namespaces and their bases. */
@@ -212,31 +210,22 @@ export class ConfigReader {
   partsWith(name: string, find: (name: string) => LoadedRelease | undefined): DocumentLayers {
     const release = find(name);
     const below = this.layers.below(release, find);
-    return {
-      ...this.layers.commonParts(name),
-      release,
-      below,
-      source: 'server',
-      freshness: { kind: 'live' },
-    };
+    return this.layers.parts(name, 'server', { kind: 'live' }, { release, below });
   }
 
   /** The document that the variables of this process came from. */
   startupView(name: string): DocumentView | undefined {
-    const parts = this.layers.startupParts(name);
-    return parts && documentOrRejection(parts).view;
+    return viewOf(this.layers.startupParts(name));
   }
 
   /** The document with which the previous process has run. */
   lastRunView(name: string): DocumentView | undefined {
-    const parts = this.layers.lastRunParts(name);
-    return parts && documentOrRejection(parts).view;
+    return viewOf(this.layers.lastRunParts(name));
   }
 
   /** The cached document, for a start whose newest release is rejected. */
   cachedView(name: string): DocumentView | undefined {
-    const parts = this.layers.cachedParts(name);
-    return parts && documentOrRejection(parts).view;
+    return viewOf(this.layers.cachedParts(name));
   }
 
   /** Never rejects. @param differs whether the resource that has failed would get other values from a view. */
@@ -245,8 +234,7 @@ export class ConfigReader {
       const last = source === 'server' ? this.layers.lastRunParts(each) : undefined;
       return last && current ? { current, ran: last } : [];
     });
-    const ran = choices.find(({ current }) => current.name === name)?.ran;
-    const view = ran && documentOrRejection(ran).view;
+    const view = viewOf(choices.find(({ current }) => current.name === name)?.ran);
     if (view !== undefined && differs(view)) await this.failedStart?.record(choices);
   }
 
@@ -266,19 +254,15 @@ export class ConfigReader {
 
   /** Saves at once, for a process that may exit without closing its client. */
   async saveCache(): Promise<void> {
-    if (this.identity?.isMissing === true) await this.identity.wait();
     await Promise.all([this.cache?.saveNow(), this.dataKeys.saved()]);
   }
 
   async close(): Promise<void> {
-    // A process with a short life should also leave its configuration in the cache. The cluster id may still
-    // be missing for that.
-    if (this.identity?.isMissing === true) await this.identity.wait();
     this.stopping.abort(new ClosedError());
     this.watches.close();
     this.admission.close();
     this.files.close();
-    this.identity?.close();
+    this.identified.abort();
     await Promise.all([this.cache?.close(), this.dataKeys.close()]);
     this.changes.complete();
     this.news.complete();
@@ -299,13 +283,15 @@ export class ConfigReader {
       this.refresh('initial');
       this.updated();
     });
-    this.identity?.start(this.stopping.signal);
   }
 
   /** A state that lists other endpoints may still be from this cluster, and a start on a rejected release needs it. */
   private async loadCache(): Promise<void> {
     await this.cache?.load();
-    if (this.cache?.doubt !== undefined) await this.identity?.wait(this.settings.startMs);
+    if (this.cache?.doubt !== undefined)
+      await pauseWithoutStalls(this.context.clock, this.settings.startMs, this.identified).catch(
+        () => undefined,
+      );
     const message = this.cache?.doubt;
     if (message !== undefined && !this.stopping.signal.aborted)
       this.settings.warn({ code: 'cache-unusable', message });
@@ -313,16 +299,15 @@ export class ConfigReader {
 
   private onShown(states: readonly NamespaceState[]): void {
     const cause = states.map((state) => state.cause).find((other) => other !== 'change') ?? 'change';
-    this.refresh(cause, this.affectedBy(states.map(({ name }) => name)));
+    this.propose(cause, this.affectedBy(states.map(({ name }) => name)));
     this.updated();
   }
 
   /** The requested namespaces whose views can change with new states of these namespaces. */
   private affectedBy(names: readonly string[]): readonly RequestedNamespace[] {
-    const changed = new Set(names);
     return this.asked.filter(
       ({ name, source = 'server', watch }) =>
-        source !== 'server' || changed.has(name) || watch.bases.some((base) => changed.has(base)),
+        source !== 'server' || names.includes(name) || watch.bases.some((base) => names.includes(base)),
     );
   }
 
@@ -332,16 +317,24 @@ export class ConfigReader {
     if (rejected.length > 0) this.refresh('change', rejected, true);
   }
 
-  /** Proposes the newest inputs of these namespaces together. */
   private refresh(cause: BatchCause, among = this.asked, isRetry = false): void {
-    if (!this.isPrepared || this.stopping.signal.aborted) return;
-    const inputs = among.flatMap(({ watch, source }) => this.layers.partsOf(watch, source) ?? []);
-    for (const base of among.flatMap(({ watch }) => watch.bases)) this.warnIfUnreadable(base);
+    if (this.propose(cause, among, isRetry)) this.announce();
+  }
+
+  /** Proposes the newest inputs of these namespaces together. False while nothing may be shown. */
+  private propose(cause: BatchCause, among: readonly RequestedNamespace[], isRetry = false): boolean {
+    if (!this.isPrepared || this.stopping.signal.aborted) return false;
+    const inputs = among.map(({ watch, source }) => this.layers.partsOf(watch, source));
+    for (const { watch } of among) for (const base of watch.bases) this.warnIfUnreadable(base);
     const starting = among.filter(({ received }) => received === undefined);
     for (const name of new Set(starting.flatMap(({ watch }) => [watch.name, ...watch.bases])))
       this.warnIfOnlyCached(name);
-    this.admission.propose(inputs, cause, isRetry);
-    this.announce();
+    this.admission.propose(
+      inputs.filter((parts) => parts !== undefined),
+      cause,
+      isRetry,
+    );
+    return true;
   }
 
   private announce(): void {

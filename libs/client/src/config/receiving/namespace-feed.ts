@@ -17,7 +17,6 @@ import { type ReaderTraits } from '../model/config-options.js';
 import {
   chooseRelease,
   groupOf,
-  nameOf,
   type ReleaseChoice,
   shardedRuleOf,
   type StoredRow,
@@ -51,6 +50,8 @@ export interface EarlierRelease {
 }
 
 export interface FeedObserver {
+  /** Receives the ID of the cluster, before the states that come from it. */
+  identified(clusterId: bigint): void;
   /** Receives each state of the namespace, in the order of revisions. */
   state(state: NamespaceState): void;
   live(): void;
@@ -126,7 +127,7 @@ export class NamespaceFeed {
     private readonly earlier: EarlierRelease,
     private readonly observer: FeedObserver,
   ) {
-    this.name = nameOf(id);
+    this.name = formatRef(id);
     this.parsing = new SlicedWork(context.clock);
     const prefix = namespacePrefix(id);
     const signals$ = context.watches.open(prefix, { prefix: true, initial: true, auditEveryMs });
@@ -239,6 +240,7 @@ export class NamespaceFeed {
     this.isWatchLive = signal.kind !== 'stale';
     if (signal.kind === 'batch') {
       this.hasBegun = true;
+      if (signal.batch.cause !== 'change') this.observer.identified(signal.clusterId);
       yield* this.take(signal.batch);
     } else if (signal.kind === 'live') {
       this.readMissed();
@@ -291,13 +293,11 @@ export class NamespaceFeed {
     if (known !== undefined && intake.cause !== 'store-replaced' && isSameChoice(known, chosen)) {
       return this.tell(intake, known, undefined, needs);
     }
-    if (chosen.head.content !== undefined && !this.context.dataKeys.lacks(chosen.head.content)) {
-      const { release, problem: refusal } = yield* this.load(chosen, undefined);
-      return this.tell(intake, release, refusal, needs);
-    }
+    if (chosen.head.content !== undefined && !this.context.dataKeys.lacks(chosen.head.content))
+      return yield* this.loadAndTell(intake, chosen, undefined, needs);
     this.awaitRead(
       () => this.fetch(chosen.head),
-      (row) => this.fetched(intake, chosen, row, needs),
+      (row) => this.loadAndTell(intake, chosen, row, needs),
     );
   }
 
@@ -338,7 +338,7 @@ export class NamespaceFeed {
     yield* this.work();
   }
 
-  private *fetched(
+  private *loadAndTell(
     intake: Intake,
     chosen: ReleaseChoice,
     row: StoredRow | undefined,
@@ -451,6 +451,7 @@ export class NamespaceFeed {
       revision,
       cause,
       release: good,
+      current: this.current,
       rows: goodRows,
       rejected: problem,
       isKept: problem === undefined ? isKept : this.last?.isKept === true,

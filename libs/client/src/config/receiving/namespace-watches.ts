@@ -1,6 +1,7 @@
 import { parseRef } from '@conclave/config-model';
 import { type Subscription } from 'rxjs';
 import { pauseWithoutStalls } from '../../base/cancellation.js';
+import { type ConfigWarningCode } from '../../base/config-warning.js';
 import { type ConclaveError } from '../../base/errors.js';
 import { type KvStore } from '../../base/kv-store.js';
 import { type ConfigSettings, shownName } from '../model/config-options.js';
@@ -9,6 +10,7 @@ import { extendedNames } from './effective-document.js';
 import { type FeedDependencies, NamespaceFeed } from './namespace-feed.js';
 import { type LoadedRelease } from './release-content.js';
 import { type GateNeed, type NamespaceState, ReleaseGate } from './release-gate.js';
+import { retryFailedMs } from './retried-watch.js';
 import { NamespaceWatch, type TrackedNamespace } from './tracked-namespace.js';
 
 export interface WatchDependencies extends Omit<FeedDependencies, 'traits' | 'dataKeys' | 'cohorts'> {
@@ -21,6 +23,7 @@ export interface ReleaseChange {
 }
 
 export interface WatchObserver {
+  identified(clusterId: bigint): void;
   /** The release of a namespace or base that the application has got from the cache. */
   cachedInUse(name: string): LoadedRelease | undefined;
   released(change: ReleaseChange): void;
@@ -29,9 +32,6 @@ export interface WatchObserver {
   /** The watch of this namespace was lost or restored, or the time limit for its first state is over. */
   changed(name: string, cause: 'change' | 'initial'): void;
 }
-
-/** A request that the store denied is sent again after this time. */
-export const retryFailedMs = 30_000;
 
 /** Watches namespaces and their bases until it closes, and retries watches that failed. */
 export class NamespaceWatches {
@@ -60,6 +60,7 @@ export class NamespaceWatches {
     });
     this.cohorts = new CohortLookup(context.kv, { env, app, instance: traits.instanceId });
     this.replacements = context.store.replaced$.subscribe(({ previousClusterId, clusterId }) => {
+      observer.identified(clusterId);
       if (clusterId === previousClusterId) return;
       for (const tracked of this.watches.values()) tracked.isFromOtherCluster = true;
     });
@@ -118,6 +119,7 @@ export class NamespaceWatches {
         isFromOtherCluster: () => tracked.isFromOtherCluster,
       },
       {
+        identified: (clusterId) => this.observer.identified(clusterId),
         state: (state) => {
           // The namespaces that this one extends must be read too, before the gate can let it pass.
           for (const below of extendedNames(state.release)) this.watchAgain(this.track(below));
@@ -138,11 +140,13 @@ export class NamespaceWatches {
         stale: (error) => this.onStale(tracked, error),
         failed: (error) => this.onFailed(tracked, error),
         remark: (message) => warn({ code: 'release-rejected', message: `${name}: ${message}` }),
-        corrected: (release, corrections) => {
-          const namespace = shownName(this.settings, name);
-          const message = `release ${release} of '${namespace}' uses syntax that new releases reject, and is read with these corrections: ${corrections}`;
-          warn({ code: 'document-corrected', namespace, message });
-        },
+        corrected: (release, corrections) =>
+          this.warn(
+            'document-corrected',
+            name,
+            (shown) =>
+              `release ${release} of '${shown}' uses syntax that new releases reject, and is read with these corrections: ${corrections}`,
+          ),
       },
     );
   }
@@ -207,14 +211,22 @@ export class NamespaceWatches {
       tracked.waiting.abort();
       tracked.isFromOtherCluster &&= after !== undefined && (after === before || state.isKept === true);
       this.endInterruption(tracked);
-      const namespace = shownName(this.settings, state.name);
       const notice = wasKept === true ? undefined : tracked.keptNotice;
-      if (notice !== undefined) this.settings.warn({ code: 'release-missing', namespace, message: notice });
+      if (notice !== undefined) this.warn('release-missing', state.name, () => notice);
       if (rejected === undefined || rejected === known) continue;
-      const message = `the configuration '${namespace}' keeps its last good release: release ${rejected.release} was rejected: ${rejected.message}`;
-      this.settings.warn({ code: 'release-rejected', namespace, message });
+      this.warn(
+        'release-rejected',
+        state.name,
+        (shown) =>
+          `the configuration '${shown}' keeps its last good release: release ${rejected.release} was rejected: ${rejected.message}`,
+      );
     }
     this.observer.shown(states);
+  }
+
+  private warn(code: ConfigWarningCode, name: string, messageFor: (shown: string) => string): void {
+    const namespace = shownName(this.settings, name);
+    this.settings.warn({ code, namespace, message: messageFor(namespace) });
   }
 
   /** Must run before a dependent gets its view from the store, because that view no longer counts as cached. */

@@ -1,17 +1,11 @@
-import { atOnce, type InstanceTraits, parseKey } from '@conclave/config-model';
+import { atOnce, formatRef, type InstanceTraits, parseKey } from '@conclave/config-model';
 import { type OnConfigWarning } from '../../base/config-warning.js';
 import { type Clock, type Timer } from '../../base/runtime.js';
 import { type CacheOwner, endpointsAfter, whyForeign } from '../../cache/cache-owner.js';
 import { type CachedState, type CacheStore } from '../../cache/cache-store.js';
 import { type ConfigSettings } from '../model/config-options.js';
-import {
-  basesOf,
-  chooseRelease,
-  groupOf,
-  nameOf,
-  type StoredRow,
-  type StoredRows,
-} from './release-choice.js';
+import { messageOf } from '../model/error-message.js';
+import { basesOf, chooseRelease, groupOf, type StoredRow, type StoredRows } from './release-choice.js';
 import { correctionsOf, loadRelease, type LoadedRelease } from './release-content.js';
 
 /** The cached state of one namespace. */
@@ -43,6 +37,8 @@ const saveAfterMs = 200;
  * latest.
  */
 const checkAfterMs = 1_000;
+/** That time doubles while repeated saves have no effect, as in a read-only folder, because each of them causes a warning. */
+const checkAfterMaxMs = 300_000;
 
 /**
  * Keeps the last good configuration for a start without the store. One state holds all namespaces of the app,
@@ -65,6 +61,8 @@ export class StateCache {
   private timer: Timer | undefined;
   private saving: Promise<void> = Promise.resolve();
   private check: Timer | undefined;
+  /** The number of consecutive checks that have missed this program's rows. */
+  private losses = 0;
 
   constructor(private readonly context: StateCacheDependencies) {}
 
@@ -152,11 +150,6 @@ export class StateCache {
     this.timer ??= this.context.clock.setTimer(saveAfterMs, () => void this.save());
   }
 
-  /** True when there is something to save, and only the cluster id is missing. */
-  get awaitsIdentity(): boolean {
-    return this.isDue && this.clusterId === 0n;
-  }
-
   /** Saves what has not been saved yet. */
   async saveNow(): Promise<void> {
     if (this.isDue && this.clusterId !== 0n) void this.save();
@@ -174,10 +167,7 @@ export class StateCache {
 
   protected stateOf(namespaces: Namespaces, earlier = this.loaded): CachedState {
     const entries = [...namespaces.values()].flatMap((rows) => [...rows.values()]);
-    const revision = entries.reduce(
-      (newest, row) => (row.modRevision > newest ? row.modRevision : newest),
-      0n,
-    );
+    const revision = newestOf(entries);
     const savedAt = this.context.clock.wall();
     return { clusterId: this.clusterId, ...endpointsAfter(earlier, this.owner), revision, savedAt, entries };
   }
@@ -206,11 +196,12 @@ export class StateCache {
         ),
       );
       this.written = new Map([...used].map(([name, rows]) => [name, newestOf(rows)]));
-      this.check?.cancel();
-      this.check = clock.setTimer(checkAfterMs, () => void this.checkSaved());
     } catch (error) {
       this.warn('cache-not-written', `the configuration could not be cached: ${messageOf(error)}`);
     }
+    this.check?.cancel();
+    const checkMs = Math.min(checkAfterMs * 2 ** Math.max(0, this.losses - 1), checkAfterMaxMs);
+    this.check = clock.setTimer(checkMs, () => void this.checkSaved());
   }
 
   /** A config class that starts late can reject a release that this process has saved. The one from its start returns. */
@@ -230,7 +221,7 @@ export class StateCache {
     return state?.clusterId === this.clusterId ? state : undefined;
   }
 
-  /** Saves again when another program has replaced the state without this program's namespaces. */
+  /** Saves again when a save has failed, or another program has replaced the state without this program's namespaces. */
   private async checkSaved(): Promise<void> {
     this.check?.cancel();
     this.check = undefined;
@@ -238,6 +229,7 @@ export class StateCache {
     const isLost = [...this.context.collect()].some(
       ([name, rows]) => newestOf(saved.get(name)) < newestOf(rows),
     );
+    this.losses = isLost ? this.losses + 1 : 0;
     if (isLost) this.saveSoon();
   }
 
@@ -247,7 +239,7 @@ export class StateCache {
       try {
         const key = parseKey(row.key);
         if (key === undefined || key.kind === 'instance') continue;
-        const name = nameOf(key.id);
+        const name = formatRef(key.id);
         all.set(name, (all.get(name) ?? new Map<string, StoredRow>()).set(row.key, row));
       } catch (error) {
         this.warn('cache-unusable', `a cached row is skipped: ${messageOf(error)}`);
@@ -315,13 +307,9 @@ function withUnused(used: Namespaces, saved: Namespaces, running: Namespaces): N
   return all;
 }
 
-export function newestOf(rows: StoredRows | undefined): bigint {
+export function newestOf(rows: StoredRows | readonly StoredRow[] | undefined): bigint {
   return [...(rows?.values() ?? [])].reduce(
     (max, row) => (row.modRevision > max ? row.modRevision : max),
     0n,
   );
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }
