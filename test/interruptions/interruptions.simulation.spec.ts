@@ -67,6 +67,10 @@ describe('generated interruptions', () => {
     expect(await violationsOf(sdk, startSimulatedSite, generateScenario(71_467))).toEqual([]);
   });
 
+  it('keep no release that was still waiting for its base when the store was replaced', async () => {
+    expect(await violationsOf(sdk, startSimulatedSite, generateScenario(167))).toEqual([]);
+  });
+
   it.each(plantedBugs)('show %s', async (_, signature, plant) => {
     const planted: Sdk = {
       ...sdk,

@@ -44,7 +44,7 @@ export interface FeedDependencies {
 
 /** What the process has of a namespace, which may be older than its feed. */
 export interface EarlierRelease {
-  /** From an earlier feed, or from the cache. */
+  /** The release that the gate has shown last, or else the one from the cache. */
   readonly inUse: () => LoadedRelease | undefined;
   readonly isFromOtherCluster: () => boolean;
 }
@@ -304,7 +304,8 @@ export class NamespaceFeed {
   /** Only a store that has held a release can have deleted it. Otherwise the process keeps the release. */
   private withoutRelease(intake: Intake, needs: readonly GateNeed[]): void {
     const { cause, complete } = intake;
-    const inUse = this.good ?? this.earlier.inUse();
+    // The gate may still hold `good`, which then must not be shown without the missed release of its base.
+    const inUse = this.earlier.inUse();
     const decide = (isDeleted: boolean): void =>
       this.tell(intake, isDeleted ? undefined : inUse, undefined, needs, !isDeleted);
     if (inUse === undefined) return decide(true);

@@ -123,6 +123,11 @@ describe('a secret property that is not encrypted', () => {
   });
 
   @ConfigClass({ namespace })
+  class InSet {
+    @ValidateNested() @Type(() => Login) list: Set<Login> = new Set();
+  }
+
+  @ConfigClass({ namespace })
   class InMap {
     @ValidateNested() @Type(() => Login) logins: Map<string, Login> = new Map();
   }
@@ -144,12 +149,12 @@ describe('a secret property that is not encrypted', () => {
     login = new Login();
   }
 
-  it.each<ConfigClassRef<object>>([InMap, Parsed, Annotated, Initialized])(
+  it.each<ConfigClassRef<object>>([InMap, InSet, Parsed, Annotated, Initialized])(
     'is not printed from the nested object of %o',
     async (Class) => {
       const center = new FakeCenter();
       const login = '{ password: planted }';
-      center.publish({ billing: { content: `login: ${login}\nlogins: { eu: ${login} }` } });
+      center.publish({ billing: { content: `login: ${login}\nlogins: { eu: ${login} }\nlist: [${login}]` } });
       const client = center.client();
       const { value } = await client.config.ref(Class);
       expect(inspect(value)).toContain("password: '[redacted]'");
