@@ -139,3 +139,13 @@ describe.each(Object.entries(rules))('a feature of the config center %s', (_, [i
     );
   });
 });
+
+it('keeps verdicts and rollouts apart, and their evidence below both', () => {
+  const importsOf = (folder: string, other: RegExp): readonly string[] =>
+    features
+      .filter(({ path }) => path.startsWith(`${center}/release/${folder}/`))
+      .flatMap((file) => file.imports.filter((each) => other.test(each)));
+  expect(importsOf('verdict', /release\/rollout\//)).toEqual([]);
+  expect(importsOf('rollout', /release\/verdict\//)).toEqual([]);
+  expect(importsOf('evidence', /release\/(?:rollout|verdict)\//)).toEqual([]);
+});

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { RequestProbes } from '../../../apps/center/src/release/rollout/requests/request-probes.js';
+import { RequestProbes } from '../../../apps/center/src/release/evidence/request-probes.js';
 import { wrap } from '../wrap-method.js';
 import { play, type PlayOptions } from './play.js';
 import { kinds, methods, scenarioOf } from './scenario.js';

@@ -1,13 +1,13 @@
 import { type RequestSignal } from '@conclave/center-api';
 import { type RequestPeriod, type RequestSample } from '@conclave/config-model';
 import { setImmediate } from 'node:timers/promises';
-import { processOf } from '../release/rollout/cohort.js';
+import { processOf } from '../fleet/processes/identity.js';
+import { storedPast } from '../release/evidence/past.js';
+import { type Samples } from '../release/evidence/request-probes.js';
+import { RequestWatch } from '../release/evidence/request-watch.js';
+import { type Counted } from '../release/evidence/sampling.js';
+import { changeOfRollout, effectOf } from '../release/rollout/canary-work.js';
 import { type Reader } from '../release/rollout/readers.js';
-import { effectOf } from '../release/rollout/requests/evidence.js';
-import { storedPast } from '../release/rollout/requests/past.js';
-import { changeOfRollout, type Counted } from '../release/rollout/requests/sampling.js';
-import { type Samples } from '../release/rollout/requests/request-probes.js';
-import { RequestWatch } from '../release/rollout/requests/request-watch.js';
 import { type RolloutProgress, type RolloutRow } from '../release/rollout/rollout-row.js';
 import { drawRoutes, Draws, SimulatedTraffic, type Trouble } from './simulated-traffic.js';
 

@@ -1,6 +1,6 @@
 import { Module } from '@nestjs/common';
 import { StoreModule } from '../../platform/store/store.module.js';
-import { RecentEnds } from '../verdict/recent-ends.js';
+import { ProcessHistory } from '../processes/process-history.js';
 import { VerdictRows } from '../verdict/verdict-rows.js';
 import { FleetRows } from './fleet-rows.js';
 import { InstanceController } from './instance.controller.js';
@@ -11,7 +11,7 @@ import { RotationHolds } from './rotation-holds.js';
 @Module({
   imports: [StoreModule],
   controllers: [InstanceController],
-  providers: [RecentEnds, FleetRows, Instances, InstanceService, RotationHolds, VerdictRows],
-  exports: [RecentEnds, FleetRows, Instances, InstanceService, VerdictRows],
+  providers: [ProcessHistory, FleetRows, Instances, InstanceService, RotationHolds, VerdictRows],
+  exports: [ProcessHistory, FleetRows, Instances, InstanceService, VerdictRows],
 })
 export class InstanceModule {}

@@ -29,6 +29,11 @@ export function reportedDocuments({ namespaces }: InstanceRow): readonly Reporte
   );
 }
 
+/** True during a trial or a rollout, of any namespace. */
+export function runsGray(row: InstanceRow): boolean {
+  return reportedDocuments(row).some(({ running }) => running.gray !== undefined);
+}
+
 /** Judges an instance for the release that it reports, whether or not that is still the expected one. */
 export function judgeAsReported(row: InstanceRow, document: ReportedDocument): Judgement {
   return judgeInstance(compareRelease(row, document, document.running));

@@ -5,6 +5,7 @@ import { type AppId } from '../declared/declared-builds.js';
 import { appPath, type FleetRow } from '../instance/fleet-rows.js';
 import { type MissingReport } from '../instance/missing-report.js';
 import { type Report } from '../instance/taken-releases.js';
+import { type Transition } from '../processes/process-log.js';
 import { hasSettledBuild, interimBuilds } from './build-changes.js';
 import { type Departure } from './departures.js';
 import { showsHealth } from './health-changes.js';
@@ -67,8 +68,7 @@ export class AppFleets {
     if (running.size + departures.size + missing.size === 0 && !stored) this.apps.delete(appPath(id));
   }
 
-  updateReports(view: StateView<LiveRow>, now: number): readonly AppId[] {
-    const isFirst = this.reports === undefined;
+  updateReports(view: StateView<LiveRow>): readonly AppId[] {
     const changes = changesOf(this.reports, view);
     this.reports = view;
     return changes.flatMap(({ value, modRevision, isDeleted }) => {
@@ -83,10 +83,13 @@ export class AppFleets {
       else fleet.interimBuilds.set(id.instance, interim);
       const revision = isDeleted ? view.revision : modRevision;
       if (revision > fleet.changedAt || fleet.changedAt > view.revision) fleet.changedAt = revision;
-      if (isFirst) fleet.starts.adopt(id.instance, row, now);
-      else if (fleet.starts.update(id.instance, before, isDeleted ? undefined : row, now)) return fleet.id;
       return before && looksSame(before, row) && !isDeleted ? [] : fleet.id;
     });
+  }
+
+  updateStarts(transition: Transition, now: number): readonly AppId[] {
+    const { id, starts } = this.of(transition.after.last.id);
+    return starts.take(transition, now) ? [id] : [];
   }
 
   updateRecorded(view: StateView<FleetRow>): readonly AppId[] {

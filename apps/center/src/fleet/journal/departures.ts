@@ -1,18 +1,12 @@
 import { type KeyChange, type Revision } from '@conclave/client';
-import {
-  ConfigModelError,
-  decodeInstance,
-  type InstanceId,
-  type InstanceRow,
-  parseKey,
-  stopCapability,
-} from '@conclave/config-model';
+import { type InstanceId, type InstanceRow } from '@conclave/config-model';
 import { defer, map, type Observable, switchMap } from 'rxjs';
 import { type StoreClient } from '../../platform/runtime/runtime.js';
-import { isCompacted } from '../../platform/store/store-errors.js';
+import { instanceRoot } from '../../platform/store/live-rows.js';
 import { boundedReport } from '../instance/missing-report.js';
+import { hasStopped, stateAfterRemoval } from '../processes/lifecycle.js';
+import { reportOf, unlessCompacted } from '../processes/report-replay.js';
 
-const instanceRoot = '/conclave/instances/';
 /** Covers the restart of a center, without a checkpoint that would have to be written all the time. */
 const replayedRevisions = 10_000n;
 
@@ -22,7 +16,7 @@ export interface Departure {
   readonly revision: Revision;
   /** When this center learned of it. The journal's write limit can delay the record by much more. */
   readonly seenAt: number;
-  /** The last report, only if its SDK announces stops and did not. */
+  /** The last report, only if the process has crashed or is silent. */
   readonly lastReport?: InstanceRow;
 }
 
@@ -53,14 +47,8 @@ function undated(departure: Departure): Departure {
 async function replayedRange({
   kv,
 }: StoreClient): Promise<{ readonly start: Revision; readonly end: Revision }> {
-  const isRetained = (revision: Revision): Promise<boolean> =>
-    kv.range(instanceRoot, { revision }).then(
-      () => true,
-      (error: unknown) => {
-        if (isCompacted(error)) return false;
-        throw error;
-      },
-    );
+  const isRetained = async (revision: Revision): Promise<boolean> =>
+    (await kv.range(instanceRoot, { revision }).catch(unlessCompacted)) !== undefined;
   const { revision: end } = await kv.range(instanceRoot);
   let high = end;
   let low = high > replayedRevisions ? high - replayedRevisions : 1n;
@@ -76,22 +64,14 @@ function departuresOf(
   revision: Revision,
   seenAt: number,
 ): readonly Departure[] {
-  if (type !== 'delete' || prev === undefined) return [];
-  try {
-    const parsed = parseKey(key);
-    if (parsed?.kind !== 'instance') return [];
-    const { id } = parsed;
-    const row = decodeInstance(new TextDecoder().decode(prev));
-    const hasStopped = row.stopping === true && row.crashed !== true;
-    const isUnannounced = row.capabilities?.includes(stopCapability) === true && !hasStopped;
-    const departure = { id, revision, seenAt, ...(isUnannounced && { lastReport: boundedReport(row) }) };
-    // A client that has moved back from its alias deleted that row without ending.
-    const alias = row.sharedId?.alias.slice(0, 255) ?? id.instance;
-    return alias === id.instance
-      ? [departure]
-      : [{ id: { ...id, instance: alias }, revision, seenAt }, departure];
-  } catch (error) {
-    if (error instanceof ConfigModelError) return [];
-    throw error;
-  }
+  const report = type === 'delete' && prev !== undefined ? reportOf(key, prev) : undefined;
+  if (report === undefined) return [];
+  const { id, row } = report;
+  const isMissing = !hasStopped(stateAfterRemoval(row, 'deleted'));
+  const departure = { id, revision, seenAt, ...(isMissing && { lastReport: boundedReport(row) }) };
+  // A client that has moved back from its alias deleted that row without ending.
+  const alias = row.sharedId?.alias.slice(0, 255) ?? id.instance;
+  return alias === id.instance
+    ? [departure]
+    : [{ id: { ...id, instance: alias }, revision, seenAt }, departure];
 }

@@ -12,6 +12,7 @@ import { Tombstones } from '../../platform/store/tombstones.js';
 import { type AppId } from '../declared/declared-builds.js';
 import { appPath, FleetRows, missingKey, stateKey } from '../instance/fleet-rows.js';
 import { encodeMissing } from '../instance/missing-report.js';
+import { ProcessHistory } from '../processes/process-history.js';
 import { JobReader } from '../scheduled-jobs/job-reader.js';
 import { type AppFleet, AppFleets } from './app-fleet.js';
 import { type Departure, departures$ } from './departures.js';
@@ -39,6 +40,7 @@ export class FleetJournal implements OnModuleInit {
     private readonly client: StoreClient,
     private readonly writer: StoreWriter,
     private readonly rows: LiveRows,
+    private readonly history: ProcessHistory,
     private readonly recorded: FleetRows,
     private readonly events: FleetEvents,
     private readonly schedules: JobReader,
@@ -60,7 +62,8 @@ export class FleetJournal implements OnModuleInit {
   private changedApps$(): Observable<readonly AppId[]> {
     const fleets = (this.fleets = new AppFleets());
     const apps$ = merge(
-      this.rows.views$('instances').pipe(map((view) => fleets.updateReports(view, this.clock.wall()))),
+      this.history.transitions$.pipe(map((each) => fleets.updateStarts(each, this.clock.wall()))),
+      this.history.views$.pipe(map((view) => fleets.updateReports(view))),
       this.recorded.views$.pipe(map((view) => fleets.updateRecorded(view))),
       departures$(this.client, () => this.clock.wall()).pipe(
         map((all) => all.map((each) => fleets.addDeparture(each))),

@@ -11,7 +11,6 @@ import { StoreWriter, type Write } from '../../platform/store/store-writer.js';
 import { appPath, fleetRoot, observedFailureKey } from '../instance/fleet-rows.js';
 import { Instances } from '../instance/instances.js';
 import { failedNames } from '../instance/troubles.js';
-import { RecentEnds } from '../verdict/recent-ends.js';
 
 /**
  * Audits the first failure of each current release, which also sends it to webhooks. The entry names no instance,
@@ -26,20 +25,13 @@ export class ReleaseFailures implements OnModuleInit {
     private readonly writer: StoreWriter,
     private readonly rows: LiveRows,
     private readonly instances: Instances,
-    private readonly ends: RecentEnds,
     private readonly jobs: Jobs,
   ) {}
 
   onModuleInit(): void {
     this.jobs.add<NamespaceId>({
       name: 'release-failures',
-      trigger: () =>
-        this.rows.views$('instances').pipe(
-          map((view, at) => {
-            this.ends.take(view, at === 0);
-            return suspects(view, at === 0);
-          }),
-        ),
+      trigger: () => this.rows.views$('instances').pipe(map((view, at) => suspects(view, at === 0))),
       keyOf: markKey,
       run: (id) => this.check(id),
     });

@@ -61,12 +61,14 @@ export type LiveRow =
   | { readonly key: KeyOf<'tombstone'>; readonly row: TombstoneRow }
   | { readonly key: KeyOf<'trial'>; readonly row: TrialRow };
 
+export const instanceRoot = '/conclave/instances/';
+
 /** The prefixes of the rows that are kept in memory. Releases and the audit are read on request. */
 const prefixes = {
   config: '/conclave/config/',
   drafts: centerPrefixes.drafts,
   catalogue: '/conclave/meta/',
-  instances: '/conclave/instances/',
+  instances: instanceRoot,
   trials: centerPrefixes.trials,
 } as const;
 

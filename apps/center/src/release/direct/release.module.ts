@@ -5,10 +5,10 @@ import { InstanceModule } from '../../fleet/instance/instance.module.js';
 import { ChangesModule } from '../../pipeline/changes/changes.module.js';
 import { KeysModule } from '../../pipeline/keys/keys.module.js';
 import { StoreModule } from '../../platform/store/store.module.js';
+import { EvidenceModule } from '../evidence/evidence.module.js';
+import { Baselines } from '../verdict/baselines.js';
 import { PipelineModule } from './pipeline.module.js';
 import { ReleasePolicies } from './release-policies.js';
-import { RolloutModule } from '../rollout/rollout.module.js';
-import { Baselines } from '../verdict/baselines.js';
 import { ReleaseController } from './release.controller.js';
 import { ReleaseService } from './release.service.js';
 import { ReleasedDocuments } from './released-documents.js';
@@ -23,7 +23,7 @@ import { RollbackService } from './rollback.service.js';
     InstanceModule,
     KeysModule,
     PipelineModule,
-    RolloutModule,
+    EvidenceModule,
   ],
   controllers: [ReleaseController],
   providers: [Baselines, ReleasedDocuments, ReleasePolicies, ReleaseService, RollbackService],

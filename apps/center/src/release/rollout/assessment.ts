@@ -1,14 +1,16 @@
 import { type RolloutReasonCode } from '@conclave/center-api';
 import { isFailing } from '@conclave/config-model';
-import { nameOf, processOf, stateOf } from './cohort.js';
-import { type Reader } from './readers.js';
+import { nameOf, processOf } from '../../fleet/processes/identity.js';
+import { timeouts } from '../../fleet/processes/timeouts.js';
 import { type StoredFinding } from '../../fleet/verdict/stored-requests.js';
-import { type Outstanding } from './requests/request-watch.js';
+import { type Outstanding } from '../evidence/request-watch.js';
+import { membersOf, outsideOf, stateOf } from './cohort.js';
+import { type Reader } from './readers.js';
 import { type Canary, type StoredReason } from './rollout-row.js';
 import { type Tasks } from './tasks.js';
 
-/** How long a canary may be absent, and how long a rollout waits before it assesses its cohort again. */
-export const patienceMs = 30_000;
+/** How long a rollout is held before it assesses its cohort again. */
+export const holdMs = 30_000;
 const detailMax = 500;
 
 /** What a driver has seen since its last decision. */
@@ -17,12 +19,12 @@ export interface Observation {
   /** False when the reports may be out of date, because the store or the driver was not responding. */
   readonly isLive: boolean;
   readonly readers: readonly Reader[];
-  /** The processes that have reported `stopping`, or that run without the namespaces. Their reports may be gone already. */
-  readonly stopped: Pick<ReadonlySet<string>, 'has'>;
-  /** The processes that have reported their death, also after a stop. */
-  readonly crashed: Pick<ReadonlySet<string>, 'has'>;
-  /** The processes of the rollout's apps that have died lately. Their supervisors may restart them. */
-  readonly recentDeaths: () => readonly Reader[];
+  /** True for a process that has reported a clean stop, or runs without the namespaces. Its report may be gone already. */
+  readonly hasStopped: (process: string) => boolean;
+  /** True for a process that has reported its crash, also after a stop. */
+  readonly hasCrashed: (process: string) => boolean;
+  /** The processes of the rollout's apps that have crashed lately. Their supervisors may restart them. */
+  readonly recentCrashes: () => readonly Reader[];
   readonly tasks: Tasks;
   /** The time, and the start of the current step, in milliseconds since the Unix epoch. */
   readonly now: number;
@@ -78,7 +80,7 @@ export interface Assessment {
 
 /** Classifies each canary, and measures the same failures outside the cohort. */
 export function assess(cohort: readonly Canary[], before: FleetMemory, observation: Observation): Assessment {
-  const { readers, stopped, elapsedMs } = observation;
+  const { readers, hasStopped, elapsedMs } = observation;
   const byName = new Map(readers.map((reader) => [nameOf(reader), reader]));
   const absentMs = new Map<string, number>();
   const canaries = cohort.map((canary): AssessedCanary => {
@@ -86,7 +88,7 @@ export function assess(cohort: readonly Canary[], before: FleetMemory, observati
     const reader = byName.get(name);
     const state = stateOf(canary, reader);
     if (state === 'rejected') return { canary, state, detail: reader?.error, sources: reader?.errorSources };
-    if (state === 'stopping' || stopped.has(processOf(canary))) return { canary, state: 'left' };
+    if (state === 'stopping' || hasStopped(processOf(canary))) return { canary, state: 'left' };
     if (state !== 'absent')
       return {
         canary,
@@ -98,7 +100,7 @@ export function assess(cohort: readonly Canary[], before: FleetMemory, observati
     if ((reader?.startedAt ?? 0) > (canary.startedAt ?? 0)) return { canary, state: 'restarted' };
     const ms = (before.absentMs.get(name) ?? -elapsedMs) + elapsedMs;
     absentMs.set(name, ms);
-    return { canary, state: ms >= patienceMs ? 'absent' : 'missing' };
+    return { canary, state: ms >= timeouts.canaryAbsenceMs ? 'absent' : 'missing' };
   });
   const { outside, ...memory } = assessOutside(cohort, before, observation);
   return { canaries, outside, fleet: { absentMs, ...memory } };
@@ -107,20 +109,17 @@ export function assess(cohort: readonly Canary[], before: FleetMemory, observati
 function assessOutside(
   cohort: readonly Canary[],
   before: FleetMemory,
-  { readers, stopped, elapsedMs }: Observation,
+  { readers, hasStopped, elapsedMs }: Observation,
 ): Pick<Assessment, 'outside'> & Omit<FleetMemory, 'absentMs'> {
-  const selected = new Set(cohort.map(nameOf));
   const running = new Set(readers.map(processOf));
-  const others = readers.filter(
-    (reader) => reader.isNewSdk && reader.isOwnApp && !selected.has(nameOf(reader)),
-  );
+  const others = outsideOf(cohort, readers).filter(({ isNewSdk, isOwnApp }) => isNewSdk && isOwnApp);
   const failing = others.filter(({ health }) => isFailing(health)).map(processOf);
-  const isCohortFailing = readers.some((reader) => selected.has(nameOf(reader)) && isFailing(reader.health));
+  const isCohortFailing = membersOf(cohort, readers).some(({ health }) => isFailing(health));
   const known = before.alreadyFailing ?? new Set(isCohortFailing ? [] : failing);
   const alreadyFailing = new Set(failing.filter((process) => known.has(process)));
-  const crashes = [...before.outsiders].filter((process) => !running.has(process) && !stopped.has(process));
+  const crashes = [...before.outsiders].filter((process) => !running.has(process) && !hasStopped(process));
   const crashAgesMs = [...before.crashAgesMs.map((ms) => ms + elapsedMs), ...crashes.map(() => 0)].filter(
-    (ms) => ms < 2 * patienceMs,
+    (ms) => ms < 2 * holdMs,
   );
   return {
     outside: {
@@ -133,12 +132,42 @@ function assessOutside(
   };
 }
 
+/** True when it has crashed or was killed, as far as a driver can know. */
+export function isLost({ state }: AssessedCanary): boolean {
+  return state === 'restarted' || state === 'absent';
+}
+
+export function isGone(assessed: AssessedCanary): boolean {
+  return assessed.state === 'left' || isLost(assessed);
+}
+
+interface Failure {
+  readonly reason: StoredReason;
+  /** True when it is at least half as frequent outside the cohort as in it. */
+  readonly isFleetWide: boolean;
+}
+
+/** The first failure of each kind in the cohort. */
+export function failuresOf({ canaries, outside }: Omit<Assessment, 'fleet'>): readonly Failure[] {
+  const unhealthy = canaries.filter(({ state }) => state === 'unhealthy');
+  const kinds = [
+    // Only a canary has handled the change. A job also fails when something that the whole fleet uses is down.
+    { found: unhealthy.filter(({ failure }) => failure === 'handler' || failure === 'resource'), others: 0 },
+    { found: unhealthy, others: outside.failing },
+    { found: canaries.filter((each) => isLost(each) && each.canary.isTrusted), others: outside.crashed },
+  ];
+  return kinds.flatMap(({ found, others }) => {
+    const [first] = found;
+    if (first === undefined) return [];
+    const { state, failure } = first;
+    const code =
+      state === 'restarted' || state === 'absent' ? state : failure ? 'handler-failed' : 'unhealthy';
+    return { reason: reasonOf(code, first), isFleetWide: others >= found.length / canaries.length / 2 };
+  });
+}
+
 export function reasonOf(code: RolloutReasonCode, { canary, detail, sources }: AssessedCanary): StoredReason {
   const { app, instance } = canary;
-  return {
-    code,
-    app,
-    instance,
-    ...(detail === undefined ? {} : { detail: detail.slice(0, detailMax), sources }),
-  };
+  const message = detail === undefined ? {} : { detail: detail.slice(0, detailMax), sources };
+  return { code, app, instance, ...message };
 }

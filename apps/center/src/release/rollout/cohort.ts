@@ -1,5 +1,6 @@
 import { type RolloutCanary, stepSize } from '@conclave/center-api';
 import { isFailing } from '@conclave/config-model';
+import { buildOf, type Identity, nameOf } from '../../fleet/processes/identity.js';
 import { type Reader } from './readers.js';
 import { type Canary, type RolloutProgress } from './rollout-row.js';
 
@@ -7,19 +8,15 @@ import { type Canary, type RolloutProgress } from './rollout-row.js';
 const restartKindsMax = 100;
 
 type Kind = Pick<Reader, 'app' | 'build' | 'isPreload'>;
-type Named = Pick<Canary, 'app' | 'instance'>;
 
-export function nameOf({ app, instance }: Named): string {
-  return JSON.stringify([app, instance]);
+export function membersOf(cohort: readonly Canary[], readers: readonly Reader[]): Reader[] {
+  const selected = new Set(cohort.map(nameOf));
+  return readers.filter((reader) => selected.has(nameOf(reader)));
 }
 
-/** Identifies one run of an instance. */
-export function processOf(instance: Pick<Canary, 'app' | 'instance' | 'startedAt'>): string {
-  return `${nameOf(instance)}${instance.startedAt}`;
-}
-
-export function buildOf({ app, build }: Pick<Reader, 'app' | 'build'>): string {
-  return JSON.stringify([app, build?.slice(0, 200)]);
+export function outsideOf<Each extends Identity>(group: readonly Identity[], all: readonly Each[]): Each[] {
+  const names = new Set(group.map(nameOf));
+  return all.filter((each) => !names.has(nameOf(each)));
 }
 
 function isAvailable({ isStopping, content }: Reader): boolean {
@@ -86,8 +83,7 @@ function byPreference(a: Reader, b: Reader): number {
 
 /** The number of canaries that a cohort lacks for a step. */
 export function vacancies(step: string, cohort: readonly Canary[], readers: readonly Reader[]): number {
-  const selected = new Set(cohort.map(nameOf));
-  const eligible = readers.filter((reader) => !selected.has(nameOf(reader)) && isEligible(reader));
+  const eligible = outsideOf(cohort, readers).filter(isEligible);
   return Math.max(0, stepSize(step, cohort.length + eligible.length) - cohort.length);
 }
 
@@ -110,8 +106,7 @@ export function additions(
   readers: readonly Reader[],
   { startedAfter = -Infinity, withLeaders = false, isDeferred = () => false }: Selection = {},
 ): readonly Canary[] {
-  const selected = new Set(cohort.map(nameOf));
-  const others = readers.filter((reader) => !selected.has(nameOf(reader)));
+  const others = outsideOf(cohort, readers);
   const upApps = new Set(
     readers.filter((each) => isEligible(each) && !each.isStarting).map(({ app }) => app),
   );
@@ -125,7 +120,7 @@ export function additions(
   const leaders = eligible.filter(comesFirst);
   const missing = vacancies(step, cohort, readers) - leaders.length;
   const rest = missing > 0 ? eligible.filter((each) => !comesFirst(each)).sort(byPreference) : [];
-  const testing = [...readers.filter((reader) => selected.has(nameOf(reader))), ...leaders];
+  const testing = [...membersOf(cohort, readers), ...leaders];
   const chosen = [...leaders, ...untestedBuildsFirst(rest, testing).slice(0, missing)];
   // A gray rule matches ids regardless of the app, so every instance with a listed id must be observed.
   const ids = new Set([...cohort, ...chosen].map(({ instance }) => instance));
@@ -159,8 +154,8 @@ export function candidatesToProbe(
   readers: readonly Reader[],
   withLeaders = false,
 ): readonly Reader[] {
-  const names = new Set(additions(step, cohort, readers, { withLeaders }).map(nameOf));
-  return readers.filter((reader) => reader.takesProbes && names.has(nameOf(reader)));
+  const added = additions(step, cohort, readers, { withLeaders });
+  return membersOf(added, readers).filter(({ takesProbes }) => takesProbes);
 }
 
 /** @param reader the last report under the canary's name. */

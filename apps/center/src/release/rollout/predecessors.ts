@@ -1,4 +1,4 @@
-import { nameOf, processOf } from './cohort.js';
+import { nameOf, processOf } from '../../fleet/processes/identity.js';
 import { type Reader } from './readers.js';
 import { type Canary } from './rollout-row.js';
 
@@ -20,7 +20,6 @@ export function withSuccessors(
   before: Selections,
   readers: readonly Reader[],
 ): { readonly cohort: readonly Canary[]; readonly selections: Selections } {
-  if (before.size === 0) return { cohort, selections: before };
   const byName = new Map(readers.map((reader) => [nameOf(reader), reader]));
   const selections = new Map<string, number>();
   const next = cohort.map((canary) => {

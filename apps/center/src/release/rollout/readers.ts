@@ -3,10 +3,7 @@ import {
   formatRef,
   type InstanceHealth,
   matches,
-  loadingCapability,
-  type PassedChecks,
   preloadCapability,
-  probeCapability,
   requestsCapability,
   restartCapability,
   rolloutRulePrefix,
@@ -21,26 +18,19 @@ import {
   reportedDocuments,
 } from '../../fleet/instance/reported-releases.js';
 import { type Report } from '../../fleet/instance/taken-releases.js';
+import { type Process } from '../../fleet/processes/lifecycle.js';
+import { type Counted, countedOf } from '../evidence/sampling.js';
 import { type RolloutDocument, type RolloutRow } from './rollout-row.js';
 
 const failuresOfContent = ['handler', 'resource', 'job'] as const;
 
 /** An instance that reads one of a rollout's namespaces, as its last report describes it. */
-export interface Reader {
-  readonly app: string;
-  readonly instance: string;
-  /** The id that it shares with another client. A gray rule with that id selects it too. */
-  readonly sharedId?: string | undefined;
-  readonly startedAt: number | undefined;
-  readonly build?: string | undefined;
+export interface Reader extends Counted {
   /** True when it has no client besides the preload's, like the primary of a cluster. */
   readonly isPreload?: boolean;
   readonly isOwnApp: boolean;
   /** True when its SDK reports `stopping`. */
   readonly isNewSdk: boolean;
-  readonly takesProbes: boolean;
-  /** True while a thread renews its lease, even if the application is frozen. */
-  readonly isLoading: boolean;
   readonly countsRequests?: boolean;
   /** False under an alias, because an instance looks up only its id. */
   readonly readsShards: boolean;
@@ -53,8 +43,6 @@ export interface Reader {
   /** True when it leads an election. */
   readonly isLeader?: boolean;
   readonly jobs?: readonly CanaryJob[] | undefined;
-  /** What has succeeded with the content. */
-  readonly checks?: PassedChecks | undefined;
   /** What has failed with the content. */
   readonly failure?: (typeof failuresOfContent)[number] | undefined;
   /** The number of the rollout's namespaces that it reads. */
@@ -106,15 +94,16 @@ export class Readers {
     return this.read({ ...report, shared: [...this.documents.keys()] });
   }
 
-  /** Interprets the last reports of dead processes as if they were running. Other apps' access is not checked, so they are left out. */
-  ofDead(reports: readonly Report[]): readonly Reader[] {
-    return reports
-      .flatMap(({ id, row }) => this.ofCanary({ id, row: { ...row, crashed: undefined } }) ?? [])
+  /** Interprets the last reports of crashed processes as if they were running. Other apps' access is not checked, so they are left out. */
+  ofCrashed(processes: readonly Process[]): readonly Reader[] {
+    return processes
+      .flatMap(({ last: { id, row } }) => this.ofCanary({ id, row: { ...row, crashed: undefined } }) ?? [])
       .filter(({ isOwnApp }) => isOwnApp);
   }
 
   /** Undefined for an instance that cannot be a canary: its app may not read the content, or is known to reject it. */
-  private read({ id: { app, instance }, row, shared }: ReaderReport): Reader | undefined {
+  private read({ id, row, shared }: ReaderReport): Reader | undefined {
+    const { app, instance } = id;
     const { plan, documents, overrides } = this.subject;
     const isOwnApp = documents.some((document) => document.app === app);
     if (!isOwnApp && overrides?.preflight?.acknowledge?.includes(app) === true) return undefined;
@@ -130,15 +119,9 @@ export class Readers {
     const { labels } = plan;
     const rejected = uses.find((use) => use.content === 'rejected');
     return {
-      app,
-      instance,
-      sharedId: row.sharedId?.instanceId,
-      startedAt: row.startedAt,
-      build: row.build,
+      ...countedOf({ id, row }),
       isPreload: row.capabilities?.includes(preloadCapability) === true,
       isOwnApp,
-      takesProbes: row.capabilities?.includes(probeCapability) === true,
-      isLoading: row.capabilities?.includes(loadingCapability) === true,
       countsRequests: row.capabilities?.includes(requestsCapability) === true,
       readsShards:
         row.capabilities?.includes(shardsCapability) === true &&

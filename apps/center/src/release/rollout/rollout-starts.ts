@@ -32,13 +32,12 @@ import { type StoredNamespace } from '../../platform/namespace/stored-namespace.
 import { CenterRandom } from '../../platform/runtime/random.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
-import { ableToTest, additions, candidatesToProbe, withRestartNeeded } from './cohort.js';
-import { unaffectedBuilds } from './unaffected-builds.js';
+import { EvidenceSources } from '../evidence/evidence-sources.js';
+import { withBaselines } from './canary-work.js';
 import { CohortWrites } from './cohort-writes.js';
-import { FinishedProcesses } from './finished-processes.js';
+import { ableToTest, additions, candidatesToProbe, withRestartNeeded } from './cohort.js';
 import { fitsTransaction, rowsOf, transactionBytesMax } from './gray-rows.js';
 import { type Reader, Readers } from './readers.js';
-import { RequestProbes } from './requests/request-probes.js';
 import { auditOfRollout } from './rollout-audit.js';
 import {
   frozenPrefix,
@@ -47,8 +46,9 @@ import {
   type RolloutProgress,
   type RolloutRow,
 } from './rollout-row.js';
-import { SignsOfLife } from './signs-of-life.js';
+import { tasksOf } from './task-history.js';
 import { serversFirst } from './tasks.js';
+import { unaffectedBuilds } from './unaffected-builds.js';
 
 const pathsMax = 50;
 
@@ -77,10 +77,8 @@ export class RolloutStarts {
     private readonly clock: CenterClock,
     private readonly random: CenterRandom,
     private readonly cohorts: CohortWrites,
-    private readonly signs: SignsOfLife,
     private readonly use: DeclaredUse,
-    private readonly probes: RequestProbes,
-    private readonly finished: FinishedProcesses,
+    private readonly sources: EvidenceSources,
   ) {}
 
   /** @throws CenterError `conflict` (rejects) when one of the namespaces is in a rollout. */
@@ -166,15 +164,16 @@ export class RolloutStarts {
   /** A crashed process would abort the rollout, so its report has to expire before the selection. */
   private async withFirstCohort(row: RolloutRow, readers: Readers): Promise<RolloutProgress> {
     const { env, documents, plan, progress } = row;
+    const { history, signs } = this.sources;
     const current = async (): Promise<readonly Reader[]> => {
       const able = ableToTest(readers.of(await this.instances.readers(env, documents)), progress);
-      return serversFirst(able, this.finished.tasksOf(row, readers), progress, this.clock.wall());
+      return serversFirst(able, tasksOf(history, row, readers), progress, this.clock.wall());
     };
     const [step, withLeaders] = [plan.steps[0]!, plan.steps.length === 1];
-    await this.signs.outwaitCrashed(env, candidatesToProbe(step, [], await current(), withLeaders));
+    await signs.outwaitCrashed(env, candidatesToProbe(step, [], await current(), withLeaders));
     const alive = await current();
     const cohort = additions(step, [], alive, { withLeaders });
-    return this.probes.withPasts(env, [], { ...progress, cohort }, alive);
+    return withBaselines(this.sources, row, { ...progress, cohort }, alive);
   }
 
   private async headsOf(documents: readonly DocumentToRelease[]): Promise<readonly DocumentHead[]> {

@@ -4,10 +4,14 @@ import {
   type RolloutCanary,
   type RolloutPreview,
   type RolloutReason,
+  type RolloutRequests,
 } from '@conclave/center-api';
 import { shownMessage, viewFilter } from '../../fleet/instance/report-messages.js';
+import { nameOf } from '../../fleet/processes/identity.js';
 import { type Principal } from '../../platform/access/principal.js';
-import { additions, isEligible, nameOf, stateOf } from './cohort.js';
+import { appView, findingView } from '../evidence/requests-view.js';
+import { effectOf } from './canary-work.js';
+import { additions, isEligible, stateOf } from './cohort.js';
 import { type Reader } from './readers.js';
 import { type Canary, type RolloutRow, type StoredReason } from './rollout-row.js';
 import { untestedJobs } from './untested-jobs.js';
@@ -56,6 +60,19 @@ export function rolloutView(
     ...(jobs.length > 0 && { jobs }),
     ...(row.expectErrors !== undefined && { expectErrors: row.expectErrors }),
     canaries: named(principal, env, [...canaries.filter(({ state }) => state !== 'healthy'), ...healthy]),
+  };
+}
+
+export function requestsView(principal: Principal, row: RolloutRow): RolloutRequests | undefined {
+  const { apps, findings = [] } = row.progress.requests ?? {};
+  if (apps === undefined) return undefined;
+  const isViewed = (app: string): boolean => principal.may('viewer', { env: row.env, app });
+  return {
+    apps: apps.filter(({ app }) => isViewed(app)).map(appView),
+    findings: findings.map((finding) => ({
+      ...findingView(finding, isViewed),
+      effect: effectOf(row, finding),
+    })),
   };
 }
 

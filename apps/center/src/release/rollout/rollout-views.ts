@@ -9,9 +9,8 @@ import { currentVersion, readNamespace } from '../../platform/namespace/stored-n
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { FrozenDrafts } from './frozen-drafts.js';
 import { Readers } from './readers.js';
-import { requestsView } from './requests/requests-view.js';
 import { type RolloutRow } from './rollout-row.js';
-import { rolloutView } from './rollout-view.js';
+import { requestsView, rolloutView } from './rollout-view.js';
 
 type ShownDocument = Rollout['documents'][number];
 

@@ -3,14 +3,12 @@ import { DeclaredModule } from '../../fleet/declared/declared.module.js';
 import { InstanceModule } from '../../fleet/instance/instance.module.js';
 import { ChangesModule } from '../../pipeline/changes/changes.module.js';
 import { KeysModule } from '../../pipeline/keys/keys.module.js';
-import { PreflightModule } from '../../pipeline/preflight/preflight.module.js';
 import { StoreModule } from '../../platform/store/store.module.js';
 import { PipelineModule } from '../direct/pipeline.module.js';
+import { EvidenceModule } from '../evidence/evidence.module.js';
 import { CohortWrites } from './cohort-writes.js';
 import { DraftRestorer } from './draft-restorer.js';
-import { FinishedProcesses } from './finished-processes.js';
 import { FrozenDrafts } from './frozen-drafts.js';
-import { RequestProbes } from './requests/request-probes.js';
 import { RolloutDriver } from './rollout-driver.js';
 import { RolloutEndings } from './rollout-endings.js';
 import { RolloutRows } from './rollout-rows.js';
@@ -19,11 +17,10 @@ import { RolloutSteps } from './rollout-steps.js';
 import { RolloutViews } from './rollout-views.js';
 import { RolloutController } from './rollout.controller.js';
 import { RolloutService } from './rollout.service.js';
-import { SignsOfLife } from './signs-of-life.js';
 
 @Module({
   imports: [
-    PreflightModule,
+    EvidenceModule,
     ChangesModule,
     DeclaredModule,
     InstanceModule,
@@ -35,9 +32,7 @@ import { SignsOfLife } from './signs-of-life.js';
   providers: [
     CohortWrites,
     DraftRestorer,
-    FinishedProcesses,
     FrozenDrafts,
-    RequestProbes,
     RolloutDriver,
     RolloutEndings,
     RolloutRows,
@@ -45,8 +40,7 @@ import { SignsOfLife } from './signs-of-life.js';
     RolloutStarts,
     RolloutSteps,
     RolloutViews,
-    SignsOfLife,
   ],
-  exports: [RequestProbes, RolloutRows, RolloutService, RolloutViews, SignsOfLife],
+  exports: [RolloutRows, RolloutService, RolloutViews],
 })
 export class RolloutModule {}

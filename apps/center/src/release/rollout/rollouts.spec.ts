@@ -7,10 +7,10 @@ import { StoreClient } from '../../platform/runtime/runtime.js';
 import { interceptWrites } from '../../testing/intercepted-writes.js';
 import { ann, billing, limits, RolloutWorld } from '../../testing/rollout-world.js';
 import { userWith } from '../../testing/test-center.js';
+import { SignsOfLife } from '../evidence/signs-of-life.js';
 import { RolloutEndings } from './rollout-endings.js';
 import { decodeRollout, encodeRollout, endedKey } from './rollout-row.js';
 import { RolloutRows } from './rollout-rows.js';
-import { SignsOfLife } from './signs-of-life.js';
 
 const staged = { steps: ['1', '50%', '100%'], bakeMs: 20_000 };
 const gray = { steps: ['1'], bakeMs: 20_000, manual: true };

@@ -4,7 +4,7 @@ import { currentKey, formatRef, type GrayRow, parseRef } from '@conclave/config-
 import { distinctRefs, includesRef } from '../../platform/namespace/dependents.js';
 import { type LinkGraph } from '../../platform/namespace/link-graph.js';
 import { type LiveRow } from '../../platform/store/live-rows.js';
-import { nameOf } from './cohort.js';
+import { membersOf } from './cohort.js';
 import { idsOf } from './gray-rows.js';
 import { type Reader } from './readers.js';
 import { type RolloutRow } from './rollout-row.js';
@@ -25,11 +25,8 @@ export function surroundingsOf(
   { entries }: StateView<LiveRow>,
 ): Surroundings {
   const { env, documents, progress } = row;
-  const selected = new Set(progress.cohort.map(nameOf));
   const ids = new Set(idsOf(progress.cohort));
-  const requested = new Set(
-    readers.flatMap((reader) => (selected.has(nameOf(reader)) ? reader.requested : [])),
-  );
+  const requested = new Set(membersOf(progress.cohort, readers).flatMap((reader) => reader.requested));
   const direct = [...documents, ...[...requested].map(parseRef)];
   const refs = distinctRefs([...direct, ...direct.flatMap((ref) => graph.basesOf(ref))]);
   const others = refs.filter((ref) => !includesRef(documents, ref));

@@ -1,7 +1,8 @@
 // Distinguishes a task from a server that the change has ended with exit code 0. A process counts as a task only while
 // it is about as young as others of its build that have finished without the change.
 import { isFailing } from '@conclave/config-model';
-import { buildOf, isEligible } from './cohort.js';
+import { buildOf } from '../../fleet/processes/identity.js';
+import { isEligible } from './cohort.js';
 import { type Reader } from './readers.js';
 import { type RolloutProgress, type UnexplainedExits } from './rollout-row.js';
 

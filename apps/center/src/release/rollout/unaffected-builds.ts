@@ -1,6 +1,6 @@
 import { type UseTest } from '../../fleet/declared/declared-use.js';
 import { type Report } from '../../fleet/instance/taken-releases.js';
-import { buildOf } from './cohort.js';
+import { buildOf, identityOf } from '../../fleet/processes/identity.js';
 
 /** Bounds the rollout's row. */
 const buildsMax = 100;
@@ -25,7 +25,7 @@ export function unaffectedBuilds(
     );
   const affected = new Map<string, boolean>();
   for (const report of reports) {
-    const build = buildOf({ app: report.id.app, build: report.row.build });
+    const build = buildOf(identityOf(report));
     affected.set(build, affected.get(build) === true || isAffected(report));
   }
   const unaffected = [...affected].flatMap(([build, isIt]) => (isIt ? [] : build));

@@ -1,6 +1,6 @@
 import { type RolloutJob } from '@conclave/center-api';
 import { type CanaryJob } from '@conclave/config-model';
-import { nameOf } from './cohort.js';
+import { membersOf } from './cohort.js';
 import { type Reader } from './readers.js';
 import { type Canary } from './rollout-row.js';
 
@@ -10,8 +10,7 @@ const precedence: readonly CanaryJob['state'][] = ['not-run', 'succeeded', 'fail
 
 /** The jobs that have failed on a canary, and then those that have run on none. The rollout's own apps come first. */
 export function untestedJobs(cohort: readonly Canary[], readers: readonly Reader[]): readonly RolloutJob[] {
-  const selected = new Set(cohort.map(nameOf));
-  const canaries = readers.filter((reader) => selected.has(nameOf(reader)));
+  const canaries = membersOf(cohort, readers);
   const merged = new Map<string, CanaryJob & { readonly app: string }>();
   for (const { app, jobs = [] } of canaries.sort((a, b) => Number(b.isOwnApp) - Number(a.isOwnApp))) {
     for (const job of jobs) {

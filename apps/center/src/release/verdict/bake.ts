@@ -1,12 +1,27 @@
-import { defaultVerdictBakeMs } from '@conclave/center-api';
-import { type StoredBake, type VerdictRow } from '../../fleet/verdict/verdict-row.js';
-import { isToleratedDeath } from './findings.js';
+import { defaultVerdictBakeMs, defaultVerdictTimeoutMs, hasPassed } from '@conclave/center-api';
+import { type Deadline, type StoredBake, type VerdictRow } from '../../fleet/verdict/verdict-row.js';
+import { isToleratedCrash } from './findings.js';
 import { type Finding } from './process-result.js';
 
 /** A wrong value often crashes a process just after its handler has returned, at the first message or request. */
 export const shortHoldMs = 3_000;
 /** How long after its end a bake waits for an instance that has become pending again, or for counts. */
 const graceMs = 60_000;
+/** An instance that claims to be starting must not hold a pipeline for ever. */
+const restartMaxMs = 10 * 60_000;
+
+/** The default deadline begins again while instances start, because they restart in turns. */
+export function nextDeadline(row: VerdictRow, findings: readonly Finding[]): Deadline {
+  const { policy, deadline, observedMs } = row;
+  const passed = Math.max(deadline.passed, findings.filter(hasPassed).length);
+  const advancedAtMs = passed > deadline.passed ? observedMs : deadline.advancedAtMs;
+  const isStarting = findings.some(
+    ({ state, cause }) => state === 'pending' && (cause === 'restart' || cause === 'start'),
+  );
+  const isExtended = policy.timeoutMs === undefined && isStarting && observedMs < advancedAtMs + restartMaxMs;
+  const endsAtMs = isExtended ? observedMs + defaultVerdictTimeoutMs : deadline.endsAtMs;
+  return { passed, advancedAtMs, endsAtMs };
+}
 
 /** @param isApplied true when enough instances have applied the release. The bake then runs, whatever they do later. */
 export function nextBake(
@@ -17,10 +32,10 @@ export function nextBake(
   const { bake, observedMs } = row;
   if (bake === undefined)
     return isApplied ? { ms: lengthOf(row, findings), beganAtMs: observedMs } : undefined;
-  // The first death restarts it, so that there is time for a second one.
-  const death = findings.find((each) => isToleratedDeath(each) && each.before === 'sound');
-  if (death === undefined || bake.isRestarted === true) return bake;
-  return { ms: bake.ms, beganAtMs: Math.max(bake.beganAtMs, observedMs - death.ageMs!), isRestarted: true };
+  // The first crash restarts it, so that there is time for a second one.
+  const crash = findings.find((each) => isToleratedCrash(each) && each.before === 'healthy');
+  if (crash === undefined || bake.isRestarted === true) return bake;
+  return { ms: bake.ms, beganAtMs: Math.max(bake.beganAtMs, observedMs - crash.ageMs!), isRestarted: true };
 }
 
 function lengthOf({ policy, documents, taskBuilds = [] }: VerdictRow, findings: readonly Finding[]): number {

@@ -4,14 +4,12 @@ import { Injectable } from '@nestjs/common';
 import { reportedDocuments } from '../../fleet/instance/reported-releases.js';
 import { type Report } from '../../fleet/instance/taken-releases.js';
 import { failedNames } from '../../fleet/instance/troubles.js';
-import { type End, RecentEnds } from '../../fleet/verdict/recent-ends.js';
+import { buildOf, identityOf, nameOf } from '../../fleet/processes/identity.js';
+import { type Process } from '../../fleet/processes/lifecycle.js';
 import { type EarlierDeath, type StoredDocument, type VerdictRow } from '../../fleet/verdict/verdict-row.js';
-import { CenterClock } from '../../platform/runtime/runtime.js';
-import { buildOf, nameOf } from '../rollout/cohort.js';
-import { RequestProbes } from '../rollout/requests/request-probes.js';
-import { acrossBuilds } from '../rollout/requests/sampling.js';
-import { taskPasts } from '../rollout/requests/task-pasts.js';
-import { countedOf } from './process-log.js';
+import { EvidenceSources } from '../evidence/evidence-sources.js';
+import { acrossBuilds, countedOf } from '../evidence/sampling.js';
+import { taskPasts } from '../evidence/task-pasts.js';
 
 const endsMax = 100;
 
@@ -20,17 +18,14 @@ export type Baseline = Pick<VerdictRow, 'requests' | 'earlierDeaths' | 'taskBuil
 /** Finds out how the readers are doing just before a release, which may restart or crash them. */
 @Injectable()
 export class Baselines {
-  constructor(
-    private readonly probes: RequestProbes,
-    private readonly ends: RecentEnds,
-    private readonly clock: CenterClock,
-  ) {}
+  constructor(private readonly sources: EvidenceSources) {}
 
   async take(
     env: string,
     documents: readonly StoredDocument[],
     readers: readonly Report[],
   ): Promise<Baseline> {
+    const { probes, history, clock } = this.sources;
     const isOwn = ({ id }: Report): boolean => documents.some(({ app }) => app === id.app);
     const counting = [...new Map(readers.map((report) => [nameOf(report.id), report])).values()]
       .filter(({ row }) => row.capabilities?.includes(requestsCapability) === true)
@@ -38,20 +33,22 @@ export class Baselines {
       // The oldest processes have the longest past, and are no short tasks.
       .sort((a, b) => Number(isOwn(b)) - Number(isOwn(a)) || (a.row.startedAt ?? 0) - (b.row.startedAt ?? 0));
     const sampled = acrossBuilds(counting.map(countedOf));
-    const pasts = await this.probes.pasts(env, sampled);
+    const pasts = await probes.pasts(env, sampled);
     const responded = new Set(pasts.map(nameOf));
-    const now = this.clock.wall();
-    const hadPrevious = (end: End): boolean => ranPrevious(end, documents);
-    const deaths = this.ends.deathsIn(env).filter(hadPrevious);
-    const tasks = this.ends.tasksIn(env).filter((end) => isOwn(end) && hadPrevious(end));
+    const now = clock.wall();
+    const hadPrevious = ({ last }: Process): boolean => ranPrevious(last, documents);
+    const crashes = history.crashesIn(env).filter(hadPrevious);
+    const tasks = history.tasksIn(env).filter((end) => isOwn(end.last) && hadPrevious(end));
     return {
       requests: { pasts: [...pasts, ...taskPasts(tasks)] },
-      earlierDeaths: deaths
-        .sort((a, b) => Number(isOwn(b)) - Number(isOwn(a)) || b.at - a.at)
+      earlierDeaths: crashes
+        .sort((a, b) => Number(isOwn(b.last)) - Number(isOwn(a.last)) || b.since - a.since)
         .slice(0, endsMax)
-        .map((death) => earlierDeathOf(death, now)),
+        .map((crash) => earlierDeathOf(crash, now)),
       taskBuilds: buildsOf(
-        tasks.filter(({ at, row }) => now - at < defaultVerdictBakeMs && failedNames(row).length === 0),
+        tasks.filter(
+          ({ since, last }) => now - since < defaultVerdictBakeMs && failedNames(last.row).length === 0,
+        ),
       ),
       silent: sampled.map(nameOf).filter((name) => !responded.has(name)),
     };
@@ -59,7 +56,7 @@ export class Baselines {
 }
 
 /** An end with an even earlier release, such as one that was rolled back, says nothing about the previous one. */
-function ranPrevious({ row }: End, documents: readonly StoredDocument[]): boolean {
+function ranPrevious({ row }: Report, documents: readonly StoredDocument[]): boolean {
   const previous = new Map(documents.map((document) => [formatRef(document), document.previous]));
   const reported = reportedDocuments(row).filter(({ name }) => previous.has(name));
   return (
@@ -70,19 +67,13 @@ function ranPrevious({ row }: End, documents: readonly StoredDocument[]): boolea
   );
 }
 
-function earlierDeathOf({ id: { app, instance }, row, at }: End, now: number): EarlierDeath {
-  const { startedAt, starting, build } = row;
-  return {
-    app,
-    instance,
-    ageMs: Math.floor(now - at),
-    wasUp: starting !== true,
-    build: build?.slice(0, 200),
-    startedAt,
-  };
+function earlierDeathOf({ last, since }: Process, now: number): EarlierDeath {
+  const { starting, build } = last.row;
+  const ageMs = Math.floor(now - since);
+  return { ...identityOf(last), build: build?.slice(0, 200), ageMs, wasUp: starting !== true };
 }
 
-function buildsOf(ends: readonly End[]): Baseline['taskBuilds'] {
-  const builds = ends.map(({ id, row }) => ({ app: id.app, build: row.build?.slice(0, 200) }));
+function buildsOf(ends: readonly Process[]): Baseline['taskBuilds'] {
+  const builds = ends.map(({ last: { id, row } }) => ({ app: id.app, build: row.build?.slice(0, 200) }));
   return [...new Map(builds.map((each) => [buildOf(each), each])).values()].slice(-endsMax);
 }

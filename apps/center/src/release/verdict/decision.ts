@@ -1,32 +1,20 @@
+import { defaultVerdictBakeMs, hasPassed, isFailedVerdict, type VerdictState } from '@conclave/center-api';
 import {
-  defaultVerdictBakeMs,
-  defaultVerdictTimeoutMs,
-  hasPassed,
-  isFailedVerdict,
-  type NoRollbackReason,
-  type VerdictState,
-} from '@conclave/center-api';
-import {
-  type Deadline,
   type StoredDocument,
   type StoredEvidence,
   type VerdictRow,
 } from '../../fleet/verdict/verdict-row.js';
-import { nameOf } from '../rollout/cohort.js';
-import { bakedMs, isBaked, isOverdue, nextBake, shortHoldMs } from './bake.js';
-import { boundedEvidence, evidenceOf } from './evidence.js';
-import { hasDied } from './findings.js';
+import { orderedRules } from '../ordered-rules.js';
+import { bakedMs, isBaked, isOverdue, nextBake, nextDeadline, shortHoldMs } from './bake.js';
+import { type Findings, flat, hasCrashed, isOwn, wasFailing } from './findings.js';
+import { withEvidence } from './grouped-findings.js';
 import { type Finding } from './process-result.js';
 
-/** An instance that claims to be starting must not hold a pipeline for ever. */
-const restartMaxMs = 10 * 60_000;
-
-/** In the order of the row's documents; undefined for one that another release has replaced. */
-type Findings = readonly (readonly Finding[] | undefined)[];
+const mostUrgentFirst = ['failed', 'timed-out', 'pending', 'superseded', 'untested', 'working'] as const;
 
 export interface Observation {
   readonly findings: Findings;
-  /** False when the reports at the release are compacted, so that `Finding.before` says nothing. */
+  /** False when the reports at the release are compacted, so that `Finding.before` means nothing. */
   readonly hasBaseline: boolean;
   /** True when a user has rolled one of the namespaces back. */
   readonly isUndone: boolean;
@@ -45,175 +33,139 @@ export interface Decision {
   readonly needsFollowUp?: boolean;
 }
 
-/**
- * Decides a verdict. A release is rolled back if instances fail with it, and did not before. Missing evidence never rolls
- * it back, and is never called working.
- *
- * It is a pure function: time passes only through `row.observedMs`.
- */
+/** Decides a verdict. It is a pure function: time passes only through `row.observedMs`. */
 export function decide(before: VerdictRow, observation: Observation): Decision {
-  const { policy, documents } = before;
-  const { findings, hasBaseline } = observation;
-  // A caller who names a percentage means all instances.
-  const ignores = policy.rollBack === 'default' && policy.percentage === undefined && hasBaseline;
-  const counted = findings.map((each) => (each && ignores ? withoutEarlierFailures(each) : each));
-  const seen = withEvidence(before, findings, counted);
-  const states = documents.flatMap((document, at) => {
-    const own = counted[at];
-    if (own === undefined)
-      return hadPassed(before, document, observation) ? successOf(document.evidence) : 'superseded';
-    // A namespace without readers does not make the others untested.
-    return own.length === 0 ? [] : stateOf(seen, own);
-  });
-  const row = { ...seen, state: overallState(states) };
-  if (isFailedVerdict(row.state)) return afterFailure(row, observation);
-  const hasWarnings = observation.hasSuspicion || (row.requests?.findings ?? []).length > 0;
-  const state = row.state === 'working' && hasWarnings ? 'untested' : row.state;
-  if (findings.every((each) => each === undefined)) return { row: { ...row, state }, toRollBack: [] };
+  const { findings } = observation;
   const all = flat(findings);
-  const decision = afterBake({ ...row, state }, all, state !== 'pending');
+  const counted = findings.map((each) => each && countedFindings(before, each, observation));
+  const isReplaced = findings.every((each) => each === undefined);
+  const seen = isReplaced
+    ? before
+    : { ...withEvidence(before, findings, counted), deadline: nextDeadline(before, all) };
+  const row = { ...seen, state: stateOfRelease(seen, counted, observation) };
+  if (isFailedVerdict(row.state)) return rollbackRules(failureOf(row, observation));
+  if (isReplaced) return kept(row);
+  const decision = afterBake(row, all, row.state !== 'pending');
   const isUsed = all.some(({ isUnused }) => isUnused !== true);
   return { ...decision, needsFollowUp: isUsed && bakedMs(decision.row) < defaultVerdictBakeMs };
 }
 
-/** Keeps a verdict pending until these instances have baked. */
-function afterBake(before: VerdictRow, findings: readonly Finding[], isApplied: boolean): Decision {
-  const row = { ...before, bake: nextBake(before, findings, isApplied) };
-  if (isApplied && isBaked(row)) return { row, toRollBack: [], needsProof: true };
-  return { row: { ...row, state: 'pending' }, toRollBack: [] };
+/** The state of one namespace, by these findings. */
+const stateRules = orderedRules<{ row: VerdictRow; findings: readonly Finding[] }, VerdictState>({
+  'failed work fails it': ({ findings }) => findings.some(({ isWork }) => isWork) && 'failed',
+  'so do failures that put the percentage out of reach': ({ row, findings }) =>
+    !reachesPercentage(row, findings, ({ state }) => state !== 'failed') && 'failed',
+  'it passes when enough instances have': ({ row, findings }) =>
+    reachesPercentage(row, findings, hasPassed) && successOf(findings),
+  'it is pending until the deadline': ({ row }) => !isOverdue(row) && 'pending',
+  'it times out only if enough instances never applied it': ({ row }) =>
+    row.bake === undefined && 'timed-out',
+  otherwise: () => 'untested',
+});
+
+/** A release that has failed or timed out. */
+interface Failure {
+  readonly row: VerdictRow;
+  readonly hasBaseline: boolean;
+  /** The findings that the policy covers. For the environment's default, those are of the release's own apps. */
+  readonly covered: readonly Finding[];
+  /** For each namespace: those of them that were healthy before the release, and the state that they alone give it. */
+  readonly healthy: readonly (readonly Finding[])[];
+  readonly states: readonly VerdictState[];
 }
 
-/** Only instances that were sound roll a release back. For the environment's default, they must be of its own apps. */
-function afterFailure(row: VerdictRow, { findings, hasBaseline }: Observation): Decision {
-  const { policy, documents } = row;
-  if (policy.rollBack === 'never') return { row, toRollBack: [] };
-  if (row.isHistoryLost === true || !hasBaseline) return kept(row, 'history-lost');
-  const covered = findings.map((each = []) =>
-    each.filter((finding) => policy.rollBack === 'requested' || isOwn(row, finding)),
-  );
-  const sound = covered.map((each) => each.filter(({ before }) => before === 'sound'));
-  if (flat(covered).length > 0 && flat(sound).length === 0)
-    return kept(
-      row,
-      flat(covered).some(({ before }) => before === 'failed') ? 'previous-failed' : 'previous-unproven',
+/** A release is rolled back if instances fail with it, and did not before. Missing evidence never rolls it back. */
+const rollbackRules = orderedRules<Failure, Decision>({
+  'it is kept without a rollback policy': ({ row }) => row.policy.rollBack === 'never' && kept(row),
+  'it is kept if the state before it is unknown': ({ row, hasBaseline }) =>
+    (row.isHistoryLost === true || !hasBaseline) && kept({ ...row, notRolledBack: 'history-lost' }),
+  'it is kept if no instance was healthy before it': ({ row, covered, healthy }) => {
+    const hasFailed = covered.some(({ before }) => before === 'failed');
+    const notRolledBack = hasFailed ? 'previous-failed' : 'previous-unproven';
+    return covered.length > 0 && flat(healthy).length === 0 && kept({ ...row, notRolledBack });
+  },
+  'it is rolled back if the healthy instances fail it, or time it out by failing or being stuck': (
+    failure,
+  ) => {
+    const { row, healthy, states } = failure;
+    const isHarmed = (at: number): boolean => healthy[at]!.some((each) => isFailedOrStuck(row, each));
+    const toRollBack = row.documents.filter(
+      (_, at) => states[at] === 'failed' || (states[at] === 'timed-out' && isHarmed(at)),
     );
-  const states = sound.map((each) => stateOf(row, each));
-  const toRollBack = documents.filter(
-    (_, at) =>
-      states[at] === 'failed' ||
-      (states[at] === 'timed-out' && sound[at]!.some((each) => isHarmed(row, each))),
+    return toRollBack.length > 0 && { row, toRollBack };
+  },
+  'it is kept after any other timeout': ({ row, states }) =>
+    [row.state, ...states].includes('timed-out') && kept({ ...row, notRolledBack: 'not-caused' }),
+  // The healthy instances can still fail, so it is kept only after their bake.
+  otherwise: ({ row, healthy, states }) =>
+    afterBake({ ...row, notRolledBack: 'not-caused' }, flat(healthy), !states.includes('pending')),
+});
+
+function failureOf(row: VerdictRow, { findings, hasBaseline }: Observation): Failure {
+  const covered = findings.map((each = []) =>
+    each.filter((finding) => row.policy.rollBack === 'requested' || isOwn(row, finding)),
   );
-  if (toRollBack.length > 0) return { row, toRollBack };
-  if (row.state === 'timed-out' || states.includes('timed-out')) return kept(row, 'not-caused');
-  return afterBake({ ...row, notRolledBack: 'not-caused' }, flat(sound), !states.includes('pending'));
+  const healthy = covered.map((each) => each.filter(({ before }) => before === 'healthy'));
+  const states = healthy.map((each) => stateRules({ row, findings: each }));
+  return { row, hasBaseline, covered: flat(covered), healthy, states };
 }
 
-/** True for a failure, and for being stuck. Restarts take turns, so they are stuck only if none has ended lately. */
-function isHarmed({ deadline, observedMs }: VerdictRow, { state, cause }: Finding): boolean {
+/** Restarts take turns, so they are stuck only if none has ended lately. */
+function isFailedOrStuck({ deadline, observedMs }: VerdictRow, { state, cause }: Finding): boolean {
   if (state !== 'pending') return state === 'failed';
-  return (
-    cause === 'handler' ||
-    cause === 'resource' ||
-    (cause === 'restart' && deadline.advancedAtMs <= observedMs / 2)
-  );
+  if (cause === 'restart') return deadline.advancedAtMs <= observedMs / 2;
+  return cause === 'handler' || cause === 'resource';
 }
 
-function stateOf(row: VerdictRow, findings: readonly Finding[]): VerdictState {
-  const isEnough = (some: readonly Finding[]): boolean =>
-    100 * some.length >= (row.policy.percentage ?? 100) * findings.length - 1e-9;
-  if (findings.some(({ isWork }) => isWork) || !isEnough(findings.filter(({ state }) => state !== 'failed')))
-    return 'failed';
-  if (isEnough(findings.filter(hasPassed))) return successOf(findings);
-  if (!isOverdue(row)) return 'pending';
-  return row.bake === undefined ? 'timed-out' : 'untested';
+/** The environment's default ignores instances that were already failing, unless all were, or it has a percentage. */
+function countedFindings(
+  { policy }: VerdictRow,
+  all: readonly Finding[],
+  seen: Observation,
+): readonly Finding[] {
+  const ignoresFailing = policy.rollBack === 'default' && policy.percentage === undefined && seen.hasBaseline;
+  if (!ignoresFailing || all.every(wasFailing)) return all;
+  return all.filter((each) => !wasFailing(each) || hasPassed(each));
+}
+
+/** The most urgent state of its namespaces. Work with warnings is never called working. */
+function stateOfRelease(row: VerdictRow, counted: Findings, observation: Observation): VerdictState {
+  const states = row.documents.flatMap((document, at) => {
+    const findings = counted[at];
+    if (findings === undefined) return stateOfReplaced(row, document, observation);
+    // A namespace without readers does not make the others untested.
+    return findings.length === 0 ? [] : stateRules({ row, findings });
+  });
+  const state = mostUrgentFirst.find((each) => states.includes(each)) ?? 'untested';
+  const hasWarnings = observation.hasSuspicion || (row.requests?.findings ?? []).length > 0;
+  return state === 'working' && hasWarnings ? 'untested' : state;
+}
+
+/** A newer release ends a bake with the evidence so far. It may be a hotfix, so any sign of failure prevents a success. */
+function stateOfReplaced(row: VerdictRow, { evidence }: StoredDocument, seen: Observation): VerdictState {
+  const isSuspect = seen.isUndone || seen.hasSuspicion || evidence.some(hasCrashed);
+  const isUnsettled = evidence.some(({ state }) => state === 'failed' || state === 'pending');
+  return isSuspect || isUnsettled || bakedMs(row) < shortHoldMs ? 'superseded' : successOf(evidence);
+}
+
+function reachesPercentage(
+  row: VerdictRow,
+  all: readonly Finding[],
+  counts: (each: Finding) => boolean,
+): boolean {
+  return 100 * all.filter(counts).length >= (row.policy.percentage ?? 100) * all.length - 1e-9;
 }
 
 function successOf(results: readonly Pick<StoredEvidence, 'state'>[]): VerdictState {
   return results.some(({ state }) => state === 'working') ? 'working' : 'untested';
 }
 
-/** A newer release ends a bake with the evidence so far. It may be a hotfix, so any sign of harm prevents a success. */
-function hadPassed(
-  row: VerdictRow,
-  { evidence }: StoredDocument,
-  { isUndone, hasSuspicion }: Observation,
-): boolean {
-  const hasHarm = hasSuspicion || evidence.some((each) => each.state === 'failed' || hasDied(each));
-  return (
-    bakedMs(row) >= shortHoldMs && !evidence.some(({ state }) => state === 'pending') && !isUndone && !hasHarm
-  );
+/** Keeps a verdict pending until these instances have baked. */
+function afterBake(before: VerdictRow, findings: readonly Finding[], isApplied: boolean): Decision {
+  const row = { ...before, bake: nextBake(before, findings, isApplied) };
+  return isApplied && isBaked(row) ? { ...kept(row), needsProof: true } : kept({ ...row, state: 'pending' });
 }
 
-function withEvidence(before: VerdictRow, findings: Findings, counted: Findings): VerdictRow {
-  const { documents } = before;
-  const all = flat(findings);
-  if (findings.every((each) => each === undefined)) return before;
-  return {
-    ...before,
-    deadline: nextDeadline(before, all),
-    failedBefore: countOwn(
-      before,
-      all.filter((each) => each.before === 'failed'),
-    ),
-    failingBefore: countOwn(before, all.filter(wasFailing)),
-    documents: documents.map((document, at) => {
-      const included = new Set(counted[at]);
-      const instances = findings[at]?.map((each): StoredEvidence =>
-        included.has(each)
-          ? evidenceOf(each)
-          : { app: each.app, count: 1, instances: [each.instance], state: 'ignored' },
-      );
-      return instances === undefined
-        ? document
-        : { ...document, evidence: boundedEvidence(instances, document.app, documents.length) };
-    }),
-  };
-}
-
-function flat(findings: Findings): readonly Finding[] {
-  return findings.flatMap((each) => each ?? []);
-}
-
-function overallState(states: readonly VerdictState[]): VerdictState {
-  const order = ['failed', 'timed-out', 'pending', 'superseded', 'untested', 'working'] as const;
-  return order.find((state) => states.includes(state)) ?? 'untested';
-}
-
-/** The default deadline begins again while instances start, because they restart in turns. */
-function nextDeadline({ policy, deadline, observedMs }: VerdictRow, findings: readonly Finding[]): Deadline {
-  const passed = Math.max(deadline.passed, findings.filter(hasPassed).length);
-  const advancedAtMs = passed > deadline.passed ? observedMs : deadline.advancedAtMs;
-  const isStarting = findings.some(
-    ({ state, cause }) => state === 'pending' && (cause === 'restart' || cause === 'start'),
-  );
-  const isExtended = policy.timeoutMs === undefined && isStarting && observedMs < advancedAtMs + restartMaxMs;
-  return {
-    passed,
-    advancedAtMs,
-    endsAtMs: isExtended ? observedMs + defaultVerdictTimeoutMs : deadline.endsAtMs,
-  };
-}
-
-/** If all were failing, they are the only evidence. */
-function withoutEarlierFailures(findings: readonly Finding[]): readonly Finding[] {
-  return findings.every(wasFailing)
-    ? findings
-    : findings.filter((each) => !wasFailing(each) || hasPassed(each));
-}
-
-export function wasFailing({ before }: Finding): boolean {
-  return before === 'failed' || before === 'failing';
-}
-
-/** An instance counts once, however many of the namespaces it reads. */
-function countOwn(row: VerdictRow, findings: readonly Finding[]): number {
-  return new Set(findings.filter((each) => isOwn(row, each)).map(nameOf)).size;
-}
-
-function kept(row: VerdictRow, notRolledBack: NoRollbackReason): Decision {
-  return { row: { ...row, notRolledBack }, toRollBack: [] };
-}
-
-export function isOwn({ documents }: VerdictRow, finding: Finding): boolean {
-  return documents.some(({ app }) => app === finding.app);
+function kept(row: VerdictRow): Decision {
+  return { row, toRollBack: [] };
 }

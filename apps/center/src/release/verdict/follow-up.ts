@@ -1,12 +1,14 @@
 import { defaultVerdictBakeMs } from '@conclave/center-api';
 import { formatRef } from '@conclave/config-model';
 import { type StoredVerdict, type VerdictRow } from '../../fleet/verdict/verdict-row.js';
+import { type DriverView } from '../evidence/driver-view.js';
 import { bakedMs } from './bake.js';
-import { boundedEvidence, evidenceOf } from './evidence.js';
-import { hasDied } from './findings.js';
-import { Observer, type ObservingContext } from './observer.js';
+import { boundedEvidence, evidenceOf } from './grouped-findings.js';
+import { hasCrashed } from './findings.js';
+import { Observer } from './observer.js';
 import { recoveryMs, recoveryOf } from './recovery.js';
 import { changeOf, failedWork } from './release-work.js';
+import { type VerdictWrites } from './verdict-writes.js';
 
 /** A center that takes over later than this would observe something other than the release. */
 const staleMs = 95_000;
@@ -17,28 +19,23 @@ export type Addition = Pick<VerdictRow, 'recovery' | 'laterFailure' | 'requests'
 /** Watches a release after its verdict: for the rest of its first minute, or until its rollback has shown an effect. */
 export class FollowUp {
   readonly isPending = false;
-  private readonly observer: Observer;
+  readonly observer: Observer;
 
   constructor(
-    private readonly context: ObservingContext,
+    private readonly fleet: DriverView,
+    private readonly writes: VerdictWrites,
     row: VerdictRow,
   ) {
-    this.observer = new Observer(
-      context,
-      row.recovery === undefined ? row : { ...row, requests: { pasts: row.requests?.pasts } },
-    );
-  }
-
-  close(): void {
-    this.observer.close();
+    const start = row.recovery === undefined ? row : { ...row, requests: { pasts: row.requests?.pasts } };
+    this.observer = new Observer(fleet, start);
   }
 
   /** Calls must not overlap. @returns when to call it again, if soon (resolves). */
   async advance(stored: StoredVerdict): Promise<number | void> {
-    const { observer, context } = this;
+    const { observer, fleet } = this;
     if (observer.signal.aborted) return;
     const { recovery, concludedAt = 0 } = stored.row;
-    if (Math.abs(context.clock.wall() - concludedAt) > staleMs)
+    if (Math.abs(fleet.sources.clock.wall() - concludedAt) > staleMs)
       return this.end(stored, { recovery: recovery && 'unknown' });
     const pauseMs = await observer.tick(stored);
     if (pauseMs !== 0) return pauseMs;
@@ -47,8 +44,8 @@ export class FollowUp {
   }
 
   private async end(stored: StoredVerdict, addition: Addition): Promise<void> {
-    const { writes, term } = this.context;
-    if (await writes.endFollowUp(stored, addition, term.fence)) this.close();
+    const { observer, writes, fleet } = this;
+    if (await writes.endFollowUp(stored, addition, fleet.term.fence)) observer.close();
   }
 
   private async recovery({ row, modRevision }: StoredVerdict): Promise<Addition | undefined> {
@@ -69,23 +66,23 @@ export class FollowUp {
     return undefined;
   }
 
-  /** Failed handlers and checks are in the reports, so only deaths and failed work need this. */
+  /** Failed handlers and checks are in the reports, so only crashes and failed work need this. */
   private async laterFailure({ createRevision }: StoredVerdict): Promise<Addition | undefined> {
-    const { observer, context } = this;
+    const { observer, fleet } = this;
     const { documents } = observer.row;
     const { findings, sample, hasBaseline } = await observer.look(documents, createRevision);
     const { row } = observer;
     if (!hasBaseline || findings.every((each) => each === undefined)) return {};
     const [lost = []] = findings
-      .map((each = []) => each.filter((finding) => hasDied(finding) && finding.before === 'sound'))
+      .map((each = []) => each.filter((finding) => hasCrashed(finding) && finding.before === 'healthy'))
       .sort((a, b) => b.length - a.length);
-    const deaths = lost.filter(({ state }) => state === 'failed').map(evidenceOf);
+    const crashes = lost.filter(({ state }) => state === 'failed').map(evidenceOf);
     const work = failedWork(row);
-    if (deaths.length + work.length > 0) {
-      const apps = new Set([...deaths, ...work].map(({ app }) => app));
+    if (crashes.length + work.length > 0) {
+      const apps = new Set([...crashes, ...work].map(({ app }) => app));
       const laterFailure = {
-        at: Math.floor(context.clock.wall()),
-        evidence: boundedEvidence(deaths, documents[0]!.app, 1),
+        at: Math.floor(fleet.sources.clock.wall()),
+        evidence: boundedEvidence(crashes, documents[0]!.app, 1),
         findings: work,
         namespaces: documents
           .filter((_, at) => findings[at]?.some(({ app }) => apps.has(app)))

@@ -1,11 +1,14 @@
 import { isFailedVerdict } from '@conclave/center-api';
 import { type StoredVerdict, type VerdictRow } from '../../fleet/verdict/verdict-row.js';
 import { readRelease } from '../../platform/namespace/stored-namespace.js';
+import { type DriverView } from '../evidence/driver-view.js';
+import { LivenessProbe } from '../evidence/liveness-probe.js';
 import { isBaked, isOverdue } from './bake.js';
 import { decide, type Decision } from './decision.js';
-import { Observer, type ObservingContext, type Seen } from './observer.js';
+import { Observer, type Seen } from './observer.js';
 import { changeOf } from './release-work.js';
-import { Witnesses } from './witnesses.js';
+import { type VerdictWrites } from './verdict-writes.js';
+import { witnessesOf } from './witnesses.js';
 
 /** A successor repeats at most this much of the deadline or the bake. */
 const checkpointMs = 5_000;
@@ -17,30 +20,26 @@ const confirmationPollMs = 200;
 /** One pending verdict during one term of a driver. */
 export class ObservedRelease {
   readonly isPending = true;
-  private readonly observer: Observer;
-  private readonly witnesses: Witnesses;
+  readonly observer: Observer;
+  private readonly probe: LivenessProbe;
   /** An observed failure stands, also while it cannot be written. A success must still hold when it is. */
   private failure: Decision | undefined;
   private isConfirming = false;
 
   constructor(
-    private readonly context: ObservingContext,
+    private readonly fleet: DriverView,
+    private readonly writes: VerdictWrites,
     row: VerdictRow,
   ) {
-    this.observer = new Observer(context, row);
-    this.witnesses = new Witnesses(context.signs, this.observer.signal);
-  }
-
-  close(): void {
-    this.observer.close();
+    this.observer = new Observer(fleet, row);
+    this.probe = new LivenessProbe(fleet.sources.signs, this.observer.signal);
   }
 
   /** Makes one decision and writes it. Calls must not overlap. @returns when to call it again, if soon (resolves). */
   async advance(stored: StoredVerdict): Promise<number | void> {
-    const { observer, context } = this;
-    const { writes, term } = context;
+    const { observer, writes, fleet } = this;
     if (observer.signal.aborted) return;
-    if (!observer.hasBegun && (await writes.endIfRestored(stored, term.fence))) return;
+    if (!observer.hasBegun && (await writes.endIfRestored(stored, fleet.term.fence))) return;
     const pauseMs = await observer.tick(stored);
     if (pauseMs !== 0) return pauseMs;
     const conclusion = this.failure ?? (await this.decide(stored));
@@ -48,18 +47,18 @@ export class ObservedRelease {
     if (conclusion === undefined) {
       const isLongBakeNew = stored.row.bake === undefined && (row.bake?.ms ?? 0) > checkpointMs;
       if (isLongBakeNew || row.observedMs >= stored.row.observedMs + checkpointMs)
-        await writes.checkpoint(stored, row, term.fence);
+        await writes.checkpoint(stored, row, fleet.term.fence);
       return this.isConfirming ? confirmationPollMs : undefined;
     }
     const delayMs = row.isImplicit === true && conclusion.toRollBack.length > 0 ? olderCliMs : 0;
     if (row.observedMs < conclusion.row.observedMs + delayMs) return;
-    if (await writes.conclude(stored, conclusion, term.fence)) this.close();
+    if (await writes.conclude(stored, conclusion, fleet.term.fence)) observer.close();
   }
 
   /** Undefined while the verdict is pending. */
   private async decide({ createRevision }: StoredVerdict): Promise<Decision | undefined> {
-    const { observer, witnesses } = this;
-    const isConfirmed = await witnesses.isConfirmed();
+    const { observer, probe } = this;
+    const isConfirmed = await probe.isConfirmed();
     const seen = await observer.look(observer.row.documents, createRevision);
     const isUndone = await this.isUndone(seen);
     const decision = decide(observer.row, { ...seen, isUndone, hasSuspicion: observer.work.hasSuspicion });
@@ -70,8 +69,8 @@ export class ObservedRelease {
       return decision;
     }
     const change = changeOf(row, seen.sample, isBaked(row));
-    if (row.state === 'pending') witnesses.reset();
-    const isProbing = row.state !== 'pending' && !isConfirmed && witnesses.probe(row, seen.results);
+    if (row.state === 'pending') probe.reset();
+    const isProbing = row.state !== 'pending' && !isConfirmed && this.keepProbing(row, seen);
     const awaitsCounts = !isOverdue(row) && observer.work.outstanding(change) !== undefined;
     if (row.state !== 'pending' && !isProbing && !awaitsCounts) return decision;
     this.isConfirming = row.state !== 'pending';
@@ -79,13 +78,21 @@ export class ObservedRelease {
     return undefined;
   }
 
+  /** @returns false if no instance can be probed. */
+  private keepProbing(row: VerdictRow, { results }: Seen): boolean {
+    const witnesses = this.probe.hasBegun ? [] : witnessesOf(row, results);
+    if (witnesses.length > 0) this.probe.begin(row.env, witnesses);
+    return this.probe.hasBegun;
+  }
+
   /** True when a rollback has replaced one of the namespaces. */
   private async isUndone({ findings }: Seen): Promise<boolean> {
+    const { client } = this.fleet.sources;
     const { env, documents } = this.observer.row;
     const successors = documents
       .filter((_, at) => findings[at] === undefined)
       .map(({ app, namespace, release }) =>
-        readRelease(this.context.client, { env, app, namespace }, BigInt(release) + 1n),
+        readRelease(client, { env, app, namespace }, BigInt(release) + 1n),
       );
     return (await Promise.all(successors)).some((head) => head === undefined || head.restores !== undefined);
   }

@@ -1,49 +1,27 @@
 import { formatRef } from '@conclave/config-model';
-import { type Instances } from '../../fleet/instance/instances.js';
+import { type Moment } from '../../fleet/processes/process-log.js';
+import { ReportReplay } from '../../fleet/processes/report-replay.js';
 import { type StoredDocument, type StoredVerdict, type VerdictRow } from '../../fleet/verdict/verdict-row.js';
-import { type Term } from '../../platform/jobs/job.js';
-import { append } from '../../platform/namespace/link-graph.js';
-import { type CenterClock, type StoreClient } from '../../platform/runtime/runtime.js';
-import { type LiveRows } from '../../platform/store/live-rows.js';
-import { type FleetWatch, gapMaxMs } from '../rollout/fleet-watch.js';
-import { Pasts } from '../rollout/requests/past.js';
-import { type RequestProbes } from '../rollout/requests/request-probes.js';
-import { RequestWatch } from '../rollout/requests/request-watch.js';
-import { type Counted } from '../rollout/requests/sampling.js';
-import { type SignsOfLife } from '../rollout/signs-of-life.js';
+import { groupedBy } from '../../platform/namespace/link-graph.js';
+import { type DriverView, gapMaxMs } from '../evidence/driver-view.js';
+import { Pasts } from '../evidence/past.js';
+import { RequestWatch } from '../evidence/request-watch.js';
+import { type Counted } from '../evidence/sampling.js';
 import { isOverdue } from './bake.js';
+import { type Observation } from './decision.js';
+import { withEarlierStates } from './earlier-state.js';
 import { findingsOf } from './findings.js';
-import { type Moment } from './process-log.js';
-import { type Finding, processResult, type ProcessResult } from './process-result.js';
+import { type ProcessResult, processResult } from './process-result.js';
 import { sampleOf, withWork } from './release-work.js';
-import { ReportReplay } from './report-replay.js';
-import { withSoundness } from './soundness.js';
-import { type VerdictWrites } from './verdict-writes.js';
 
 const catchUpMs = 50;
 /** A decision reads every process. In a large fleet, reports change all the time, so decisions would never pause. */
 const processesPerMs = 5;
 
-export interface ObservingContext {
-  readonly client: StoreClient;
-  readonly fleet: FleetWatch;
-  readonly rows: LiveRows;
-  readonly instances: Instances;
-  readonly writes: VerdictWrites;
-  readonly signs: SignsOfLife;
-  readonly probes: RequestProbes;
-  readonly clock: CenterClock;
-  readonly term: Term;
-}
-
 /** The readers of a release at one moment. */
-export interface Seen {
-  /** In the order of the documents; undefined for one that another release has replaced. */
-  readonly findings: readonly (readonly Finding[] | undefined)[];
+export interface Seen extends Pick<Observation, 'findings' | 'hasBaseline'> {
   readonly results: readonly ProcessResult[];
   readonly sample: readonly Counted[];
-  /** False when the reports at the release are compacted, so that `Finding.before` says nothing. */
-  readonly hasBaseline: boolean;
 }
 
 /** Follows the processes and the work of one release's readers, and counts the time in which it can. */
@@ -59,11 +37,12 @@ export class Observer {
 
   /** @param row is ahead of the stored one by up to a checkpoint. */
   constructor(
-    private readonly context: ObservingContext,
+    private readonly fleet: DriverView,
     public row: VerdictRow,
   ) {
-    this.work = new RequestWatch(context.probes, context.clock);
-    this.signal = AbortSignal.any([context.term.signal, this.closing.signal]);
+    const { sources, term } = fleet;
+    this.work = new RequestWatch(sources.probes, sources.clock);
+    this.signal = AbortSignal.any([term.signal, this.closing.signal]);
   }
 
   get hasBegun(): boolean {
@@ -81,44 +60,41 @@ export class Observer {
     if (!this.countTime()) return undefined;
     const pauseMs = this.nextDecisionAtMs - this.row.observedMs;
     if (pauseMs > 0) return pauseMs;
-    this.nextDecisionAtMs = this.row.observedMs + Math.floor(replay.log.size / processesPerMs);
+    this.nextDecisionAtMs = this.row.observedMs + Math.floor(replay.processes.length / processesPerMs);
     return 0;
   }
 
   /** Call it when a decision is due. @param revision that of the write which has released the documents. */
   async look(documents: readonly StoredDocument[], revision: bigint): Promise<Seen> {
-    const { rows, instances } = this.context;
-    const { log, start } = this.replay!;
+    const { rows, instances } = this.fleet.sources;
+    const replay = this.replay!;
     await rows.view('config', revision);
     const inForce = await instances.inForce(this.row.env);
-    // Copies, because the log changes while the readers are looked up.
-    const processes = new Map(log.all.map((process) => [process.active.row, { ...process }]));
+    const processes = new Map(replay.processes.map((process) => [process.active.row, process]));
     const reports = Array.from(processes.values(), ({ active }) => active);
     const pasts = new Pasts(this.row.requests?.pasts);
     const moment = { ...this.row, inForce, isOverdue: this.row.state === 'pending' && isOverdue(this.row) };
     const appsOf = async (document: StoredDocument): Promise<(readonly ProcessResult[])[] | undefined> => {
-      if (String(inForce.get(formatRef(document))?.current?.release) !== document.release) return undefined;
-      const byApp = new Map<string, ProcessResult[]>();
-      for (const { row } of await instances.readers(this.row.env, [document], reports)) {
-        const result = processResult(processes.get(row)!, formatRef(document), moment);
-        if (result !== undefined) append(byApp, result.app, result);
-      }
-      return [...byApp.values()].map((results) => withSoundness(results, this.row, document, pasts));
+      const name = formatRef(document);
+      if (String(inForce.get(name)?.current?.release) !== document.release) return undefined;
+      const readers = await instances.readers(this.row.env, [document], reports);
+      const all = readers.flatMap(({ row }) => processResult(processes.get(row)!, name, moment) ?? []);
+      const subject = { row: this.row, document, pasts };
+      return [...groupedBy(all, ({ app }) => app).values()].map((each) => withEarlierStates(each, subject));
     };
     const found = await Promise.all(documents.map(appsOf));
     this.row = { ...this.row, requests: this.work.evidence(this.row.requests) };
     const results = found.flatMap((apps) => apps?.flat() ?? []);
     const sample = sampleOf(this.row, results);
     const findings = found.map((apps) => apps && withWork(findingsOf(apps), this.row, sample, this.work));
-    return { findings, results, sample, hasBaseline: start === 'release' };
+    return { findings, results, sample, hasBaseline: replay.start === 'release' };
   }
 
   /** @returns false while the reports may be out of date. That time does not count. */
   private countTime(): boolean {
-    const { clock, fleet } = this.context;
-    const now = Math.floor(clock.wall());
+    const now = Math.floor(this.fleet.sources.clock.wall());
     const gapMs = now - (this.observedAt ?? now);
-    const isLive = fleet.isLive && gapMs >= 0 && gapMs <= gapMaxMs;
+    const isLive = this.fleet.isLive && gapMs >= 0 && gapMs <= gapMaxMs;
     this.observedAt = isLive ? now : undefined;
     if (isLive) this.row = { ...this.row, observedMs: this.row.observedMs + gapMs };
     return isLive;
@@ -126,7 +102,7 @@ export class Observer {
 
   /** @throws the error that has ended the watch (rejects). The next call then begins another replay. */
   private async replayOf(stored: StoredVerdict): Promise<ReportReplay> {
-    const { client, clock } = this.context;
+    const { client, clock } = this.fleet.sources;
     const failure = this.replay?.failure;
     if (failure !== undefined) {
       this.replay = undefined;
@@ -135,7 +111,7 @@ export class Observer {
     if (this.replay !== undefined) return this.replay;
     const now = (): Moment => {
       const { observedMs, releasedAt } = this.row;
-      return { observedMs, sinceReleaseMs: Math.max(observedMs, clock.wall() - releasedAt) };
+      return { at: observedMs, wall: Math.max(releasedAt + observedMs, clock.wall()) };
     };
     this.replay = await ReportReplay.open(client, stored, now, this.signal);
     // On etcd, nothing else shows a restore.

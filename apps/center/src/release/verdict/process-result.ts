@@ -2,17 +2,19 @@ import { type EvidenceCause, hasFailedInUse, hasPassed, judgeInstance } from '@c
 import { type InstanceRow, type PassedChecks, preloadCapability } from '@conclave/config-model';
 import { messageSources } from '../../fleet/instance/report-messages.js';
 import { stateOfReport } from '../../fleet/instance/report-states.js';
-import { reportedDocuments } from '../../fleet/instance/reported-releases.js';
+import { reportedDocuments, runsGray } from '../../fleet/instance/reported-releases.js';
 import { type InForceByName, type Report } from '../../fleet/instance/taken-releases.js';
+import { nameOf } from '../../fleet/processes/identity.js';
+import { isRunning, mayReturn } from '../../fleet/processes/lifecycle.js';
+import { type ReplayedProcess } from '../../fleet/processes/report-replay.js';
 import { type VerdictRow } from '../../fleet/verdict/verdict-row.js';
-import { nameOf } from '../rollout/cohort.js';
-import { type LoggedProcess, type ProcessEnd } from './process-log.js';
+import { orderedRules } from '../ordered-rules.js';
 
 /**
  * A process at the release. `failed` with the previous release, or `failing` for another reason. `unproven`: it was
  * starting, or had not finished with the previous release.
  */
-export type EarlierState = 'sound' | 'failed' | 'failing' | 'unproven';
+export type EarlierState = 'healthy' | 'failed' | 'failing' | 'unproven';
 
 /** What one process contributes to a verdict. */
 export interface Finding {
@@ -36,18 +38,18 @@ export interface Finding {
 
 export interface ProcessResult extends Finding {
   /**
-   * `finished` and `left`: its end says nothing against the release. `dead`: it had ended before. `lost`: it may have
-   * crashed with the release.
+   * `finished` and `left`: its end does not count against the release. `lost`: it has crashed with the release, or it is
+   * silent and still `pending`.
    */
-  readonly presence: 'running' | 'finished' | 'left' | 'dead' | 'lost';
-  readonly process: LoggedProcess;
+  readonly presence: 'running' | 'finished' | 'left' | 'crashed-earlier' | 'lost';
+  readonly process: ReplayedProcess;
   readonly build: string | undefined;
   readonly isStarting: boolean;
   /** True when it runs a trial or a rollout, of any namespace. What happens to it then belongs to that. */
   readonly isCanary: boolean;
 }
 
-interface Circumstances extends Pick<VerdictRow, 'observedMs' | 'silent'> {
+interface Circumstances extends Pick<VerdictRow, 'releasedAt' | 'observedMs' | 'silent'> {
   readonly inForce: InForceByName;
   /** True when there is no time left for a report to return. */
   readonly isOverdue: boolean;
@@ -55,54 +57,75 @@ interface Circumstances extends Pick<VerdictRow, 'observedMs' | 'silent'> {
 
 type Judged = Pick<Finding, 'state' | 'cause' | 'reason' | 'sources' | 'checks' | 'isUnused'>;
 
-/** A report returns after an outage, and under an alias when another process has overwritten it. */
-const returnMs: Readonly<Record<ProcessEnd['kind'], number>> = {
-  expired: 20_000,
-  replaced: 3_000,
-  crashed: 0,
-  stopped: 0,
-};
+/** A process that no longer runs. `result` is that of its last report before a stop. */
+interface End extends Circumstances {
+  readonly name: string;
+  readonly process: ReplayedProcess;
+  readonly result: Omit<ProcessResult, 'presence'>;
+}
+
+type EndResult = Partial<Judged> & Pick<ProcessResult, 'presence'>;
+
+/** Whether the end of a process counts against the release. */
+const endRules = orderedRules<End, EndResult>({
+  'it was already stopping at the release': ({ process }) =>
+    process.first?.row.stopping && { presence: 'left', state: 'untested', cause: 'stop' },
+  'its last report has a failure that began before the stop': ({ process, name, inForce }) => {
+    const final = stateOfReport(process.last, inForce).taken.get(name);
+    const hasFailed = final !== undefined && hasFailedInUse(judgeInstance(final));
+    return hasFailed && { presence: 'left', ...judgedOf(process.last, name, inForce) };
+  },
+  'it has finished its work': ({ process }) => process.state === 'finished' && { presence: 'finished' },
+  'it has stopped cleanly': ({ process }) => process.state === 'stopped' && { presence: 'left' },
+  'it had crashed before the release': (end) =>
+    end.result.cause === 'not-received' && hadCrashedEarlier(end) && { presence: 'crashed-earlier' },
+  'it had already failed with the release': ({ result }) => result.state === 'failed' && { presence: 'left' },
+  'it was starting with the earlier values': (end) => wasStartingEarlier(end) && { presence: 'left' },
+  'it was testing a trial, a rollout or another release': ({ process, result }) =>
+    (result.isCanary || wasTestingOther(process.active.row, result)) && { presence: 'left' },
+  'it is silent, and may return': (end) =>
+    mayReturn(end.process, end.observedMs) && !end.isOverdue && lost(end, 'pending'),
+  otherwise: (end) => lost(end, 'failed'),
+});
 
 /** Undefined for an SDK that does not report the namespace. */
 export function processResult(
-  process: LoggedProcess,
+  process: ReplayedProcess,
   name: string,
-  { inForce, observedMs, silent, isOverdue }: Circumstances,
+  at: Circumstances,
 ): ProcessResult | undefined {
-  const { first, isOlder, active, last, end } = process;
-  const judged = judgedOf(active, name, inForce);
+  const { id, row } = process.active;
+  const judged = judgedOf(process.active, name, at.inForce);
   if (judged === undefined) return undefined;
-  const known = {
-    app: active.id.app,
-    instance: active.id.instance,
+  const result = {
+    app: id.app,
+    instance: id.instance,
     process,
-    build: active.row.build,
-    isNew: first === undefined,
-    isStarting: hasStartupValues(active.row),
-    isCanary: reportedDocuments(active.row).some(({ running }) => running.gray !== undefined),
+    build: row.build,
+    isNew: !process.isAdopted,
+    isStarting: hasStartupValues(row),
+    isCanary: runsGray(row),
     ...judged,
   };
-  if (end === undefined) return { ...known, presence: 'running' };
-  const ended = { ...known, ageMs: observedMs - end.atMs };
-  if (first?.row.stopping === true) return { ...ended, state: 'untested', cause: 'stop', presence: 'left' };
-  // The last report can be the first one with a failure that began before the stop.
-  const final = stateOfReport(last, inForce).taken.get(name);
-  if (final !== undefined && hasFailedInUse(judgeInstance(final)))
-    return { ...ended, ...judgedOf(last, name, inForce), presence: 'left' };
-  const hasReceived = judged.cause !== 'not-received';
-  if (end.kind === 'stopped') return { ...ended, presence: last.row.finished === true ? 'finished' : 'left' };
-  const wasSilent = first !== undefined && silent?.includes(nameOf(first.id)) === true;
-  if ((end.isEarlier || wasSilent) && !hasReceived) return { ...ended, presence: 'dead' };
-  const startedEarlier = isOlder && hasStartupValues((first ?? active).row) && known.isStarting;
-  if (judged.state === 'failed' || startedEarlier || known.isCanary || wasTestingOther(active.row, judged))
-    return { ...ended, presence: 'left' };
-  const state = ended.ageMs < returnMs[end.kind] && !isOverdue ? 'pending' : 'failed';
-  return {
-    ...ended,
-    state,
-    cause: hasReceived || end.kind === 'crashed' ? 'crashed' : 'missing',
-    presence: 'lost',
-  };
+  if (isRunning(process.state)) return { ...result, presence: 'running' };
+  return { ...result, ageMs: at.observedMs - process.since, ...endRules({ ...at, name, process, result }) };
+}
+
+function lost({ process, result }: End, state: Finding['state']): EndResult {
+  const isMissing = result.cause === 'not-received' && process.state === 'silent';
+  return { presence: 'lost', state, cause: isMissing ? 'missing' : 'crashed' };
+}
+
+/** It did not respond just before the release, had reported its crash by then, or its report went too soon afterwards. */
+function hadCrashedEarlier({ process, releasedAt, silent = [] }: End): boolean {
+  const { state, first, removal } = process;
+  if (first && (first.row.crashed === true || silent.includes(nameOf(first.id)))) return true;
+  return state === 'silent' && removal!.endedBy < releasedAt;
+}
+
+function wasStartingEarlier({ process: { first, identity }, result, releasedAt }: End): boolean {
+  const wasStarting = first ? hasStartupValues(first.row) : (identity.startedAt ?? Infinity) < releasedAt;
+  return wasStarting && result.isStarting;
 }
 
 /** Such a process has not applied a release that arrived after its start, so that release cannot have crashed it. */

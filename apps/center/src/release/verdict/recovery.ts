@@ -2,11 +2,11 @@ import { type Verdict } from '@conclave/center-api';
 import { workKindOf } from '@conclave/config-model';
 import { type StoredFinding } from '../../fleet/verdict/stored-requests.js';
 import { type VerdictRow } from '../../fleet/verdict/verdict-row.js';
-import { failuresOf, newest } from '../rollout/requests/periods.js';
-import { rateOf, sumOfRatios } from '../rollout/requests/rates.js';
-import { type RequestWatch } from '../rollout/requests/request-watch.js';
-import { type Counted } from '../rollout/requests/sampling.js';
-import { allRoutes } from '../rollout/requests/tally.js';
+import { failuresOf, newest } from '../evidence/periods.js';
+import { rateOf, sumOfRatios } from '../evidence/rates.js';
+import { type RequestWatch } from '../evidence/request-watch.js';
+import { type Counted } from '../evidence/sampling.js';
+import { allRoutes } from '../evidence/tally.js';
 import { failedWork } from './release-work.js';
 
 type Recovery = NonNullable<Verdict['recovery']>;

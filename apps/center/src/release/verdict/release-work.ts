@@ -1,17 +1,17 @@
 import { requestComparisonText, type WorkFinding } from '@conclave/center-api';
 import { requestOutcomes, requestsCapability } from '@conclave/config-model';
+import { buildOf, nameOf, processOf } from '../../fleet/processes/identity.js';
 import { type StoredFinding } from '../../fleet/verdict/stored-requests.js';
 import { type VerdictRow } from '../../fleet/verdict/verdict-row.js';
-import { buildOf, nameOf, processOf } from '../rollout/cohort.js';
-import { Pasts, probesMin } from '../rollout/requests/past.js';
-import { durationOf, failuresOf, type Period } from '../rollout/requests/periods.js';
-import { rateOf } from '../rollout/requests/rates.js';
-import { type RequestWatch } from '../rollout/requests/request-watch.js';
-import { exercisedFrom } from '../rollout/requests/requests-view.js';
-import { acrossBuilds, byBuild, type Change, type Counted } from '../rollout/requests/sampling.js';
-import { allRoutes, servedIn } from '../rollout/requests/tally.js';
-import { isOwn, wasFailing } from './decision.js';
-import { countedOf } from './process-log.js';
+import { groupedBy } from '../../platform/namespace/link-graph.js';
+import { Pasts, probesMin } from '../evidence/past.js';
+import { durationOf, failuresOf, type Period } from '../evidence/periods.js';
+import { rateOf } from '../evidence/rates.js';
+import { type RequestWatch } from '../evidence/request-watch.js';
+import { exercisedFrom } from '../evidence/requests-view.js';
+import { acrossBuilds, type Change, type Counted, countedOf } from '../evidence/sampling.js';
+import { allRoutes, servedIn } from '../evidence/tally.js';
+import { isOwn, wasFailing } from './findings.js';
 import { type Finding, type ProcessResult } from './process-result.js';
 
 export function workEffect(
@@ -30,9 +30,9 @@ export function failedWork(row: VerdictRow): readonly StoredFinding[] {
 export function sampleOf(row: VerdictRow, results: readonly ProcessResult[]): readonly Counted[] {
   const pasts = new Pasts(row.requests?.pasts);
   const using = [...new Map(results.filter(isCounting).map((each) => [each.process, each])).values()];
-  const soundBuilds = new Set(using.filter((each) => !wasFailing(each)).map(buildOf));
+  const healthyBuilds = new Set(using.filter((each) => !wasFailing(each)).map(buildOf));
   const ranked = using
-    .filter((each) => !wasFailing(each) || !soundBuilds.has(buildOf(each)))
+    .filter((each) => !wasFailing(each) || !healthyBuilds.has(buildOf(each)))
     .map((each) => {
       const isNew = each.isNew === true || each.process.first?.row.starting === true;
       const rank = 3 * Number(!isOwn(row, each)) + (pasts.has(each) ? 0 : isNew ? 1 : 2);
@@ -65,7 +65,7 @@ export function changeOf(
 ): Change {
   return {
     env,
-    sample: [...byBuild(sample).values()].map((canaries) => ({
+    sample: [...groupedBy(sample, buildOf).values()].map((canaries) => ({
       app: canaries[0]!.app,
       canaries,
       others: [],
@@ -132,7 +132,7 @@ function failedInstances(
     instance,
     state: 'failed',
     reason,
-    before: 'sound',
+    before: 'healthy',
     isWork: true,
   }));
 }

@@ -1,15 +1,10 @@
 import { Injectable, type OnModuleInit } from '@nestjs/common';
-import { audit, combineLatest, map, type Observable } from 'rxjs';
-import { Instances } from '../../fleet/instance/instances.js';
+import { map, type Observable } from 'rxjs';
 import { VerdictRows } from '../../fleet/verdict/verdict-rows.js';
 import { type Term } from '../../platform/jobs/job.js';
 import { Jobs } from '../../platform/jobs/jobs.js';
-import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
-import { after } from '../../platform/runtime/timing.js';
-import { LiveRows } from '../../platform/store/live-rows.js';
-import { FleetWatch } from '../rollout/fleet-watch.js';
-import { RequestProbes } from '../rollout/requests/request-probes.js';
-import { SignsOfLife } from '../rollout/signs-of-life.js';
+import { type DriverTask, DriverView } from '../evidence/driver-view.js';
+import { EvidenceSources } from '../evidence/evidence-sources.js';
 import { FollowUp } from './follow-up.js';
 import { ObservedRelease } from './observed-release.js';
 import { VerdictWrites } from './verdict-writes.js';
@@ -17,28 +12,18 @@ import { VerdictWrites } from './verdict-writes.js';
 /** Reports within this time lead to one decision. */
 const gatherMs = 100;
 
-interface Task {
-  readonly key: string;
-  readonly run: () => Promise<number | void>;
-}
-
 /** Concludes all releases that have a policy, while this center is elected. */
 @Injectable()
 export class VerdictDriver implements OnModuleInit {
   constructor(
-    private readonly client: StoreClient,
     private readonly jobs: Jobs,
     private readonly verdicts: VerdictRows,
-    private readonly rows: LiveRows,
-    private readonly instances: Instances,
+    private readonly sources: EvidenceSources,
     private readonly writes: VerdictWrites,
-    private readonly signs: SignsOfLife,
-    private readonly probes: RequestProbes,
-    private readonly clock: CenterClock,
   ) {}
 
   onModuleInit(): void {
-    this.jobs.add<Task>({
+    this.jobs.add<DriverTask>({
       name: 'verdicts',
       electedWhile$: this.verdicts.open$.pipe(
         map(({ entries }) => [...entries.values()].some(({ value }) => value !== undefined)),
@@ -49,25 +34,21 @@ export class VerdictDriver implements OnModuleInit {
     });
   }
 
-  private decisions$(term: Term): Observable<readonly Task[]> {
-    const { client, rows, instances, writes, signs, probes, clock } = this;
-    const fleet = new FleetWatch(client, clock);
-    const context = { client, fleet, rows, instances, writes, signs, probes, clock, term };
+  private decisions$(term: Term): Observable<readonly DriverTask[]> {
+    const fleet = new DriverView(this.sources, term);
     const observed = new Map<string, ObservedRelease | FollowUp>();
-    return combineLatest([this.verdicts.open$, rows.views$('config'), fleet.follow$(rows, term.signal)]).pipe(
-      audit(() => after(clock, gatherMs)),
+    return fleet.follow$(this.verdicts.open$, gatherMs).pipe(
       map(([{ entries }]) => {
         for (const [key, release] of observed) {
           const state = entries.get(key)?.value?.state;
           if (state !== undefined && release.isPending === (state === 'pending')) continue;
           observed.delete(key);
-          release.close();
+          release.observer.close();
         }
         return [...entries.values()].flatMap(({ key, value: row, modRevision }) => {
           if (row === undefined) return [];
-          const release =
-            observed.get(key) ??
-            (row.state === 'pending' ? new ObservedRelease(context, row) : new FollowUp(context, row));
+          const Phase = row.state === 'pending' ? ObservedRelease : FollowUp;
+          const release = observed.get(key) ?? new Phase(fleet, this.writes, row);
           observed.set(key, release);
           const createRevision = BigInt(row.revision ?? modRevision);
           return { key, run: () => release.advance({ row, createRevision, modRevision }) };

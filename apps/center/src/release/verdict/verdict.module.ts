@@ -3,7 +3,7 @@ import { CatalogueModule } from '../../catalogue/catalogue.module.js';
 import { InstanceModule } from '../../fleet/instance/instance.module.js';
 import { StoreModule } from '../../platform/store/store.module.js';
 import { ReleaseModule } from '../direct/release.module.js';
-import { RolloutModule } from '../rollout/rollout.module.js';
+import { EvidenceModule } from '../evidence/evidence.module.js';
 import { EnvPolicyService } from './env-policy.service.js';
 import { VerdictDriver } from './verdict-driver.js';
 import { VerdictWrites } from './verdict-writes.js';
@@ -11,7 +11,7 @@ import { VerdictController } from './verdict.controller.js';
 import { VerdictService } from './verdict.service.js';
 
 @Module({
-  imports: [CatalogueModule, InstanceModule, ReleaseModule, RolloutModule, StoreModule],
+  imports: [CatalogueModule, EvidenceModule, InstanceModule, ReleaseModule, StoreModule],
   controllers: [VerdictController],
   providers: [EnvPolicyService, VerdictDriver, VerdictService, VerdictWrites],
 })

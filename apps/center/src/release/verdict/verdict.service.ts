@@ -9,9 +9,9 @@ import { type Principal } from '../../platform/access/principal.js';
 import { readNamespace, readRelease } from '../../platform/namespace/stored-namespace.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { PublicNamespaces } from '../../platform/store/public-namespaces.js';
-import { appView, findingView } from '../rollout/requests/requests-view.js';
+import { appView, findingView } from '../evidence/requests-view.js';
 import { bakedMs } from './bake.js';
-import { shownEvidence } from './evidence.js';
+import { shownEvidence } from './grouped-findings.js';
 import { workEffect } from './release-work.js';
 
 /** The verdicts that a caller can view. */

@@ -1,7 +1,7 @@
 import { type RequestRatio } from '@conclave/center-api';
 import { type RequestCounts, requestOutcomes, type RequestSample, workKindOf } from '@conclave/config-model';
-import { type StoredPast } from '../../../fleet/verdict/stored-requests.js';
-import { buildOf, nameOf } from '../cohort.js';
+import { buildOf, nameOf } from '../../fleet/processes/identity.js';
+import { type StoredPast } from '../../fleet/verdict/stored-requests.js';
 import { bound, rateOf, sumOfRatios, worseFrom } from './rates.js';
 import { type Counted } from './sampling.js';
 import { failuresIn, serverErrors } from './signals.js';

@@ -1,11 +1,11 @@
 import { type RequestRatio, type RequestSignal } from '@conclave/center-api';
 import { type RequestCounts, requestOutcomes, workKindOf } from '@conclave/config-model';
 import { balancerMatches } from './balancer-signals.js';
-import { strengthOf } from './evidence.js';
 import { longPast, type Past, pastMin } from './past.js';
 import { type Difference, durationOf, failuresOf, type Match, newest, type Period } from './periods.js';
 import { bound, rateOf, worseFrom } from './rates.js';
 import { type Measure, measures, serverErrors } from './signals.js';
+import { strengthOf } from './stored-evidence.js';
 import { allRoutes, isSum, noCounts, sumNameOf, totalOf } from './tally.js';
 
 export interface Comparison {

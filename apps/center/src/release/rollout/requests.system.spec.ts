@@ -2,13 +2,12 @@ import { type CenterError, type CreateRollout, type RolloutPlan } from '@conclav
 import { internal, RequestCounter, requestSourceOf } from '@conclave/client/internal';
 import { requestOutcomes, type RequestPeriod } from '@conclave/config-model';
 import { afterEach, describe, expect, it } from 'vitest';
-import { Principal } from '../../../platform/access/principal.js';
-import { ann, billing, RolloutWorld } from '../../../testing/rollout-world.js';
-
-import { userWith } from '../../../testing/test-center.js';
-import { ApprovalService } from '../../approval/approval.service.js';
-import { ProtectionService } from '../../approval/protection.service.js';
-import { EnvPolicyService } from '../../verdict/env-policy.service.js';
+import { Principal } from '../../platform/access/principal.js';
+import { ann, billing, RolloutWorld } from '../../testing/rollout-world.js';
+import { userWith } from '../../testing/test-center.js';
+import { ApprovalService } from '../approval/approval.service.js';
+import { ProtectionService } from '../approval/protection.service.js';
+import { EnvPolicyService } from '../verdict/env-policy.service.js';
 
 interface Served {
   readonly name: string;

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { fleetOf, harmlessStops, stopOf, timesToStop } from '../../../testing/simulated-rollouts.js';
-import { Draws } from '../../../testing/simulated-traffic.js';
+import { fleetOf, harmlessStops, stopOf, timesToStop } from '../../testing/simulated-rollouts.js';
+import { Draws } from '../../testing/simulated-traffic.js';
 
 it('stops at most 2% of harmless rollouts, with uneven load, cold and sick canaries, bursts and outages', async () => {
   expect((await harmlessStops(1, 100)).length).toBeLessThanOrEqual(2);

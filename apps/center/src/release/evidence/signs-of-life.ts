@@ -1,25 +1,27 @@
 import { instanceKey, loadingMaxMs } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { firstValueFrom, fromEvent, merge, type Observable } from 'rxjs';
+import { type Identity } from '../../fleet/processes/identity.js';
+import { timeouts } from '../../fleet/processes/timeouts.js';
 import { CheckExchange } from '../../pipeline/preflight/check-exchange.js';
 import { type CheckTarget } from '../../pipeline/preflight/open-check.js';
-import { append } from '../../platform/namespace/link-graph.js';
+import { groupedBy } from '../../platform/namespace/link-graph.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { after } from '../../platform/runtime/timing.js';
-import { type Reader } from './readers.js';
-import { activeRoot } from './rollout-row.js';
+import { instanceRoot } from '../../platform/store/live-rows.js';
 
-export type Probed = Pick<
-  Reader,
-  'app' | 'instance' | 'sharedId' | 'startedAt' | 'takesProbes' | 'isLoading'
->;
+export interface Probed extends Identity {
+  /** The id that it shares with another client. A gray rule with that id selects it too. */
+  readonly sharedId?: string | undefined;
+  readonly takesProbes: boolean;
+  /** True while a thread renews its lease, even if the application is frozen. */
+  readonly isLoading: boolean;
+}
 
 /** A health check in progress and a new one can take 5 s each. */
 const probeMs = 11_000;
-/** The TTL of a report's lease, and time for the store to expire it. */
-const outlivedMs = 17_000;
 
-/** Finds out whether canaries are alive: before their selection, and after the end of a bake. */
+/** Finds out whether instances are alive: before their selection as canaries, and after the end of a bake. */
 @Injectable()
 export class SignsOfLife {
   constructor(
@@ -29,12 +31,12 @@ export class SignsOfLife {
   ) {}
 
   /**
-   * Resolves to true when every canary has responded to a probe, or when the report of a dead one would have expired
+   * Resolves to true when every canary has responded to a probe, or when the report of a crashed one would have expired
    * by now. So the caller must check the reports afterwards. A new leader extends all leases, which makes it false.
    */
   async confirm(env: string, canaries: readonly Probed[], signal: AbortSignal): Promise<boolean> {
     const term = await this.raftTerm();
-    const until = this.clock.wall() + outlivedMs;
+    const until = this.clock.wall() + timeouts.latestExpiryMs;
     if (canaries.every(({ takesProbes }) => takesProbes) && (await this.probe(env, canaries)) === 'alive')
       return true;
     if (signal.aborted) return false;
@@ -46,7 +48,7 @@ export class SignsOfLife {
 
   /** Waits until the reports of those that have crashed have expired. A failure of the store does not delay the caller. */
   async outwaitCrashed(env: string, candidates: readonly Probed[]): Promise<void> {
-    const until = this.clock.wall() + outlivedMs;
+    const until = this.clock.wall() + timeouts.latestExpiryMs;
     if ((await this.probe(env, candidates)) === 'silent') await firstValueFrom(this.at(until));
   }
 
@@ -59,8 +61,8 @@ export class SignsOfLife {
     loading: readonly Probed[],
     signal: AbortSignal,
   ): Promise<boolean> {
-    for (let waitedMs = 0; waitedMs < loadingMaxMs && !signal.aborted; waitedMs += outlivedMs) {
-      const until = this.clock.wall() + outlivedMs;
+    for (let waitedMs = 0; waitedMs < loadingMaxMs && !signal.aborted; waitedMs += timeouts.latestExpiryMs) {
+      const until = this.clock.wall() + timeouts.latestExpiryMs;
       const reports = await Promise.all(
         loading.map(({ app, instance }) => this.client.kv.get(instanceKey({ env, app, instance }))),
       );
@@ -76,9 +78,7 @@ export class SignsOfLife {
   }
 
   private async probe(env: string, canaries: readonly Probed[]): Promise<'alive' | 'silent' | 'failed'> {
-    const byApp = new Map<string, Probed[]>();
-    for (const canary of canaries) append(byApp, canary.app, canary);
-    const results = [...byApp].map(async ([app, readers]) => {
+    const results = [...groupedBy(canaries, ({ app }) => app)].map(async ([app, readers]) => {
       const verdicts = await this.exchange.ask({
         env,
         app,
@@ -94,7 +94,7 @@ export class SignsOfLife {
   }
 
   private async raftTerm(): Promise<bigint | undefined> {
-    return (await this.client.kv.range(activeRoot, { countOnly: true })).raftTerm;
+    return (await this.client.kv.range(instanceRoot, { countOnly: true })).raftTerm;
   }
 }
 

@@ -1,19 +1,19 @@
 import { type PassedChecks, type RebuiltPool } from '@conclave/config-model';
+import { processOf } from '../../fleet/processes/identity.js';
 import {
   type AppPoints,
   type StoredFinding,
   type StoredPoint,
   type StoredRequests,
-} from '../../../fleet/verdict/stored-requests.js';
-import { type CenterClock } from '../../../platform/runtime/runtime.js';
-import { processOf } from '../cohort.js';
+} from '../../fleet/verdict/stored-requests.js';
+import { type CenterClock } from '../../platform/runtime/runtime.js';
 import { compareRequests } from './comparison.js';
-import { joined, strengthOf, withFindings, withPoint } from './evidence.js';
 import { Pasts } from './past.js';
 import { type Difference, type Period } from './periods.js';
 import { RequestHistory, type Round } from './request-history.js';
 import { type RequestProbes } from './request-probes.js';
 import { type Change, type Counted, type Sampled } from './sampling.js';
+import { joined, strengthOf, withFindings, withPoint } from './stored-evidence.js';
 import { noCounts, servedIn, sumOf, type Tally, totalOf } from './tally.js';
 import { workSummary } from './work-summary.js';
 

@@ -1,16 +1,11 @@
 import { type RequestPeriod, type RequestSample } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
-import { reportedDocuments } from '../../../fleet/instance/reported-releases.js';
-import { RecentEnds } from '../../../fleet/verdict/recent-ends.js';
-import { type StoredPast } from '../../../fleet/verdict/stored-requests.js';
-import { CheckExchange, type Round } from '../../../pipeline/preflight/check-exchange.js';
-import { buildOf, processOf } from '../cohort.js';
-import { type Reader } from '../readers.js';
-import { type Canary, type RolloutProgress } from '../rollout-row.js';
-import { targetOf } from '../signs-of-life.js';
-import { mergedPasts, storedPast } from './past.js';
-import { type Counted, sampledCanaries } from './sampling.js';
-import { taskPasts } from './task-pasts.js';
+import { processOf } from '../../fleet/processes/identity.js';
+import { type StoredPast } from '../../fleet/verdict/stored-requests.js';
+import { CheckExchange, type Round } from '../../pipeline/preflight/check-exchange.js';
+import { storedPast } from './past.js';
+import { type Counted } from './sampling.js';
+import { targetOf } from './signs-of-life.js';
 
 const waitMs = 1_500;
 /** The change may be what keeps a canary busy. */
@@ -24,10 +19,7 @@ export type Samples = ReadonlyMap<string, readonly RequestSample[]>;
 /** Requests counts from instances. They send none by themselves, so a fleet without a change writes nothing. */
 @Injectable()
 export class RequestProbes {
-  constructor(
-    private readonly exchange: CheckExchange,
-    private readonly ends: RecentEnds,
-  ) {}
+  constructor(private readonly exchange: CheckExchange) {}
 
   totals(env: string, canaries: readonly Counted[], others: readonly Counted[]): Promise<Samples> {
     return this.ask(env, 'totals', [...canaries, ...others], (app) => ({
@@ -46,33 +38,6 @@ export class RequestProbes {
       const own = samples.get(processOf(instance));
       return own === undefined ? [] : storedPast(instance, own);
     });
-  }
-
-  /** Adds the recent past of the canaries that are not in `before`. */
-  async withPasts(
-    env: string,
-    before: readonly Canary[],
-    progress: RolloutProgress,
-    readers: readonly Reader[],
-  ): Promise<RolloutProgress> {
-    const known = new Set(before.map(processOf));
-    if (progress.cohort.every((canary) => known.has(processOf(canary)))) return progress;
-    const sampled = sampledCanaries(progress.cohort, readers);
-    const added = sampled.filter((reader) => !known.has(processOf(reader)) && reader.content === 'pending');
-    if (added.length === 0) return progress;
-    const tasks = this.ends
-      .tasksIn(env)
-      .filter(({ row }) => reportedDocuments(row).every(({ running }) => running.gray === undefined));
-    const builds = new Set(sampled.map(buildOf));
-    const finished = taskPasts(
-      tasks.filter(({ id, row }) => builds.has(buildOf({ ...id, build: row.build }))),
-    );
-    const pasts = mergedPasts(
-      progress.requests?.pasts ?? [],
-      [...finished, ...(await this.pasts(env, added))],
-      sampled,
-    );
-    return { ...progress, requests: { ...progress.requests, pasts } };
   }
 
   /** @param extensionOf how much longer to wait for an app's responses, and for which. */

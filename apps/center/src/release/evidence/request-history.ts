@@ -1,5 +1,5 @@
 import { type RebuiltPool, type RequestSample, workKindOf } from '@conclave/config-model';
-import { buildOf, processOf } from '../cohort.js';
+import { buildOf, processOf } from '../../fleet/processes/identity.js';
 import { durationOf, type Period } from './periods.js';
 import { type Samples } from './request-probes.js';
 import { type Counted, type Sampled } from './sampling.js';

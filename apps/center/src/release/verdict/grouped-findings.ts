@@ -2,9 +2,10 @@ import { type Evidence } from '@conclave/center-api';
 import { checkKinds, type PassedChecks } from '@conclave/config-model';
 import { shownMessage } from '../../fleet/instance/report-messages.js';
 import { type InstanceScope } from '../../fleet/instance/progress.js';
-import { type StoredEvidence } from '../../fleet/verdict/verdict-row.js';
-import { append } from '../../platform/namespace/link-graph.js';
-import { hasDied } from './findings.js';
+import { nameOf } from '../../fleet/processes/identity.js';
+import { type StoredEvidence, type VerdictRow } from '../../fleet/verdict/verdict-row.js';
+import { groupedBy } from '../../platform/namespace/link-graph.js';
+import { type Findings, flat, hasCrashed, isOwn, wasFailing } from './findings.js';
 import { type Finding } from './process-result.js';
 
 /** For all namespaces of a release together. Further groups keep only their state, cause and count. */
@@ -12,6 +13,24 @@ const groupsMax = 50;
 const namesMax = 100;
 const reasonMax = 2_000;
 const mostUrgentFirst: readonly Evidence['state'][] = ['failed', 'pending', 'ignored', 'working', 'untested'];
+
+/** Records the findings in a row. Those that are not `counted` become `ignored`. */
+export function withEvidence(row: VerdictRow, findings: Findings, counted: Findings): VerdictRow {
+  const own = flat(findings).filter((each) => isOwn(row, each));
+  const documents = row.documents.map((document, at) => {
+    const included = new Set(counted[at]);
+    const instances = findings[at]?.map((each): StoredEvidence =>
+      included.has(each)
+        ? evidenceOf(each)
+        : { app: each.app, count: 1, instances: [each.instance], state: 'ignored' },
+    );
+    const evidence = instances && boundedEvidence(instances, document.app, row.documents.length);
+    return { ...document, evidence: evidence ?? document.evidence };
+  });
+  // An instance counts once, however many of the namespaces it reads.
+  const failedBefore = new Set(own.filter(({ before }) => before === 'failed').map(nameOf)).size;
+  return { ...row, documents, failedBefore, failingBefore: new Set(own.filter(wasFailing).map(nameOf)).size };
+}
 
 export function evidenceOf(finding: Finding): StoredEvidence {
   const { app, instance, state, cause, reason, sources, ageMs, checks } = finding;
@@ -23,7 +42,7 @@ export function evidenceOf(finding: Finding): StoredEvidence {
     cause,
     reason,
     sources,
-    ageMs: hasDied(finding) ? ageMs : undefined,
+    ageMs: hasCrashed(finding) ? ageMs : undefined,
     checks: state === 'working' ? checks : undefined,
   };
 }
@@ -70,9 +89,9 @@ function anonymous({ state, cause, count, ageMs }: Evidence): Evidence {
 }
 
 function merged(all: readonly StoredEvidence[]): StoredEvidence[] {
-  const equal = new Map<string, StoredEvidence[]>();
-  for (const each of all)
-    append(equal, JSON.stringify([each.state, each.cause, each.app, each.reason, each.sources]), each);
+  const equal = groupedBy(all, (each) =>
+    JSON.stringify([each.state, each.cause, each.app, each.reason, each.sources]),
+  );
   return [...equal.values()].map((parts) => ({
     ...parts.reduce((newest, each) => ((each.ageMs ?? 0) < (newest.ageMs ?? 0) ? each : newest)),
     count: parts.reduce((sum, { count }) => sum + count, 0),

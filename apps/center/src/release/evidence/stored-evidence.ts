@@ -1,32 +1,10 @@
-import { type RequestFinding } from '@conclave/center-api';
-import {
-  type AppPoints,
-  type StoredFinding,
-  type StoredPoint,
-  type StoredRequests,
-} from '../../../fleet/verdict/stored-requests.js';
+import { type AppPoints, type StoredFinding, type StoredPoint } from '../../fleet/verdict/stored-requests.js';
 import { type Difference } from './periods.js';
 import { plus } from './tally.js';
 
 // These bound what the evidence adds to a row.
 const pointsMax = 40;
 const appsMax = 20;
-
-/** The parts of a rollout's row that decide what a finding does. */
-interface Terms {
-  readonly expectErrors?: string | undefined;
-  readonly pausesOnRequests?: true | undefined;
-  readonly progress: { readonly requests?: StoredRequests | undefined };
-}
-
-export function effectOf(terms: Terms, { signal, others, doubt }: StoredFinding): RequestFinding['effect'] {
-  if (terms.expectErrors !== undefined) return 'expected';
-  if (doubt !== undefined) return 'no-others';
-  if (signal === 'server-errors') return 'stops';
-  if (others === undefined && signal !== 'lost-traffic') return 'no-others';
-  if (terms.pausesOnRequests !== true) return 'no-pause';
-  return terms.progress.requests?.accepted?.includes(signal) === true ? 'accepted' : 'stops';
-}
 
 /** How well a difference shows that the change has caused it. */
 export function strengthOf({ doubt, others }: Difference): number {

@@ -1,5 +1,5 @@
 import { type RequestRatio } from '@conclave/center-api';
-import { type StoredFinding } from '../../../fleet/verdict/stored-requests.js';
+import { type StoredFinding } from '../../fleet/verdict/stored-requests.js';
 import { sumOfRatios } from './rates.js';
 import { failuresIn } from './signals.js';
 import { type Tally } from './tally.js';

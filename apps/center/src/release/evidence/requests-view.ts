@@ -1,9 +1,4 @@
-import {
-  type AppRequests,
-  type RequestFinding,
-  type RequestSummary,
-  type RolloutRequests,
-} from '@conclave/center-api';
+import { type AppRequests, type RequestFinding, type RequestSummary } from '@conclave/center-api';
 import {
   firstLatencyBucket,
   latencyBoundsMs,
@@ -11,28 +6,13 @@ import {
   type RequestCounts,
   requestOutcomes,
 } from '@conclave/config-model';
-import { type AppPoints, type StoredFinding } from '../../../fleet/verdict/stored-requests.js';
-import { type Principal } from '../../../platform/access/principal.js';
-import { type RolloutRow } from '../rollout-row.js';
-import { effectOf, joined } from './evidence.js';
+import { type AppPoints, type StoredFinding } from '../../fleet/verdict/stored-requests.js';
 import { serverErrorsIn } from './signals.js';
+import { joined } from './stored-evidence.js';
 import { isSum, sumBetween, totalOf } from './tally.js';
 
 /** Fewer requests could all fail without a finding. */
 export const exercisedFrom = 20;
-
-export function requestsView(principal: Principal, row: RolloutRow): RolloutRequests | undefined {
-  const { apps, findings = [] } = row.progress.requests ?? {};
-  if (apps === undefined) return undefined;
-  const canView = (app: string): boolean => principal.may('viewer', { env: row.env, app });
-  return {
-    apps: apps.filter(({ app }) => canView(app)).map(appView),
-    findings: findings.map((finding) => ({
-      ...findingView(finding, canView),
-      effect: effectOf(row, finding),
-    })),
-  };
-}
 
 /** Of another team's app, only the signal is shown. */
 export function findingView(

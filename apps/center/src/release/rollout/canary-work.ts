@@ -1,0 +1,93 @@
+import { type RequestFinding } from '@conclave/center-api';
+import { runsGray } from '../../fleet/instance/reported-releases.js';
+import { buildOf, identityOf, processOf } from '../../fleet/processes/identity.js';
+import { type StoredFinding } from '../../fleet/verdict/stored-requests.js';
+import { groupedBy } from '../../platform/namespace/link-graph.js';
+import { type EvidenceSources } from '../evidence/evidence-sources.js';
+import { mergedPasts } from '../evidence/past.js';
+import { acrossBuilds, type Change, type Sampled } from '../evidence/sampling.js';
+import { taskPasts } from '../evidence/task-pasts.js';
+import { outsideOf } from './cohort.js';
+import { type Reader } from './readers.js';
+import { type Canary, type RolloutProgress, type RolloutRow } from './rollout-row.js';
+
+/** What a finding about the canaries' work does to their rollout. */
+export function effectOf(
+  { expectErrors, pausesOnRequests, progress }: RolloutRow,
+  { signal, others, doubt }: StoredFinding,
+): RequestFinding['effect'] {
+  if (expectErrors !== undefined) return 'expected';
+  if (doubt !== undefined) return 'no-others';
+  if (signal === 'server-errors') return 'stops';
+  if (others === undefined && signal !== 'lost-traffic') return 'no-others';
+  if (pausesOnRequests !== true) return 'no-pause';
+  return progress.requests?.accepted?.includes(signal) === true ? 'accepted' : 'stops';
+}
+
+/** Takes the baseline of the canaries that the stored row does not have yet, before they get the change. */
+export async function withBaselines(
+  { probes, history }: EvidenceSources,
+  { env, progress: stored }: RolloutRow,
+  progress: RolloutProgress,
+  readers: readonly Reader[],
+): Promise<RolloutProgress> {
+  const known = new Set(stored.cohort.map(processOf));
+  const sampled = sampledCanaries(progress.cohort, readers);
+  const added = sampled.filter((reader) => !known.has(processOf(reader)) && reader.content === 'pending');
+  if (added.length === 0) return progress;
+  const builds = new Set(sampled.map(buildOf));
+  const tasks = history
+    .tasksIn(env)
+    .filter(({ last }) => !runsGray(last.row) && builds.has(buildOf(identityOf(last))));
+  const taken = [...taskPasts(tasks), ...(await probes.pasts(env, added))];
+  const pasts = mergedPasts(progress.requests?.pasts ?? [], taken, sampled);
+  return { ...progress, requests: { ...progress.requests, pasts } };
+}
+
+export function changeOfRollout(
+  { env, startedAt }: RolloutRow,
+  progress: RolloutProgress,
+  readers: readonly Reader[],
+): Change {
+  return {
+    env,
+    sample: sampleOf(progress.cohort, readers).map((group) => ({
+      ...group,
+      canaries: group.canaries.map((each) => ({ ...each, isNew: (each.startedAt ?? 0) > startedAt })),
+    })),
+    processes: new Set(progress.cohort.map(processOf)),
+    stored: progress.requests,
+    beganAt: startedAt,
+    stepBeganAt: progress.stepBeganAt ?? startedAt,
+    isBaked: progress.isConfirming === true,
+  };
+}
+
+/** The earliest canaries of each app and build, so the sample stays the same while the cohort grows. */
+function sampledCanaries(cohort: readonly Canary[], readers: readonly Reader[]): readonly Reader[] {
+  const counting = new Map(
+    readers.filter((each) => each.countsRequests).map((each) => [processOf(each), each]),
+  );
+  const canaries = cohort.flatMap((canary) => counting.get(processOf(canary)) ?? []);
+  return acrossBuilds(canaries.filter(({ isStopping }) => !isStopping));
+}
+
+/** The sampled canaries that run the change, and instances that do not. */
+function sampleOf(cohort: readonly Canary[], readers: readonly Reader[]): readonly Sampled[] {
+  const canaries = sampledCanaries(cohort, readers).filter(
+    ({ content, awaitsRestart, isInProgress }) => content === 'applied' && !awaitsRestart && !isInProgress,
+  );
+  const builds = groupedBy(canaries, buildOf);
+  // Failing instances stay, because they show an outage that the canary shares.
+  const candidates = outsideOf(cohort, readers)
+    .filter((each) => each.countsRequests && builds.has(buildOf(each)))
+    .filter(({ content, isStopping, isInProgress }) => content === 'pending' && !isStopping && !isInProgress)
+    // Canaries are selected in ascending order, so these stay outside the cohort longest.
+    .sort((a, b) => (a.instance < b.instance ? 1 : -1));
+  const others = groupedBy(acrossBuilds(candidates), buildOf);
+  return [...builds].map(([build, own]) => ({
+    app: own[0]!.app,
+    canaries: own,
+    others: others.get(build) ?? [],
+  }));
+}
