@@ -67,7 +67,8 @@ export class StartWatch {
       // A failed start can close its client, and report its crash only at the exit.
       if (state === 'crashed') return this.departed.get(id);
       // It was displaced by a client with the same ID, or its lease had expired.
-      this.results = this.results.filter((each) => each.process !== id || each.kind !== 'failed');
+      const digest = storedDigestOf(last);
+      this.results = this.results.filter((each) => each.process !== digest || each.kind !== 'failed');
       const isYoung = now - (last.row.startedAt ?? 0) < 2 * timeouts.presumedStartMs;
       return state === 'starting' || isYoung ? start : undefined;
     }
