@@ -57,7 +57,7 @@ export async function play(scenario: Scenario, { print, plant }: PlayOptions = {
 
 /** Runs the fleet until the moment of the change, and schedules what happens around it. */
 async function prepare(site: Site, scenario: Scenario): Promise<void> {
-  const { fleet, broken, effect, outage } = scenario;
+  const { fleet, broken, undoneForMs, effect, outage } = scenario;
   const { center, time } = site;
   await site.complete(center.catalogue.createEnv(user, { name: env, isProduction: true }));
   await site.complete(center.catalogue.createApp(user, { name: app }));
@@ -65,7 +65,7 @@ async function prepare(site: Site, scenario: Scenario): Promise<void> {
   await release(site, 'first');
   const supervisor = new Supervisor(site, fleet, { broken: broken?.effect, changed: effect });
   const workload = new Workload(site, fleet, supervisor);
-  const untilChangeMs = warmUpMs + (broken?.forMs ?? 0);
+  const untilChangeMs = warmUpMs + (broken?.forMs ?? 0) + (undoneForMs ?? 0);
   const incidents: Record<Scenario['incident'], () => void> = {
     none: () => undefined,
     deployment: () => supervisor.deploy(),
@@ -84,6 +84,9 @@ async function prepare(site: Site, scenario: Scenario): Promise<void> {
   if (broken === undefined) return;
   await release(site, 'broken');
   await time.advance(broken.forMs);
+  if (undoneForMs === undefined) return;
+  await release(site, 'first');
+  await time.advance(undoneForMs);
 }
 
 async function release(site: Site, mode: string, fields: Partial<CreateRelease> = {}): Promise<string> {

@@ -27,6 +27,7 @@ export const kinds = {
   hotfix: { truth: 'harmless', roles: all },
   'partial hotfix': { truth: 'harmless', roles: lasting },
   'shared outage': { truth: 'outage', roles: lasting },
+  'second attempt': { truth: 'harmful', roles: lasting },
 } satisfies Record<string, { truth: Truth; roles: readonly Role[] }>;
 
 export type Kind = keyof typeof kinds;
@@ -81,8 +82,10 @@ export interface Scenario {
   /** True for the environment's default, and false for `--rollback-on-failure`. */
   readonly usesDefault: boolean;
   readonly fleet: Fleet;
-  /** The harmful release that a hotfix follows, and the time between them. */
+  /** The harmful release that a hotfix or a second attempt follows, and how long it runs. */
   readonly broken?: { readonly effect: Effect; readonly forMs: number } | undefined;
+  /** For a second attempt: the time between the undo of that release and the change. */
+  readonly undoneForMs?: number | undefined;
   readonly effect: Effect;
   readonly incident: (typeof incidents)[number];
   /** Relative to the change. */
@@ -147,7 +150,11 @@ function fleetOf(kind: Kind, draw: Draw): Fleet {
   };
 }
 
-function changeOf(kind: Kind, fleet: Fleet, draw: Draw): Pick<Scenario, 'effect' | 'broken' | 'outage'> {
+function changeOf(
+  kind: Kind,
+  fleet: Fleet,
+  draw: Draw,
+): Pick<Scenario, 'effect' | 'broken' | 'undoneForMs' | 'outage'> {
   const reach = fleet.builds.length > 1 && draw.chance(0.5) ? { build: draw.pick(fleet.builds) } : {};
   switch (kind) {
     case 'harmless':
@@ -155,9 +162,9 @@ function changeOf(kind: Kind, fleet: Fleet, draw: Draw): Pick<Scenario, 'effect'
     case 'shared outage':
       return { effect: {}, outage: { atMs: draw.between(0, 50_000), forMs: draw.between(15_000, 60_000) } };
     case 'hotfix': {
-      const harms = (Object.keys(kinds) as Kind[]).filter(
-        (each) => kinds[each].truth === 'harmful' && kinds[each].roles.some((role) => role === fleet.role),
-      );
+      const harms = (Object.keys(kinds) as Kind[])
+        .filter((each) => kinds[each].truth === 'harmful' && each !== 'second attempt')
+        .filter((each) => kinds[each].roles.some((role) => role === fleet.role));
       const effect = harmOf(draw.pick(harms), draw);
       return { effect: {}, broken: { effect, forMs: draw.between(10_000, 120_000) } };
     }
@@ -165,6 +172,12 @@ function changeOf(kind: Kind, fleet: Fleet, draw: Draw): Pick<Scenario, 'effect'
       return {
         effect: { failures: someFailures(draw) },
         broken: { effect: { failures: workMix.map(() => 1) }, forMs: draw.between(10_000, 60_000) },
+      };
+    case 'second attempt':
+      return {
+        effect: { ...harmOf('failing requests', draw), ...reach },
+        broken: { effect: { failures: workMix.map(() => 1) }, forMs: draw.between(10_000, 60_000) },
+        undoneForMs: draw.between(5_000, 60_000),
       };
     case 'failing requests':
     case 'failing jobs':

@@ -26,7 +26,7 @@ it.each(scenarios.filter(({ kind }) => kinds[kind].truth !== 'outage'))(
 );
 
 it('counts a harmful release that a center without counts keeps', async () => {
-  const each = await played(22, {
+  const each = await played(24, {
     plant: ({ center }) => wrap(center.app.get(RequestProbes), 'totals', () => Promise.resolve(new Map())),
   });
   expect(isMisjudged(each)).toBe(true);

@@ -14,6 +14,8 @@ export interface WorkRecorder {
 /** The counts of the requests, health probes and other work of the application. */
 export interface RequestSource extends WorkRecorder {
   readonly sample: (period: RequestPeriod) => RequestSample;
+  /** Call it when the values of the application change. A counter that an SDK copy of 0.5.0 has created lacks it. */
+  readonly noteChange?: () => void;
   /** A stopping application fails its probes on purpose. They are not counted until the result is called. */
   readonly pauseProbes: () => () => void;
   readonly close: () => void;

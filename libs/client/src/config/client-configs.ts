@@ -96,7 +96,10 @@ export class ClientConfigs implements Configs {
       healthChecks: () => this.reporter.healthChecks.count,
       effective: (name, view) => this.startup.effective(name, view),
       useOf: (name, view) => this.useOf(name, view),
-      onValues: (change) => rotations.record(change),
+      onValues: (change) => {
+        rotations.record(change);
+        this.reporter.noteChange(change);
+      },
     });
     const { settings, validators, declarations, startup, outcomes } = this;
     const jobs = new JobOutcomes(outcomes);

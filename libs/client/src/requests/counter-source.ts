@@ -21,6 +21,7 @@ export function requestSourceOf(
       if (hasFailed && errorCode !== undefined) rebuilds.countError(name, errorCode);
     },
     noteRebuild: (pool) => rebuilds.note(pool, clock.monotonic()),
+    noteChange: () => counter.noteChange(clock.monotonic()),
     pauseProbes: () => counter.pauseProbes(),
     close: () => undefined,
   };

@@ -12,7 +12,8 @@ import {
   workKindOf,
 } from '@conclave/config-model';
 import { type RecordedKind } from '../base/request-source.js';
-import { CountHistory, type Totals } from './count-history.js';
+import { CountHistory } from './count-history.js';
+import { type Totals } from './totals.js';
 
 export interface Route {
   readonly method: string;
@@ -26,7 +27,7 @@ interface CountedRoute extends Route {
 /** Counts requests by route, and other work by name. Times are on one monotonic clock, in milliseconds. */
 export class RequestCounter {
   private readonly rows: RouteCounts[] = [];
-  private readonly history = new CountHistory(() => this.rows.map(([, counts]) => [...counts]));
+  private readonly history = new CountHistory(() => this.copyTotals());
   private readonly unrouted = this.addRow('');
   private readonly routes: CountedRoute[] = [];
   private readonly byTemplate = new Map<string, CountedRoute[]>();
@@ -79,22 +80,26 @@ export class RequestCounter {
     return () => this.probePauses.delete(pause);
   }
 
-  sample(period: RequestPeriod, now: number): Omit<RequestSample, 'counter'> {
-    if (period === 'totals') return byKind(this.countsSince([]));
-    const { totals, ms = 0 } = this.history.beforePast(now) ?? {};
-    return {
-      ...byKind(this.countsSince(totals)),
-      ms,
-      latest: this.countsSince(this.history.beforeLatest(now)),
-    };
+  /** Call it when the values of the application change. */
+  noteChange(now: number): void {
+    this.history.noteChange(now);
   }
 
-  private countsSince(before: Totals | undefined): readonly RouteCounts[] {
-    if (before === undefined) return [];
-    return this.rows.flatMap(([name, totals], index): RouteCounts[] => {
-      const counts = totals.map((total, at) => total - (before[index]?.[at] ?? 0));
-      return counts.some((count) => count > 0) ? [[name, counts]] : [];
-    });
+  sample(period: RequestPeriod, now: number): Omit<RequestSample, 'counter'> {
+    if (period === 'totals') return byKind(this.named(this.copyTotals()));
+    const { counts, ms, latest } = this.history.baseline(now);
+    return { ...byKind(this.named(counts)), ms, latest: this.named(latest) };
+  }
+
+  private copyTotals(): Totals {
+    return this.rows.map(([, counts]) => [...counts]);
+  }
+
+  /** Leaves out the names without work. */
+  private named(totals: Totals): readonly RouteCounts[] {
+    return totals.flatMap((counts, row): RouteCounts[] =>
+      counts.some((count) => count > 0) ? [[this.rows[row]![0], counts]] : [],
+    );
   }
 
   private countsOf(route: Route | undefined, now: number): number[] {

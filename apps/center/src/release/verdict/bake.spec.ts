@@ -131,6 +131,34 @@ describe('a bake', () => {
     expect(await world.verdictAfter(63)).toMatchObject({ state, work: { findings } });
   });
 
+  it('rolls a second attempt back, 5 s after the undo of a release that failed everywhere', async () => {
+    await fleet();
+    await world.release('/pay /cart /items /user /search /help', {});
+    await world.verdictAfter(40);
+    await world.release('first', {});
+    await world.verdictAfter(5);
+    await world.release('/pay');
+    await world.verdictAfter(25);
+    expect(await world.history()).toEqual(['5 restores 3', '4 failed', '3', '2', '1']);
+  });
+
+  it('keeps a partial hotfix during an outage that has outlasted a rollback', async () => {
+    let isBlocked = false;
+    await fleet({
+      work: (mode, ...rest) => requests(isBlocked && mode !== '/pay' ? '/pay /cart' : mode, ...rest),
+    });
+    await world.release('good', {});
+    isBlocked = true;
+    await world.verdictAfter(20);
+    await world.release('first', {});
+    await world.verdictAfter(8);
+    await world.release('/pay');
+    expect(await world.verdictAfter(63)).toMatchObject({
+      state: 'untested',
+      work: { findings: [{ effect: 'already-failing' }] },
+    });
+  });
+
   it('is not disabled by a route that always fails, or by one failing instance', async () => {
     await world.start('sick', { work: (_, ...rest) => requests('/pay /cart /user', ...rest) });
     await fleet({ work: (mode, ...rest) => requests(`${mode} /help`, ...rest) });

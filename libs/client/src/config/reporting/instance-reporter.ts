@@ -28,7 +28,7 @@ import { type Loading, type Preloaded, type Reporter } from '../model/preloaded.
 import { type Resources } from '../resources/resources.js';
 import { type Rotations } from '../resources/rotations.js';
 import { type JobOutcomes } from '../serving/job-outcomes.js';
-import { type Outcomes, presumedStartMs } from '../serving/outcomes.js';
+import { type Outcomes, presumedStartMs, type ValueChange } from '../serving/outcomes.js';
 import { changedPaths } from '../serving/view-changes.js';
 import { redactedSample } from './redacted-sample.js';
 import { rolloutPresence } from './rollout-presence.js';
@@ -131,6 +131,10 @@ export class InstanceReporter {
 
   get isCounting(): boolean {
     return this.requests !== undefined;
+  }
+
+  noteChange({ paths }: ValueChange): void {
+    if (paths.length > 0) this.requests?.noteChange?.();
   }
 
   rollouts(): RolloutPresence {
