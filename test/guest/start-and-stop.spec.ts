@@ -77,17 +77,17 @@ describe.skipIf(!hasProgram('redis-server'))('an application behaves as without 
     expect(baseline.exit, baseline.output).toBe(0);
     expect(behaviorOf(run), run.output).toEqual(behaviorOf(baseline));
     expect(run.output).not.toContain('private-part-changed');
+    // The nested field `price` is requested twice, and its errors count once.
     const resolvers = [
-      'graphql Order.price: 1 ok, 3 failed',
-      'graphql Query.order: 6 ok, 0 failed',
-      'graphql Query.stock: 1 ok, 3 failed',
+      'graphql Query.order: 6 ok, 2 rejected, 3 failed',
+      'graphql Query.stock: 1 ok, 2 rejected, 3 failed',
     ];
     expect(entries(run, 'counted').sort()).toEqual([
       ...(server === 'microservice' ? [] : resolvers),
-      'job mail: 3 ok, 2 failed',
-      'message Carts.find: 1 ok, 3 failed',
-      'message Orders.list: 1 ok, 3 failed',
-      'message Orders.placed: 1 ok, 3 failed',
+      'job mail: 3 ok, 0 rejected, 2 failed',
+      'message Carts.find: 1 ok, 2 rejected, 3 failed',
+      'message Orders.list: 1 ok, 2 rejected, 3 failed',
+      'message Orders.placed: 1 ok, 2 rejected, 3 failed',
     ]);
   });
 

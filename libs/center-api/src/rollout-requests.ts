@@ -61,7 +61,7 @@ export interface RequestSummary {
   readonly requests: number;
   /** 5xx responses except 503, and connections that the server destroyed. */
   readonly serverErrors: number;
-  /** 4xx and 503 responses, and overdue requests. */
+  /** 4xx and 503 responses, other rejected work, and overdue requests. */
   readonly otherFailures: number;
   /** 95% of the responses took at most this long, rounded up to a bound. 10,000 means over 3 s. Absent without responses. */
   readonly p95Ms?: number | undefined;
@@ -117,6 +117,11 @@ export function isRequestSignal(code: string | undefined): code is RequestSignal
   return requestSignals.some((signal) => signal === code);
 }
 
+/** True for `client-errors` of work other than HTTP requests, which has no status. */
+export function isRejectedWork(signal: RequestSignal, route: string): boolean {
+  return signal === 'client-errors' && workKindOf(route) !== 'request';
+}
+
 const outcomes: Readonly<Record<RequestSignal, string>> = {
   'server-errors': 'failed',
   'client-errors': 'got a 4xx response',
@@ -130,7 +135,7 @@ const allOfKind: Readonly<Record<WorkKind, string>> = {
   request: 'all routes',
   job: 'all jobs',
   message: 'all messages',
-  graphql: 'all GraphQL resolvers',
+  graphql: 'all GraphQL operations',
   query: 'all queries',
   custom: 'all recorded work',
   probe: 'health probes',
@@ -157,10 +162,14 @@ export function requestComparisonText(
   } = comparison;
   const kind = workKindOf(route);
   const text = ({ affected, total }: RequestRatio): string => `${affected} of ${total}`;
-  const outcome = slowerThanMs === undefined ? outcomes[signal] : `took over ${slowerThanMs} ms`;
+  const outcome = isRejectedWork(signal, route)
+    ? 'were rejected'
+    : slowerThanMs === undefined
+      ? outcomes[signal] + (ignoresNotFound ? ' other than 404' : '')
+      : `took over ${slowerThanMs} ms`;
   const baseline = others ? `, ${text(others)} elsewhere` : past ? `, ${text(past)} before the change` : '';
   const codes = Object.entries(errorCodes)
     .map(([code, count]) => `${code}: ${count}`)
     .join(', ');
-  return `${route === kind ? allOfKind[kind] : route}: ${text(canary)} ${outcome}${ignoresNotFound ? ' other than 404' : ''} ${place}${baseline}${codes && ` (database errors ${codes})`}`;
+  return `${route === kind ? allOfKind[kind] : route}: ${text(canary)} ${outcome} ${place}${baseline}${codes && ` (database errors ${codes})`}`;
 }

@@ -166,14 +166,28 @@ describe.for([
     }
     const { work = [], rebuilt } = requests.sample('totals');
     const counts = new Map(work).get('query database')!;
-    expect([counts[requestOutcomes.ok], counts[requestOutcomes.serverError]]).toEqual([
-      styles.length + 1,
-      styles.length,
-    ]);
+    const { ok, clientError, serverError } = requestOutcomes;
+    expect([counts[ok], counts[clientError], counts[serverError]]).toEqual([styles.length + 1, 1, styles.length]);
     expect([state(), rebuilt]).toEqual([
       'unverified',
       [{ name: 'query database', ageMs: 0, errorCodes: { [code]: styles.length } }],
     ]);
+  });
+
+  it.runIf(isInstalled)('counts a timeout as a failure, and its transaction as no success', async () => {
+    const { rotate, pool, state, requests } = await plainPool(newLogin('timed'));
+    server.execute(`ALTER USER timed ${type === 'postgres' ? 'PASSWORD' : 'IDENTIFIED BY'} 'changed'`);
+    expect(await rotate(urlOf('timed', 'changed'))).toBe('closed');
+    const connection = await (pool instanceof pg.Pool ? pool.connect() : pool.getConnection());
+    const run = (sql: string) => (connection as { query(sql: string): Promise<unknown> }).query(sql);
+    await run('BEGIN');
+    await run(type === 'postgres' ? 'SET LOCAL statement_timeout = 50' : 'SET max_statement_time = 0.05');
+    await expect(run(type === 'postgres' ? 'SELECT pg_sleep(5)' : 'SELECT SLEEP(5)')).rejects.toThrow(/time/);
+    await run('ROLLBACK');
+    connection.release();
+    const counts = new Map(requests.sample('totals').work).get('query database')!;
+    expect([counts[requestOutcomes.ok], counts[requestOutcomes.serverError]]).toEqual([0, 1]);
+    expect(state()).toBe('unverified');
   });
 
   if (type === 'postgres') {

@@ -1,6 +1,7 @@
 import {
   type AppRequests,
   checkTotals,
+  isRejectedWork,
   isRequestSignal,
   type RequestComparison,
   type RequestFinding,
@@ -35,7 +36,8 @@ export function findingText({ signal, comparison }: Finding, place: Place, say: 
   if (comparison === undefined || !isRequestSignal(signal)) return say('requestsOtherApp');
   const { route = 'request', slowerThanMs: ms = 0, errorCodes = {}, canary } = comparison;
   const kind = workKindOf(route);
-  const text = say(`requestsFinding_${comparison.ignoresNotFound ? 'rejected' : signal}`, {
+  const wording = isRejectedWork(signal, route) ? 'work' : comparison.ignoresNotFound ? 'rejected' : signal;
+  const text = say(`requestsFinding_${wording}`, {
     route: route === kind ? say(`allWork_${kind}`) : route,
     ratio: ratioText(canary, say),
     place: say(`requestsPlace_${place}`),

@@ -1,6 +1,7 @@
 import { defer, type Observable, Subscription } from 'rxjs';
 import { durationMs } from '../base/duration.js';
 import { ClosedError, InvalidArgumentError } from '../base/errors.js';
+import { type WorkResult, workResults } from '../base/request-source.js';
 import { heldUntil, heldWhileSubscribed } from '../base/process-hold.js';
 import { Stop } from '../base/stop.js';
 import { type Telemetry } from '../base/telemetry.js';
@@ -243,10 +244,10 @@ export class ClientConfigs implements Configs {
     return this.reporter.healthChecks.add(check);
   }
 
-  recordWork(name: string, result: 'succeeded' | 'failed'): void {
-    if (typeof name !== 'string' || !['succeeded', 'failed'].includes(result))
-      throw new InvalidArgumentError("recordWork: pass a name, and either 'succeeded' or 'failed'");
-    this.reporter.work.record('custom', name, result === 'failed');
+  recordWork(name: string, result: WorkResult): void {
+    if (typeof name !== 'string' || !workResults.includes(result))
+      throw new InvalidArgumentError("recordWork: pass a name, and 'succeeded', 'rejected' or 'failed'");
+    this.reporter.work.record('custom', name, result);
   }
 
   addValidator(validator: ConfigValidator, options: ValidatorOptions = {}): () => void {

@@ -169,6 +169,7 @@ export interface Configs {
    * one that causes server errors. It sends nothing by itself, and does nothing once the client has begun to stop.
    *
    * @param name a fixed name, such as that of the queue. Viewers of the app see it, so include no user data.
+   * @param result `rejected` is for a fault of the caller or its data. More of that is treated like more 4xx responses.
    * @throws InvalidArgumentError.
    *
    * @example
@@ -182,7 +183,7 @@ export interface Configs {
    * }
    * ```
    */
-  recordWork(name: string, result: 'succeeded' | 'failed'): void;
+  recordWork(name: string, result: 'succeeded' | 'rejected' | 'failed'): void;
   /**
    * Adds a validator, which may be asynchronous. Later changes are applied only after it has accepted them. A
    * rejection keeps the last good documents and is reported to the center. The validator also runs for preflight

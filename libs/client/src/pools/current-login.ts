@@ -32,9 +32,10 @@ export class CurrentLogin<Connection> {
     }
     this.stop();
     this.pool = next;
-    next.onResult = (errorCode) => {
-      work?.record('query', name, errorCode !== undefined, errorCode);
-      if (next.results.record(errorCode)) changed();
+    next.onResult = (error) => {
+      const result = error === undefined ? 'succeeded' : error.cause === 'data' ? 'rejected' : 'failed';
+      work?.record('query', name, result, error?.code);
+      if (next.results.record(error)) changed();
     };
     this.scheduleRecheck(next, firstRecheckMs);
   }

@@ -44,7 +44,7 @@ export class LoginPool<Connection> {
   ) {
     this.pool = this.forwarding(driver.createPool(login), driver.events);
     this.pool.native.on(driver.events[0], (connection: Connection) =>
-      driver.observe(connection, (errorCode) => this.onResult?.(errorCode)),
+      driver.observe(connection, (error) => this.onResult?.(error)),
     );
   }
 
@@ -59,7 +59,7 @@ export class LoginPool<Connection> {
       return await this.pool.borrow();
     } catch (error) {
       const { code } = (error ?? {}) as { readonly code?: unknown };
-      if (typeof code === 'string') this.onResult?.(code);
+      if (typeof code === 'string') this.onResult?.({ code, cause: 'login' });
       throw error;
     }
   }

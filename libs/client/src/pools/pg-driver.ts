@@ -4,12 +4,15 @@ import { type DatabaseLogin } from './database-login.js';
 import { type PgOptions, withLogin } from './pg-options.js';
 import { pgRowSecurity } from './pg-row-security.js';
 import {
+  dataErrorStates,
   type DriverPool,
   type OnResult,
   type PoolDriver,
   probeMs,
   queriesNotCounted,
   type Query,
+  type QueryError,
+  transactionControl,
   withCallback,
 } from './pool-driver.js';
 
@@ -39,6 +42,10 @@ type Callback = (error: unknown, client?: PgClient, release?: PgClient['release'
  * permission, and a missing table, column or function.
  */
 const loginErrors = /^(?:28...|3D...|3F...|25006|42501|42P01|42703|42883)$/;
+/** A statement after an error in its transaction, a row that is locked, and an exception that a trigger raises. */
+const otherDataErrors: readonly string[] = ['25P02', '55P03', 'P0001'];
+/** It closes a connection that runs no query. */
+const idleTimeout = '57P05';
 
 export function pgDriver(pg: Pg, options: PgOptions): PoolDriver<PgClient> {
   const poolWith = (login: DatabaseLogin, limits?: object): DriverPool<PgClient> =>
@@ -75,10 +82,17 @@ export function pgDriver(pg: Pg, options: PgOptions): PoolDriver<PgClient> {
 function observe(client: PgClient, onResult: OnResult): void {
   if (!('native' in client)) checkPrivateParts('pg', missingMembers(client, 'connection'), queriesNotCounted);
   const { connection } = client;
-  connection?.on('commandComplete', () => onResult(undefined));
-  connection?.on('errorMessage', ({ code = '' }: { readonly code?: string }) => {
-    if (loginErrors.test(code)) onResult(code);
+  connection?.on('commandComplete', ({ text = '' }: { readonly text?: string }) => {
+    if (!transactionControl.test(text)) onResult(undefined);
   });
+  connection?.on('errorMessage', ({ code = '' }: { readonly code?: string }) => {
+    if (code !== idleTimeout) onResult({ code, cause: causeOf(code) });
+  });
+}
+
+function causeOf(code: string): QueryError['cause'] {
+  if (loginErrors.test(code)) return 'login';
+  return dataErrorStates.test(code) || otherDataErrors.includes(code) ? 'data' : 'other';
 }
 
 function poolOf(native: InstanceType<Pg['Pool']>): DriverPool<PgClient> {

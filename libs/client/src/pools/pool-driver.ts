@@ -1,8 +1,24 @@
 import { type EventEmitter } from 'node:events';
 import { type DatabaseLogin } from './database-login.js';
 
-/** Gets the code of an error that points to the login or the database, or undefined for a success. */
-export type OnResult = (errorCode: string | undefined) => void;
+export interface QueryError {
+  readonly code: string;
+  /**
+   * `data`: the database has rejected the query's values, or it conflicts with another transaction. `login`: the login
+   * or its database cannot do this work at all. `other`: any other failure, such as a timeout.
+   */
+  readonly cause: 'data' | 'login' | 'other';
+}
+
+/** Gets undefined for a success. */
+export type OnResult = (error: QueryError | undefined) => void;
+
+/** The SQLSTATE classes of invalid data, of violated constraints and of conflicts between transactions. */
+export const dataErrorStates = /^(?:21|22|23|40|44)/;
+
+/** Such statements succeed even if all work fails, so they count as no success. It matches a statement or its tag. */
+export const transactionControl =
+  /^\s*(?:begin|start\s+transaction|commit|rollback|savepoint|release|set)\b/i;
 
 /** Runs a statement, and resolves to its rows. */
 export type Query = <Row = Record<string, unknown>>(
@@ -39,7 +55,7 @@ export interface PoolDriver<Connection> {
   readonly rowSecurity?: (query: Query) => Promise<ReadonlyMap<string, string | null>>;
   /** Where the driver has connected, and as whom. */
   addressOf(connection: Connection): readonly unknown[];
-  /** Follows the server's responses on a new connection. It sees no statement, and changes no result. */
+  /** Follows the server's responses on a new connection. It changes no result. */
   observe(connection: Connection, onResult: OnResult): void;
   createPool(login: DatabaseLogin): DriverPool<Connection>;
   /** A pool with time limits. In the application's pool, they would also end the wait for a free connection. */

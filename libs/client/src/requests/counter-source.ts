@@ -20,6 +20,7 @@ export function requestSourceOf(
       counter.finished(kind, name, hasFailed, clock.monotonic());
       if (hasFailed && errorCode !== undefined) rebuilds.countError(name, errorCode);
     },
+    recordRejection: (kind, name) => counter.rejected(kind, name, clock.monotonic()),
     noteRebuild: (pool) => rebuilds.note(pool, clock.monotonic()),
     noteChange: () => counter.noteChange(clock.monotonic()),
     pauseProbes: () => counter.pauseProbes(),

@@ -61,15 +61,19 @@ export class RequestCounter {
       .sort((a, b) => parametersOf(a) - parametersOf(b))[0];
   }
 
-  finished(kind: RecordedKind, name: string, hasFailed: boolean, now: number): void {
-    this.countWork(kind, name, hasFailed, now);
+  finished(kind: RecordedKind | 'probe', name: string, hasFailed: boolean, now: number): void {
+    this.countWork(kind, name, hasFailed ? requestOutcomes.serverError : requestOutcomes.ok, now);
+  }
+
+  rejected(kind: RecordedKind, name: string, now: number): void {
+    this.countWork(kind, name, requestOutcomes.clientError, now);
   }
 
   /** A starting application fails its probes on purpose, so each one counts from its first pass. */
   probed(name: string, hasFailed: boolean, now: number): void {
     if (this.probePauses.size > 0) return;
     if (!hasFailed) this.passedProbes.add(name);
-    if (this.passedProbes.has(name)) this.countWork('probe', name, hasFailed, now);
+    if (this.passedProbes.has(name)) this.finished('probe', name, hasFailed, now);
   }
 
   /** After the result is called, each probe counts from its next pass. */
@@ -117,10 +121,10 @@ export class RequestCounter {
     return added.counts;
   }
 
-  private countWork(kind: WorkKind, name: string, hasFailed: boolean, now: number): void {
+  private countWork(kind: WorkKind, name: string, outcome: RequestOutcome, now: number): void {
     this.history.advance(now);
     const counts = this.work.get(kind)?.get(name) ?? this.addWork(kind, name);
-    counts[hasFailed ? requestOutcomes.serverError : requestOutcomes.ok]!++;
+    counts[outcome]!++;
   }
 
   /** A long name is dropped, because redaction would not find a truncated secret. */

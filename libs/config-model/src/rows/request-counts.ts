@@ -65,7 +65,7 @@ export interface RequestSample {
   /** Differs between processes, because their totals begin at zero. */
   readonly counter: string;
   readonly routes: readonly RouteCounts[];
-  /** All other kinds, as `ok` or `serverError`. Centers of 0.4.0 would count them as requests if they were in `routes`. */
+  /** All other kinds, as `ok`, `clientError` or `serverError`. Centers of 0.4.0 would count them as requests if they were in `routes`. */
   readonly work?: readonly RouteCounts[] | undefined;
   /** For `recent`: the time that the counts cover. */
   readonly ms?: number | undefined;

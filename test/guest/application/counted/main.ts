@@ -66,8 +66,8 @@ async function main(): Promise<void> {
   await sendMessages(tcp);
   await app.get(MailProcessor).runJobs();
   const shared = Reflect.get(globalThis, Symbol.for('@conclave/client/requests'));
-  for (const [name, [ok, , , , failed]] of shared?.source.sample('totals').work ?? [])
-    record('counted', `${name}: ${ok} ok, ${failed} failed`);
+  for (const [name, [ok, , rejected, , failed]] of shared?.source.sample('totals').work ?? [])
+    record('counted', `${name}: ${ok} ok, ${rejected} rejected, ${failed} failed`);
   await app.close();
 }
 

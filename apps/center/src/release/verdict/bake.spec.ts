@@ -220,7 +220,7 @@ describe('a bake', () => {
       let pod: Pod | undefined = undefined;
       const recorder = () => pod && internalsOf(pod.client.config)?.work;
       pod = await world.start('a', {
-        work: (mode) => recorder()?.record('query', 'orders', mode === 'new', '42501'),
+        work: (mode) => recorder()?.record('query', 'orders', mode === 'new' ? 'failed' : 'succeeded', '42501'),
         handle: () => isRebuilt && recorder()?.noteRebuild('orders'),
       });
       recorder()?.noteRebuild('orders');

@@ -75,8 +75,10 @@ export class InstanceReporter {
   readonly healthChecks: HealthChecks;
   /** Does nothing while this client reports no counts. A shutdown can fail work whatever the values are. */
   readonly work: WorkRecorder = {
-    record: (kind, name, hasFailed, errorCode) => {
-      if (this.context.phase.current !== 'stopping') this.requests?.record(kind, name, hasFailed, errorCode);
+    record: (kind, name, result, errorCode) => {
+      if (this.context.phase.current === 'stopping') return;
+      if (result === 'rejected') this.requests?.recordRejection?.(kind, name);
+      else this.requests?.record(kind, name, result === 'failed', errorCode);
     },
     noteRebuild: (pool) => this.requests?.noteRebuild(pool),
   };

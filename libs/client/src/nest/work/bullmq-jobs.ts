@@ -37,6 +37,6 @@ function observe(worker: Worker, record: WorkRecorder['record']): void {
   };
   for (const event of ['completed', 'failed'] as const)
     worker.prependListener(event, (job) => {
-      if (started.delete(job)) record('job', worker.name, event === 'failed');
+      if (started.delete(job)) record('job', worker.name, event === 'failed' ? event : 'succeeded');
     });
 }

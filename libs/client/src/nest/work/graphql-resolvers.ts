@@ -1,6 +1,7 @@
 import { checkPrivateParts, missingMembers } from '../../base/private-parts.js';
-import { type WorkRecorder } from '../../base/request-source.js';
-import { isServerError } from './server-error.js';
+import { type WorkRecorder, type WorkResult } from '../../base/request-source.js';
+import { RootFields } from './root-fields.js';
+import { resultOfError } from './server-error.js';
 
 type Resolver = (...args: unknown[]) => unknown;
 
@@ -16,26 +17,43 @@ interface ResolvedField {
   readonly name: string;
 }
 
-/** Counts the calls of resolvers, with any driver. Operation names and aliases are a user's, so none is used. */
+const rootTypes: readonly string[] = ['Query', 'Mutation', 'Subscription'];
+
+/**
+ * Counts the root fields of operations, with any driver. The successes of nested fields would dilute every rate, so only
+ * their errors count. Operation names and aliases are a user's, so none is used.
+ */
 export function countResolvers(explorer: ResolversExplorer, record: WorkRecorder['record']): void {
   const { createContextCallback } = explorer;
+  const roots = new RootFields();
+  const onNested: OnResult = (result, info) => {
+    const name = result === 'succeeded' ? undefined : roots.claim(info, result);
+    if (name !== undefined) record('graphql', name, result);
+  };
   explorer.createContextCallback = (...args): Resolver => {
     const resolve = createContextCallback.apply(explorer, args);
     const field = args[4] as ResolvedField;
     const missing = missingMembers(field, 'type', 'name').map((name) => `a resolver's ${name}`);
     if (!checkPrivateParts('@nestjs/graphql', missing, resolversNotCounted)) return resolve;
-    return counted(resolve, `${field.type}.${field.name}`, record);
+    // A gateway enters a subgraph through its reference resolvers.
+    if (!rootTypes.includes(field.type) && field.name !== '__resolveReference') return observed(resolve, onNested);
+    const name = `${field.type}.${field.name}`;
+    return observed(resolve, (result, info) => {
+      roots.add(info, name);
+      record('graphql', name, result);
+    });
   };
 }
 
-function counted(resolve: Resolver, name: string, record: WorkRecorder['record']): Resolver {
-  const onError = (error: unknown): void => {
-    if (isServerError(error)) record('graphql', name, true);
-  };
-  // An exception filter usually returns its error.
-  const onValue = (value: unknown): void =>
-    value instanceof Error ? onError(value) : record('graphql', name, false);
+/** @param info the last argument of the resolver. */
+type OnResult = (result: WorkResult, info: unknown) => void;
+
+function observed(resolve: Resolver, onResult: OnResult): Resolver {
   return function (this: unknown, ...args): unknown {
+    const onError = (error: unknown): void => onResult(resultOfError(error), args.at(-1));
+    // An exception filter usually returns its error.
+    const onValue = (value: unknown): void =>
+      value instanceof Error ? onError(value) : onResult('succeeded', args.at(-1));
     try {
       const result = resolve.apply(this, args) as Partial<PromiseLike<unknown>> | null | undefined;
       if (typeof result?.then !== 'function') onValue(result);

@@ -3,7 +3,7 @@ import { isObservable, tap } from 'rxjs';
 import { checkPrivateParts } from '../../base/private-parts.js';
 import { type WorkRecorder } from '../../base/request-source.js';
 import { modulesOf } from '../module/nest-steps.js';
-import { isServerError } from './server-error.js';
+import { resultOfError } from './server-error.js';
 
 /** A handler with its guards, pipes and interceptors, and without its exception filters. */
 type Handler = (...args: unknown[]) => Promise<unknown>;
@@ -79,10 +79,8 @@ export function countMessages(creator: ContextCreator, record: WorkRecorder['rec
 }
 
 function counted(handler: Handler, name: string, record: WorkRecorder['record']): Handler {
-  const onSuccess = (): void => record('message', name, false);
-  const onError = (error: unknown): void => {
-    if (isServerError(error)) record('message', name, true);
-  };
+  const onSuccess = (): void => record('message', name, 'succeeded');
+  const onError = (error: unknown): void => record('message', name, resultOfError(error));
   return async (...args) => {
     try {
       const result = await handler(...args);

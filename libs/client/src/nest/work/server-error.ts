@@ -1,3 +1,5 @@
+import { type WorkResult } from '../../base/request-source.js';
+
 /** UNKNOWN, DEADLINE_EXCEEDED, INTERNAL, UNAVAILABLE and DATA_LOSS of gRPC, and Apollo's code. */
 const serverCodes: readonly unknown[] = [2, 4, 13, 14, 15, 'INTERNAL_SERVER_ERROR'];
 
@@ -15,11 +17,15 @@ interface ErrorResponse extends Details {
   readonly extensions?: Details;
 }
 
+export function resultOfError(thrown: unknown): WorkResult {
+  return isServerError(thrown) ? 'failed' : 'rejected';
+}
+
 /**
  * False for an error with which the application rejects its caller. The status of any other error is ignored, because
  * a 401 from an upstream service is a failure of this one.
  */
-export function isServerError(thrown: unknown): boolean {
+function isServerError(thrown: unknown): boolean {
   const error = Object(thrown) as ErrorResponse;
   if (typeof error.getStatus === 'function') return error.getStatus() >= 500;
   if (typeof error.getError === 'function') {

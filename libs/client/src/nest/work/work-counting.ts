@@ -63,9 +63,9 @@ export class WorkCounting {
   }
 
   /** The clients of a process share their counts, so only one of them records. */
-  private readonly record: WorkRecorder['record'] = (kind, name, hasFailed) => {
+  private readonly record: WorkRecorder['record'] = (kind, name, result) => {
     this.recorder ??= this.clients().find(({ isCounting }) => isCounting())?.work;
-    this.recorder?.record(kind, name, hasFailed);
+    this.recorder?.record(kind, name, result);
   };
 
   /** True once for each subject, because Nest can call the hooks twice. */
