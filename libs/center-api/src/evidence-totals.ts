@@ -17,6 +17,11 @@ export function workTotals(apps: readonly Pick<AppRequests, 'work'>[]): readonly
   });
 }
 
+/** True if some work has failed. A verdict can still pass, if as much failed before. */
+export function hasCountedFailures(apps: readonly Pick<AppRequests, 'work'>[]): boolean {
+  return workTotals(apps).some(({ now }) => now.affected > 0);
+}
+
 /** Each kind of check that has passed, with the highest number on one instance. */
 export function checkTotals(passed: readonly (PassedChecks | undefined)[]): readonly CheckCount[] {
   return checkKinds

@@ -13,7 +13,7 @@ import {
   type Reach,
 } from './namespace.js';
 import { type Preflight, type PreflightOptions } from './preflight.js';
-import { type EffectivePolicy, type ReleasePolicy, type VerdictState } from './verdict.js';
+import { type AfterVerdict, type EffectivePolicy, type ReleasePolicy, type VerdictState } from './verdict.js';
 
 /** A draft to release, identified by what its author saw. */
 export interface DraftToRelease {
@@ -134,6 +134,7 @@ export interface ReleaseSummary extends NamespaceName {
   readonly changeCount?: number;
   /** In lists, for a release with a policy. */
   readonly verdict?: VerdictState;
+  readonly afterVerdict?: AfterVerdict;
   /** In lists: the user who approved it, in a protected environment. */
   readonly approvedBy?: string;
   /** In lists: true when it bypassed the approval that its environment requires. */

@@ -7,7 +7,7 @@ import { type EffectiveChange, type Int64 } from './namespace.js';
 import { type Rollout } from './rollout.js';
 import { type JobEvent } from './scheduled-jobs.js';
 import { type EffectiveConfig } from './sharing.js';
-import { type VerdictState } from './verdict.js';
+import { type AfterVerdict, type VerdictState } from './verdict.js';
 
 /** Times are milliseconds since the Unix epoch. */
 export interface TimelineQuery {
@@ -54,6 +54,7 @@ export interface TimelineRelease extends TimelinePosition {
   };
   /** For a release with a policy. */
   readonly verdict?: VerdictState;
+  readonly afterVerdict?: AfterVerdict;
   /** The rollout that it completed. */
   readonly rollout?: { readonly id: string; readonly startedAt: number };
   /** For a restore: the time to which it returned. */

@@ -44,10 +44,14 @@ export const defaultVerdictTimeoutMs = 60_000;
 export const defaultVerdictBakeMs = 60_000;
 
 /**
- * `working`: enough instances have applied it, and one that is up has worked with it. `untested`: nothing has exercised
- * it, or its work has warnings. `superseded`: another release, or a restore of the store, came first.
+ * `working`: enough instances have applied it, and something has exercised it without errors. Show it as "no errors
+ * seen", because it does not prove that the application works. `untested`: nothing has exercised it, or its work has
+ * warnings. `superseded`: another release, or a restore of the store, came first.
  */
 export type VerdictState = 'pending' | 'working' | 'untested' | 'failed' | 'timed-out' | 'superseded';
+
+/** What has followed a verdict that passed. `failed-later`: see {@link LaterFailure}. Later versions may add values. */
+export type AfterVerdict = 'rolled-back' | 'failed-later';
 
 /**
  * `crashed`: it exited with the release, without a clean shutdown. `missing`: it did so before it reported the release.
@@ -129,7 +133,7 @@ export interface LaterFailure {
   readonly findings: readonly WorkFinding[];
 }
 
-/** Whether a release has worked. Once it is no longer pending, only `recovery` and `laterFailure` can change. */
+/** Whether a release has worked. Once it is no longer pending, only `recovery`, `laterFailure` and `afterVerdict` can change. */
 export interface Verdict {
   readonly env: string;
   readonly state: VerdictState;
@@ -155,6 +159,7 @@ export interface Verdict {
    */
   readonly recovery?: 'pending' | 'ended' | 'continues' | 'unknown' | undefined;
   readonly laterFailure?: LaterFailure | undefined;
+  readonly afterVerdict?: AfterVerdict | undefined;
 }
 
 export interface VerdictResponse {

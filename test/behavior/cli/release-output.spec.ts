@@ -38,7 +38,7 @@ it('prints at most eight lines for a harmless release of one live key, and state
   await startApp('shop');
   const text = await release('shop', 'max=2', '--rollback-on-failure --bake 3s');
   expect(text.trimEnd().split('\n').length, text).toBeLessThanOrEqual(8);
-  expect(text).toMatch(/^verdict: working: \d+ requests, 0 failed \(0 of \d+ before\); 1 change handler$/m);
+  expect(text).toMatch(/^verdict: working: no errors seen in \d+ requests; 1 change handler$/m);
   expect(text).not.toMatch(/override|environment:/);
 });
 

@@ -56,6 +56,8 @@ const masks: readonly (readonly [RegExp, string])[] = [
   [/\b[1-9]\d*(?= (of \d+ failed|failed|requests|before))/g, 'COUNT'],
   [/\bbuild [\da-f]{12}\b/g, 'BUILD'],
   [/\b[\w.-]+-\d{2,7}\b/g, 'INSTANCE'],
+  // The pages show a terminal, and the test reads a pipe.
+  [/^verdict: working: /gm, 'verdict: '],
   [/[ \t]+/g, ' '],
   [/^ | $/gm, ''],
 ];

@@ -167,7 +167,11 @@ describe.for([
     const { work = [], rebuilt } = requests.sample('totals');
     const counts = new Map(work).get('query database')!;
     const { ok, clientError, serverError } = requestOutcomes;
-    expect([counts[ok], counts[clientError], counts[serverError]]).toEqual([styles.length + 1, 1, styles.length]);
+    expect([counts[ok], counts[clientError], counts[serverError]]).toEqual([
+      styles.length + 1,
+      1,
+      styles.length,
+    ]);
     expect([state(), rebuilt]).toEqual([
       'unverified',
       [{ name: 'query database', ageMs: 0, errorCodes: { [code]: styles.length } }],

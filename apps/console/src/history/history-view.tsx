@@ -135,6 +135,7 @@ function Summary({
     isInForce,
     isUnapproved,
     verdict,
+    afterVerdict,
     approvedBy,
     changedPaths = [],
     changeCount,
@@ -180,7 +181,7 @@ function Summary({
         </span>
         {verdict !== undefined && (
           <span style={{ display: 'block' }}>
-            <VerdictChip state={verdict} />
+            <VerdictChip state={afterVerdict ?? verdict} />
           </span>
         )}
       </span>

@@ -6,13 +6,13 @@ type Outcome = NonNullable<InstanceNamespace['outcome']>;
 
 const outcomeTones = {
   'in-progress': '',
-  working: 'good',
+  working: '',
   failed: 'bad',
   'not-exercised': 'warn',
   unconfirmed: '',
 } as const;
 
-/** Says whether the application works with a release, and why. */
+/** Shows the outcome of a release on an instance, and its cause. */
 export function OutcomeNote({
   state,
   outcome,

@@ -51,10 +51,10 @@ function joined(facts: ReleaseFacts): string {
   return [tone, sentence, ...notes, nextStep].filter(Boolean).join(' | ');
 }
 
-it('states the evidence of a working release, and of one that still bakes', () => {
+it('states the evidence of a release that has passed, and of one that still bakes', () => {
   const evidence = '412 requests, 0 failed (0 of 910 before); 1 health check';
   expect(textOf(verdictOf({ work: workWith(0) }, checked))).toBe(
-    `good | Working: ${evidence} | No action is needed.`,
+    `No errors seen: ${evidence} | Wrong results that cause no error are not detected, so check what you have changed.`,
   );
   const bake = { ms: 60_000, bakedMs: 23_400 };
   expect(textOf(verdictOf({ state: 'pending', bake, work: workWith(0) }, checked))).toBe(
@@ -101,5 +101,15 @@ it.each<[string, Partial<Progress>]>([
 
 it('does not blame a release for the instances that its verdict has ignored', () => {
   const ignored: Evidence = { state: 'ignored', count: 1, instances: [] };
-  expect(textOf(verdictOf({}, checked, ignored), { rejected: 1 })).toContain('good | Working');
+  expect(textOf(verdictOf({}, checked, ignored), { rejected: 1 })).toMatch(/^No errors seen/);
+});
+
+it('does not claim that no errors were seen if as many requests failed before', () => {
+  const work = { ...workWith(4)!, findings: [] };
+  expect(textOf(verdictOf({ work }, checked))).toMatch(/^No new errors seen: 412 requests, 4 failed/);
+});
+
+it('shows that a user has rolled back a release that had passed', () => {
+  const verdict = verdictOf({ afterVerdict: 'rolled-back' }, checked);
+  expect(joined({ name, verdict })).toBe('warn | Rolled back after its verdict');
 });

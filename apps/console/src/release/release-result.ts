@@ -1,5 +1,6 @@
 import {
   type Evidence,
+  hasCountedFailures,
   hasFailedWork,
   isFailedVerdict,
   type NamespaceName,
@@ -25,7 +26,7 @@ export interface ReleaseFacts {
 }
 
 export interface ReleaseResult {
-  readonly tone: '' | 'good' | 'warn' | 'bad';
+  readonly tone: '' | 'warn' | 'bad';
   readonly sentence: string;
   /** What has followed from the result. */
   readonly notes: readonly string[];
@@ -43,6 +44,8 @@ export function releaseResult(facts: ReleaseFacts, say: Say): ReleaseResult {
     const notes = verdict === undefined ? [] : [say('resultFailedSince')];
     return { tone: 'bad', sentence: failure, notes, nextStep: remedyOf(facts, say) };
   }
+  if (verdict?.afterVerdict === 'rolled-back')
+    return { tone: 'warn', sentence: say('resultRolledBackLater'), notes: [] };
   return verdict === undefined
     ? { tone: '', sentence: say('resultNoPolicy'), notes: [], nextStep: restartStep(facts, say) }
     : passedResult(verdict, facts, say);
@@ -75,12 +78,11 @@ function passedResult(verdict: Verdict, facts: ReleaseFacts, say: Say): ReleaseR
     nextStep: facts.current && step,
   });
   const restart = restartStep(facts, say);
-  if (state === 'working')
-    return result(
-      'good',
-      say('resultWorking', { evidence: evidence || say('resultNoDetails') }),
-      restart ?? say('nextNothing'),
-    );
+  if (state === 'working') {
+    const wording = hasCountedFailures(work?.apps ?? []) ? 'resultNoNewErrors' : 'resultNoErrors';
+    const sentence = say(wording, { evidence: evidence || say('resultNoDetails') });
+    return result('', sentence, restart ?? say('nextResults'));
+  }
   if ((work?.findings ?? []).length > 0)
     return result('warn', say('resultWarnings', { evidence }), say('nextWarnings'));
   const sentence = evidence === '' ? say('resultUntested') : say('resultBarelyTested', { evidence });

@@ -52,12 +52,13 @@ function findingRow(finding: WorkFinding, say: Say): EvidenceRow {
   };
 }
 
-/** The center samples a few instances, so the others are untested even when a release works. */
+/** The center samples a few instances, so the others are untested even when a release passes. */
 function toneOf(evidence: Evidence, verdict: Verdict): EvidenceRow['tone'] {
   const { state } = evidence;
   if (state === 'failed') return 'bad';
-  if (isToleratedDeath(evidence) || (state === 'untested' && verdict.state === 'untested')) return 'warn';
-  return state === 'working' && verdict.state === 'working' ? 'good' : 'wait';
+  return isToleratedDeath(evidence) || (state === 'untested' && verdict.state === 'untested')
+    ? 'warn'
+    : 'wait';
 }
 
 function detailOf(evidence: Evidence, verdict: Verdict, say: Say): string | undefined {

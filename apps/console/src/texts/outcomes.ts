@@ -2,7 +2,7 @@
 export const outcomesEn = {
   'outcome_in-progress': 'in progress',
   outcomeReceived: 'received',
-  outcome_working: 'working',
+  outcome_working: 'no errors seen',
   outcome_failed: 'failed',
   'outcome_not-exercised': 'not exercised',
   outcome_unconfirmed: 'unconfirmed',
@@ -82,7 +82,7 @@ export const outcomesEn = {
 export const outcomesZh: Readonly<Record<keyof typeof outcomesEn, string>> = {
   'outcome_in-progress': '处理中',
   outcomeReceived: '已接收',
-  outcome_working: '运行正常',
+  outcome_working: '未发现错误',
   outcome_failed: '失败',
   'outcome_not-exercised': '未经验证',
   outcome_unconfirmed: '未确认',

@@ -82,7 +82,7 @@ export function ReleaseFacts({ env, row }: Props): ReactElement {
   );
   const facts = [
     ...(restoredTo === undefined ? rollbacks : [say('restoredTo', { time: clock(restoredTo, language) })]),
-    row.verdict && <VerdictChip state={row.verdict} />,
+    row.verdict && <VerdictChip state={row.afterVerdict ?? row.verdict} />,
     emergency && say('kind_emergency-restored'),
     by && <Author by={by} />,
     approval?.requestedBy &&

@@ -1,5 +1,11 @@
 import { checkPrivateParts, missingMembers } from '../base/private-parts.js';
-import { dataErrorStates, type OnResult, queriesNotCounted, type QueryError, transactionControl } from './pool-driver.js';
+import {
+  dataErrorStates,
+  type OnResult,
+  queriesNotCounted,
+  type QueryError,
+  transactionControl,
+} from './pool-driver.js';
 
 interface ServerError {
   readonly errno: number;
@@ -52,7 +58,10 @@ export function observeCommands(connection: CommandQueue, onResult: OnResult): v
 
 function queryErrorOf({ errno, code = String(errno), sqlState = '' }: ServerError): QueryError {
   if (loginErrors.has(errno)) return { code, cause: 'login' };
-  return { code, cause: dataErrorStates.test(sqlState) || otherDataErrors.includes(errno) ? 'data' : 'other' };
+  return {
+    code,
+    cause: dataErrorStates.test(sqlState) || otherDataErrors.includes(errno) ? 'data' : 'other',
+  };
 }
 
 /** The execution of a prepared statement has the member `sql`, but no text in it. */

@@ -15,7 +15,8 @@ it.each([
   for (const failures of percentages) {
     const results = new QueryResults();
     if (previous !== undefined) results.compareWith(previous);
-    for (let query = 0; query < 100; query += 1) results.record(query < failures ? { code: '42501', cause: 'login' } : undefined);
+    for (let query = 0; query < 100; query += 1)
+      results.record(query < failures ? { code: '42501', cause: 'login' } : undefined);
     previous = results;
   }
   expect(previous?.failingCodes).toEqual(isFailing ? ['42501'] : []);
@@ -27,10 +28,13 @@ it.each([
   ['other', 5, 0, true],
   ['login', 1, 1_000, true],
   ['data', 1_000, 1, false],
-] as const)('with the cause %s, %i errors and %i successes, a login is failing: %s', (cause, errors, successes, isFailing) => {
-  const results = new QueryResults();
-  results.compareWith(new QueryResults());
-  for (let query = 0; query < errors + successes; query += 1)
-    results.record(query < errors ? { code: 'code', cause } : undefined);
-  expect(results.failingCodes).toEqual(isFailing ? ['code'] : []);
-});
+] as const)(
+  'with the cause %s, %i errors and %i successes, a login is failing: %s',
+  (cause, errors, successes, isFailing) => {
+    const results = new QueryResults();
+    results.compareWith(new QueryResults());
+    for (let query = 0; query < errors + successes; query += 1)
+      results.record(query < errors ? { code: 'code', cause } : undefined);
+    expect(results.failingCodes).toEqual(isFailing ? ['code'] : []);
+  },
+);

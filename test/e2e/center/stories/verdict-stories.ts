@@ -56,7 +56,7 @@ export function verdictStories(ui: ProductionConsole): void {
     expect(await ui.button(/Release to/).isDisabled()).toBe(true);
     await ui.field('Why must it stay').fill('the schema has changed');
     await ui.button(/Release to/).click();
-    await result.getByText('Working: 1 change handler').waitFor();
+    await result.getByText('No errors seen: 1 change handler').waitFor();
     await ui.open('/dev/ledger/billing?view=history&release=%222%22');
     await result.getByText('Failed and rolled back').waitFor();
     await ui.role('link', /^2 retry\.max/).waitFor();

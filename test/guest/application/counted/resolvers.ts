@@ -28,7 +28,9 @@ export class OrderResolver {
 }
 
 export async function sendQueries(url: string): Promise<void> {
-  const valid = calls.map((id) => `query Ann { alias: order(id: "${id}") { id price again: price } stock(id: "${id}") }`);
+  const valid = calls.map(
+    (id) => `query Ann { alias: order(id: "${id}") { id price again: price } stock(id: "${id}") }`,
+  );
   for (const query of [...valid, '{ unknown }', '{', '{ __schema { queryType { name } } }']) {
     const headers = { 'content-type': 'application/json' };
     const response = await fetch(`${url}/graphql`, {

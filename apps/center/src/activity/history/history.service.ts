@@ -65,7 +65,7 @@ export class HistoryService {
     // The previous page has shown the restores after its last release.
     let until = before === undefined ? undefined : (await this.client.kv.get(rangeEnd))?.createRevision;
     const listed = found.slice(0, limit);
-    const verdicts = await this.verdicts.of(listed.map(({ release: head }) => ({ id, head })));
+    const verdicts = await this.verdicts.summariesOf(listed.map(({ release: head }) => ({ id, head })));
     const previews = await this.digests.previews(
       listed.map(({ release }) => ({ id, number: release.number })),
     );
@@ -80,7 +80,7 @@ export class HistoryService {
           changedPaths: previews[at].changes.map(({ path }) => path),
           changeCount: previews[at].changeCount,
         }),
-        ...(verdicts[at] && { verdict: verdicts[at].row.state }),
+        ...verdicts[at],
         ...(isUnapproved({ createRevision: from }, release, since) ? { isUnapproved: true } : {}),
       };
       return storeRestores.length === 0 ? summary : { ...summary, storeRestores };

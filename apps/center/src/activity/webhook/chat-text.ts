@@ -29,7 +29,7 @@ export function chatLines({ type, timestamp, data }: WebhookPayload): readonly s
   const { env, by, namespaces, affected = [] } = data;
   const title = `Conclave: ${titles[type]}${env === undefined ? '' : ` in ${plainText(env)}`}`;
   const details = Object.entries({
-    Verdict: data.verdict,
+    Verdict: data.verdict === 'working' ? 'no errors seen' : data.verdict,
     Rollout: data.rolloutId,
     [data.verdict === undefined ? 'Reason' : 'Not rolled back']: data.reason,
     Request: data.approvalId,

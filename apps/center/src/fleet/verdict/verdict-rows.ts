@@ -1,7 +1,9 @@
+import { type AfterVerdict, type ReleaseSummary } from '@conclave/center-api';
 import { op, type StateView } from '@conclave/client';
 import { formatRef, type NamespaceId, type ReleaseRow } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Observable } from 'rxjs';
+import { readRelease } from '../../platform/namespace/stored-namespace.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import {
   decodeVerdictRow,
@@ -54,5 +56,24 @@ export class VerdictRows {
       return { row, createRevision: entry.createRevision, modRevision: entry.modRevision };
     });
     return [...found, ...(await this.of(releases.slice(releasesPerRead)))];
+  }
+
+  /** What a list shows about the verdict of each release. */
+  async summariesOf(
+    releases: readonly NamedRelease[],
+  ): Promise<readonly Pick<ReleaseSummary, 'verdict' | 'afterVerdict'>[]> {
+    const summaries = (await this.of(releases)).map(async (stored, at) => {
+      const afterVerdict = stored && (await this.afterVerdict(releases[at]!.id, stored.row));
+      return { ...(stored && { verdict: stored.row.state }), ...(afterVerdict && { afterVerdict }) };
+    });
+    return Promise.all(summaries);
+  }
+
+  /** @param id one of the verdict's namespaces. */
+  async afterVerdict(id: NamespaceId, row: VerdictRow): Promise<AfterVerdict | undefined> {
+    if (row.state !== 'working' && row.state !== 'untested') return undefined;
+    const successor = await readRelease(this.client, id, numbersOf(row).get(formatRef(id))! + 1n);
+    if (successor?.restores !== undefined) return 'rolled-back';
+    return row.laterFailure && 'failed-later';
   }
 }

@@ -67,11 +67,9 @@ export class ReleaseRows {
       const release = group.releases.find((each) => caller.may('viewer', each.id));
       if (release !== undefined) viewed.set(id, release);
     }
-    const verdicts = await this.verdicts.of([...viewed.values()]);
-    const states = new Map([...viewed.keys()].map((id, at) => [id, verdicts[at]?.row.state]));
-    return rows.map((row) =>
-      states.get(row.id) === undefined ? row : { ...row, verdict: states.get(row.id) },
-    );
+    const verdicts = await this.verdicts.summariesOf([...viewed.values()]);
+    const byRow = new Map([...viewed.keys()].map((id, at) => [id, verdicts[at]]));
+    return rows.map((row) => ({ ...row, ...byRow.get(row.id) }));
   }
 
   private async rowOf(

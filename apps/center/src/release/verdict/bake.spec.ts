@@ -97,6 +97,16 @@ describe('a bake', () => {
     expect(await world.history()).toEqual(['3 restores 1', '2 failed', '1']);
   });
 
+  it('shows in the verdict and the history that a user has rolled back a release that had passed', async () => {
+    await fleet();
+    await world.release('good');
+    expect((await world.verdictAfter(63))?.afterVerdict).toBeUndefined();
+    const { rollbacks, history } = world.base.any.center;
+    await world.base.whileTimePasses(rollbacks.rollback(ann, billing));
+    expect(await world.verdictAfter(1, 2n)).toMatchObject({ state: 'working', afterVerdict: 'rolled-back' });
+    expect((await history.releases(ann, billing))[1]).toMatchObject({ afterVerdict: 'rolled-back' });
+  });
+
   it('ignores a burst of six seconds', async () => {
     await fleet();
     await world.release('good');
@@ -220,7 +230,8 @@ describe('a bake', () => {
       let pod: Pod | undefined = undefined;
       const recorder = () => pod && internalsOf(pod.client.config)?.work;
       pod = await world.start('a', {
-        work: (mode) => recorder()?.record('query', 'orders', mode === 'new' ? 'failed' : 'succeeded', '42501'),
+        work: (mode) =>
+          recorder()?.record('query', 'orders', mode === 'new' ? 'failed' : 'succeeded', '42501'),
         handle: () => isRebuilt && recorder()?.noteRebuild('orders'),
       });
       recorder()?.noteRebuild('orders');

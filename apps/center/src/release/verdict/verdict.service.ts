@@ -47,7 +47,9 @@ export class VerdictService {
     );
     const isItsRollback = earlier?.row.rollback?.documents.some((each) => formatRef(each) === formatRef(id));
     const stored = own ?? (isItsRollback === true ? earlier : undefined);
-    return stored === undefined ? {} : { verdict: await this.shown(principal, stored) };
+    if (stored === undefined) return {};
+    const afterVerdict = await this.verdicts.afterVerdict(id, stored.row);
+    return { verdict: { ...(await this.shown(principal, stored)), afterVerdict } };
   }
 
   private async shown(principal: Principal, { row, createRevision }: StoredVerdict): Promise<Verdict> {

@@ -32,7 +32,7 @@ export async function timeline(
   session.show(result, () =>
     rows.length === 0
       ? [`no events for ${subject} in '${env}'${Object.keys(range).length === 0 ? '' : ' in this range'}`]
-      : rows.flatMap((row) => rowLines(row, terminal.wallClock)),
+      : rows.flatMap((row) => rowLines(row, terminal)),
   );
   if (hasMore) terminal.tell('there are older rows; raise --limit, or pass --until');
   else if (retainedSince !== undefined && retainedSince > (range.since ?? 0))

@@ -8,11 +8,11 @@ import {
 } from '@conclave/center-api';
 import { refText } from '@conclave/config-model';
 import { visible } from '../../table.js';
-import { type WallClock } from '../../terminal.js';
+import { type InteractiveTerminal, type WallClock } from '../../terminal.js';
 import { changeLines, counted, namesText, pathName } from '../base/changes.js';
 import { stateLine } from '../releasing/rollout-lines.js';
 import { exactTime } from '../base/times.js';
-import { verdictWord } from '../releasing/verdict-lines.js';
+import { verdictWords } from '../releasing/verdict-lines.js';
 
 interface RowText {
   readonly label: string;
@@ -21,19 +21,20 @@ interface RowText {
 }
 
 /** Only the first line of a row starts in the first column, with its time. */
-export function rowLines(row: TimelineRow, clock: WallClock): readonly string[] {
-  const { label, summary, details = [] } = rowText(row, clock);
+export function rowLines(row: TimelineRow, terminal: InteractiveTerminal): readonly string[] {
+  const { label, summary, details = [] } = rowText(row, terminal);
   return [
-    `${exactTime(row.at, clock)}  ${label.padEnd(9)}  ${summary}`,
+    `${exactTime(row.at, terminal.wallClock)}  ${label.padEnd(9)}  ${summary}`,
     ...details.map((line) => `  ${line}`),
   ];
 }
 
-function rowText(row: TimelineRow, clock: WallClock): RowText {
+function rowText(row: TimelineRow, terminal: InteractiveTerminal): RowText {
+  const clock = terminal.wallClock;
   const label = row.kind;
   switch (row.kind) {
     case 'release':
-      return releaseText(row, clock);
+      return releaseText(row, terminal);
     case 'rollout':
       return rolloutText(row, clock);
     case 'request':
@@ -49,19 +50,19 @@ function rowText(row: TimelineRow, clock: WallClock): RowText {
   }
 }
 
-function releaseText(row: TimelineRelease, clock: WallClock): RowText {
+function releaseText(row: TimelineRelease, terminal: InteractiveTerminal): RowText {
   const { by, comment, approval, rollout, restoredTo, emergency } = row;
   const releases = row.releases.map(({ release, isCurrent, restores, ...name }) => {
     const origin = restores === undefined ? '' : `, back to ${restores}`;
     return `${refText(name)} release ${release}${isCurrent ? ' (current)' : ''}${origin}`;
   });
   const notes = [
-    row.verdict && `verdict: ${verdictWord(row.verdict)}`,
-    restoredTo !== undefined && `restored to ${exactTime(restoredTo, clock)}`,
+    row.verdict && ['verdict', ...verdictWords(row.verdict, row.afterVerdict, terminal)].join(': '),
+    restoredTo !== undefined && `restored to ${exactTime(restoredTo, terminal.wallClock)}`,
     emergency && `emergency ${emergency}, without approval`,
     approval?.requestedBy && `requested by ${approval.requestedBy}`,
     approval && `approved by ${approval.by}`,
-    rollout && `rollout ${rollout.id} started at ${exactTime(rollout.startedAt, clock)}`,
+    rollout && `rollout ${rollout.id} started at ${exactTime(rollout.startedAt, terminal.wallClock)}`,
   ].filter(Boolean);
   return {
     label: releaseLabel(row),

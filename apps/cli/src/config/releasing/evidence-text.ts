@@ -33,6 +33,11 @@ export function workTexts(apps: readonly AppRequests[]): readonly string[] {
   return workTotals(apps).map(workText);
 }
 
+/** Like {@link workTexts}, without the failures, such as `412 requests`. */
+export function amountTexts(apps: readonly AppRequests[]): readonly string[] {
+  return workTotals(apps).map(amountText);
+}
+
 /** One part for each kind of check, with the highest number that an instance has passed. */
 export function checkTexts(passed: readonly (PassedChecks | undefined)[]): readonly string[] {
   return checkTotals(passed).map(({ kind, count }) => counted(count, checkNames[kind]));
@@ -46,11 +51,16 @@ export function findingText({ signal, comparison }: Omit<WorkFinding, 'effect'>,
     : `the work of ${comparison.app} is worse ${place} (${String(signal)})`;
 }
 
-function workText({ kind, now, before }: WorkCount): string {
+function workText(count: WorkCount): string {
+  const { now, before } = count;
   const past =
     before === undefined ? '' : ` (${numberText(before.affected)} of ${numberText(before.total)} before)`;
+  return `${amountText(count)}, ${numberText(now.affected)} failed${past}`;
+}
+
+function amountText({ kind, now }: WorkCount): string {
   const [singular, plural] = workNames[kind];
-  return `${numberText(now.total)} ${now.total === 1 ? singular : plural}, ${numberText(now.affected)} failed${past}`;
+  return `${numberText(now.total)} ${now.total === 1 ? singular : plural}`;
 }
 
 function numberText(count: number): string {

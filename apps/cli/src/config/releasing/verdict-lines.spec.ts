@@ -1,4 +1,4 @@
-import { type NoRollbackReason, type Verdict } from '@conclave/center-api';
+import { type AppRequests, type NoRollbackReason, type Verdict } from '@conclave/center-api';
 import { expect, it } from 'vitest';
 import { verdictLines } from './verdict-lines.js';
 
@@ -17,5 +17,28 @@ it.each<[NoRollbackReason, string]>([
     observedMs: 9_000,
     notRolledBack,
   };
-  expect(verdictLines(verdict).at(-1)?.slice(-ending.length)).toBe(ending);
+  expect(verdictLines(verdict, { isOutputTerminal: false }).at(-1)?.slice(-ending.length)).toBe(ending);
+});
+
+const workWith = (affected: number): Verdict['work'] => {
+  const work = [{ kind: 'request', now: { affected, total: 412 }, before: { affected: 20, total: 2_010 } }];
+  return { apps: [{ work } as unknown as AppRequests], findings: [] };
+};
+
+it.each<[Partial<Verdict>, string]>([
+  [{ work: workWith(0) }, 'no errors seen in 412 requests'],
+  [{ work: workWith(4) }, 'no new errors seen in 412 requests, 4 failed (20 of 2,010 before)'],
+  [{ work: workWith(0), afterVerdict: 'rolled-back' }, 'rolled back'],
+  [{ work: workWith(0), afterVerdict: 'failed-later' }, 'failed later'],
+])('says "working" only in piped output, as a prefix: %#', (fields, text) => {
+  const verdict: Verdict = {
+    env: 'prod',
+    state: 'working',
+    policy: { rollBack: 'never' },
+    documents: [],
+    observedMs: 9_000,
+    ...fields,
+  };
+  expect(verdictLines(verdict, { isOutputTerminal: true })).toEqual([`verdict: ${text}`]);
+  expect(verdictLines(verdict, { isOutputTerminal: false })).toEqual([`verdict: working: ${text}`]);
 });

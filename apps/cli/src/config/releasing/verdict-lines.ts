@@ -1,5 +1,7 @@
 import {
+  type AfterVerdict,
   type Evidence,
+  hasCountedFailures,
   hasFailedWork,
   isToleratedDeath,
   type Judgement,
@@ -12,16 +14,17 @@ import {
   type WorkFinding,
 } from '@conclave/center-api';
 import { refText } from '@conclave/config-model';
+import { type InteractiveTerminal } from '../../terminal.js';
 import { counted, namesText } from '../base/changes.js';
 import { commandLine } from '../base/words.js';
-import { checkTexts, findingText, workTexts } from './evidence-text.js';
+import { amountTexts, checkTexts, findingText, workTexts } from './evidence-text.js';
 import { durationText } from './rollout-lines.js';
 
 const missingMax = 100;
 
 const meanings: Readonly<Record<VerdictState, string>> = {
   pending: 'the config center is observing the instances',
-  working: 'instances have passed their checks, but report no details',
+  working: 'no errors seen in the checks of the instances, which report no details',
   untested: 'nothing has failed, but not every namespace was exercised',
   failed: 'too many instances have failed with the release, or rejected it',
   'timed-out': 'too few instances applied the release before the deadline',
@@ -61,12 +64,25 @@ const vacancies = {
   gone: 'it has stopped, like all instances of its app',
 } as const;
 
-export function verdictWord(state: VerdictState): string {
-  return state.replace('-', ' ');
+type Output = Pick<InteractiveTerminal, 'isOutputTerminal'>;
+
+/** What a list shows for a verdict. A person never reads "working", but piped output begins with the API's state. */
+export function verdictWords(
+  state: VerdictState,
+  afterVerdict: AfterVerdict | undefined,
+  output: Output,
+): readonly string[] {
+  const word = afterVerdict ?? (state === 'working' ? 'no errors seen' : state);
+  const words = output.isOutputTerminal || word === state ? [word] : [state, word];
+  return words.map((each) => each.replace('-', ' '));
 }
 
 /** @param progress the counts that are printed with the verdict, which can be newer than its evidence. */
-export function verdictLines(verdict: Verdict, progress: readonly Progress[] = []): readonly string[] {
+export function verdictLines(
+  verdict: Verdict,
+  output: Output,
+  progress: readonly Progress[] = [],
+): readonly string[] {
   const { state, policy, documents, notRolledBack } = verdict;
   const reason = notRolledBack ?? (state === 'superseded' && policy.rollBack !== 'never' ? state : undefined);
   const ignored = documents.flatMap(({ evidence }) => evidence.filter((each) => each.state === 'ignored'));
@@ -88,7 +104,7 @@ export function verdictLines(verdict: Verdict, progress: readonly Progress[] = [
           `  warning: ${deathText(each)}; one death does not fail a release that other instances survive; check its log`,
       ),
     ...(verdict.work?.findings ?? []).map(findingLine).filter((line) => !reasons.has(line.trim())),
-    `verdict: ${verdictWord(state)}: ${meaningOf(verdict, progress)}`,
+    ['verdict', ...conclusionOf(verdict, output, progress)].join(': '),
     ...(reason === undefined ? [] : [`not rolled back: ${obstacleText(reason, verdict)}`]),
   ];
 }
@@ -134,19 +150,28 @@ function deathText({ count, instances }: Evidence): string {
   return `${counted(count, 'instance')} died${instances.length === 0 ? '' : ` (${namesText(instances, count)})`}`;
 }
 
+function conclusionOf(verdict: Verdict, output: Output, progress: readonly Progress[]): readonly string[] {
+  const { state, afterVerdict } = verdict;
+  const words = verdictWords(state, afterVerdict, output);
+  if (afterVerdict !== undefined) return words;
+  // The meaning of `working` begins with its word.
+  return [...(state === 'working' ? words.slice(0, -1) : words), meaningOf(verdict, progress)];
+}
+
 function meaningOf(verdict: Verdict, progress: readonly Progress[]): string {
-  const { state, documents, work, bake } = verdict;
-  const counts = workTexts(work?.apps ?? []);
+  const { state, documents, work: { apps = [] } = {}, bake } = verdict;
   if (state === 'failed' && hasFailedWork(verdict))
-    return counts.join('; ') || 'work has failed with the release';
+    return workTexts(apps).join('; ') || 'work has failed with the release';
   if (state !== 'working' && state !== 'untested') return meanings[state];
-  const evidence = [
-    ...counts,
-    ...checkTexts(documents.flatMap((each) => each.evidence.map(({ checks }) => checks))),
-  ];
-  if (state === 'untested') evidence.unshift(untestedText(verdict, progress, evidence.length > 0));
+  const checks = checkTexts(documents.flatMap((each) => each.evidence.map((group) => group.checks)));
+  const evidence = [...workTexts(apps), ...checks];
   const cutShort = bake !== undefined && bake.bakedMs < bake.ms ? `; ${bakeText(bake)}` : '';
-  return (evidence.join('; ') || meanings[state]) + cutShort;
+  if (state === 'untested')
+    return [untestedText(verdict, progress, evidence.length > 0), ...evidence].join('; ') + cutShort;
+  if (evidence.length === 0) return meanings.working + cutShort;
+  return hasCountedFailures(apps)
+    ? `no new errors seen in ${evidence.join('; ')}${cutShort}`
+    : `no errors seen in ${[...amountTexts(apps), ...checks].join('; ')}${cutShort}`;
 }
 
 export function bakeText({ ms, bakedMs }: NonNullable<Verdict['bake']>): string {
@@ -164,7 +189,7 @@ function untestedText(
     progress.every(isExercised) &&
     !documents.map(progressOfEvidence).every(isExercised)
   )
-    return 'instances have worked with the new values, but only after the verdict, which is final';
+    return 'instances have exercised the new values, but only after the verdict, which is final';
   if (documents.length > 1) return meanings.untested;
   return hasEvidence
     ? 'applied, but too little has exercised the new values'

@@ -97,7 +97,7 @@ describe('a working verdict', () => {
     expect(await output([...baking, working])).toEqual([
       'waiting: applied, baked 0s of 4m',
       'shop/env: applied 2 of 2',
-      'verdict: working: 1 health check',
+      'verdict: working: no errors seen in 1 health check',
     ]);
   });
 

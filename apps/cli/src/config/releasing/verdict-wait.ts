@@ -96,7 +96,7 @@ export async function showVerdict(
       session,
       result.progress.map((each) => ({ ...each, notExercised: undefined })),
     );
-  session.showLines(verdictLines(verdict));
+  session.showLines(verdictLines(verdict, session.terminal));
   // Its advice is a plain rollback, which must not lead to a release that has failed.
   const canReturn = verdict.notRolledBack === undefined || verdict.notRolledBack === 'not-caused';
   if (current.length > 0 && canReturn)
@@ -128,12 +128,16 @@ async function showPassed(
   const shown = progress.map((each, at) => withTestedWork(each, verdict, at));
   if (!hasFailedLater && !isRejected) {
     const code = await showApplied(session, verdict, shown, target);
-    session.showLines(verdictLines(verdict, progress));
+    session.showLines(verdictLines(verdict, session.terminal, progress));
     return code;
   }
   await showProgress(session, shown);
   session.showLines([
-    ...verdictLines(verdict, progress),
+    ...verdictLines(
+      { ...verdict, afterVerdict: verdict.afterVerdict ?? 'failed-later' },
+      session.terminal,
+      progress,
+    ),
     'instances have failed since the verdict, which rolls nothing back',
     ...later,
   ]);

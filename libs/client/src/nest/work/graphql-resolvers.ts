@@ -36,7 +36,8 @@ export function countResolvers(explorer: ResolversExplorer, record: WorkRecorder
     const missing = missingMembers(field, 'type', 'name').map((name) => `a resolver's ${name}`);
     if (!checkPrivateParts('@nestjs/graphql', missing, resolversNotCounted)) return resolve;
     // A gateway enters a subgraph through its reference resolvers.
-    if (!rootTypes.includes(field.type) && field.name !== '__resolveReference') return observed(resolve, onNested);
+    if (!rootTypes.includes(field.type) && field.name !== '__resolveReference')
+      return observed(resolve, onNested);
     const name = `${field.type}.${field.name}`;
     return observed(resolve, (result, info) => {
       roots.add(info, name);
