@@ -83,7 +83,7 @@ export function mergedPasts(
   return [...own, ...builds.flatMap((build) => former.find((past) => buildOf(past) === build) ?? [])];
 }
 
-function workIn({ routes }: StoredPast): number {
+export function workIn({ routes }: StoredPast): number {
   return totalOf(servedIn(new Map(routes)));
 }
 

@@ -1,15 +1,18 @@
 import { type RequestFinding } from '@conclave/center-api';
 import { runsGray } from '../../fleet/instance/reported-releases.js';
-import { buildOf, identityOf, processOf } from '../../fleet/processes/identity.js';
+import { buildOf, identityOf, nameOf, processOf } from '../../fleet/processes/identity.js';
 import { type StoredFinding } from '../../fleet/verdict/stored-requests.js';
 import { groupedBy } from '../../platform/namespace/link-graph.js';
 import { type EvidenceSources } from '../evidence/evidence-sources.js';
-import { mergedPasts } from '../evidence/past.js';
+import { mergedPasts, workIn } from '../evidence/past.js';
 import { acrossBuilds, type Change, type Sampled } from '../evidence/sampling.js';
 import { taskPasts } from '../evidence/task-pasts.js';
-import { outsideOf } from './cohort.js';
+import { isEligible, outsideOf } from './cohort.js';
 import { type Reader } from './readers.js';
 import { type Canary, type RolloutProgress, type RolloutRow } from './rollout-row.js';
+
+/** How many further instances are asked for their work when a canary is idle. */
+const askedMax = 20;
 
 /** What a finding about the canaries' work does to their rollout. */
 export function effectOf(
@@ -42,6 +45,34 @@ export async function withBaselines(
   const taken = [...taskPasts(tasks), ...(await probes.pasts(env, added))];
   const pasts = mergedPasts(progress.requests?.pasts ?? [], taken, sampled);
   return { ...progress, requests: { ...progress.requests, pasts } };
+}
+
+/**
+ * Marks the readers that have had work lately, so that they are selected first. It requests no counts, and resolves to
+ * undefined, unless the baseline of a canary has no work.
+ */
+export async function withRecentWork(
+  { probes }: EvidenceSources,
+  env: string,
+  { cohort, requests: { pasts = [] } = {} }: RolloutProgress,
+  readers: readonly Reader[],
+): Promise<readonly Reader[] | undefined> {
+  const names = new Set(cohort.map(nameOf));
+  if (!pasts.some((past) => names.has(nameOf(past)) && workIn(past) === 0)) return undefined;
+  const others = outsideOf(cohort, readers).filter((each) => isEligible(each) && each.countsRequests);
+  const own = others.filter(({ isOwnApp }) => isOwnApp);
+  const asked = await probes.pasts(env, evenlySpaced(own.length > 0 ? own : others));
+  if (!asked.some((past) => workIn(past) > 0)) return undefined;
+  const busy = new Set([...pasts, ...asked].filter((past) => workIn(past) > 0).map(nameOf));
+  return readers.map((reader) => ({ ...reader, hasRecentWork: busy.has(nameOf(reader)) }));
+}
+
+/** Instances of one role have similar names, so the first and last by name alone could miss a role. */
+function evenlySpaced(readers: readonly Reader[]): readonly Reader[] {
+  if (readers.length <= askedMax) return readers;
+  const sorted = readers.toSorted((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1));
+  const step = (sorted.length - 1) / (askedMax - 1);
+  return Array.from({ length: askedMax }, (_, at) => sorted[Math.round(at * step)]!);
 }
 
 export function changeOfRollout(

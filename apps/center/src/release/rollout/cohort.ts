@@ -75,6 +75,7 @@ function byPreference(a: Reader, b: Reader): number {
     Number(b.isNewSdk) - Number(a.isNewSdk) ||
     Number(b.isOwnApp) - Number(a.isOwnApp) ||
     Number(b.sharedId === undefined) - Number(a.sharedId === undefined) ||
+    Number(b.hasRecentWork === true) - Number(a.hasRecentWork === true) ||
     Number(b.health?.state === 'healthy') - Number(a.health?.state === 'healthy') ||
     b.coverage - a.coverage ||
     (nameOf(a) < nameOf(b) ? -1 : 1)

@@ -32,6 +32,8 @@ export interface Reader extends Counted {
   /** True when its SDK reports `stopping`. */
   readonly isNewSdk: boolean;
   readonly countsRequests?: boolean;
+  /** True when it is known to have had work lately. Reports do not show that, so only a rollout's start finds it out. */
+  readonly hasRecentWork?: boolean;
   /** False under an alias, because an instance looks up only its id. */
   readonly readsShards: boolean;
   /** True when it restarts its application for a release. */

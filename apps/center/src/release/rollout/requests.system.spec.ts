@@ -85,6 +85,22 @@ const audited = async () =>
     .map(({ text }) => text)
     .join('\n');
 
+it.each([
+  [1, 4, ['web-1']],
+  [30, 4, ['web-2']],
+  [1, 0, ['jobs-1']],
+])(
+  'selects a canary with work next to %i idle workers, at %i requests a route',
+  async (workers, perTick, canaries) => {
+    await open(0, () => [200]);
+    for (let at = 1; at <= workers; at++) await start(`jobs-${at}`, {}, 0);
+    for (const name of ['web-1', 'web-2']) await start(name, {}, perTick);
+    await world.conclave.advance('2s');
+    await (await rollOut()).after('1s');
+    expect(world.running(2)).toEqual(canaries);
+  },
+);
+
 describe('server errors', () => {
   it('abort a rollout, which names the route and keeps its charts', async () => {
     await open(3, failsPay);

@@ -33,7 +33,7 @@ import { CenterRandom } from '../../platform/runtime/random.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { EvidenceSources } from '../evidence/evidence-sources.js';
-import { withBaselines } from './canary-work.js';
+import { withBaselines, withRecentWork } from './canary-work.js';
 import { CohortWrites } from './cohort-writes.js';
 import { ableToTest, additions, candidatesToProbe, withRestartNeeded } from './cohort.js';
 import { fitsTransaction, rowsOf, transactionBytesMax } from './gray-rows.js';
@@ -171,9 +171,14 @@ export class RolloutStarts {
     };
     const [step, withLeaders] = [plan.steps[0]!, plan.steps.length === 1];
     await signs.outwaitCrashed(env, candidatesToProbe(step, [], await current(), withLeaders));
+    const select = (among: readonly Reader[]): Promise<RolloutProgress> => {
+      const cohort = additions(step, [], among, { withLeaders });
+      return withBaselines(this.sources, row, { ...progress, cohort }, among);
+    };
     const alive = await current();
-    const cohort = additions(step, [], alive, { withLeaders });
-    return withBaselines(this.sources, row, { ...progress, cohort }, alive);
+    const selected = await select(alive);
+    const ranked = await withRecentWork(this.sources, env, selected, alive);
+    return ranked === undefined ? selected : select(ranked);
   }
 
   private async headsOf(documents: readonly DocumentToRelease[]): Promise<readonly DocumentHead[]> {
