@@ -17,9 +17,12 @@ export function workTotals(apps: readonly Pick<AppRequests, 'work'>[]): readonly
   });
 }
 
-/** True if some work has failed. A verdict can still pass, if as much failed before. */
-export function hasCountedFailures(apps: readonly Pick<AppRequests, 'work'>[]): boolean {
-  return workTotals(apps).some(({ now }) => now.affected > 0);
+/** True if some work has failed, or had another error such as a 503 response. A verdict can pass with as many as before. */
+export function hasCountedFailures(apps: readonly Pick<AppRequests, 'work' | 'canaries'>[]): boolean {
+  return (
+    workTotals(apps).some(({ now }) => now.affected > 0) ||
+    apps.some(({ canaries }) => canaries.otherFailures > 0)
+  );
 }
 
 /** Each kind of check that has passed, with the highest number on one instance. */

@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { setTimeout } from 'node:timers/promises';
 import { configClass, type DatabaseLogin, liveMysqlPool, livePgPool, type Resource } from '@conclave/client';
 import { internal, internalsOf, RequestCounter, requestSourceOf } from '@conclave/client/internal';
@@ -195,6 +196,17 @@ describe.for([
   });
 
   if (type === 'postgres') {
+    it.runIf(isInstalled)('counts no failure when the server closes an idle connection', async () => {
+      const { query, pool, requests } = await plainPool(newLogin('idle'));
+      await query('SELECT 1');
+      const closed = once(pool as pg.Pool, 'error');
+      server.execute("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'idle'");
+      await closed;
+      expect(
+        new Map(requests.sample('totals').work).get('query database')![requestOutcomes.serverError],
+      ).toBe(0);
+    });
+
     it.runIf(isInstalled)('fails no query of the postgres.js recipe in ten rotations', async () => {
       const { client, rotate, release, failure } = await instance('DATABASE_URL', newLogin('js0'));
       const { database } = await sample<{ database: Resource<Sql> }>('sql.ts', { client });

@@ -19,6 +19,9 @@ export interface Access {
   readonly rows: RowSecurity;
 }
 
+/** A busy server or network causes these with any login. */
+const overloadErrors: readonly string[] = ['ETIMEDOUT', 'ECONNRESET', '53300', 'ER_CON_COUNT_ERROR'];
+
 /** The real pool of one login. */
 export class LoginPool<Connection> {
   readonly pool: DriverPool<Connection>;
@@ -59,7 +62,8 @@ export class LoginPool<Connection> {
       return await this.pool.borrow();
     } catch (error) {
       const { code } = (error ?? {}) as { readonly code?: unknown };
-      if (typeof code === 'string') this.onResult?.({ code, cause: 'login' });
+      if (typeof code === 'string')
+        this.onResult?.({ code, cause: overloadErrors.includes(code) ? 'other' : 'login' });
       throw error;
     }
   }

@@ -23,6 +23,8 @@ export interface PgClient extends EventEmitter {
   readonly database?: string;
   /** Emits the server's messages. The client of `pg-native` has none. */
   readonly connection?: EventEmitter;
+  /** True while it runs no query. */
+  readonly readyForQuery?: boolean;
   release: (error?: unknown) => void;
   query(sql: string, values?: readonly unknown[]): Promise<{ readonly rows?: readonly unknown[] }>;
 }
@@ -44,8 +46,6 @@ type Callback = (error: unknown, client?: PgClient, release?: PgClient['release'
 const loginErrors = /^(?:28...|3D...|3F...|25006|42501|42P01|42703|42883)$/;
 /** A statement after an error in its transaction, a row that is locked, and an exception that a trigger raises. */
 const otherDataErrors: readonly string[] = ['25P02', '55P03', 'P0001'];
-/** It closes a connection that runs no query. */
-const idleTimeout = '57P05';
 
 export function pgDriver(pg: Pg, options: PgOptions): PoolDriver<PgClient> {
   const poolWith = (login: DatabaseLogin, limits?: object): DriverPool<PgClient> =>
@@ -86,7 +86,8 @@ function observe(client: PgClient, onResult: OnResult): void {
     if (!transactionControl.test(text)) onResult(undefined);
   });
   connection?.on('errorMessage', ({ code = '' }: { readonly code?: string }) => {
-    if (code !== idleTimeout) onResult({ code, cause: causeOf(code) });
+    // The server also sends an error when it closes an idle connection.
+    if (client.readyForQuery !== true) onResult({ code, cause: causeOf(code) });
   });
 }
 

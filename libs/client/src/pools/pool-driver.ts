@@ -16,9 +16,12 @@ export type OnResult = (error: QueryError | undefined) => void;
 /** The SQLSTATE classes of invalid data, of violated constraints and of conflicts between transactions. */
 export const dataErrorStates = /^(?:21|22|23|40|44)/;
 
-/** Such statements succeed even if all work fails, so they count as no success. It matches a statement or its tag. */
+/**
+ * Such statements succeed even if all work fails, so they count as no success. It matches the tag of a statement, or a
+ * text that has only that statement and leading comments.
+ */
 export const transactionControl =
-  /^\s*(?:begin|start\s+transaction|commit|rollback|savepoint|release|set)\b/i;
+  /^(?:\s|\/\*[^*]*\*\/)*(?:begin|start\s+transaction|commit|rollback|savepoint|release|set(?!\s+statement))\b[^;]*(?:;\s*)?$/i;
 
 /** Runs a statement, and resolves to its rows. */
 export type Query = <Row = Record<string, unknown>>(

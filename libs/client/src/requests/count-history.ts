@@ -1,6 +1,6 @@
 import { latestWorkMs } from '@conclave/config-model';
-import { countsBetween, type Period, type Snapshot, type Totals } from './totals.js';
-import { ValueChanges } from './value-changes.js';
+import { type Snapshot, type Totals } from './totals.js';
+import { countsWithout, ValueChanges } from './value-changes.js';
 
 const pastMs = 5 * 60_000;
 const pastStepMs = 60_000;
@@ -45,21 +45,15 @@ export class CountHistory {
     this.changes.note(now, this.beforeLatest(now));
   }
 
-  /** It leaves out the time under replaced values whose errors ended with them. */
+  /** It leaves out the work under replaced values whose errors ended with them. */
   baseline(now: number): Baseline {
     const totals = this.copyTotals();
     const { totals: start = totals, ms = 0 } = this.beforePast(now) ?? {};
-    const undone = this.changes.undonePeriods(start);
-    const msOf = ({ from, to }: Period): number => Math.max(0, to.at - Math.max(from.at, now - ms));
-    const since = (before: Totals): Totals =>
-      undone.reduce(
-        (kept, { from, to }) => countsBetween(kept, countsBetween(to.totals, from.totals, before)),
-        countsBetween(totals, before),
-      );
+    const undone = this.changes.undonePeriods(start, now);
     return {
-      counts: since(start),
-      ms: Math.round(undone.reduce((kept, period) => kept - msOf(period), ms)),
-      latest: since(this.beforeLatest(now) ?? totals),
+      counts: countsWithout(undone, totals, start),
+      ms: Math.round(ms),
+      latest: countsWithout(undone, totals, this.beforeLatest(now) ?? totals),
     };
   }
 

@@ -8,11 +8,6 @@ export interface Snapshot {
   readonly totals: Totals;
 }
 
-export interface Period {
-  readonly from: Snapshot;
-  readonly to: Snapshot;
-}
-
 /** What was counted up to `end`, and after all of the `starts`. */
 export function countsBetween(end: Totals, ...starts: readonly Totals[]): Totals {
   return end.map((counts, row) =>

@@ -65,7 +65,10 @@ export class HistoryService {
     // The previous page has shown the restores after its last release.
     let until = before === undefined ? undefined : (await this.client.kv.get(rangeEnd))?.createRevision;
     const listed = found.slice(0, limit);
-    const verdicts = await this.verdicts.summariesOf(listed.map(({ release: head }) => ({ id, head })));
+    const verdicts = await this.verdicts.summariesOf(
+      listed.map(({ release: head }) => ({ id, head })),
+      this.digests,
+    );
     const previews = await this.digests.previews(
       listed.map(({ release }) => ({ id, number: release.number })),
     );

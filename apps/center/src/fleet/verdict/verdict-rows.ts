@@ -3,7 +3,6 @@ import { op, type StateView } from '@conclave/client';
 import { formatRef, type NamespaceId, type ReleaseRow } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Observable } from 'rxjs';
-import { readRelease } from '../../platform/namespace/stored-namespace.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import {
   decodeVerdictRow,
@@ -61,19 +60,22 @@ export class VerdictRows {
   /** What a list shows about the verdict of each release. */
   async summariesOf(
     releases: readonly NamedRelease[],
+    heads: { successor(release: { id: NamespaceId; number: bigint }): Promise<Successor> },
   ): Promise<readonly Pick<ReleaseSummary, 'verdict' | 'afterVerdict'>[]> {
     const summaries = (await this.of(releases)).map(async (stored, at) => {
-      const afterVerdict = stored && (await this.afterVerdict(releases[at]!.id, stored.row));
-      return { ...(stored && { verdict: stored.row.state }), ...(afterVerdict && { afterVerdict }) };
+      if (stored === undefined) return {};
+      const { id, head } = releases[at]!;
+      const afterVerdict = afterVerdictOf(stored.row, await heads.successor({ id, number: head.number }));
+      return { verdict: stored.row.state, ...(afterVerdict && { afterVerdict }) };
     });
     return Promise.all(summaries);
   }
+}
 
-  /** @param id one of the verdict's namespaces. */
-  async afterVerdict(id: NamespaceId, row: VerdictRow): Promise<AfterVerdict | undefined> {
-    if (row.state !== 'working' && row.state !== 'untested') return undefined;
-    const successor = await readRelease(this.client, id, numbersOf(row).get(formatRef(id))! + 1n);
-    if (successor?.restores !== undefined) return 'rolled-back';
-    return row.laterFailure && 'failed-later';
-  }
+/** The next release of a namespace, if there is one. */
+type Successor = Pick<ReleaseRow, 'restores'> | undefined;
+
+export function afterVerdictOf(row: VerdictRow, successor: Successor): AfterVerdict | undefined {
+  if (row.state !== 'working' && row.state !== 'untested') return undefined;
+  return successor?.restores === undefined ? row.laterFailure && 'failed-later' : 'rolled-back';
 }

@@ -57,6 +57,12 @@ export class ReleaseDigests {
     return this.fromRelease('head', version, headOf);
   }
 
+  /** Like {@link head}, for the release after this one. Undefined if there is none. */
+  async successor({ id, number }: ReleaseId): Promise<ReleaseHead | undefined> {
+    const [version] = await this.versions([releaseKey(id, number + 1n)]);
+    return version && this.head(version);
+  }
+
   /** Like {@link head} for a whole history, in the same order, with fewer reads. */
   async heads(versions: readonly RowVersion[]): Promise<readonly (ReleaseHead | undefined)[]> {
     const heads = new Map(versions.map((each) => [each.key, this.cache.get(cacheKey('head', each))?.value]));

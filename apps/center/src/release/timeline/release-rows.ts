@@ -4,6 +4,7 @@ import { type Actor, formatRef, type NamespaceId } from '@conclave/config-model'
 import { Injectable } from '@nestjs/common';
 import { type ConfigHistory, type ReleaseGroup } from '../../activity/history/config-history.js';
 import { VerdictRows } from '../../fleet/verdict/verdict-rows.js';
+import { ReleaseDigests } from '../../pipeline/changes/release-digests.js';
 import { type PastRelease } from '../../pipeline/changes/release-chain.js';
 import { authorOf, type ReleaseHead } from '../../pipeline/changes/release-digests.js';
 import { DeclaredSecrets } from '../../fleet/declared/declared-secrets.js';
@@ -42,6 +43,7 @@ export class ReleaseRows {
     private readonly declared: DeclaredSecrets,
     private readonly secrets: DocumentSecrets,
     private readonly verdicts: VerdictRows,
+    private readonly digests: ReleaseDigests,
   ) {}
 
   /** Newest first. Another app's release has a row only if it has changed a value. */
@@ -67,7 +69,7 @@ export class ReleaseRows {
       const release = group.releases.find((each) => caller.may('viewer', each.id));
       if (release !== undefined) viewed.set(id, release);
     }
-    const verdicts = await this.verdicts.summariesOf([...viewed.values()]);
+    const verdicts = await this.verdicts.summariesOf([...viewed.values()], this.digests);
     const byRow = new Map([...viewed.keys()].map((id, at) => [id, verdicts[at]]));
     return rows.map((row) => ({ ...row, ...byRow.get(row.id) }));
   }

@@ -141,12 +141,12 @@ describe('a bake', () => {
     expect(await world.verdictAfter(63)).toMatchObject({ state, work: { findings } });
   });
 
-  it('rolls a second attempt back, 5 s after the undo of a release that failed everywhere', async () => {
+  it('rolls a second attempt back, 6 s after the undo of a release that failed everywhere', async () => {
     await fleet();
     await world.release('/pay /cart /items /user /search /help', {});
     await world.verdictAfter(40);
     await world.release('first', {});
-    await world.verdictAfter(5);
+    await world.verdictAfter(6);
     await world.release('/pay');
     await world.verdictAfter(25);
     expect(await world.history()).toEqual(['5 restores 3', '4 failed', '3', '2', '1']);

@@ -4,7 +4,7 @@ import { Injectable } from '@nestjs/common';
 import { viewFilter } from '../../fleet/instance/report-messages.js';
 import { type StoredFinding } from '../../fleet/verdict/stored-requests.js';
 import { type StoredVerdict } from '../../fleet/verdict/verdict-row.js';
-import { VerdictRows } from '../../fleet/verdict/verdict-rows.js';
+import { afterVerdictOf, VerdictRows } from '../../fleet/verdict/verdict-rows.js';
 import { type Principal } from '../../platform/access/principal.js';
 import { readNamespace, readRelease } from '../../platform/namespace/stored-namespace.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
@@ -48,7 +48,8 @@ export class VerdictService {
     const isItsRollback = earlier?.row.rollback?.documents.some((each) => formatRef(each) === formatRef(id));
     const stored = own ?? (isItsRollback === true ? earlier : undefined);
     if (stored === undefined) return {};
-    const afterVerdict = await this.verdicts.afterVerdict(id, stored.row);
+    const successor = head === current ? undefined : await readRelease(this.client, id, head!.number + 1n);
+    const afterVerdict = afterVerdictOf(stored.row, successor);
     return { verdict: { ...(await this.shown(principal, stored)), afterVerdict } };
   }
 

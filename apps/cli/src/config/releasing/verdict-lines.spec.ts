@@ -20,14 +20,15 @@ it.each<[NoRollbackReason, string]>([
   expect(verdictLines(verdict, { isOutputTerminal: false }).at(-1)?.slice(-ending.length)).toBe(ending);
 });
 
-const workWith = (affected: number): Verdict['work'] => {
+const workWith = (affected: number, otherFailures = 0): Verdict['work'] => {
   const work = [{ kind: 'request', now: { affected, total: 412 }, before: { affected: 20, total: 2_010 } }];
-  return { apps: [{ work } as unknown as AppRequests], findings: [] };
+  return { apps: [{ work, canaries: { otherFailures } } as unknown as AppRequests], findings: [] };
 };
 
 it.each<[Partial<Verdict>, string]>([
   [{ work: workWith(0) }, 'no errors seen in 412 requests'],
   [{ work: workWith(4) }, 'no new errors seen in 412 requests, 4 failed (20 of 2,010 before)'],
+  [{ work: workWith(0, 200) }, 'no new errors seen in 412 requests, 0 failed (20 of 2,010 before)'],
   [{ work: workWith(0), afterVerdict: 'rolled-back' }, 'rolled back'],
   [{ work: workWith(0), afterVerdict: 'failed-later' }, 'failed later'],
 ])('says "working" only in piped output, as a prefix: %#', (fields, text) => {

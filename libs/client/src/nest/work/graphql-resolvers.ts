@@ -17,32 +17,20 @@ interface ResolvedField {
   readonly name: string;
 }
 
-const rootTypes: readonly string[] = ['Query', 'Mutation', 'Subscription'];
-
 /**
  * Counts the root fields of operations, with any driver. The successes of nested fields would dilute every rate, so only
  * their errors count. Operation names and aliases are a user's, so none is used.
  */
 export function countResolvers(explorer: ResolversExplorer, record: WorkRecorder['record']): void {
   const { createContextCallback } = explorer;
-  const roots = new RootFields();
-  const onNested: OnResult = (result, info) => {
-    const name = result === 'succeeded' ? undefined : roots.claim(info, result);
-    if (name !== undefined) record('graphql', name, result);
-  };
+  const roots = new RootFields((name, result) => record('graphql', name, result));
   explorer.createContextCallback = (...args): Resolver => {
     const resolve = createContextCallback.apply(explorer, args);
     const field = args[4] as ResolvedField;
     const missing = missingMembers(field, 'type', 'name').map((name) => `a resolver's ${name}`);
     if (!checkPrivateParts('@nestjs/graphql', missing, resolversNotCounted)) return resolve;
-    // A gateway enters a subgraph through its reference resolvers.
-    if (!rootTypes.includes(field.type) && field.name !== '__resolveReference')
-      return observed(resolve, onNested);
     const name = `${field.type}.${field.name}`;
-    return observed(resolve, (result, info) => {
-      roots.add(info, name);
-      record('graphql', name, result);
-    });
+    return observed(resolve, (result, info) => roots.take(name, info, result));
   };
 }
 

@@ -14,36 +14,36 @@ interface FieldPath {
 
 interface RootField {
   readonly name: string;
-  /** The results that its nested fields have added. */
-  readonly claimed: WorkResult[];
+  readonly counted: WorkResult[];
 }
 
-/** Attributes the errors of nested fields to their root fields, so that a list of 100 failing items counts once. */
+/** Counts each result at most once for a root field, so that a list of 100 items weighs as much as one item. */
 export class RootFields {
   private readonly executions = new WeakMap<object, Map<unknown, RootField>>();
 
-  /** Call it before the nested fields of a root field run. */
-  add(info: unknown, name: string): void {
-    this.rootOf(info, name);
-  }
+  constructor(private readonly record: (name: string, result: WorkResult) => void) {}
 
-  /** @returns the name of a nested field's root, which is empty if unknown. Undefined if that already has this result. */
-  claim(info: unknown, result: WorkResult): string | undefined {
-    const { name, claimed } = this.rootOf(info, '');
-    if (claimed.includes(result)) return undefined;
-    claimed.push(result);
-    return name;
-  }
-
-  /** @param name is used if the root field is new. */
-  private rootOf(info: unknown, name: string): RootField {
+  /**
+   * Takes the result of a resolver. A root's result must come before those of its nested fields. Without a root, as in
+   * the event of a subscription, nothing is counted, because errors without their successes would give a false rate.
+   */
+  take(name: string, info: unknown, result: WorkResult): void {
     const { variableValues, path } = (info ?? {}) as FieldInfo;
-    const execution = Object(variableValues) as object;
-    const roots = this.executions.get(execution) ?? new Map<unknown, RootField>();
+    const isNested = Boolean(path?.prev);
+    if (isNested && result === 'succeeded') return;
+    const roots = this.rootsOf(Object(variableValues) as object);
     const key = path && firstKeyOf(path);
-    const root = roots.get(key) ?? { name, claimed: [] };
-    this.executions.set(execution, roots.set(key, root));
-    return root;
+    if (!isNested && !roots.has(key)) roots.set(key, { name, counted: [] });
+    const root = roots.get(key);
+    if (root === undefined || root.counted.includes(result)) return;
+    root.counted.push(result);
+    this.record(root.name, result);
+  }
+
+  private rootsOf(execution: object): Map<unknown, RootField> {
+    const roots = this.executions.get(execution) ?? new Map<unknown, RootField>();
+    this.executions.set(execution, roots);
+    return roots;
   }
 }
 
