@@ -52,6 +52,22 @@ it('counts no crash for a report that went between two watches', () => {
   expect(statesOf(history)).toEqual(['a stopped', 'b up']);
 });
 
+it('counts no crash for a restart between two watches', () => {
+  const { history, change } = open();
+  change({ a: {} });
+  change({ a: { startedAt: 1_500 } }, 'initial');
+  expect(statesOf(history)).toEqual(['a stopped', 'a up']);
+});
+
+it('keeps a process whose stop report also moves it back from its alias', () => {
+  const { history, change } = open();
+  const shared = { sharedId: { instanceId: 'a', alias: 'a.1' } };
+  change({ 'a.1': shared });
+  change({ a: { ...shared, stopping: true }, 'a.1': { ...shared, stopping: true } });
+  change({ a: undefined, 'a.1': undefined });
+  expect(statesOf(history)).toEqual(['a stopped']);
+});
+
 it('follows one process to its alias and back', () => {
   const { history, change } = open();
   const shared = { sharedId: { instanceId: 'a', alias: 'a.1' } };

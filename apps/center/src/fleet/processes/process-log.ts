@@ -39,14 +39,17 @@ export class ProcessLog {
   }
 
   put(key: string, report: Report, { at }: Moment, kind: 'reported' | 'adopted'): void {
-    const { startedAt = Infinity, stopping } = report.row;
+    const { startedAt = Infinity, stopping, sharedId } = report.row;
     const id = idOf(report);
-    if (this.owners.get(key) !== id) this.remove(key, { kind: 'replaced', at, endedBy: startedAt });
+    // An adopted report follows a gap, in which its predecessor may have announced a stop.
+    const removal = kind === 'adopted' ? 'unseen' : 'replaced';
+    if (this.owners.get(key) !== id) this.remove(key, { kind: removal, at, endedBy: startedAt });
     this.owners.set(key, id);
     const otherId = idOf(underOtherName(report));
     const other = otherId === id ? undefined : this.processes.get(otherId);
     // A client that moves back from its alias marks that row as stopping, although it continues.
-    const isLeaving = other !== undefined && other.removal === undefined && stopping === true;
+    const isAlias = report.id.instance === sharedId?.alias;
+    const isLeaving = isAlias && stopping === true && other !== undefined && other.removal === undefined;
     const before = this.processes.get(other && !isLeaving && !this.moved.has(otherId) ? otherId : id);
     this.moved.delete(id);
     if (other !== undefined) this.moved.add(isLeaving ? id : otherId);
