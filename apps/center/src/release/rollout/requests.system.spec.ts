@@ -194,11 +194,14 @@ describe('server errors', () => {
   });
 
   it('stop nothing when a quiet canary fails two of its few requests', async () => {
-    let left = 0;
-    await open(3, ({ name }) => (name !== 'pod-1' ? [200] : left-- > 0 ? [500] : undefined));
+    // An instance without any earlier request would not be selected.
+    const statuses = [200];
+    await open(3, ({ name }) =>
+      name !== 'pod-1' ? [200] : statuses.length > 0 ? [statuses.pop()!] : undefined,
+    );
     const { after } = await rollOut();
     await after('20s');
-    left = 2;
+    statuses.push(500, 500);
     expect(await after('13s')).toMatchObject({
       state: 'promoted',
       requests: { apps: [{ isExercised: false }] },
