@@ -24,6 +24,7 @@ import {
   adviceLines,
   nextLines,
   previewLines,
+  withActualCanaries,
   stateKey,
   stateLine,
   statusLines,
@@ -136,7 +137,7 @@ export async function startRollout(
     `started rollout ${rollout.id} of ${rollout.documents.map(refText).join(', ')} in '${env}'`,
     ...changes,
     ...effectiveLines(rollout),
-    ...previewLines(preview),
+    ...previewLines(withActualCanaries(preview, rollout)),
   ]);
   reportPreflight(session.terminal, rollout, release.preflight);
   if (options.wait !== undefined) return follow(session, rollout, timeoutMs);

@@ -193,3 +193,18 @@ export function previewLines({
     }),
   ];
 }
+
+/** A start can select other canaries than its preview, such as those with work. The later steps then differ too. */
+export function withActualCanaries(
+  preview: RolloutPreview,
+  { canaries }: Pick<Rollout, 'canaries'>,
+): RolloutPreview {
+  const planned = preview.steps[0]?.added ?? [];
+  const isPlanned = ({ app, instance }: Rollout['canaries'][number]): boolean =>
+    planned.some((each) => each.app === app && each.instance === instance);
+  if (canaries.every(isPlanned)) return preview;
+  return {
+    ...preview,
+    steps: preview.steps.map((step, at) => ({ ...step, added: at === 0 ? canaries : [] })),
+  };
+}
