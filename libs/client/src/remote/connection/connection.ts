@@ -128,22 +128,26 @@ export class ClusterConnection {
       case 'lost':
         return this.drop(link, failure.error);
       case 'unable':
-        if (this.endpoints.size > 1) this.drop(link, failure.error);
-        else void this.searchBehindAddress(link, failure.error);
-        return;
+        return this.seekOtherMember(link, failure.error);
       case 'silent':
         return this.check(link);
     }
   }
 
-  /** Asks the member of the link for a sign of life. Without an answer the link is dropped. */
+  /**
+   * Requests a sign of life from the member of the link, and drops the link if there is none. A member without a leader
+   * responds, but lets calls time out, so a client without a stream would not notice it otherwise.
+   */
   check(link: Link): void {
     if (link !== this.link || this.checking) return;
     this.checking = true;
     this.dialer
       .probe(link)
       .then(
-        () => undefined,
+        async (status) => {
+          const hasLeader = status === undefined ? await this.dialer.hasLeader(link) : status.leader !== 0n;
+          if (!hasLeader) this.seekOtherMember(link, new UnavailableError(`${link.endpoint} has no leader`));
+        },
         (error: Error) => this.drop(link, error),
       )
       .finally(() => {
@@ -221,6 +225,12 @@ export class ClusterConnection {
     }
     await this.options.tokens.introduce(next.link);
     this.replace(link, next);
+  }
+
+  private seekOtherMember(link: Link, error: Error): void {
+    if (link !== this.link) return;
+    if (this.endpoints.size > 1) this.drop(link, error);
+    else void this.searchBehindAddress(link, error);
   }
 
   private async searchBehindAddress(link: Link, error: Error): Promise<void> {

@@ -74,6 +74,29 @@ it('repeats a pending read at the new member', async () => {
   expect(read.value).toBeNull();
 });
 
+it.each([[['localhost']], [['a', 'b']]])(
+  'leaves a member without a leader after a read has timed out, with %j',
+  async (endpoints) => {
+    let target = 'a';
+    const created: ConnectionWorld = world(
+      {
+        transport: (endpoint, rest) =>
+          created.network.factory(endpoints.length > 1 ? endpoint : target, rest),
+      },
+      endpoints,
+    );
+    const { client, clock, network } = created;
+    const members = { a: network.add('a'), b: network.add('b', { id: 2n }) };
+    await client.kv.get('k');
+    const [first] = network.connections as ('a' | 'b')[];
+    Object.assign(members[first!], { hasLeader: false, answer: () => new Promise(() => undefined) });
+    target = first === 'a' ? 'b' : 'a';
+    outcomeOf(client.kv.get('k'));
+    await clock.advance(8_000);
+    expect(network.connections).toEqual([target]);
+  },
+);
+
 it('does not move to another cluster', async () => {
   const { clock, network, b } = await cutOff();
   Object.assign(b, { hasLeader: true, clusterId: 2n });
