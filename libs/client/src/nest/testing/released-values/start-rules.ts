@@ -75,9 +75,8 @@ function request(context: Context, state: State): readonly Outcome[] {
       const followed = outcome?.followed[namespace];
       if (outcome === undefined || followed === undefined || kept === undefined) return [undefined];
       const started = withFollowed(outcome, namespace, { ...followed, kept });
-      return facts.validatorAccepts(namespace, to)
-        ? [started]
-        : returnOther(context, started, { ...move, from: kept });
+      // A namespace that starts from the cache, for whatever reason, must not leave a part of a release running.
+      return kept === to ? [started] : returnOther(context, started, { ...move, from: kept });
     };
     outcomes = outcomes.flatMap((outcome) => versions.flatMap((kept) => startWith(outcome, kept)));
   }
