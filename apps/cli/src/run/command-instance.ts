@@ -24,6 +24,8 @@ import { RestartTurns } from './restart-turns.js';
 import { type RunHost } from './run-host.js';
 import { type RunPlan } from './run-plan.js';
 import { untilUp } from './start-watch.js';
+import { type CountingProcesses, Traffic } from './traffic.js';
+import { TurnKeeper } from './turn-keeper.js';
 
 type Documents = ReadonlyMap<string, DocumentView>;
 
@@ -32,7 +34,7 @@ export interface InstanceParts {
   readonly files: ConfigFiles;
   readonly checks: Pick<Checks, 'validate' | 'health'>;
   /** Receives the reports of SDKs in the command. */
-  readonly channel: InstanceChannel | undefined;
+  readonly channel: (CountingProcesses & Pick<InstanceChannel, 'announce' | 'liveVariables'>) | undefined;
   readonly diagnostics: Pick<Diagnostics, 'log' | 'remember'>;
   readonly host: RunHost;
 }
@@ -47,6 +49,7 @@ export class CommandInstance {
   hasRun = false;
   private readonly follower: ReleaseFollower;
   private readonly turns: RestartGate;
+  private readonly traffic: Traffic;
   private readonly internals: ConfigInternals;
   private first: Rendering | undefined;
   private accepted: Documents = new Map();
@@ -55,7 +58,7 @@ export class CommandInstance {
     private readonly client: ConclaveClient,
     private readonly parts: InstanceParts,
   ) {
-    const { plan, files, checks, diagnostics, host } = parts;
+    const { plan, files, checks, channel, diagnostics, host } = parts;
     const log = (message: string): void => diagnostics.log(message);
     const installation = new Installation(
       plan,
@@ -64,16 +67,24 @@ export class CommandInstance {
       () => this.follower.reconcileSoon(),
       (rendering) => this.onLaunch(rendering),
     );
-    const mutex = client.locks.mutex(`conclave-run/${basename(plan.command[0])}`);
+    const lockName = `conclave-run/${basename(plan.command[0])}`;
     this.installation = installation;
     this.internals = internalsOf(client.config)!;
+    this.traffic = new Traffic(plan.restarts ? channel : undefined, host.wait);
     this.turns = new RestartGate({
       record: new RestartRecord(client, plan, host.now),
-      turns: new RestartTurns({ ...host, mutex, staggerMs: plan.staggerMs }),
+      turns: new RestartTurns({
+        ...host,
+        mutex: client.locks.mutex(lockName),
+        trafficMutex: client.locks.mutex(`${lockName}/traffic`),
+        staggerMs: plan.staggerMs,
+        isLimitPausable: plan.awaitsConfirmation,
+      }),
       ...{ awaitsConfirmation: plan.awaitsConfirmation, log, wait: host.wait },
     });
     this.follower = new ReleaseFollower({
       ...{ plan, installation, checks, log, turns: this.turns, wait: host.wait },
+      keeper: new TurnKeeper({ traffic: this.traffic, wait: host.wait, log }),
       awaitUp: (rendering, signal) => this.awaitUp(rendering, signal),
       onRestart: (state) => this.onRestart(state),
     });
@@ -129,6 +140,7 @@ export class CommandInstance {
   /** A module in the command takes its startup values from these releases, and uses them if the store is unreachable. */
   private onLaunch({ views = [] }: Rendering): void {
     const { plan, channel } = this.parts;
+    this.traffic.reset();
     // A file follows later releases, so only variables belong to a launch.
     if (plan.variables === undefined || !plan.exportsVariables) return;
     const documents = plan.namespaces.map((name, at) => [name, startupDocuments(views[at])] as const);
@@ -186,13 +198,16 @@ export class CommandInstance {
   }
 
   private addHealthCheck(): () => void {
-    const { plan, checks } = this.parts;
-    if (plan.healthChecks.length === 0) return () => undefined;
+    if (this.parts.plan.healthChecks.length === 0) return () => undefined;
     return this.client.config.addHealthCheck(() => {
       const { current, isChanging } = this.installation;
       const isTestable = current !== undefined && !isChanging && this.follower.runsAccepted;
-      return isTestable ? checks.health(current) : noResult;
+      return isTestable ? this.checkHealth(current) : noResult;
     });
+  }
+
+  private checkHealth(rendering: Rendering): ReturnType<Checks['health']> {
+    return this.traffic.excluding(() => this.parts.checks.health(rendering));
   }
 
   private render(documents: Documents): Rendering {
@@ -206,10 +221,10 @@ export class CommandInstance {
   }
 
   private awaitUp(rendering: Rendering, signal: AbortSignal): Promise<string | undefined> {
-    const { plan, checks, channel, host } = this.parts;
+    const { plan, channel, host } = this.parts;
     const { healthChecks, presumedUpMs: presumedMs } = plan;
     const elapsedMs = host.now() - this.installation.changedAt;
-    const check = healthChecks.length === 0 ? undefined : () => checks.health(rendering);
+    const check = healthChecks.length === 0 ? undefined : () => this.checkHealth(rendering);
     const modules = (): readonly boolean[] => channel?.all.map(isReady) ?? [];
     return untilUp({ ...host, elapsedMs, presumedMs, health: check, modules }, signal);
   }

@@ -12,6 +12,8 @@ import { RestartRecord } from './restart-record.js';
 import { RestartTurns } from './restart-turns.js';
 import { type Launcher, type RunHost } from './run-host.js';
 import { planOf } from './run-plan.js';
+import { Traffic } from './traffic.js';
+import { TurnKeeper } from './turn-keeper.js';
 
 const ignore = (): undefined => undefined;
 const neverExiting: Launcher = {
@@ -45,7 +47,13 @@ function startFollower(path: string) {
   const installation = new Installation(plan, ConfigFiles.open([path]), host, ignore, ignore);
   const turns = new RestartGate({
     record: new RestartRecord(client, plan, host.now),
-    turns: new RestartTurns({ ...host, mutex: client.locks.mutex('run'), staggerMs: plan.staggerMs }),
+    turns: new RestartTurns({
+      ...host,
+      mutex: client.locks.mutex('run'),
+      trafficMutex: client.locks.mutex('traffic'),
+      staggerMs: plan.staggerMs,
+      isLimitPausable: true,
+    }),
     awaitsConfirmation: true,
     log,
     wait: host.wait,
@@ -54,6 +62,7 @@ function startFollower(path: string) {
     plan,
     installation,
     turns,
+    keeper: new TurnKeeper({ traffic: new Traffic(undefined, host.wait), wait: host.wait, log }),
     log,
     wait: host.wait,
     checks: { validate: () => Promise.resolve([]) },

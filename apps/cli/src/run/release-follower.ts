@@ -5,9 +5,9 @@ import { FileWriteError } from './config-file.js';
 import { type AwaitUp, type Installation } from './installation.js';
 import { isSame, type Rendering } from './rendering.js';
 import { type RestartGate } from './restart-gate.js';
-import { type Turn } from './restart-turns.js';
 import { type RunHost } from './run-host.js';
 import { type RunPlan } from './run-plan.js';
+import { type TurnKeeper } from './turn-keeper.js';
 
 export interface FollowerContext {
   readonly plan: RunPlan;
@@ -15,6 +15,7 @@ export interface FollowerContext {
   readonly checks: Pick<Checks, 'validate'>;
   readonly wait: RunHost['wait'];
   readonly turns: RestartGate;
+  readonly keeper: TurnKeeper;
   /** Resolves to undefined when the application is up with this configuration, and otherwise to the reason. */
   readonly awaitUp: (rendering: Rendering, signal: AbortSignal) => Promise<string | undefined>;
   readonly onRestart: (state: 'in-progress' | 'failed' | undefined) => void;
@@ -55,8 +56,6 @@ export class ReleaseFollower {
   /** The SDK's current configuration; `none` if it has nothing usable, and undefined before it has decided. */
   private accepted: Rendering | 'none' | undefined;
   private failedCheck: Rendering | undefined;
-  /** Set while this instance has the restart turn. */
-  private turn: Turn | undefined;
   /** Ends the wait for a restarted application, when another configuration is to replace it. */
   private replaced = new AbortController();
   /** The configuration of a restart whose wait has ended that way, so that it has no result. */
@@ -206,11 +205,13 @@ export class ReleaseFollower {
 
   /** For a release with which another instance has failed, it resolves to false if this one must recover, or never. */
   private async takeTurn(candidate: Rendering, signal: AbortSignal): Promise<boolean> {
-    const { installation, turns, awaitUp, log } = this.context;
+    const { installation, turns, keeper, awaitUp, log } = this.context;
     log(`restarting for ${candidate.label} when it is this instance's turn`);
-    const turn = await turns.take(candidate.id, signal, this.turn);
-    this.turn = turn ?? this.turn;
-    if (turn !== undefined) return true;
+    const turn = await turns.take(candidate.id, signal, keeper.retain());
+    if (turn !== undefined) {
+      await keeper.begin(turn);
+      return true;
+    }
     const { interrupted } = this;
     if (interrupted !== undefined && interrupted === installation.current) {
       installation.resume((ended) => awaitUp(interrupted, AbortSignal.any([ended, signal])));
@@ -247,10 +248,9 @@ export class ReleaseFollower {
   }
 
   /** After a failure the turn continues, so that no other instance stops before this one has recovered. */
-  private endTurnIfRunning(): void {
-    if (!this.context.installation.isRunning) return;
-    this.turn?.end();
-    this.turn = undefined;
+  private endTurnIfRunning(awaitUp?: AwaitUp): void {
+    const { child } = this.context.installation;
+    if (child?.isRunning === true) this.context.keeper.end(child.exited, awaitUp);
   }
 
   private async verdictOn(candidate: Rendering): Promise<Verdict> {
@@ -285,7 +285,7 @@ export class ReleaseFollower {
     this.context.log(`returning to the last good configuration: ${accepted.label}`);
     await installation.install(accepted, step);
     await installation.failure;
-    this.endTurnIfRunning();
+    this.endTurnIfRunning((signal) => this.context.awaitUp(accepted, signal));
   }
 
   private end(): void {

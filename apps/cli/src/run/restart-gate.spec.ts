@@ -33,7 +33,9 @@ async function instance(
   if (isDenied) record.state$ = () => throwError(() => new Error('permission denied'));
   const turns = new RestartTurns({
     mutex: client.locks.mutex('run'),
+    trafficMutex: client.locks.mutex('traffic'),
     staggerMs: 60_000,
+    isLimitPausable: awaitsConfirmation,
     random: () => 0.5,
     now,
     wait,

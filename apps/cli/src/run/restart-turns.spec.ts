@@ -1,3 +1,4 @@
+import { NEVER } from 'rxjs';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { RestartTurns, type TurnContext } from './restart-turns.js';
 
@@ -11,7 +12,9 @@ const denied: Acquire = () => Promise.reject(new Error('permission denied'));
 function turnsOf(acquire: Acquire, random: number): RestartTurns {
   return new RestartTurns({
     mutex: { acquire },
+    trafficMutex: { hold$: () => NEVER, queue$: () => NEVER },
     staggerMs: 1_000,
+    isLimitPausable: true,
     random: () => random,
     now: () => Date.now(),
     wait: (ms, signal) => Promise.race([aborted(signal), new Promise<void>((done) => setTimeout(done, ms))]),

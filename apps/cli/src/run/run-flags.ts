@@ -53,7 +53,7 @@ export function addRunOptions(command: Command): Command {
     .option('--restart', 'restart the command after a change')
     .option(
       '--stagger <duration>',
-      'longest wait for other instances before a restart; 0 disables it (default: 1m after one instance has confirmed the release)',
+      'longest wait for other instances before a restart; 0 disables it (default: 1m after one instance has confirmed the release, plus up to 2m while others wait for traffic)',
       parseTimeoutOrZero,
     )
     .option(
