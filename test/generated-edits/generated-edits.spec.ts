@@ -11,6 +11,10 @@ it(`changes only what each command names, in ${count} seeds`, { timeout: count *
   expect(seedsByKind, failures[0]?.report).toEqual({});
 });
 
+it('keeps the conflict at a deleted dotted key when a user resolves the one at its prefix', async () => {
+  expect(await runSeeds(42_055, 1)).toEqual([]);
+});
+
 it('notices a center that hides conflicts, with a fixed seed', async () => {
   const failures = await runSeeds(21, 20, ({ center: { drafts } }) => {
     const read = drafts.read.bind(drafts);

@@ -41,12 +41,13 @@ export function baseAfterEdit(
   if (draft === undefined || current === undefined || conflicts.length === 0) return {};
   const chosen = new Set([...chosenPaths].map(plainPath));
   const values = new Map([...(valuesOf(next) ?? [])].map(([path, value]) => [plainPath(path), value]));
-  // Setting `logger` says nothing about a dotted key `logger.db` that remains next to it.
-  const covers = (map: string, path: string): boolean =>
-    chosen.has(map) && (!values.has(path) || !values.has(map) || isTree(values.get(map)!));
+  // A value at `logger` says nothing about a dotted key `logger.db`, whether or not the draft still has that key.
+  const isSeparate = (map: string, path: string): boolean =>
+    values.has(map) && !isTree(values.get(map)!) && (path !== plainPath(path) || values.has(path));
   const isChosen = (path: string): boolean =>
-    chosen.has(path) || beginningsOf(path).some((map) => covers(map, path));
-  const open = conflicts.map(({ path }) => path).filter((path) => !isChosen(plainPath(path)));
+    chosen.has(plainPath(path)) ||
+    beginningsOf(plainPath(path)).some((map) => chosen.has(map) && !isSeparate(map, path));
+  const open = conflicts.map(({ path }) => path).filter((path) => !isChosen(path));
   return withOpenConflicts(draft.row.basedOn, current.row.release, open);
 }
 
