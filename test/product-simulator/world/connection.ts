@@ -40,7 +40,7 @@ export class Connection implements Transport {
   client(random: Draw, options: Partial<ClientOptions> = {}): ConclaveClient {
     return createClient({
       endpoints: [endpoint],
-      transport: () => this,
+      transport: () => this.link(),
       clock: this.process,
       random: () => random.next(),
       onWarning: () => undefined,
@@ -96,7 +96,6 @@ export class Connection implements Transport {
     return stream;
   }
 
-  /** The client keeps using this object after it has reconnected, so only the streams end. */
   close(): void {
     for (const stream of [...this.streams]) stream.cancel();
   }
@@ -106,6 +105,21 @@ export class Connection implements Transport {
     this.process.isKilled = true;
     this.state.isClosed = true;
     this.process.time.after(0, () => this.close());
+  }
+
+  /** A client can have several connections at once, and closing one must not end the streams of another. */
+  private link(): Transport {
+    const own = new Set<TransportStream>();
+    return {
+      unary: (...call) => this.unary(...call),
+      stream: (...call) => {
+        for (const ended of own) if (!this.streams.has(ended)) own.delete(ended);
+        const stream = this.stream(...call);
+        own.add(stream);
+        return stream;
+      },
+      close: () => own.forEach((stream) => stream.cancel()),
+    };
   }
 
   private caller(metadata: UnaryOptions['metadata']): RequestCaller {
