@@ -205,8 +205,11 @@ function Detail({
   const detail = useQuery(read.release(name, release.release, against));
   // The namespace page has loaded this before it shows the history.
   const seenRelease = useQuery(read.namespace(name)).data?.current?.release ?? '0';
+  // The timeline links a release to this page, so the current one must offer its own rollback.
   const back = useRollback(
-    { ...name, to: release.release, seenRelease },
+    release.isInForce
+      ? { ...name, seenRelease: release.release }
+      : { ...name, to: release.release, seenRelease },
     {
       name: `${name.app}/${name.namespace}`,
       onSuccess: () => void navigate({ to: '/$env/$app/$namespace/released', params: { ...name } }),
@@ -217,14 +220,14 @@ function Detail({
       <div className="head row" style={{ flexWrap: 'wrap' }}>
         <h2>{say('release', { number: release.release })}</h2>
         <Against name={name} release={release.release} against={against} />
-        {!release.isInForce && (
+        {!(release.isInForce && release.release === '1') && (
           <WriteButton
             className="button"
             needs={{ role: 'releaser', scope: name }}
             disabled={back.isPending}
             onClick={back.start}
           >
-            {say('bringBack')}
+            {say(release.isInForce ? 'rollBack' : 'bringBack')}
           </WriteButton>
         )}
       </div>

@@ -11,7 +11,7 @@ const Login = configClass<{ password: string }>({
 });
 
 export function resourceStories(ui: ProductionConsole): void {
-  it('tries a password on request, says when the old one can be revoked, and names a failed resource', async () => {
+  it('tries a password on request, says when the old one can be revoked, and rolls a failed resource back', async () => {
     const { fixture } = ui;
     const { team, name } = await addBilling(fixture, 'vault');
     const set = (password: string) =>
@@ -64,5 +64,11 @@ export function resourceStories(ui: ProductionConsole): void {
     await ui.open('/dev/vault/billing');
     await ui.role('region', 'Needs attention').getByText('failing with vault / billing').waitFor();
     await ui.expectAccessible();
+
+    await ui.open('/dev/vault');
+    await ui.role('link', 'vault / billing, Release 3').click();
+    await ui.role('heading', 'Release 3').waitFor();
+    await ui.button('Roll back').click();
+    await ui.text('Rollback to release 2').waitFor();
   });
 }
