@@ -8,6 +8,7 @@ import {
 import { type ChangedValue, type SecretChange } from './namespace.js';
 
 const noSecrets = new SecretPaths();
+const replacements: ReadonlySet<SecretChange> = new Set(['changed', 'encrypted', 'decrypted']);
 
 /**
  * The one way to display a change: a secret has a kind instead of values, and a list that contains one has items.
@@ -34,6 +35,21 @@ export function maskedChanges(
     if (!secrets.hides(path, before, after)) return change;
     return { ...shownChange({ path, before, after }, secrets), ...rest };
   });
+}
+
+/**
+ * The paths at which these changes replace one value of a secret with another. A change and its rollback have the same
+ * result.
+ */
+export function replacedSecrets(
+  holders: readonly { readonly changes: readonly ChangedValue[] }[],
+): readonly string[] {
+  const paths = holders
+    .flatMap(({ changes }) => changes)
+    .flatMap((change) => change.items ?? [change])
+    .filter(({ isSecret, secretChange = 'changed' }) => isSecret === true && replacements.has(secretChange))
+    .map(({ path }) => path);
+  return [...new Set(paths)];
 }
 
 function secretChangeOf({ before, after }: ValueChange): SecretChange {

@@ -75,3 +75,17 @@ it('only warns of the errors that a release expects', async () => {
     await release('cart', 'max=0', '--rollback-on-failure --bake 3s --expect-errors maintenance'),
   ).toMatch(/warning: .*the release expects errors\nverdict: untested: applied, with warnings; \d+ requests/);
 });
+
+it('warns that a secret which a rollback restores may have been revoked', async () => {
+  const name = { env: 'dev', app: 'bank', namespace: 'main' };
+  await fixture.publish(name, 'max=1');
+  for (const password of ['first', 'second']) {
+    await fixture.api.editDraft(name, { set: { password }, encrypt: ['password'] });
+    await fixture.run('config release bank/main');
+  }
+  for (const flags of [' --dry-run', ''])
+    expect(await fixture.run(`config rollback bank/main${flags}`)).toMatch(
+      /^warning: .* earlier value of password; .* may have been revoked/m,
+    );
+  expect(await fixture.run('config rollback bank/main --to 1')).not.toContain('revoked');
+});

@@ -5,6 +5,7 @@ import { type ReactElement, useState } from 'react';
 import { useIsProtected } from '../approval/approval-queries.js';
 import { DependentRequests } from '../approval/draft-requests.js';
 import { center, queries, read } from '../center.js';
+import { firstNames } from '../home/fleet-lines.js';
 import { Ask } from '../parts/ask.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { OutcomeChanges } from '../parts/outcome-changes.js';
@@ -16,6 +17,7 @@ import { RolloutNotes } from '../rollout/rollout-links.js';
 import { isActive, rolloutsQuery } from '../rollout/rollout-queries.js';
 import { useTexts } from '../texts/texts.js';
 import { exact } from '../texts/time.js';
+import { restoredSecretsQuery } from './restored-secrets.js';
 import { releaseToUndo, rollBack, type RollbackRequest as Request } from './roll-back.js';
 import { undoneRelease } from './undone-release.js';
 
@@ -37,7 +39,7 @@ interface Rollback {
 
 /**
  * A rollback whose dialog opens in production, during a rollout, after preflight has blocked it, and when it would
- * bring back a release that was rolled back.
+ * bring back a release that was rolled back or a secret that was replaced.
  */
 export function useRollback(
   request: Request,
@@ -56,7 +58,7 @@ export function useRollback(
   });
   const unconfirmed = useMutation({
     mutationFn: async (sent: Request) => {
-      const risks = await Promise.all([mayAbortRollout(sent), mayBringBack(sent)]);
+      const risks = await Promise.all([mayAbortRollout(sent), mayBringBack(sent), mayRestoreSecret(sent)]);
       if (risks.includes(true)) setReviewed(sent);
       else mutate(sent);
     },
@@ -95,6 +97,13 @@ function mayBringBack(request: Request): Promise<boolean> {
   );
 }
 
+function mayRestoreSecret(request: Request): Promise<boolean> {
+  return queries.fetchQuery(restoredSecretsQuery(request)).then(
+    (paths) => paths.length > 0,
+    () => true,
+  );
+}
+
 function undoneQuery(request: Request) {
   const { env, app, namespace, to } = request;
   const before = String(BigInt(releaseToUndo(request)) + 1n);
@@ -127,6 +136,7 @@ function RollbackDialog({ request, name, isProduction, confirm, onClose }: Dialo
   const isBlocked = blockingGroups(check).length > 0;
   const undone: readonly NamespaceRef[] = check.data?.documents ?? [request];
   const returning = useQuery(undoneQuery(request)).data;
+  const { data: secrets = [] } = useQuery(restoredSecretsQuery(request));
   // After an environment's automatic rollback, the center accepts only a target that was chosen in the history.
   const cannotReturn =
     Boolean(returning) && check.error instanceof CenterError && check.error.code === 'conflict';
@@ -142,6 +152,11 @@ function RollbackDialog({ request, name, isProduction, confirm, onClose }: Dialo
               by: returning.by.release,
               time: exact(returning.by.releasedAt, language),
             })}
+          </p>
+        )}
+        {secrets.length > 0 && !cannotReturn && (
+          <p className="notice" role="alert">
+            {say('undoRestoresSecrets', { paths: firstNames(say, secrets) })}
           </p>
         )}
         {to !== undefined && !returning && <p className="dim">{say('approvalRestores', { number: to })}</p>}

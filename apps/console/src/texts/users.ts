@@ -73,6 +73,8 @@ export const usersEn = {
   redoConfirmText:
     'Release {{number}} of {{name}} was rolled back by release {{by}} ({{time}}). If you continue, the values of release {{number}} become current again.',
   redoConfirm: 'Release again',
+  undoRestoresSecrets:
+    'This restores an earlier value of {{paths}}. A replaced secret may have been revoked, so check that it is still valid.',
   undoConfirmTitle: 'Roll back {{name}} in {{env}}?',
   undoConfirmText:
     'This is a production environment. Running instances receive the previous release immediately, and apply it unless they reject it.',
@@ -166,6 +168,7 @@ export const usersZh: Readonly<Record<keyof typeof usersEn, string>> = {
   redoConfirmText:
     '{{name}} 的版本 {{number}} 已被版本 {{by}} 回滚（{{time}}）。继续操作会使版本 {{number}} 的值再次生效。',
   redoConfirm: '重新发布',
+  undoRestoresSecrets: '此操作会恢复 {{paths}} 的旧值。被替换的密文可能已被吊销，请确认它仍然有效。',
   undoConfirmTitle: '回滚 {{env}} 环境的 {{name}}？',
   undoConfirmText: '这是生产环境，运行中的实例会立即收到上一个版本，校验通过后即应用。',
   'access_user-created': '创建了用户 {{name}}',

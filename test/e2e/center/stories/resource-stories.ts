@@ -69,6 +69,8 @@ export function resourceStories(ui: ProductionConsole): void {
     await ui.role('link', 'vault / billing, Release 3').click();
     await ui.role('heading', 'Release 3').waitFor();
     await ui.button('Roll back').click();
+    await ui.dialog.getByText(/earlier value of password\. .* may have been revoked/).waitFor();
+    await ui.dialog.getByRole('button', { name: 'Roll back' }).click();
     await ui.text('Rollback to release 2').waitFor();
   });
 }

@@ -3,10 +3,12 @@ import {
   type CreateRelease,
   type NamespaceName,
   type ReleaseOutcome,
+  replacedSecrets,
 } from '@conclave/center-api';
 import { refText } from '@conclave/config-model';
 import { type Command } from 'commander';
 import { UsageError } from '../../exit-codes.js';
+import { namesText, pathName } from '../base/changes.js';
 import { onReason } from '../base/older-center.js';
 import { warnOfDependentRequests } from '../base/open-requests.js';
 import { type ConfigSession } from '../base/session.js';
@@ -131,8 +133,20 @@ export async function rollback(
   });
   reportPreflight(session.terminal, outcome, preflight);
   session.showLines(rollbackLines(outcome, dryRun ? 'would roll back' : 'rolled back'));
+  warnOfRestoredSecrets(session, outcome);
   if (!dryRun) await warnOfConflicts(session, outcome.documents);
   return conclude(session, outcome, dryRun ? undefined : target);
+}
+
+function warnOfRestoredSecrets(
+  { terminal }: ConfigSession,
+  { documents, effective = [] }: ReleaseOutcome,
+): void {
+  const paths = replacedSecrets([...documents, ...effective]);
+  if (paths.length === 0) return;
+  terminal.tell(
+    `warning: the rollback restores an earlier value of ${namesText(paths.map(pathName))}; a replaced secret may have been revoked, so check that it is still valid`,
+  );
 }
 
 /** Undefined if the rollback is going to be rejected. Its own error then names what is missing. */
