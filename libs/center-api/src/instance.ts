@@ -207,6 +207,8 @@ export interface Progress {
   readonly hasObservedFailure?: true;
   /** The pending instances that are starting or restarting their application. */
   readonly restarting?: number;
+  /** The pending instances that a rollout has selected. They wait for its change, not for this release. */
+  readonly pendingCanaries?: number;
   /** The applied instances on which nothing has tested the release, and the causes of {@link InstanceOutcome}. */
   readonly notExercised?: { readonly instances: number; readonly causes: readonly string[] };
   /** The applied instances that report no outcome, such as those with an older SDK. */

@@ -1,5 +1,5 @@
 import { judgeInstance, type NumberedRelease, type Progress, ProgressCounts } from '@conclave/center-api';
-import { formatRef, type NamespaceRef, restartLimits } from '@conclave/config-model';
+import { formatRef, type NamespaceRef, restartLimits, rolloutOfRule } from '@conclave/config-model';
 import { overriddenPaths } from './local-overrides.js';
 import { messageSources, type NamespaceFilter, shownMessage } from './report-messages.js';
 import { stateOfReport } from './report-states.js';
@@ -84,23 +84,31 @@ class Tally {
   private readonly counts = new ProgressCounts();
   private readonly awaited: (readonly string[])[] = [];
   private readonly outdated: (readonly string[])[] = [];
+  private pendingCanaries = 0;
 
   add(taken: TakenRelease): CountedState {
-    const { awaitsRestart, changedSinceStartup } = taken;
+    const { awaitsRestart, changedSinceStartup, trial } = taken;
     const counted = this.counts.add(judgeInstance(taken));
     if (counted === 'applied' && awaitsRestart !== undefined) this.awaited.push(awaitsRestart);
     if (counted === 'applied' && changedSinceStartup !== undefined) this.outdated.push(changedSinceStartup);
+    if (counted === 'pending' && isRollout(trial)) this.pendingCanaries += 1;
     return counted;
   }
 
   totals(): Omit<Progress, keyof NumberedRelease | 'laggards'> {
-    const { counts, awaited, outdated } = this;
+    const { counts, awaited, outdated, pendingCanaries } = this;
     return {
       ...counts.totals(),
+      ...(pendingCanaries > 0 && { pendingCanaries }),
       ...(awaited.length === 0 ? {} : { restartNeeded: summaryOf(awaited) }),
       ...(outdated.length === 0 ? {} : { changedSinceStartup: summaryOf(outdated) }),
     };
   }
+}
+
+/** The gray rule of a rollout is named like that of a trial. */
+function isRollout(trial: string | undefined): boolean {
+  return trial !== undefined && rolloutOfRule(`trial:${trial}`) !== undefined;
 }
 
 function summaryOf(byInstance: readonly (readonly string[])[]): NonNullable<Progress['overridden']> {

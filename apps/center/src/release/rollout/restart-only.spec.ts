@@ -3,6 +3,7 @@ import { type ConfigOptions } from '@conclave/client';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Instances } from '../../fleet/instance/instances.js';
 import { ann, billing, RolloutWorld } from '../../testing/rollout-world.js';
+import { StatusService } from '../status/status.service.js';
 
 const env = 'prod';
 const plan = { steps: ['1', '100%'], bakeMs: 30_000 };
@@ -28,6 +29,17 @@ async function start(set: Record<string, number> = { version: 2 }): Promise<Roll
 async function after(time: `${number}s`, rollout: Rollout): Promise<Rollout> {
   await world.conclave.advance(time);
   return world.any.rollouts.get(ann, rollout);
+}
+
+/** Like `conclave run --restart`, it accepts a release only once the application is up with it. That never happens here. */
+function beginRestartAt(name: string, version: number): void {
+  world.instances.get(name)!.client.config.addValidator(
+    (documents, { purpose }) =>
+      purpose !== 'preflight' && documents.get('billing')?.values.get('version') === version
+        ? new Promise(() => undefined)
+        : [],
+    { timeout: '1h' },
+  );
 }
 
 const fleet = (): Instances => world.any.center.app.get(Instances);
@@ -71,6 +83,15 @@ describe('a rollout of a restart-only key', () => {
     ]);
     expect(await after('70s', rollout)).toMatchObject({ state: 'promoted', selected: 1 });
     expect(await states()).toEqual(['kept restart-needed', 'supervised up-to-date']);
+  });
+
+  it('needs no attention for a canary that is restarting', async () => {
+    await startInstance('supervised', { restartsApplication: true });
+    beginRestartAt('supervised', 2);
+    await start();
+    await world.conclave.advance('2s');
+    const { envs } = await world.any.center.app.get(StatusService).read(ann, env);
+    expect(envs[0]?.issues).toMatchObject([{ kind: 'rollout' }]);
   });
 
   it('drops a canary that preflight has not asked', async () => {

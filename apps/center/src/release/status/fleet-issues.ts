@@ -130,11 +130,21 @@ function unreportedFailures(progress: Progress): readonly StatusIssue[] {
 }
 
 function releaseIssues(progress: Progress, reportedAsUnhealthy: number): readonly StatusIssue[] {
-  const { app, namespace, release, rejected, failed = 0, pending, restartNeeded } = progress;
+  const {
+    app,
+    namespace,
+    release,
+    rejected,
+    failed = 0,
+    pending,
+    pendingCanaries = 0,
+    restartNeeded,
+  } = progress;
   const counts: readonly (readonly [ReleaseIssue['state'], StatusIssue['severity'], number])[] = [
     ['failed', 'error', failed - reportedAsUnhealthy],
     ['rejected', 'error', rejected - failed],
-    ['pending', 'warning', pending],
+    // A rollout waits for its canaries, as for their restarts, and reports one that misses the step's deadline.
+    ['pending', 'warning', pending - pendingCanaries],
     ['restart-needed', 'warning', restartNeeded?.instances ?? 0],
   ];
   return counts
