@@ -143,3 +143,8 @@ export function rolloutReasonText({ code, instance, by, detail }: RolloutReason)
 export function hasLeftDrafts({ documents }: Pick<Rollout, 'documents'>): boolean {
   return documents.every(({ paths, notInDraft }) => notInDraft?.length === paths.length);
 }
+
+/** The number of instances in the current step, including those that it is about to add. */
+export function instancesOfStep({ selected, joining = 0 }: Pick<Rollout, 'selected' | 'joining'>): number {
+  return selected + joining;
+}

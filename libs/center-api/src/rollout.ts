@@ -166,6 +166,8 @@ export interface Rollout {
   /** The cohort's size, and how many of its instances are healthy with the new content. */
   readonly selected: number;
   readonly healthy: number;
+  /** The instances that the step is about to add to the cohort. Absent for 0. */
+  readonly joining?: number;
   /** At most 100 canaries that you can view, those with problems first. Empty after the end. */
   readonly canaries: readonly RolloutCanary[];
   /** At most 100, of the apps that you can view. Absent when there are none, and after an abort. */

@@ -1,4 +1,4 @@
-import { isRequestSignal, type Rollout, type RolloutReason } from '@conclave/center-api';
+import { instancesOfStep, isRequestSignal, type Rollout, type RolloutReason } from '@conclave/center-api';
 import { type Say, useTexts } from '../texts/texts.js';
 
 export const tones = {
@@ -32,5 +32,11 @@ export function RolloutState({ rollout }: { readonly rollout: Rollout }) {
     rollout.requests !== undefined && (isRequestSignal(reason?.code) || reason?.code === 'undecided');
   const why =
     reason === undefined ? '' : reasonText(isShown ? { ...reason, detail: undefined } : reason, say);
-  return say(`rolloutState_${state}`, { step: step + 1, steps: plan.steps.length, healthy, selected, why });
+  return say(`rolloutState_${state}`, {
+    step: step + 1,
+    steps: plan.steps.length,
+    healthy,
+    selected: instancesOfStep(rollout),
+    why,
+  });
 }

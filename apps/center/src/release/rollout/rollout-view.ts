@@ -11,7 +11,7 @@ import { nameOf } from '../../fleet/processes/identity.js';
 import { type Principal } from '../../platform/access/principal.js';
 import { appView, findingView } from '../evidence/requests-view.js';
 import { effectOf } from './canary-work.js';
-import { additions, isEligible, stateOf } from './cohort.js';
+import { ableToTest, additions, isEligible, stateOf } from './cohort.js';
 import { type Reader } from './readers.js';
 import { type Canary, type RolloutRow, type StoredReason } from './rollout-row.js';
 import { untestedJobs } from './untested-jobs.js';
@@ -37,6 +37,7 @@ export function rolloutView(
   });
   const healthy = canaries.filter(({ state }) => state === 'healthy');
   const jobs = named(principal, env, end?.jobs ?? untestedJobs(progress.cohort, readers));
+  const joining = joiningCount(row, readers);
   const reason = end === undefined ? progress.pause : end.reason;
   return {
     ...{ id, env, plan, comment, by, startedAt },
@@ -57,6 +58,7 @@ export function rolloutView(
       : {}),
     selected: end?.selected ?? canaries.length,
     healthy: healthy.length,
+    ...(joining > 0 && { joining }),
     ...(jobs.length > 0 && { jobs }),
     ...(row.expectErrors !== undefined && { expectErrors: row.expectErrors }),
     canaries: named(principal, env, [...canaries.filter(({ state }) => state !== 'healthy'), ...healthy]),
@@ -92,6 +94,15 @@ export function previewOf(
   const unchecked = eligible.filter(({ health }) => health === undefined).length;
   const uncounted = eligible.filter(({ countsRequests }) => !countsRequests).length;
   return { readers: readers.length, eligible: eligible.length, unchecked, uncounted, steps };
+}
+
+/** The driver stores a new step before its canaries, so the cohort is that of the previous step for a moment. */
+function joiningCount({ plan, progress, end }: RolloutRow, readers: readonly Reader[]): number {
+  const { step, cohort, surroundings, replacements, pause } = progress;
+  const hasBegunBake = surroundings !== undefined;
+  if (end !== undefined || pause !== undefined || hasBegunBake || replacements > 0) return 0;
+  const withLeaders = step === plan.steps.length - 1 && progress.hasLeaders !== true;
+  return additions(plan.steps[step]!, cohort, ableToTest(readers, progress), { withLeaders }).length;
 }
 
 function stateOfRollout({ plan, progress, end }: RolloutRow): Rollout['state'] {

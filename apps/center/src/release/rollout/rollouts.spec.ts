@@ -1,4 +1,4 @@
-import { type Rollout } from '@conclave/center-api';
+import { instancesOfStep, type Rollout } from '@conclave/center-api';
 import { op } from '@conclave/client';
 import { decodeInstance, encodeInstance, grayKey, instanceKey } from '@conclave/config-model';
 import { afterEach, describe, expect, it, vi } from 'vitest';
@@ -30,6 +30,17 @@ const keysUnder = async (prefix: string) =>
   (await world.store.kv.range(prefix, { prefix: true })).entries.map(({ key }) => key);
 
 describe('a staged rollout', () => {
+  it('counts all instances of a step from its first moment', async () => {
+    world = await RolloutWorld.open(3);
+    let rollout = await world.rollOut({ steps: ['1', '100%'], bakeMs: 2_000 });
+    const sizes = new Set<string>();
+    while (rollout.state === 'running') {
+      sizes.add(`${rollout.plan.steps[rollout.step]}: ${instancesOfStep(rollout)}`);
+      rollout = await after('50ms', rollout);
+    }
+    expect([...sizes]).toEqual(['1: 1', '100%: 3']);
+  });
+
   it('follows its preview, and writes history only when it is promoted', async () => {
     world = await RolloutWorld.open(5);
     const preview = await world.any.rollouts.preview(ann, {

@@ -49,6 +49,17 @@ it('prints a line for each step, and otherwise one every five minutes', async ()
   ]);
 });
 
+it('counts the instances that a step is about to add, and prints a line when it grows further', async () => {
+  const plan = { ...aborted().plan, steps: ['100%'] };
+  const begun: Rollout = { ...aborted(), state: 'running', plan, selected: 1, healthy: 1, joining: 2 };
+  const later = [3, 4, 3, 4].map((selected) => ({ ...begun, selected, joining: undefined }));
+  const { progress } = await run(follow, begun, ...later, aborted());
+  expect(progress).toEqual([
+    'step 1 of 1 (100%): 1 of 3 instances healthy, baked 0s of 0s',
+    'step 1 of 1 (100%): 1 of 4 instances healthy, baked 0s of 0s',
+  ]);
+});
+
 it('waits until the changes of an aborted rollout are in the draft', async () => {
   const { code, text, now } = await run(follow, aborted(returning), aborted(returning), aborted());
   expect([code, now]).toEqual([5, 1_000]);

@@ -3,6 +3,7 @@ import {
   completePlan,
   type CreateRelease,
   defaultSteps,
+  instancesOfStep,
   isRequestSignal,
   parseLabels,
   type PromoteRollout,
@@ -236,11 +237,13 @@ async function follow(session: ConfigSession, first: Rollout, timeoutMs = Infini
   let rollout = first;
   let respondedAt = terminal.now();
   let isReachable = true;
+  let largestSize = 0;
   const log = new ProgressLog(terminal);
   const noted = new Set<string>();
   while (rollout.state === 'running' || rollout.state === 'paused') {
     if (terminal.now() >= Math.min(deadline, respondedAt + silenceMaxMs)) break;
-    if (isReachable) log.update(stateLine(rollout), stateKey(rollout));
+    largestSize = Math.max(largestSize, instancesOfStep(rollout));
+    if (isReachable) log.update(stateLine(rollout), stateKey(rollout, largestSize));
     else log.update('waiting for the config center');
     const notes = [
       ...requestWarnings(rollout),

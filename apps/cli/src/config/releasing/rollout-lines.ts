@@ -1,6 +1,7 @@
 import {
   type FrozenDraft,
   hasLeftDrafts,
+  instancesOfStep,
   isRequestSignal,
   type Rollout,
   type RolloutHold,
@@ -26,23 +27,13 @@ export function durationText(ms: number): string {
 }
 
 /** One line about the state of a rollout. */
-export function stateLine({
-  state,
-  reason,
-  hold,
-  plan,
-  step,
-  bakedMs,
-  selected,
-  healthy,
-  isConfirming,
-  requests,
-}: Rollout): string {
+export function stateLine(rollout: Rollout): string {
+  const { state, reason, hold, plan, step, bakedMs, selected, healthy, isConfirming, requests } = rollout;
   const place = `step ${step + 1} of ${plan.steps.length} (${plan.steps[step]})`;
   const why = reason === undefined ? '' : `: ${rolloutReasonText(reason)}`;
   if (state === 'promoted') return 'promoted';
   if (state === 'aborted' || state === 'paused') return `${state} at ${place}${why}`;
-  const cohort = `${healthy} of ${counted(selected, 'instance')} healthy`;
+  const cohort = `${healthy} of ${counted(instancesOfStep(rollout), 'instance')} healthy`;
   if (state === 'waiting') return `waiting for promotion: ${cohort}`;
   if (hold !== undefined) return `${place}: waiting 30s ${holds[hold]}`;
   if (selected === 0) return `${place}: waiting for a matching instance that is healthy`;
@@ -53,9 +44,13 @@ export function stateLine({
   return `${place}: ${cohort}, baked ${durationText(bakedMs)} of ${durationText(plan.bakeMs)}`;
 }
 
-/** Equal for state lines that differ only in their counts and times. */
-export function stateKey({ state, step, hold, reason, selected }: Rollout): string {
-  return JSON.stringify([state, step, hold, reason?.code, selected === 0]);
+/**
+ * Equal for state lines that differ only in their counts and times.
+ *
+ * @param largestSize the most instances that the rollout has had. Its current size changes with every short-lived process.
+ */
+export function stateKey({ state, step, hold, reason, selected }: Rollout, largestSize: number): string {
+  return JSON.stringify([state, step, hold, reason?.code, selected === 0, largestSize]);
 }
 
 export function summaryLine(rollout: Rollout): string {
