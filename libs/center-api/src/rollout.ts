@@ -170,6 +170,11 @@ export interface Rollout {
   readonly joining?: number;
   /** At most 100 canaries that you can view, those with problems first. Empty after the end. */
   readonly canaries: readonly RolloutCanary[];
+  /**
+   * After an abort, the instances that still run its change, usually until they have restarted. It names at most 100 that
+   * you can view. Absent when there are none, and in lists.
+   */
+  readonly remaining?: { readonly count: number; readonly instances: readonly RolloutInstance[] };
   /** At most 100, of the apps that you can view. Absent when there are none, and after an abort. */
   readonly jobs?: readonly RolloutJob[];
   /** Absent until a canary has sent request counts, and in lists. */

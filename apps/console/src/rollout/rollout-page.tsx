@@ -11,6 +11,7 @@ import { Link, useParams } from '@tanstack/react-router';
 import { type ReactElement, useState } from 'react';
 import { DependentRequests } from '../approval/draft-requests.js';
 import { center } from '../center.js';
+import { firstNames } from '../home/fleet-lines.js';
 import { Ask } from '../parts/ask.js';
 import { Author } from '../parts/author.js';
 import { ErrorText, Failure, Skeleton } from '../parts/failure.js';
@@ -73,13 +74,14 @@ export function RolloutPage() {
 
 function Result({ rollout }: { readonly rollout: Rollout }): ReactElement {
   const { say } = useTexts();
-  const { state, reason, plan } = rollout;
+  const { state, reason, plan, remaining } = rollout;
   return (
     <ResultPanel
       tone={state === 'promoted' ? 'good' : tones[state]}
       sentence={<RolloutState rollout={rollout} />}
     >
       {state === 'aborted' && <p className="dim">{abortedText(rollout, say)}</p>}
+      {remaining !== undefined && <p>{remainingText(remaining, say)}</p>}
       {isActive(rollout) && <p className="dim">{say('rolloutNotReleased')}</p>}
       {state === 'paused' && isRequestSignal(reason?.code) && (
         <p>{say('requestsDecide', { seconds: plan.deadlineMs / 1_000 })}</p>
@@ -131,6 +133,14 @@ function abortedText(rollout: Rollout, say: Say): string {
     ),
     ...(rollout.reason?.code === 'user' ? [] : [say('rolloutWithheld')]),
   ].join(say('sentenceGap'));
+}
+
+function remainingText({ count, instances }: NonNullable<Rollout['remaining']>, say: Say): string {
+  const names = instances.map(({ instance }) => instance);
+  return say('rolloutRemaining', {
+    count,
+    names: names.length === 0 ? say('rolloutOtherApps') : firstNames(say, names, count),
+  });
 }
 
 /** An action, or a promotion with overrides. */

@@ -12,7 +12,7 @@ export function hasFrozenContent({ documents }: Rollout): boolean {
 }
 
 function canChange(rollout: Rollout): boolean {
-  return isActive(rollout) || hasFrozenContent(rollout);
+  return isActive(rollout) || hasFrozenContent(rollout) || rollout.remaining !== undefined;
 }
 
 /** A start and an end change gray releases, which causes a live event. Progress in between is polled. */

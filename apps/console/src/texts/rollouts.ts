@@ -38,6 +38,11 @@ export const rolloutsEn = {
   rolloutOpenDraft: 'Open draft',
   rolloutOpenDraftOf: 'Open the draft of {{name}}',
   rolloutNoValues: 'values not available',
+  rolloutRemaining_one:
+    'The change still runs on {{count, number}} instance ({{names}}). Restart it, unless it restarts by itself.',
+  rolloutRemaining_other:
+    'The change still runs on {{count, number}} instances ({{names}}). Restart those that do not restart by themselves.',
+  rolloutOtherApps: 'of apps that you cannot view',
   rolloutNotReleased: 'Only the canaries have this change. It is not released until it is promoted.',
   otherWays: 'Other ways',
   way_release: 'Direct release',
@@ -154,6 +159,11 @@ export const rolloutsZh: Readonly<Record<keyof typeof rolloutsEn, string>> = {
   rolloutOpenDraft: '打开草稿',
   rolloutOpenDraftOf: '打开 {{name}} 的草稿',
   rolloutNoValues: '无法显示当时的值',
+  rolloutRemaining_one:
+    '仍有 {{count, number}} 个实例在使用此变更（{{names}}）。不会自动重启的实例需要手动重启。',
+  rolloutRemaining_other:
+    '仍有 {{count, number}} 个实例在使用此变更（{{names}}）。不会自动重启的实例需要手动重启。',
+  rolloutOtherApps: '属于你无权查看的应用',
   rolloutNotReleased: '只有金丝雀实例在使用此变更，全量发布后才会成为正式版本。',
   otherWays: '其他方式',
   way_release: '直接发布',

@@ -3,6 +3,7 @@ import { type ConfigOptions } from '@conclave/client';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Instances } from '../../fleet/instance/instances.js';
 import { ann, billing, RolloutWorld } from '../../testing/rollout-world.js';
+import { userWith } from '../../testing/test-center.js';
 import { StatusService } from '../status/status.service.js';
 
 const env = 'prod';
@@ -33,13 +34,15 @@ async function after(time: `${number}s`, rollout: Rollout): Promise<Rollout> {
 
 /** Like `conclave run --restart`, it accepts a release only once the application is up with it. That never happens here. */
 function beginRestartAt(name: string, version: number): void {
-  world.instances.get(name)!.client.config.addValidator(
-    (documents, { purpose }) =>
-      purpose !== 'preflight' && documents.get('billing')?.values.get('version') === version
-        ? new Promise(() => undefined)
-        : [],
-    { timeout: '1h' },
-  );
+  world.instances
+    .get(name)!
+    .client.config.addValidator(
+      (documents, { purpose }) =>
+        purpose !== 'preflight' && [...documents.values()][0]?.values.get('version') === version
+          ? new Promise(() => undefined)
+          : [],
+      { timeout: '1h' },
+    );
 }
 
 const fleet = (): Instances => world.any.center.app.get(Instances);
@@ -138,6 +141,38 @@ describe('a rollout of a restart-only key', () => {
     await startInstance('own', {});
     await startInstance('foreign', { ...keeping, app: 'blog' });
     expect(await after('70s', await start())).toMatchObject({ state: 'promoted', selected: 1 });
+  });
+});
+
+describe('an aborted rollout', () => {
+  it('names the canaries that still restart, to the viewers of their app', async () => {
+    await startInstance('live', {});
+    await startInstance('own', { restartsApplication: true });
+    await startInstance('foreign', { restartsApplication: true, app: 'blog' });
+    const rollout = await start();
+    expect(await after('45s', rollout)).toMatchObject({ healthy: 3 });
+    for (const name of ['own', 'foreign']) beginRestartAt(name, 1);
+    await world.any.rollouts.abort(ann, rollout);
+    await world.conclave.advance('2s');
+    const viewer = userWith('li', 'config:viewer:prod/shop/*');
+    expect((await world.any.rollouts.get(viewer, rollout)).remaining).toEqual({
+      count: 2,
+      instances: [{ app: 'shop', instance: 'own' }],
+    });
+    for (const name of ['own', 'foreign']) await world.terminate(name);
+    expect((await after('2s', rollout)).remaining).toBeUndefined();
+  });
+
+  it('names a canary that has started with a restart-only value of the change', async () => {
+    await startInstance('pod', {});
+    const rollout = await start();
+    await world.conclave.advance('2s');
+    await world.exit('pod', 1);
+    await startInstance('pod', keeping);
+    expect(await after('5s', rollout)).toMatchObject({
+      state: 'aborted',
+      remaining: { instances: [{ instance: 'pod' }] },
+    });
   });
 });
 

@@ -6,6 +6,7 @@ import {
   type RolloutReason,
   type RolloutRequests,
 } from '@conclave/center-api';
+import { type ReaderReport } from '../../fleet/instance/instances.js';
 import { shownMessage, viewFilter } from '../../fleet/instance/report-messages.js';
 import { nameOf } from '../../fleet/processes/identity.js';
 import { type Principal } from '../../platform/access/principal.js';
@@ -13,6 +14,7 @@ import { appView, findingView } from '../evidence/requests-view.js';
 import { effectOf } from './canary-work.js';
 import { ableToTest, additions, isEligible, stateOf } from './cohort.js';
 import { type Reader } from './readers.js';
+import { remainingInstances } from './remaining-instances.js';
 import { type Canary, type RolloutRow, type StoredReason } from './rollout-row.js';
 import { untestedJobs } from './untested-jobs.js';
 
@@ -76,6 +78,15 @@ export function requestsView(principal: Principal, row: RolloutRow): RolloutRequ
       effect: effectOf(row, finding),
     })),
   };
+}
+
+export function remainingView(
+  principal: Principal,
+  row: RolloutRow,
+  reports: readonly ReaderReport[],
+): Rollout['remaining'] {
+  const all = remainingInstances(row, reports).map(({ id: { app, instance } }) => ({ app, instance }));
+  return all.length === 0 ? undefined : { count: all.length, instances: named(principal, row.env, all) };
 }
 
 export function previewOf(

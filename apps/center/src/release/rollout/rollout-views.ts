@@ -10,7 +10,7 @@ import { StoreClient } from '../../platform/runtime/runtime.js';
 import { FrozenDrafts } from './frozen-drafts.js';
 import { Readers } from './readers.js';
 import { type RolloutRow } from './rollout-row.js';
-import { requestsView, rolloutView } from './rollout-view.js';
+import { remainingView, requestsView, rolloutView } from './rollout-view.js';
 
 type ShownDocument = Rollout['documents'][number];
 
@@ -35,8 +35,9 @@ export class RolloutViews {
     const requests = requestsView(principal, row);
     const summary = { ...(await this.summary(principal, row)), ...(requests && { requests }) };
     if (summary.state === 'aborted') {
+      const remaining = remainingView(principal, row, await this.instances.readers(row.env, row.documents));
       const documents = summary.documents.map((each) => this.afterAbort(row, each));
-      return { ...summary, documents: await Promise.all(documents) };
+      return { ...summary, documents: await Promise.all(documents), ...(remaining && { remaining }) };
     }
     const content = row.end === undefined ? await this.frozen.documents(row) : undefined;
     if (content === undefined) return summary;

@@ -66,6 +66,15 @@ it('waits until the changes of an aborted rollout are in the draft', async () =>
   expect(text).toContain('in the draft again');
 });
 
+it('names the instances that still run an aborted change, unless they return within moments', async () => {
+  const instances = [{ app: 'shop', instance: 'pod-1' }];
+  const restarting: Rollout = { ...aborted(), remaining: { count: 2, instances } };
+  const { code, text, now } = await run(follow, restarting);
+  expect([code, now]).toEqual([5, 10_000]);
+  expect(text).toContain('the aborted change still runs on 2 instances (shop/pod-1 and 1 more)');
+  expect((await run(follow, restarting, aborted())).text).not.toContain('still runs');
+});
+
 it.each([
   ['have a problem', stuck, 500, 'cannot return'],
   ['take too long', returning, 10_000, 'have not returned'],

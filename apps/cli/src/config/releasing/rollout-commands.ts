@@ -25,6 +25,7 @@ import {
   adviceLines,
   nextLines,
   previewLines,
+  remainingLines,
   stateKey,
   stateLine,
   statusLines,
@@ -51,7 +52,7 @@ export interface RolloutOptions extends WaitOptions {
 /** Without any response for this long, `--wait` gives up. The rollout continues. */
 const silenceMaxMs = 5 * 60_000;
 
-/** A center returns the content of an aborted rollout to the draft within moments. */
+/** Enough for an abort to return the content to the draft, and to reach the canaries that need no restart. */
 const restoreWaitMs = 10_000;
 
 /** The plan that the flags of `release` describe; undefined for an ordinary release. @throws UsageError, CenterError */
@@ -270,17 +271,24 @@ async function follow(session: ConfigSession, first: Rollout, timeoutMs = Infini
   const progress = rollout.state === 'promoted' ? await awaitRotations(session, rollout) : [];
   const rotations = rotationsOf(rollout, progress).flatMap(rotationLines);
   const result = { ...rollout, ...checked, ...(progress.length > 0 && { progress }) };
-  session.show(result, () => [stateLine(rollout), ...note, ...rotations, ...nextLines(rollout)]);
+  session.show(result, () => [
+    stateLine(rollout),
+    ...note,
+    ...rotations,
+    ...remainingLines(rollout),
+    ...nextLines(rollout),
+  ]);
   // An open rollout can still be promoted, and `blocked` promises that nothing was released.
   if (isOpen) return exitCodes.failed;
   return rollout.state === 'aborted' ? exitCodes.blocked : exitCodes.done;
 }
 
-/** Waits briefly until each document of an aborted rollout is back in the draft, or has a problem. */
+/** Waits briefly until no instance runs an aborted change, and each document is back in the draft or has a problem. */
 async function afterRestore({ center, terminal }: ConfigSession, first: Rollout): Promise<Rollout> {
   const deadline = terminal.now() + restoreWaitMs;
   let rollout = first;
   const isReturning = (): boolean =>
+    rollout.remaining !== undefined ||
     rollout.documents.some(({ frozen }) => frozen !== undefined && frozen.problem === undefined);
   while (isReturning() && terminal.now() < deadline) {
     await terminal.wait(pollIntervalMs);

@@ -10,7 +10,14 @@ import {
 } from '@conclave/center-api';
 import { refText } from '@conclave/config-model';
 import { visible } from '../../table.js';
-import { changedSettingLines, changeLines, counted, effectiveLines, pathName } from '../base/changes.js';
+import {
+  changedSettingLines,
+  changeLines,
+  counted,
+  effectiveLines,
+  namesText,
+  pathName,
+} from '../base/changes.js';
 import { requestLines } from './request-lines.js';
 
 const namedMax = 10;
@@ -70,7 +77,20 @@ export function statusLines(rollout: Rollout): readonly string[] {
     stateLine(rollout),
     ...listed.map(({ app, instance, state }) => `  ${state}  ${app}/${instance}`),
     ...(others > 0 ? [`  and ${others} more`] : []),
+    ...remainingLines(rollout),
     ...nextLines(rollout),
+  ];
+}
+
+/** The instances that still run the change of an aborted rollout. */
+export function remainingLines({ id, env, remaining }: Rollout): readonly string[] {
+  if (remaining === undefined) return [];
+  const { count, instances } = remaining;
+  const names = instances.map(({ app, instance }) => visible(`${app}/${instance}`));
+  const which = names.length === 0 ? 'of apps that you cannot view' : `(${namesText(names, count)})`;
+  return [
+    `the aborted change still runs on ${counted(count, 'instance')} ${which}`,
+    `  restart those that do not restart by themselves; to check again: conclave config rollout status ${id} --env ${env}`,
   ];
 }
 
