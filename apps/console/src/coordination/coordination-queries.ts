@@ -15,6 +15,10 @@ import { type NamesSearch } from './names-search.js';
 
 export type QueuePage = 'locks' | 'elections';
 
+/** The tabs of "Locks and leaders", in their order. */
+export const namePages = ['locks', 'elections', 'jobs', 'services'] as const;
+export type NamesPage = (typeof namePages)[number];
+
 /** Locks change too often for live events, so a visible page polls. */
 const polled = { refetchInterval: 2_000, retry: false, gcTime: 0 } as const;
 
@@ -79,4 +83,24 @@ export function useJobs(scope: Scope, search: NamesSearch): UseQueryResult<NameP
 export function useJob(id: string): UseQueryResult<ScheduledJobDetail> {
   const queryFn = (): Promise<ScheduledJobDetail> => center().scheduledJobs.job(id);
   return useQuery({ queryKey: ['coordination', 'jobs', id], queryFn, ...polled });
+}
+
+/** The number of entries on each tab. A list that fails has no count, and its own page shows the error. */
+export function useNameCounts(scope: Scope): UseQueryResult<ReadonlyMap<string, number>> {
+  const query = { ...scope, limit: 1 };
+  const countOf = async (page: NamesPage): Promise<readonly [NamesPage, number]> => {
+    const { coordination, scheduledJobs } = center();
+    const { total } = await (page === 'jobs' ? scheduledJobs.list(query) : coordination[page](query));
+    return [page, total];
+  };
+  const queryFn = async (): Promise<ReadonlyMap<string, number>> => {
+    const results = await Promise.allSettled(namePages.map(countOf));
+    return new Map(results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : [])));
+  };
+  return useQuery({
+    queryKey: ['coordination', 'counts', scope],
+    queryFn,
+    ...polled,
+    refetchInterval: 5_000,
+  });
 }

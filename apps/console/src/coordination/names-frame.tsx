@@ -6,14 +6,13 @@ import { type ReactElement, type ReactNode, useState } from 'react';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
-import { type QueuePage, usePageScope } from './coordination-queries.js';
+import { namePages, type NamesPage, usePageScope } from './coordination-queries.js';
 import { KeyPrefixDialog } from './key-prefix-dialog.js';
+import { NameCount } from './name-count.js';
 import { useNamesSearch } from './names-search.js';
 
-type Page = QueuePage | 'jobs' | 'services';
-
 interface Props {
-  readonly page: Page;
+  readonly page: NamesPage;
   readonly result: UseQueryResult<NamePage<unknown>>;
   readonly panel?: ReactNode;
   /** The table. */
@@ -68,12 +67,12 @@ function AppPages({
 }: {
   readonly env: string;
   readonly app: string;
-  readonly page: Page;
+  readonly page: NamesPage;
 }): ReactElement {
   const { say } = useTexts();
   return (
     <nav className="row names-tools" aria-label={say('coordination')}>
-      {(['locks', 'elections', 'jobs', 'services'] as const).map((each) => (
+      {namePages.map((each) => (
         <Link
           key={each}
           className={each === page ? 'button' : 'button quiet'}
@@ -81,6 +80,7 @@ function AppPages({
           params={{ env, app }}
         >
           {say(each)}
+          <NameCount page={each} />
         </Link>
       ))}
       <span className="grow" />
@@ -91,7 +91,7 @@ function AppPages({
   );
 }
 
-function Filters({ page }: { readonly page: Page }): ReactElement {
+function Filters({ page }: { readonly page: NamesPage }): ReactElement {
   const { say } = useTexts();
   const { search, go } = useNamesSearch();
   const flag = page === 'jobs' ? 'problems' : 'contended';
@@ -121,7 +121,7 @@ function Filters({ page }: { readonly page: Page }): ReactElement {
   );
 }
 
-function Empty({ page }: { readonly page: Page }): ReactElement {
+function Empty({ page }: { readonly page: NamesPage }): ReactElement {
   const { say } = useTexts();
   const { filter, contended, problems, after } = useNamesSearch().search;
   const empty = usePageScope().app === undefined ? (`${page}Empty` as const) : 'homeScopeEmpty';

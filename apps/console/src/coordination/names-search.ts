@@ -9,6 +9,8 @@ export interface NamesSearch {
   readonly after?: string;
   /** The ID of the lock, election or job whose details are open. */
   readonly open?: string;
+  /** Makes the Locks page open the first tab that has entries. */
+  readonly first?: true;
 }
 
 export function namesSearch({
@@ -17,6 +19,7 @@ export function namesSearch({
   problems,
   after,
   open,
+  first,
 }: Record<string, unknown>): NamesSearch {
   return {
     ...(filter === undefined || filter === '' ? {} : { filter: String(filter as string) }),
@@ -24,6 +27,7 @@ export function namesSearch({
     ...(problems === true ? { problems } : {}),
     ...(typeof after === 'string' ? { after } : {}),
     ...(typeof open === 'string' ? { open } : {}),
+    ...(first === true ? { first } : {}),
   };
 }
 

@@ -1,18 +1,33 @@
 import { type Queue } from '@conclave/center-api';
-import { Link } from '@tanstack/react-router';
+import { Link, Navigate } from '@tanstack/react-router';
 import { type ReactElement } from 'react';
 import { useStepKeys } from '../keys/use-step-keys.js';
+import { Skeleton } from '../parts/failure.js';
 import { LongTable } from '../parts/long-table.js';
 import { type Step } from '../parts/side-panel.js';
 import { useTexts } from '../texts/texts.js';
 import { blockedText, Claimant, LeaseCountdown, scopeText, SinceTime } from './claim-parts.js';
-import { type QueuePage, usePageScope, useQueues } from './coordination-queries.js';
+import { namePages, type QueuePage, useNameCounts, usePageScope, useQueues } from './coordination-queries.js';
 import { NamesFrame } from './names-frame.js';
 import { useNamesSearch } from './names-search.js';
 import { QueuePanel } from './queue-panel.js';
 
 export function LocksPage(): ReactElement {
-  return <QueuesPage page="locks" />;
+  return useNamesSearch().search.first === true ? <FirstTab /> : <QueuesPage page="locks" />;
+}
+
+/** Many apps have only jobs or elections, and an empty list of locks would suggest that they have nothing. */
+function FirstTab(): ReactElement {
+  const scope = usePageScope();
+  const { env, app } = scope;
+  const { data: counts } = useNameCounts(scope);
+  if (counts === undefined) return <Skeleton />;
+  const page = namePages.find((each) => (counts.get(each) ?? 0) > 0) ?? 'locks';
+  return app === undefined ? (
+    <Navigate to={`/$env/-/${page}`} params={{ env }} replace />
+  ) : (
+    <Navigate to={`/$env/$app/-/${page}`} params={{ env, app }} replace />
+  );
 }
 
 export function ElectionsPage(): ReactElement {

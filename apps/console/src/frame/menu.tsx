@@ -3,6 +3,7 @@ import { Link, useMatches } from '@tanstack/react-router';
 import { type ReactElement } from 'react';
 import { useApprovalsToWatch } from '../approval/approval-queries.js';
 import { read } from '../center.js';
+import { NameCount } from '../coordination/name-count.js';
 import { useDenial } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
 import { Icon } from './icons.js';
@@ -43,6 +44,7 @@ export function Menu({ env, help }: Props & { readonly help: () => void }): Reac
             key={section}
             to={page.to}
             params={{ env: env ?? '' }}
+            search={section === 'coordination' ? { first: true } : {}}
             title={say(isOpen && page.name === 'access' ? 'storeIsOpen' : section)}
             activeOptions={{ exact: true }}
             {...(section === active && { 'data-status': 'active', 'aria-current': true })}
@@ -76,6 +78,7 @@ export function SectionTabs({ env }: Props): ReactElement | null {
       {tabs.map(({ name, to }) => (
         <Link key={name} to={to} params={{ env: env ?? '' }} data-chosen={to === path}>
           {say(name)}
+          {current.section === 'coordination' && <NameCount page={name} />}
         </Link>
       ))}
     </nav>

@@ -28,6 +28,7 @@ export function AppTabs({ env, app }: AppName): ReactElement | null {
           key={name}
           to={to}
           params={{ env, app }}
+          search={name === 'coordination' ? { first: true } : {}}
           activeOptions={{ exact: true, includeSearch: false }}
           data-chosen={routes.test(path)}
         >

@@ -1,8 +1,26 @@
 import { CronTime } from 'cron';
 import { expect, it } from 'vitest';
+import { addBilling } from './billing.js';
 import { type ProductionConsole } from './production-console.js';
 
 export function jobStories(ui: ProductionConsole): void {
+  it('opens the first tab of "Locks and leaders" that has entries', async () => {
+    const { fixture } = ui;
+    await addBilling(fixture, 'cron');
+    const worker = fixture.instance(await fixture.deploy('dev', 'cron'), { onWarning: () => undefined });
+    await worker.elections.election('scheduler').campaign();
+    await ui.openAs('cron-viewer', '/dev');
+    await ui.role('link', 'Locks and leaders').click();
+    await ui.page.waitForURL('**/dev/-/elections');
+    await ui.open('/dev/cron');
+    await ui.page.locator('main').getByRole('link', { name: 'Locks and leaders' }).click();
+    await ui.page.waitForURL('**/dev/cron/-/elections');
+    await expect
+      .poll(() => ui.role('navigation', 'Locks and leaders').innerText())
+      .toMatch(/Locks\s*0\s*Elections\s*1\s*Jobs\s*0\s*Services\s*0/);
+    await worker.close();
+  });
+
   it('runs a scheduled job until it succeeds, and follows its failure from the overview', async () => {
     const { dialog, fixture } = ui;
     const options = { config: { instanceId: 'pod-4' }, onWarning: () => undefined };
@@ -18,7 +36,9 @@ export function jobStories(ui: ProductionConsole): void {
       await panel.getByText(`Your run: ${state}`).waitFor();
     };
 
-    await ui.openAs('shop-releaser', '/dev/-/jobs');
+    await ui.openAs('shop-releaser', '/dev');
+    await ui.role('link', 'Locks and leaders').click();
+    await ui.role('link', /^Jobs ?1$/).click();
     await ui.role('link', 'invoices').click();
     await runNow('Failed');
     await panel.getByText('RangeError · Requested by shop-releaser · pod-4').waitFor();
