@@ -134,8 +134,8 @@ export interface Rollout {
     /** At most 50 changed paths. */
     readonly paths: readonly string[];
     /**
-     * The differences from the current release. An active rollout has them, and an aborted one has those that are back in the
-     * draft and have not been edited since. Not in lists.
+     * The differences from the current release. An active rollout has them. An aborted one has those that are back in the
+     * draft, and keeps up to 4 KiB of the others as they were at its start. Not in lists.
      */
     readonly changes?: readonly ChangedValue[];
     readonly settings?: readonly ChangedSetting[];

@@ -9,7 +9,7 @@ import { ChangesPanel } from '../report/report-panels.js';
 import { useTexts } from '../texts/texts.js';
 import { isActive } from './rollout-queries.js';
 
-/** The values of a rollout. Those of a promoted one are in its releases, and those of an aborted one in the draft. */
+/** The values of a rollout. Those of a promoted one are in its releases. */
 export function RolloutChanges({ rollout }: { readonly rollout: Rollout }): ReactElement {
   const { say } = useTexts();
   const { env, state } = rollout;

@@ -70,5 +70,6 @@ export function rollbackStories(ui: ProductionConsole): void {
     await expect.poll(async () => (await team.viewer.namespace(name)).current?.release).toBe('3');
     await ui.open(`/dev/-/rollouts/${id}`);
     await ui.text('The draft no longer has these changes').waitFor();
+    await ui.region('Changes').getByText('+ 3').waitFor();
   });
 }

@@ -7,7 +7,6 @@ import {
   encodeRelease,
   type FoundSecret,
   type NamespaceId,
-  plainPath,
   refText,
   type ReleaseRow,
   secretsOf,
@@ -18,6 +17,8 @@ import { currentText } from '../../pipeline/keys/document-secrets.js';
 import { readInForce } from '../../pipeline/publishing/in-force.js';
 import { type Principal } from '../../platform/access/principal.js';
 import { audited } from '../../platform/audit-log/audit-entry.js';
+import { withoutCleartext } from '../../platform/namespace/changed-values.js';
+import { resultsPrefixOf, resultWithoutCleartext } from '../../platform/namespace/rollout-results.js';
 import {
   readNamespace,
   type StoredNamespace,
@@ -83,6 +84,12 @@ export class CleartextPurgeService {
         steps.push(op.delete(key));
       } else if (cleaned !== undefined && lease === 0n) steps.push(op.put(key, encodeRelease(cleaned)));
     }
+    // An aborted rollout keeps its changes.
+    for await (const { key, text } of entriesUnder(this.client, resultsPrefixOf(stored.id.env))) {
+      if (secrets.length === 0) break;
+      const cleaned = resultWithoutCleartext(text, stored.id, secrets);
+      if (cleaned !== undefined) steps.push(op.put(key, cleaned));
+    }
     return { paths: [...paths], releases, steps };
   }
 
@@ -98,14 +105,6 @@ export class CleartextPurgeService {
 
 /** A release that deleted the cleartext still has it in its summary of changes. Undefined when it has none. */
 function withoutPreviews(row: ReleaseRow, secrets: readonly FoundSecret[]): ReleaseRow | undefined {
-  const paths = new Set(secrets.map(({ path }) => plainPath(path)));
-  const isSecret = (path: string): boolean =>
-    paths.has(path) || [...paths].some((secret) => path.startsWith(`${secret}.`));
-  const isExposed = (change: { readonly path: string }): boolean =>
-    isSecret(plainPath(change.path)) && ('before' in change || 'after' in change);
-  if (row.diff?.first?.some(isExposed) !== true) return undefined;
-  const first = row.diff.first.map((change) =>
-    isExposed(change) ? { ...change, before: undefined, after: undefined, isSecret: true } : change,
-  );
-  return { ...row, diff: { ...row.diff, first } };
+  const first = withoutCleartext(row.diff?.first ?? [], secrets);
+  return row.diff && first && { ...row, diff: { ...row.diff, first } };
 }

@@ -4,6 +4,8 @@ import {
   type ConfigValue,
   differenceOf,
   type DocumentText,
+  type FoundSecret,
+  plainPath,
   valuesOf,
 } from '@conclave/config-model';
 
@@ -36,4 +38,20 @@ export function draftedValues(
     if (notes.get(change.path)?.isRotation !== true) return change;
     return change.items === undefined ? rotated(change) : { ...change, items: change.items.map(rotated) };
   });
+}
+
+/** Removes the values of stored changes at paths that have become secret. Undefined when there are no such values. */
+export function withoutCleartext<Change extends { readonly path: string }>(
+  changes: readonly Change[],
+  secrets: readonly FoundSecret[],
+): readonly Change[] | undefined {
+  const paths = new Set(secrets.map(({ path }) => plainPath(path)));
+  const isSecret = (path: string): boolean =>
+    paths.has(path) || [...paths].some((secret) => path.startsWith(`${secret}.`));
+  const isExposed = (change: Change): boolean =>
+    isSecret(plainPath(change.path)) && ('before' in change || 'after' in change);
+  if (!changes.some(isExposed)) return undefined;
+  return changes.map((change) =>
+    isExposed(change) ? { ...change, before: undefined, after: undefined, isSecret: true } : change,
+  );
 }

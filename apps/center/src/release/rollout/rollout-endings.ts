@@ -85,6 +85,8 @@ export class RolloutEndings {
       const released = row.documents.map((each) => ({
         ...each,
         release: String(numbers.get(formatRef(each))),
+        // The release has them now.
+        changes: undefined,
       }));
       return {
         conditions: [...fence, isUnchanged(stored)],

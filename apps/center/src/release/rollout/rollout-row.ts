@@ -1,4 +1,5 @@
 import {
+  type ChangedValue,
   type PromoteRollout,
   type RolloutHold,
   type RolloutJob,
@@ -14,11 +15,11 @@ import {
   rolloutRulePrefix,
 } from '@conclave/config-model';
 import { frozenPrefixOf } from '../../platform/namespace/frozen-keys.js';
+import { resultsPrefixOf } from '../../platform/namespace/rollout-results.js';
 import { type StoredRequests } from '../../fleet/verdict/stored-requests.js';
 
 /** Only active rollouts are stored here, because any key under this prefix starts every member's center. */
 export const activeRoot = '/conclave/rollouts/';
-const endedRoot = '/conclave/rollout-results/';
 const rowVersion = 1;
 
 /** A selected instance. */
@@ -87,6 +88,8 @@ export interface RolloutDocument {
   readonly release: string;
   readonly sha256: string;
   readonly paths: readonly string[];
+  /** What an aborted rollout shows once the draft has lost it, without secret values. Earlier centers ignore it. */
+  readonly changes?: readonly ChangedValue[] | undefined;
 }
 
 export interface RolloutRow {
@@ -129,7 +132,7 @@ export function activeKey({ env, id }: RolloutName): string {
 }
 
 export function endedKey({ env, id }: RolloutName): string {
-  return `${endedRoot}${encodeSegment(env, 'env')}/${id}`;
+  return resultsPrefixOf(env) + id;
 }
 
 /** The prefix of the drafts that a rollout has taken. Each key ends with the document's index. */

@@ -37,6 +37,7 @@ import { withBaselines, withRecentWork } from './canary-work.js';
 import { CohortWrites } from './cohort-writes.js';
 import { ableToTest, additions, candidatesToProbe, withRestartNeeded } from './cohort.js';
 import { fitsTransaction, rowsOf, transactionBytesMax } from './gray-rows.js';
+import { KeptChanges } from './kept-changes.js';
 import { type Reader, Readers } from './readers.js';
 import { auditOfRollout } from './rollout-audit.js';
 import {
@@ -79,6 +80,7 @@ export class RolloutStarts {
     private readonly cohorts: CohortWrites,
     private readonly use: DeclaredUse,
     private readonly sources: EvidenceSources,
+    private readonly kept: KeptChanges,
   ) {}
 
   /** @throws CenterError `conflict` (rejects) when one of the namespaces is in a rollout. */
@@ -103,7 +105,7 @@ export class RolloutStarts {
   ): Promise<RolloutRow | undefined> {
     const documents = request.drafts.map(({ document }) => document);
     const heads = await this.headsOf(documents);
-    const planned = this.rowOf(request, heads);
+    const planned = await this.kept.addTo(this.rowOf(request, heads), request.drafts);
     const frozen = frozenRows(planned, request.drafts);
     const reports = await this.instances.readers(request.env, planned.documents);
     checkSize(planned, heads, frozen, new Readers(planned).of(reports));

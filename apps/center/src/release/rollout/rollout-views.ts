@@ -5,9 +5,14 @@ import { Instances } from '../../fleet/instance/instances.js';
 import { Changes } from '../../pipeline/changes/changes.js';
 import { Principal } from '../../platform/access/principal.js';
 import { includesRef } from '../../platform/namespace/dependents.js';
-import { currentVersion, readNamespace } from '../../platform/namespace/stored-namespace.js';
+import {
+  currentVersion,
+  readNamespace,
+  type StoredNamespace,
+} from '../../platform/namespace/stored-namespace.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { FrozenDrafts } from './frozen-drafts.js';
+import { KeptChanges } from './kept-changes.js';
 import { Readers } from './readers.js';
 import { type RolloutRow } from './rollout-row.js';
 import { remainingView, requestsView, rolloutView } from './rollout-view.js';
@@ -22,6 +27,7 @@ export class RolloutViews {
     private readonly instances: Instances,
     private readonly frozen: FrozenDrafts,
     private readonly changes: Changes,
+    private readonly kept: KeptChanges,
   ) {}
 
   /** For lists, which leave out the values. */
@@ -53,21 +59,37 @@ export class RolloutViews {
     };
   }
 
-  /** The release or rollback that aborts a rollout takes precedence at its own paths, so nothing may have returned. */
-  private async afterAbort({ env, startedAt }: RolloutRow, shown: ShownDocument): Promise<ShownDocument> {
+  /** The draft takes precedence over the kept changes, because it also has those that were too large to keep. */
+  private async afterAbort(row: RolloutRow, shown: ShownDocument): Promise<ShownDocument> {
     const { app, namespace, paths, frozen } = shown;
     if (frozen !== undefined) return shown;
-    const id = { env, app, namespace };
-    const stored = await readNamespace(this.client, id, { includesDeleted: true });
+    const stored = await readNamespace(
+      this.client,
+      { env: row.env, app, namespace },
+      { includesDeleted: true },
+    );
+    const { changes: returned = [], notInDraft = [] } = await this.inDraft(row, paths, stored);
+    const known = [...returned, ...(await this.kept.shown(row, stored))];
+    const changes = paths.flatMap((path) => known.find((change) => change.path === path) ?? []);
+    return { ...shown, ...(changes.length > 0 && { changes }), ...(notInDraft.length > 0 && { notInDraft }) };
+  }
+
+  /** The release or rollback that aborts a rollout takes precedence at its own paths, so nothing may have returned. */
+  private async inDraft(
+    { startedAt }: RolloutRow,
+    paths: readonly string[],
+    stored: StoredNamespace,
+  ): Promise<Pick<ShownDocument, 'changes' | 'notInDraft'>> {
+    const { id } = stored;
     const draft = stored.draft?.row;
     // A draft with a syntax error has no values to compare.
-    if (draft !== undefined && problemOf(draft) !== undefined) return shown;
+    if (draft !== undefined && problemOf(draft) !== undefined) return {};
     const drafted =
       draft && (await this.changes.ofDocument(currentVersion(stored), { ...draft, id })).changes;
     const notInDraft = paths.filter((path) => drafted?.some((change) => change.path === path) !== true);
     // A value that was set after the start is not the rollout's.
     const changes =
       drafted?.filter(({ path, at = Infinity }) => paths.includes(path) && at <= startedAt) ?? [];
-    return { ...shown, ...(changes.length > 0 && { changes }), ...(notInDraft.length > 0 && { notInDraft }) };
+    return { changes, notInDraft };
   }
 }

@@ -9,6 +9,7 @@ import { EvidenceModule } from '../evidence/evidence.module.js';
 import { CohortWrites } from './cohort-writes.js';
 import { DraftRestorer } from './draft-restorer.js';
 import { FrozenDrafts } from './frozen-drafts.js';
+import { KeptChanges } from './kept-changes.js';
 import { RolloutDriver } from './rollout-driver.js';
 import { RolloutEndings } from './rollout-endings.js';
 import { RolloutRows } from './rollout-rows.js';
@@ -33,6 +34,7 @@ import { RolloutService } from './rollout.service.js';
     CohortWrites,
     DraftRestorer,
     FrozenDrafts,
+    KeptChanges,
     RolloutDriver,
     RolloutEndings,
     RolloutRows,

@@ -252,17 +252,21 @@ describe('a gray release', () => {
     expect(draft?.conflicts).toBeUndefined();
   });
 
-  it('shows the values of an aborted rollout, except those that a user has edited since', async () => {
+  it('shows the values of an aborted rollout after they are edited or discarded, unless they are large', async () => {
     world = await RolloutWorld.open(1);
-    const rollout = await world.rollOut(gray, { a: 8 });
+    const rollout = await world.rollOut(gray, { large: 'x'.repeat(5_000), a: 8 });
     await world.any.rollouts.abort(ann, rollout);
     const changes = async () => (await after('1s', rollout)).documents[0]?.changes;
-    expect(await changes()).toMatchObject([
+    const [version, a] = [
       { path: 'version', before: 1, after: 2 },
       { path: 'a', after: 8 },
-    ]);
-    await world.any.center.drafts.edit(ann, billing, { set: { a: 9 } });
-    expect(await changes()).toMatchObject([{ path: 'version' }]);
+    ];
+    expect(await changes()).toMatchObject([version, { path: 'large' }, a]);
+    const { drafts } = world.any.center;
+    const { revision } = await drafts.edit(ann, billing, { set: { a: 9 } });
+    expect(await changes()).toMatchObject([version, { path: 'large' }, a]);
+    await drafts.discard(ann, billing, revision);
+    expect(await changes()).toMatchObject([version, a]);
   });
 
   it('merges a newer draft into the restored one', async () => {

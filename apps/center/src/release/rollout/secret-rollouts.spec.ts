@@ -1,6 +1,7 @@
 import { type Rollout } from '@conclave/center-api';
 import { decodeDraft, encodeDraft } from '@conclave/config-model';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { CleartextPurgeService } from '../../editing/secret/cleartext-purge.service.js';
 import { frozenRoot } from '../../platform/namespace/frozen-keys.js';
 import { billing, root, SecretWorld } from '../../testing/secret-world.js';
 import { FrozenDrafts } from './frozen-drafts.js';
@@ -199,3 +200,24 @@ it.each([
     expect(await world.content(billing)).not.toContain('host: a');
   },
 );
+
+it('hides the cleartext that an aborted rollout has kept once its path is secret, and lets a purge remove it', async () => {
+  const world = await SecretWorld.open();
+  onTestFinished(() => world.close());
+  const rollouts = world.center.app.get(RolloutService);
+  await world.save(billing, 'password: hunter1\n');
+  await world.release(billing);
+  await world.save(billing, 'password: hunter2\nmode: bad\n');
+  const request = { env: 'prod', documents: [billing], plan: { steps: ['1'], manual: true } };
+  const rollout = await rollouts.abort(root, await rollouts.start(root, request));
+  await world.conclave.advance('1s');
+  await world.set(billing, 'password', 'hunter3');
+  expect(JSON.stringify(await rollouts.get(root, rollout))).not.toContain('hunter');
+  await world.release(billing);
+  await world.center.app.get(CleartextPurgeService).purge(root, billing, {});
+  expect(await world.stored()).not.toContain('hunter');
+  expect((await rollouts.get(root, rollout)).documents[0]?.changes).toMatchObject([
+    { path: 'password', isSecret: true },
+    { path: 'mode', after: 'bad' },
+  ]);
+});
