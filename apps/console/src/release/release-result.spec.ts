@@ -113,3 +113,13 @@ it('shows that a user has rolled back a release that had passed', () => {
   const verdict = verdictOf({ afterVerdict: 'rolled-back' }, checked);
   expect(joined({ name, verdict })).toBe('warn | Rolled back after its verdict');
 });
+
+it('shows that a release which has failed after its verdict has been rolled back', () => {
+  const verdict = verdictOf(
+    { afterVerdict: 'rolled-back', laterFailure: { at: 1, evidence: [], findings: [] } },
+    checked,
+  );
+  expect(joined({ name, verdict })).toMatch(
+    /^bad \| Failed after its verdict.* \| It has been rolled back since\.$/,
+  );
+});

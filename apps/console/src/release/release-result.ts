@@ -41,7 +41,8 @@ export function releaseResult(facts: ReleaseFacts, say: Say): ReleaseResult {
   if (verdict !== undefined && isFailedVerdict(verdict.state)) return failedResult(verdict, facts, say);
   const failure = laterFailureText(facts, say);
   if (failure !== undefined) {
-    const notes = verdict === undefined ? [] : [say('resultFailedSince')];
+    const note = verdict?.afterVerdict === 'rolled-back' ? 'resultRolledBackSince' : 'resultFailedSince';
+    const notes = verdict === undefined ? [] : [say(note)];
     return { tone: 'bad', sentence: failure, notes, nextStep: remedyOf(facts, say) };
   }
   if (verdict?.afterVerdict === 'rolled-back')

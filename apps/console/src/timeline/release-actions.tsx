@@ -5,6 +5,7 @@ import { type ReactElement } from 'react';
 import { read } from '../center.js';
 import { ProgressBar } from '../parts/progress-bar.js';
 import { RestoreButton } from '../restore/restore-button.js';
+import { hidesFailure } from './hidden-failure.js';
 import { Undo } from './undo.js';
 
 /** Well below the limits of proxies for a URL. */
@@ -48,8 +49,7 @@ export function EnvReleaseActions({
   );
   const changed = changedKeysIn(row);
   const running = furthestBehind(row, progress?.map((each) => progressOfChange(each, changed)) ?? []);
-  // Failed work is in no instance's report, so the bar would be green.
-  const isMisleading = row.verdict === 'failed' && running?.rejected === 0;
+  const isMisleading = hidesFailure(row, running);
   return (
     <>
       <div className="rollout">

@@ -1,0 +1,11 @@
+import { expect, it } from 'vitest';
+import { hidesFailure } from './hidden-failure.js';
+
+it.each([
+  [{ verdict: 'failed' }, 0, true],
+  [{ verdict: 'working', afterVerdict: 'failed-later' }, 0, true],
+  [{ verdict: 'failed' }, 1, false],
+  [{ verdict: 'working' }, 0, false],
+] as const)('the progress of %j with %i rejections hides a failure: %s', (row, rejected, expected) => {
+  expect(hidesFailure(row, { rejected })).toBe(expected);
+});
