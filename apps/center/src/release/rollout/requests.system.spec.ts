@@ -195,8 +195,10 @@ describe('server errors', () => {
 
   it('stop nothing when a quiet canary fails two of its few requests', async () => {
     let left = 0;
-    await open(3, ({ name }) => (name !== 'pod-1' ? [200] : left-- > 0 ? [500] : undefined));
-    const { after } = await rollOut();
+    await open(2, ({ name }) => (name !== 'quiet' ? [200] : left-- > 0 ? [500] : undefined));
+    await start('quiet', { labels: { traffic: 'low' } });
+    await world.conclave.advance('22s');
+    const { after } = await rollOut({ labels: { traffic: ['low'] } });
     await after('20s');
     left = 2;
     expect(await after('13s')).toMatchObject({
