@@ -100,6 +100,7 @@ async function release(center: CenterClient, app: string, { set, comment, policy
   });
 }
 
+/** The running rollout stores its first bake time after 90 s. */
 function untilConcluded(app: string, hasResult: () => Promise<boolean>): Promise<void> {
-  return until(`the result of the example of ${app}`, hasResult, { timeoutMs: 90_000, intervalMs: 1_000 });
+  return until(`the result of the example of ${app}`, hasResult, { timeoutMs: 150_000, intervalMs: 1_000 });
 }
