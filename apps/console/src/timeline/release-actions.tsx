@@ -5,7 +5,7 @@ import { type ReactElement } from 'react';
 import { read } from '../center.js';
 import { ProgressBar } from '../parts/progress-bar.js';
 import { RestoreButton } from '../restore/restore-button.js';
-import { hidesFailure } from './hidden-failure.js';
+import { hidesFailure } from './failed-release.js';
 import { Undo } from './undo.js';
 
 /** Well below the limits of proxies for a URL. */

@@ -1,7 +1,6 @@
 import {
   type ActivityEntry,
   type FleetEvent,
-  isFailedVerdict,
   type JobEvent,
   type TimelineFleet,
   type TimelineRelease,
@@ -21,6 +20,7 @@ import { RolloutState } from '../rollout/rollout-state.js';
 import { stateText, toneOf } from '../scheduled-jobs/job-parts.js';
 import { useTexts } from '../texts/texts.js';
 import { clock } from '../texts/time.js';
+import { hasFailed } from './failed-release.js';
 import { AppReleaseActions, EnvReleaseActions } from './release-actions.js';
 import { ReleaseChanges, ReleaseFacts } from './release-parts.js';
 
@@ -134,9 +134,7 @@ function Release({ scope: { env, app }, row, releases }: Props<TimelineRelease> 
   return (
     <Line
       at={row.at}
-      tone={
-        row.verdict && isFailedVerdict(row.verdict) ? 'bad' : row.emergency === undefined ? 'wait' : 'warn'
-      }
+      tone={hasFailed(row) ? 'bad' : row.emergency === undefined ? 'wait' : 'warn'}
       details={details}
       actions={actions}
     >

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { hidesFailure } from './hidden-failure.js';
+import { hasFailed, hidesFailure } from './failed-release.js';
 
 it.each([
   [{ verdict: 'failed' }, 0, true],
@@ -8,4 +8,9 @@ it.each([
   [{ verdict: 'working' }, 0, false],
 ] as const)('the progress of %j with %i rejections hides a failure: %s', (row, rejected, expected) => {
   expect(hidesFailure(row, { rejected })).toBe(expected);
+});
+
+it('marks a release that has failed after its verdict', () => {
+  expect(hasFailed({ verdict: 'working', afterVerdict: 'failed-later' })).toBe(true);
+  expect(hasFailed({ verdict: 'working' })).toBe(false);
 });
