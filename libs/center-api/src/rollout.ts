@@ -134,8 +134,8 @@ export interface Rollout {
     /** At most 50 changed paths. */
     readonly paths: readonly string[];
     /**
-     * The differences from the current release. An active rollout has them, and an aborted one has those that are back in the
-     * draft and have not been edited since. Not in lists.
+     * The differences from the current release. An active rollout has them. An aborted one has those that are back in the
+     * draft, and keeps up to 4 KiB of the others as they were at its start. Not in lists.
      */
     readonly changes?: readonly ChangedValue[];
     readonly settings?: readonly ChangedSetting[];
@@ -166,8 +166,15 @@ export interface Rollout {
   /** The cohort's size, and how many of its instances are healthy with the new content. */
   readonly selected: number;
   readonly healthy: number;
+  /** The instances that the step is about to add to the cohort. Absent for 0. */
+  readonly joining?: number;
   /** At most 100 canaries that you can view, those with problems first. Empty after the end. */
   readonly canaries: readonly RolloutCanary[];
+  /**
+   * After an abort, the instances that still run its change, usually until they have restarted. It names at most 100 that
+   * you can view. Absent when there are none, and in lists.
+   */
+  readonly remaining?: { readonly count: number; readonly instances: readonly RolloutInstance[] };
   /** At most 100, of the apps that you can view. Absent when there are none, and after an abort. */
   readonly jobs?: readonly RolloutJob[];
   /** Absent until a canary has sent request counts, and in lists. */

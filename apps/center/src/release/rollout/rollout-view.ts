@@ -6,13 +6,15 @@ import {
   type RolloutReason,
   type RolloutRequests,
 } from '@conclave/center-api';
+import { type ReaderReport } from '../../fleet/instance/instances.js';
 import { shownMessage, viewFilter } from '../../fleet/instance/report-messages.js';
 import { nameOf } from '../../fleet/processes/identity.js';
 import { type Principal } from '../../platform/access/principal.js';
 import { appView, findingView } from '../evidence/requests-view.js';
 import { effectOf } from './canary-work.js';
-import { additions, isEligible, stateOf } from './cohort.js';
+import { ableToTest, additions, isEligible, stateOf } from './cohort.js';
 import { type Reader } from './readers.js';
+import { remainingInstances } from './remaining-instances.js';
 import { type Canary, type RolloutRow, type StoredReason } from './rollout-row.js';
 import { untestedJobs } from './untested-jobs.js';
 
@@ -37,6 +39,7 @@ export function rolloutView(
   });
   const healthy = canaries.filter(({ state }) => state === 'healthy');
   const jobs = named(principal, env, end?.jobs ?? untestedJobs(progress.cohort, readers));
+  const joining = joiningCount(row, readers);
   const reason = end === undefined ? progress.pause : end.reason;
   return {
     ...{ id, env, plan, comment, by, startedAt },
@@ -57,6 +60,7 @@ export function rolloutView(
       : {}),
     selected: end?.selected ?? canaries.length,
     healthy: healthy.length,
+    ...(joining > 0 && { joining }),
     ...(jobs.length > 0 && { jobs }),
     ...(row.expectErrors !== undefined && { expectErrors: row.expectErrors }),
     canaries: named(principal, env, [...canaries.filter(({ state }) => state !== 'healthy'), ...healthy]),
@@ -76,6 +80,15 @@ export function requestsView(principal: Principal, row: RolloutRow): RolloutRequ
   };
 }
 
+export function remainingView(
+  principal: Principal,
+  row: RolloutRow,
+  reports: readonly ReaderReport[],
+): Rollout['remaining'] {
+  const all = remainingInstances(row, reports).map(({ id: { app, instance } }) => ({ app, instance }));
+  return all.length === 0 ? undefined : { count: all.length, instances: named(principal, row.env, all) };
+}
+
 export function previewOf(
   principal: Principal,
   { env, plan }: Pick<RolloutRow, 'env' | 'plan'>,
@@ -92,6 +105,15 @@ export function previewOf(
   const unchecked = eligible.filter(({ health }) => health === undefined).length;
   const uncounted = eligible.filter(({ countsRequests }) => !countsRequests).length;
   return { readers: readers.length, eligible: eligible.length, unchecked, uncounted, steps };
+}
+
+/** The driver stores a new step before its canaries, so the cohort is that of the previous step for a moment. */
+function joiningCount({ plan, progress, end }: RolloutRow, readers: readonly Reader[]): number {
+  const { step, cohort, surroundings, replacements, pause } = progress;
+  const hasBegunBake = surroundings !== undefined;
+  if (end !== undefined || pause !== undefined || hasBegunBake || replacements > 0) return 0;
+  const withLeaders = step === plan.steps.length - 1 && progress.hasLeaders !== true;
+  return additions(plan.steps[step]!, cohort, ableToTest(readers, progress), { withLeaders }).length;
 }
 
 function stateOfRollout({ plan, progress, end }: RolloutRow): Rollout['state'] {

@@ -3,6 +3,7 @@ import {
   completePlan,
   type CreateRelease,
   defaultSteps,
+  instancesOfStep,
   isRequestSignal,
   parseLabels,
   type PromoteRollout,
@@ -24,10 +25,11 @@ import {
   adviceLines,
   nextLines,
   previewLines,
-  withActualCanaries,
+  remainingLines,
   stateKey,
   stateLine,
   statusLines,
+  withActualCanaries,
   summaryLine,
 } from './rollout-lines.js';
 import { rotationLines } from './rotation-lines.js';
@@ -51,7 +53,7 @@ export interface RolloutOptions extends WaitOptions {
 /** Without any response for this long, `--wait` gives up. The rollout continues. */
 const silenceMaxMs = 5 * 60_000;
 
-/** A center returns the content of an aborted rollout to the draft within moments. */
+/** Enough for an abort to return the content to the draft, and to reach the canaries that need no restart. */
 const restoreWaitMs = 10_000;
 
 /** The plan that the flags of `release` describe; undefined for an ordinary release. @throws UsageError, CenterError */
@@ -237,11 +239,13 @@ async function follow(session: ConfigSession, first: Rollout, timeoutMs = Infini
   let rollout = first;
   let respondedAt = terminal.now();
   let isReachable = true;
+  let largestSize = 0;
   const log = new ProgressLog(terminal);
   const noted = new Set<string>();
   while (rollout.state === 'running' || rollout.state === 'paused') {
     if (terminal.now() >= Math.min(deadline, respondedAt + silenceMaxMs)) break;
-    if (isReachable) log.update(stateLine(rollout), stateKey(rollout));
+    largestSize = Math.max(largestSize, instancesOfStep(rollout));
+    if (isReachable) log.update(stateLine(rollout), stateKey(rollout, largestSize));
     else log.update('waiting for the config center');
     const notes = [
       ...requestWarnings(rollout),
@@ -268,17 +272,24 @@ async function follow(session: ConfigSession, first: Rollout, timeoutMs = Infini
   const progress = rollout.state === 'promoted' ? await awaitRotations(session, rollout) : [];
   const rotations = rotationsOf(rollout, progress).flatMap(rotationLines);
   const result = { ...rollout, ...checked, ...(progress.length > 0 && { progress }) };
-  session.show(result, () => [stateLine(rollout), ...note, ...rotations, ...nextLines(rollout)]);
+  session.show(result, () => [
+    stateLine(rollout),
+    ...note,
+    ...rotations,
+    ...remainingLines(rollout),
+    ...nextLines(rollout),
+  ]);
   // An open rollout can still be promoted, and `blocked` promises that nothing was released.
   if (isOpen) return exitCodes.failed;
   return rollout.state === 'aborted' ? exitCodes.blocked : exitCodes.done;
 }
 
-/** Waits briefly until each document of an aborted rollout is back in the draft, or has a problem. */
+/** Waits briefly until no instance runs an aborted change, and each document is back in the draft or has a problem. */
 async function afterRestore({ center, terminal }: ConfigSession, first: Rollout): Promise<Rollout> {
   const deadline = terminal.now() + restoreWaitMs;
   let rollout = first;
   const isReturning = (): boolean =>
+    rollout.remaining !== undefined ||
     rollout.documents.some(({ frozen }) => frozen !== undefined && frozen.problem === undefined);
   while (isReturning() && terminal.now() < deadline) {
     await terminal.wait(pollIntervalMs);

@@ -1,6 +1,7 @@
 import {
   type FrozenDraft,
   hasLeftDrafts,
+  instancesOfStep,
   isRequestSignal,
   type Rollout,
   type RolloutHold,
@@ -9,7 +10,14 @@ import {
 } from '@conclave/center-api';
 import { refText } from '@conclave/config-model';
 import { visible } from '../../table.js';
-import { changedSettingLines, changeLines, counted, effectiveLines, pathName } from '../base/changes.js';
+import {
+  changedSettingLines,
+  changeLines,
+  counted,
+  effectiveLines,
+  namesText,
+  pathName,
+} from '../base/changes.js';
 import { requestLines } from './request-lines.js';
 
 const namedMax = 10;
@@ -26,23 +34,13 @@ export function durationText(ms: number): string {
 }
 
 /** One line about the state of a rollout. */
-export function stateLine({
-  state,
-  reason,
-  hold,
-  plan,
-  step,
-  bakedMs,
-  selected,
-  healthy,
-  isConfirming,
-  requests,
-}: Rollout): string {
+export function stateLine(rollout: Rollout): string {
+  const { state, reason, hold, plan, step, bakedMs, selected, healthy, isConfirming, requests } = rollout;
   const place = `step ${step + 1} of ${plan.steps.length} (${plan.steps[step]})`;
   const why = reason === undefined ? '' : `: ${rolloutReasonText(reason)}`;
   if (state === 'promoted') return 'promoted';
   if (state === 'aborted' || state === 'paused') return `${state} at ${place}${why}`;
-  const cohort = `${healthy} of ${counted(selected, 'instance')} healthy`;
+  const cohort = `${healthy} of ${counted(instancesOfStep(rollout), 'instance')} healthy`;
   if (state === 'waiting') return `waiting for promotion: ${cohort}`;
   if (hold !== undefined) return `${place}: waiting 30s ${holds[hold]}`;
   if (selected === 0) return `${place}: waiting for a matching instance that is healthy`;
@@ -53,9 +51,13 @@ export function stateLine({
   return `${place}: ${cohort}, baked ${durationText(bakedMs)} of ${durationText(plan.bakeMs)}`;
 }
 
-/** Equal for state lines that differ only in their counts and times. */
-export function stateKey({ state, step, hold, reason, selected }: Rollout): string {
-  return JSON.stringify([state, step, hold, reason?.code, selected === 0]);
+/**
+ * Equal for state lines that differ only in their counts and times.
+ *
+ * @param largestSize the most instances that the rollout has had. Its current size changes with every short-lived process.
+ */
+export function stateKey({ state, step, hold, reason, selected }: Rollout, largestSize: number): string {
+  return JSON.stringify([state, step, hold, reason?.code, selected === 0, largestSize]);
 }
 
 export function summaryLine(rollout: Rollout): string {
@@ -75,7 +77,20 @@ export function statusLines(rollout: Rollout): readonly string[] {
     stateLine(rollout),
     ...listed.map(({ app, instance, state }) => `  ${state}  ${app}/${instance}`),
     ...(others > 0 ? [`  and ${others} more`] : []),
+    ...remainingLines(rollout),
     ...nextLines(rollout),
+  ];
+}
+
+/** The instances that still run the change of an aborted rollout. */
+export function remainingLines({ id, env, remaining }: Rollout): readonly string[] {
+  if (remaining === undefined) return [];
+  const { count, instances } = remaining;
+  const names = instances.map(({ app, instance }) => visible(`${app}/${instance}`));
+  const which = names.length === 0 ? 'of apps that you cannot view' : `(${namesText(names, count)})`;
+  return [
+    `the aborted change still runs on ${counted(count, 'instance')} ${which}`,
+    `  restart those that do not restart by themselves; to check again: conclave config rollout status ${id} --env ${env}`,
   ];
 }
 
