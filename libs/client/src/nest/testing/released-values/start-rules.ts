@@ -119,9 +119,9 @@ function returnOther(context: Context, state: State, rejected: Move): readonly S
   if (cached === undefined || !facts.classesAccept(other.classes, namespace, cached)) return [state];
   const wait = waitFor(facts, { namespace, classes: other.classes, from: cached, to: other.kept }, rejected);
   // Nothing has rejected a release that was replaced before the process requested the rejected namespace.
-  const isSameRelease = [other.kept.own, other.kept.base].some(
-    (release) => release !== 0 && [rejected.to.own, rejected.to.base].includes(release),
-  );
+  const isSameRelease = (['own', 'base'] as const)
+    .filter((layer) => other.kept[layer] !== cached[layer])
+    .some((layer) => [rejected.to.own, rejected.to.base].includes(other.kept[layer]));
   const returned = withFollowed(state, namespace, returnedTo(other, cached));
   return choices(wait === 'must' && !isSameRelease ? 'may' : wait, [returned], [state]);
 }
