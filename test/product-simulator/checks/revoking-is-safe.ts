@@ -65,6 +65,8 @@ export class RevokingIsSafe extends Checker {
     if (this.replacements.get(path) !== replacement) return;
     this.replacements.delete(path);
     this.revoked.set(previous, false);
+    // Only a call after the revocation fails, and an instance that has just thawed may have made none yet.
+    for (const { logins } of this.world.fleet.alive()) logins?.used.delete(path);
     this.world.note(`the ${path} before release ${release} is revoked`);
     if (next.startsWith('wrong'))
       this.report('revoked-without-success', `every call fails with the ${path} of release ${release}`);
