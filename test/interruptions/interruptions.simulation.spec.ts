@@ -71,6 +71,10 @@ describe('generated interruptions', () => {
     expect(await violationsOf(sdk, startSimulatedSite, generateScenario(167))).toEqual([]);
   });
 
+  it('show the leader of a replaced store, although it has the key and the revision of the former one', async () => {
+    expect(await violationsOf(sdk, startSimulatedSite, generateScenario(91_263))).toEqual([]);
+  });
+
   it.each(plantedBugs)('show %s', async (_, signature, plant) => {
     const planted: Sdk = {
       ...sdk,

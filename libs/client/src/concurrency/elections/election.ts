@@ -25,6 +25,7 @@ import { type ElectionState, participation, type ParticipateOptions } from './pa
 import { explain, explained } from '../claims/permission-error.js';
 import { type QueueEntry, queueLengthOf, type QueueReading } from '../claims/queue-entries.js';
 import { LiveSession } from '../claims/live-session.js';
+import { isSameLeader } from './same-leader.js';
 
 export type ElectionOptions = Omit<LockOptions, 'value' | 'releaseOnExit'> & {
   /** The value that observers see for this candidate. Default: host and process ID. */
@@ -240,7 +241,7 @@ export class Election {
     return this.head$().pipe(
       explain(this.context.scopes, this.target.location),
       map((first) => (first === null ? null : toLeaderInfo(first))),
-      distinctUntilChanged((a, b) => a?.key === b?.key && a?.revision === b?.revision && a?.term === b?.term),
+      distinctUntilChanged(isSameLeader),
     );
   }
 

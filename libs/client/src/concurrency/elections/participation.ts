@@ -8,6 +8,7 @@ import { type ConcurrencyContext } from '../claims/context.js';
 import { Campaign, type CampaignSettings, campaignSettings, type Candidate, type Term } from './campaign.js';
 import { type Election, type LeaderInfo } from './election.js';
 import { type Leadership } from './leadership.js';
+import { isSameLeader } from './same-leader.js';
 
 /** The state of a participant in an election. `leader` is null while there is no leader. */
 export type ElectionState =
@@ -95,9 +96,7 @@ class Participant implements Candidate {
 
   private onLeader(leader: LeaderInfo | null): void {
     const { state } = this;
-    // Revisions repeat in a replaced store, so they alone do not identify a leader.
-    const fields = ['term', 'revision', 'key', 'text'] as const;
-    const isNews = fields.some((field) => leader?.[field] !== this.leader?.[field]);
+    const isNews = !isSameLeader(leader, this.leader);
     this.leader = leader;
     if (state === undefined) {
       this.become({ role: 'follower', leader });
