@@ -105,6 +105,21 @@ describe('after a reconnection', () => {
     expect(center.warnings.map(({ code }) => code)).toEqual(['base-unreadable']);
   });
 
+  it('a key that has moved never has its default, if only one watch was denied before the outage', async () => {
+    const center = centerWithInheritedHost();
+    const { client, hosts } = await start(center);
+    const watcher = center.store.watchers.find(({ created }) => String(created?.key).includes('/mail/'));
+    watcher?.fail(new UnauthorizedError('permission denied'));
+    await center.clock.settle();
+    center.store.partition();
+    center.publish({ mail: dependent('host: smtp') });
+    center.publish({ base: { content: 'n: 2' } });
+    center.store.heal();
+    await center.clock.advance(10_000);
+    expect([watcher === undefined, hosts]).toEqual([false, ['smtp']]);
+    expect(client.config.current('mail')?.tree).toEqual({ host: 'smtp', n: 2 });
+  });
+
   it('an unchanged namespace is neither downloaded nor rejected again', async () => {
     const center = centerWithHost();
     const { client } = await start(center);

@@ -123,8 +123,8 @@ export class NamespaceWatches {
         state: (state) => {
           // The namespaces that this one extends must be read too, before the gate can let it pass.
           for (const below of extendedNames(state.release)) this.watchAgain(this.track(below));
-          // One grant often covers several related namespaces, which must then change together.
-          if (tracked.failure !== undefined)
+          // Related namespaces must recover together, and one grant often covers several of them.
+          if (tracked.failure !== undefined || isInterrupted(tracked))
             for (const other of this.relativesOf([name])) this.watchAgain(other);
           tracked.failure = undefined;
           if (state.cause !== 'change') tracked.freshness = { kind: 'live' };
