@@ -111,7 +111,9 @@ describe('recorded work', () => {
     counter.probed('/ready', true, 0);
     client.config.recordWork('mail', 'failed');
     expect(requests.sample('totals')).toEqual(before);
-    expect(() => client.config.recordWork('mail', false as never)).toThrow("either 'succeeded' or 'failed'");
+    expect(() => client.config.recordWork('mail', false as never)).toThrow(
+      "'succeeded', 'rejected' or 'failed'",
+    );
   });
 });
 
