@@ -34,7 +34,10 @@ export class StartWatch {
   /** The last release of each namespace with which a start has succeeded. */
   readonly proven = new Map<string, string>();
   private readonly starts = new Map<string, Start>();
-  /** The latest processes whose report has gone, because it can return. Each has any start that a stop has ended. */
+  /**
+   * Recognizes a process that reports again after its report was removed. If it stopped while it was starting, the value
+   * is that start, which still fails if the process then reports a crash.
+   */
   private readonly departed = new Map<string, Start | undefined>();
 
   get dueAt(): number {

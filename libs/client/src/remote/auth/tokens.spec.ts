@@ -198,7 +198,7 @@ describe('tokens', () => {
     expect(door.logins).toHaveLength(1);
   });
 
-  it('asks a token function on first need and after a refusal, and does not send the rejected token at once', async () => {
+  it('asks a token function on first need and after a rejection, and does not send the rejected token at once', async () => {
     let token = 'x1';
     let asked = 0;
     const give = () => {

@@ -46,8 +46,8 @@ interface Refusal {
 /**
  * The token of this client, one for all its calls.
  *
- * Invariants: at most one login is under way (`renewing`); a rejected token is `current` again only after the
- * delay of a `refusal`; the token `proven` was accepted by a member since it was issued.
+ * Invariants: at most one login is under way (`renewing`); a rejected token is `current` again only after a
+ * delay; the token `proven` was accepted by a member since it was issued.
  */
 export class Tokens {
   /** The authorization of a request without a token. */
