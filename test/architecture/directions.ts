@@ -73,7 +73,11 @@ const sdkDirections: readonly Direction[] = [
     ],
   },
   { folder: `${sdk}/process`, mayImport: sdkFolders('base'), packages: [model, 'node:'] },
-  { folder: `${sdk}/requests`, mayImport: sdkFolders('base', 'process'), packages: [model, 'node:'] },
+  {
+    folder: `${sdk}/requests`,
+    mayImport: sdkFolders('base', 'process'),
+    packages: [model, `${grpc}/own-sockets`, 'node:'],
+  },
   { folder: `${sdk}/memory`, mayImport: sdkFolders('base'), packages: [protocol, 'rxjs', buffer] },
   {
     folder: `${sdk}/cache`,

@@ -125,6 +125,7 @@ const reasons: Readonly<Record<RolloutReasonCode, (who: string) => string>> = {
   'promotion-failed': () => 'the automatic promotion was rejected; promote it yourself to see why',
   'server-errors': (who) => `${who} has more server errors with the change`,
   'lost-traffic': (who) => `${who} has lost its traffic with the change`,
+  'failed-calls': (who) => `${who} has more failed outgoing calls with the change`,
   'client-errors': (who) => `${who} rejects more requests with the change`,
   unavailable: (who) => `${who} is unavailable for more requests with the change`,
   overdue: (who) => `${who} leaves more requests without a response with the change`,

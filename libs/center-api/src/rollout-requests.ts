@@ -1,4 +1,4 @@
-import { type PassedChecks, type WorkKind, workKindOf } from '@conclave/config-model';
+import { type PassedChecks, type WorkKind, workKindOf, workKinds } from '@conclave/config-model';
 
 /**
  * How an instance's work can be worse with a change. `server-errors` (5xx except 503, connections that the server
@@ -12,6 +12,7 @@ export const requestSignals = [
   'overdue',
   'slow',
   'lost-traffic',
+  'failed-calls',
 ] as const;
 
 export type RequestSignal = (typeof requestSignals)[number];
@@ -28,7 +29,8 @@ export interface RequestComparison {
   readonly instance: string;
   /**
    * A method and a route template, such as `POST /orders/:id`, or a kind of work and its name, such as `job mail`. It is
-   * the kind alone for all of that work together, and absent for all routes together.
+   * the kind alone for all of that work together, and absent for all routes together. Outgoing calls are named by the
+   * config key of their address, such as `call PAYMENT_URL`, or `call (other)`.
    */
   readonly route?: string | undefined;
   /** For `slow`: the affected requests took longer than this. */
@@ -50,9 +52,10 @@ export interface RequestFinding {
   readonly signal: RequestSignal;
   /**
    * `stops`: it aborts or pauses the rollout. `accepted`: a user has resumed the rollout. The others are warnings,
-   * because the rollout expects errors, no other instance served such requests, or the environment does not pause.
+   * because the rollout expects errors, no other instance served such requests, the environment does not pause, or
+   * no config key has the address of the failed calls.
    */
-  readonly effect: 'stops' | 'accepted' | 'expected' | 'no-others' | 'no-pause';
+  readonly effect: 'stops' | 'accepted' | 'expected' | 'no-others' | 'no-pause' | 'no-key';
   /** Absent unless you can view the canary's app. */
   readonly comparison?: RequestComparison | undefined;
 }
@@ -129,6 +132,7 @@ const outcomes: Readonly<Record<RequestSignal, string>> = {
   overdue: 'were overdue',
   slow: 'were slow',
   'lost-traffic': 'expected did not arrive',
+  'failed-calls': 'failed',
 };
 
 const allOfKind: Readonly<Record<WorkKind, string>> = {
@@ -160,7 +164,7 @@ export function requestComparisonText(
     others,
     past,
   } = comparison;
-  const kind = workKindOf(route);
+  const kind = workKinds.find((each) => each === route);
   const text = ({ affected, total }: RequestRatio): string => `${affected} of ${total}`;
   const outcome = isRejectedWork(signal, route)
     ? 'were rejected'
@@ -171,5 +175,5 @@ export function requestComparisonText(
   const codes = Object.entries(errorCodes)
     .map(([code, count]) => `${code}: ${count}`)
     .join(', ');
-  return `${route === kind ? allOfKind[kind] : route}: ${text(canary)} ${outcome} ${place}${baseline}${codes && ` (database errors ${codes})`}`;
+  return `${kind ? allOfKind[kind] : route}: ${text(canary)} ${outcome} ${place}${baseline}${codes && ` (database errors ${codes})`}`;
 }

@@ -34,7 +34,7 @@ export interface EffectivePolicy extends Omit<ReleasePolicy, 'rollBack'> {
 export interface EnvPolicy {
   readonly rollbackOnFailure: boolean;
   /**
-   * Pauses a rollout whose canary has more 4xx or 503 responses, overdue requests or much higher latency. Otherwise
+   * Pauses a rollout whose canary has more 4xx or 503 responses, failed calls, overdue requests or much higher latency. Otherwise
    * they only cause warnings. New production environments have it.
    */
   readonly pauseOnWorseRequests: boolean;

@@ -241,6 +241,8 @@ export {
   firstLatencyBucket,
   latencyBoundsMs,
   overdueMs,
+  type CountedKind,
+  otherCalls,
   type RequestCounts,
   requestCountsLength,
   requestLimits,

@@ -1,6 +1,7 @@
 import * as net from 'node:net';
 import { performance } from 'node:perf_hooks';
 import * as tls from 'node:tls';
+import { markAsOwn } from './own-sockets.js';
 import {
   type Admission,
   type ClientTlsOptions,
@@ -59,8 +60,10 @@ function connectSocket(target: ConnectTarget): Pipe {
     target.path !== undefined
       ? { path: target.path }
       : { host: target.host ?? 'localhost', port: target.port ?? 0, noDelay: true };
-  const opened = <S extends net.Socket>(socket: S): S =>
-    target.background === true ? socket.unref() : socket;
+  const opened = <S extends net.Socket>(socket: S): S => {
+    markAsOwn(socket);
+    return target.background === true ? socket.unref() : socket;
+  };
   if (target.tls === undefined) return new SocketPipe(opened(net.connect(address)), 'connect');
   const { serverName, insecureSkipVerify, admits } = target.tls;
   const name = serverName ?? target.host ?? 'localhost';

@@ -8,7 +8,7 @@ import {
   type RequestRatio,
   workTotals,
 } from '@conclave/center-api';
-import { type PassedChecks, workKindOf } from '@conclave/config-model';
+import { type PassedChecks, workKinds } from '@conclave/config-model';
 import { type Say } from '../texts/texts.js';
 import { type EvidenceRow } from './report-panels.js';
 
@@ -35,10 +35,10 @@ export function evidenceText(
 export function findingText({ signal, comparison }: Finding, place: Place, say: Say): string {
   if (comparison === undefined || !isRequestSignal(signal)) return say('requestsOtherApp');
   const { route = 'request', slowerThanMs: ms = 0, errorCodes = {}, canary } = comparison;
-  const kind = workKindOf(route);
+  const kind = workKinds.find((each) => each === route);
   const wording = isRejectedWork(signal, route) ? 'work' : comparison.ignoresNotFound ? 'rejected' : signal;
   const text = say(`requestsFinding_${wording}`, {
-    route: route === kind ? say(`allWork_${kind}`) : route,
+    route: kind ? say(`allWork_${kind}`) : route,
     ratio: ratioText(canary, say),
     place: say(`requestsPlace_${place}`),
     ms,

@@ -8,6 +8,12 @@ export const workResults = ['succeeded', 'rejected', 'failed'] as const;
 
 export type WorkResult = (typeof workResults)[number];
 
+/** The values of one document, by path. It must not change. */
+export type ConfigValues = ReadonlyMap<string, unknown>;
+
+/** Returns the documents that the application uses now. */
+export type ConfigValuesSource = () => readonly ConfigValues[];
+
 /** Counts finished work. A name is what the application has declared, such as a queue, without its kind. */
 export interface WorkRecorder {
   /** @param errorCode for a failed query. */
@@ -26,6 +32,8 @@ export interface RequestSource extends Pick<WorkRecorder, 'noteRebuild'> {
   readonly sample: (period: RequestPeriod) => RequestSample;
   /** Call it when the values of the application change. */
   readonly noteChange?: () => void;
+  /** Outgoing calls are named by the keys of these documents, until the result is called. */
+  readonly nameCallsBy?: (source: ConfigValuesSource) => () => void;
   /** A stopping application fails its probes on purpose. They are not counted until the result is called. */
   readonly pauseProbes: () => () => void;
   readonly close: () => void;

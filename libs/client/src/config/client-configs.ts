@@ -118,6 +118,7 @@ export class ClientConfigs implements Configs {
     const rotations = new Rotations(resources, new SecretCopies(() => this.readValues()));
     this.reporter = new InstanceReporter(context, {
       ...{ ...parts, resources, rotations },
+      values: () => this.outcomes.requested.flatMap(({ name }) => this.usedView(name)?.values ?? []),
       classes: () => this.classes,
       delivery: () => this.delivery,
     });
@@ -190,8 +191,13 @@ export class ClientConfigs implements Configs {
 
   private peek(namespace: string): DocumentView | undefined {
     const reader = this.reading?.reader;
-    const requested = reader?.requested(namespaceName(reader.settings, namespace));
-    return requested?.accepted && this.startup.effective(requested.name, requested.accepted);
+    return reader && this.usedView(namespaceName(reader.settings, namespace));
+  }
+
+  /** The accepted view, in which restart-only keys have their values from the start. @param name as `app/namespace`. */
+  private usedView(name: string): DocumentView | undefined {
+    const accepted = this.reading?.reader.requested(name)?.accepted;
+    return accepted && this.startup.effective(name, accepted);
   }
 
   current$(namespace: string): Observable<DocumentView> {

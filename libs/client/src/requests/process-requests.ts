@@ -3,12 +3,15 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { type RequestSource } from '../base/request-source.js';
 import { type Clock } from '../base/runtime.js';
 import { observeStopSignals } from '../process/stop-signals.js';
+import { CallNames } from './call-names.js';
 import { requestSourceOf } from './counter-source.js';
 import { HealthProbes } from './health-probes.js';
 import { Http1Requests } from './http1-requests.js';
 import { Http2Requests } from './http2-requests.js';
+import { OutgoingCalls } from './outgoing-calls.js';
 import { RequestCounter } from './request-counter.js';
 import { noteFastifyRoute } from './request-facts.js';
+import { wrapperVariables } from './wrapper-variables.js';
 
 /** What the SDK of 0.4.0 provides and expects. It calls `restartPast` at each change of values. */
 interface EarlierSource extends Pick<RequestSource, 'sample' | 'close'> {
@@ -74,7 +77,14 @@ export function observeRequests(
     new Http1Requests(counter, probes, clock),
     new Http2Requests(counter, probes, clock),
   ];
+  const names = new CallNames();
+  const variables = wrapperVariables(process.env);
+  names.add(() => [variables]);
+  const calls = new OutgoingCalls((address, hasFailed) =>
+    counter.called(address && names.keyOf(address), hasFailed, clock.monotonic()),
+  );
   const listeners = Object.entries({
+    ...calls.listeners,
     'http.server.request.start': http1.onStart,
     'http.server.response.finish': http1.onFinish,
     'net.server.socket': http2.onConnection,
@@ -83,6 +93,7 @@ export function observeRequests(
   for (const [name, listener] of listeners) subscribe(name, listener);
   return {
     ...source,
+    nameCallsBy: (values) => names.add(values),
     sample: (period) => {
       http1.countOverdue();
       http2.countOverdue();

@@ -1,6 +1,8 @@
 import {
+  type CountedKind,
   firstLatencyBucket,
   latencyBoundsMs,
+  otherCalls,
   requestCountsLength,
   requestLimits,
   type RequestOutcome,
@@ -8,7 +10,6 @@ import {
   type RequestPeriod,
   type RequestSample,
   type RouteCounts,
-  type WorkKind,
   workKindOf,
 } from '@conclave/config-model';
 import { type RecordedKind } from '../base/request-source.js';
@@ -24,7 +25,7 @@ interface CountedRoute extends Route {
   readonly counts: number[];
 }
 
-/** Counts requests by route, and other work by name. Times are on one monotonic clock, in milliseconds. */
+/** Counts requests by route, and other work and outgoing calls by name. Times are on one monotonic clock, in milliseconds. */
 export class RequestCounter {
   private readonly rows: RouteCounts[] = [];
   private readonly history = new CountHistory(() => this.copyTotals());
@@ -32,9 +33,11 @@ export class RequestCounter {
   private readonly routes: CountedRoute[] = [];
   private readonly byTemplate = new Map<string, CountedRoute[]>();
   /** Each kind has its own limit of names. */
-  private readonly work = new Map<WorkKind, Map<string, number[]>>();
+  private readonly work = new Map<CountedKind, Map<string, number[]>>();
   private readonly passedProbes = new Set<string>();
   private readonly probePauses = new Set<symbol>();
+  /** Calls have their own history, so that they change neither the period nor the errors of the other baselines. */
+  private calls: RequestCounter | undefined;
 
   /** Counts a request that has begun at `startedAt`, and has a final response. */
   responded(route: Route | undefined, status: number, startedAt: number, now: number): void {
@@ -69,6 +72,12 @@ export class RequestCounter {
     this.countWork(kind, name, requestOutcomes.clientError, now);
   }
 
+  /** @param key the config key that has the call's address. */
+  called(key: string | undefined, hasFailed: boolean, now: number): void {
+    this.calls ??= new RequestCounter();
+    this.calls.countWork('call', key ?? '', requestOutcomes[hasFailed ? 'clientError' : 'ok'], now);
+  }
+
   /** A starting application fails its probes on purpose, so each one counts from its first pass. */
   probed(name: string, hasFailed: boolean, now: number): void {
     if (this.probePauses.size > 0) return;
@@ -87,12 +96,20 @@ export class RequestCounter {
   /** Call it when the values of the application change. */
   noteChange(now: number): void {
     this.history.noteChange(now);
+    this.calls?.noteChange(now);
   }
 
   sample(period: RequestPeriod, now: number): Omit<RequestSample, 'counter'> {
-    if (period === 'totals') return byKind(this.named(this.copyTotals()));
+    const calls = this.sampleCalls(period, now);
+    if (period === 'totals') return { ...byKind(this.named(this.copyTotals())), ...calls };
     const { counts, ms, latest } = this.history.baseline(now);
-    return { ...byKind(this.named(counts)), ms, latest: this.named(latest) };
+    return { ...byKind(this.named(counts)), ...calls, ms, latest: this.named(latest) };
+  }
+
+  private sampleCalls(period: RequestPeriod, now: number): Pick<RequestSample, 'calls'> {
+    const { work } = this.calls?.sample(period, now) ?? {};
+    if (work === undefined) return {};
+    return { calls: work.map(([name, counts]) => [name === 'call' ? otherCalls : name, counts]) };
   }
 
   private copyTotals(): Totals {
@@ -121,14 +138,14 @@ export class RequestCounter {
     return added.counts;
   }
 
-  private countWork(kind: WorkKind, name: string, outcome: RequestOutcome, now: number): void {
+  private countWork(kind: CountedKind, name: string, outcome: RequestOutcome, now: number): void {
     this.history.advance(now);
     const counts = this.work.get(kind)?.get(name) ?? this.addWork(kind, name);
     counts[outcome]!++;
   }
 
   /** A long name is dropped, because redaction would not find a truncated secret. */
-  private addWork(kind: WorkKind, name: string): number[] {
+  private addWork(kind: CountedKind, name: string): number[] {
     const names = this.work.get(kind) ?? new Map([['', this.addRow(kind)]]);
     this.work.set(kind, names);
     const fullName = `${kind} ${name}`;

@@ -11,9 +11,17 @@ export const workKinds = ['request', 'job', 'message', 'graphql', 'query', 'cust
 
 export type WorkKind = (typeof workKinds)[number];
 
-export function workKindOf(name: string): WorkKind {
+/** An outgoing call is no work of its own. Its name has the config key of its address, such as `call PAYMENT_URL`. */
+export type CountedKind = WorkKind | 'call';
+
+const countedKinds: readonly CountedKind[] = [...workKinds, 'call'];
+
+/** The name of the calls whose address is in no config key. */
+export const otherCalls = 'call (other)';
+
+export function workKindOf(name: string): CountedKind {
   const [first] = name.split(' ', 1);
-  return workKinds.find((kind) => kind === first) ?? 'request';
+  return countedKinds.find((kind) => kind === first) ?? 'request';
 }
 
 /** How a request has ended, as its position in {@link RequestCounts}. The first five have a response. */
@@ -47,6 +55,7 @@ export const requestLimits = {
 } as const;
 /** Each kind also has a row without a name. */
 const routeRowsMax = requestLimits.routes + 1;
+const callRowsMax = requestLimits.namesPerKind + 1;
 const workRowsMax = (workKinds.length - 1) * (requestLimits.namesPerKind + 1);
 
 /** The number of requests with each outcome, and then in each latency bucket. */
@@ -67,6 +76,8 @@ export interface RequestSample {
   readonly routes: readonly RouteCounts[];
   /** All other kinds, as `ok`, `clientError` or `serverError`. Centers of 0.4.0 would count them as requests if they were in `routes`. */
   readonly work?: readonly RouteCounts[] | undefined;
+  /** Outgoing calls, as `ok` or `clientError`. They are not in `work` or `latest`, where centers of 0.5.0 would misread them. */
+  readonly calls?: readonly RouteCounts[] | undefined;
   /** For `recent`: the time that the counts cover. */
   readonly ms?: number | undefined;
   /** For `recent`: the routes and other work of the last {@link latestWorkMs}. */
@@ -92,12 +103,13 @@ export interface RebuiltPool {
 export function requestSamplesOf(list: ConfigValue | undefined): readonly RequestSample[] | undefined {
   if (!isList(list)) return undefined;
   const samples = list.slice(0, requestLimits.samples).filter(isTree);
-  return samples.flatMap(({ counter, routes, work, ms, latest, rebuilt }) => {
+  return samples.flatMap(({ counter, routes, work, calls, ms, latest, rebuilt }) => {
     if (typeof counter !== 'string' || !isList(routes)) return [];
     return {
       counter: counter.slice(0, 64),
       routes: routes.slice(0, routeRowsMax).flatMap(routeCountsOf),
       ...(isList(work) && { work: work.slice(0, workRowsMax).flatMap(routeCountsOf).filter(isKnownWork) }),
+      ...(isList(calls) && { calls: calls.slice(0, callRowsMax).flatMap(routeCountsOf).filter(isCall) }),
       ...(isCount(ms) && { ms }),
       ...(isList(latest) && { latest: latest.slice(0, routeRowsMax + workRowsMax).flatMap(routeCountsOf) }),
       ...(isList(rebuilt) && {
@@ -120,6 +132,10 @@ export function finishedWorkOf(list: ConfigValue | undefined): {
 /** A kind from a later version must not count as a request. */
 function isKnownWork([name]: RouteCounts): boolean {
   return workKindOf(name) !== 'request';
+}
+
+function isCall([name]: RouteCounts): boolean {
+  return workKindOf(name) === 'call';
 }
 
 function rebuiltPoolOf(pool: ConfigValue): readonly RebuiltPool[] {

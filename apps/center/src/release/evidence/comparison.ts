@@ -4,7 +4,7 @@ import { balancerMatches } from './balancer-signals.js';
 import { longPast, type Past, pastMin } from './past.js';
 import { type Difference, durationOf, failuresOf, type Match, newest, type Period } from './periods.js';
 import { bound, rateOf, worseFrom } from './rates.js';
-import { type Measure, measures, serverErrors } from './signals.js';
+import { type Measure, measuresOf, serverErrors } from './signals.js';
 import { strengthOf } from './stored-evidence.js';
 import { allRoutes, isSum, noCounts, sumNameOf, totalOf } from './tally.js';
 
@@ -94,7 +94,7 @@ function matchesOn(
     1,
   ).map(cellOf);
   let windows: readonly (readonly Cell[])[] | undefined;
-  return measures.flatMap((measure) => {
+  return measuresOf(route).flatMap((measure) => {
     const now = ratioOf(latest, 'canary', measure.onCanary);
     if (now.affected <= measure.minEffect * now.total) return [];
     windows ??= windowsOf(periods.map(cellOf));

@@ -7,6 +7,7 @@ import { type Counted } from './sampling.js';
 import { failuresIn, serverErrors } from './signals.js';
 import {
   entriesOf,
+  isCall,
   isSum,
   noCounts,
   servedIn,
@@ -17,8 +18,8 @@ import {
   totalOf,
 } from './tally.js';
 
-/** Bounds what a past adds to a row. */
-const namesMax = 20;
+/** Bounds what a past adds to a row. Calls have their own limit, so that they displace no work. */
+const namesMax = { work: 20, calls: 10 };
 /** Less work is no baseline. */
 export const pastMin = 10;
 /** Less work proves only that most of it has succeeded. */
@@ -49,7 +50,11 @@ export function storedPast(
   const named = [...tally]
     .filter(([name]) => !isSum(name))
     .sort(([, a], [, b]) => failed(b) - failed(a) || totalOf(b) - totalOf(a));
-  const routes = [...[...tally].filter(([name]) => isSum(name)), ...named.slice(0, namesMax)];
+  const routes = [
+    ...[...tally].filter(([name]) => isSum(name)),
+    ...named.filter(([name]) => !isCall(name)).slice(0, namesMax.work),
+    ...named.filter(([name]) => isCall(name)).slice(0, namesMax.calls),
+  ];
   return {
     app,
     instance,
@@ -111,7 +116,7 @@ export class Pasts {
   constructor(private readonly stored: readonly StoredPast[] = []) {
     this.byName = new Map(stored.map((past) => [nameOf(past), past]));
     const isMostlyFailing = (past: StoredPast): boolean => {
-      const working = this.ofBuild(past).filter(({ routes }) => routes.length > 0);
+      const working = this.ofBuild(past).filter(({ routes }) => routes.some(([name]) => !isCall(name)));
       return 2 * working.filter(({ isFailing }) => isFailing).length > working.length;
     };
     this.failingBuilds = new Set(stored.filter(isMostlyFailing).map(buildOf));

@@ -5,7 +5,7 @@ import {
   type RequestCounts,
   requestOutcomes,
 } from '@conclave/config-model';
-import { noCounts, sumBetween, totalOf } from './tally.js';
+import { isCall, isSum, noCounts, sumBetween, totalOf } from './tally.js';
 
 /** How one signal is read from counts. */
 export interface Measure {
@@ -57,7 +57,7 @@ function slowerThan(bucket: number): Measure {
 export const serverErrors: Measure = outcome('server-errors', 0.02, serverErrorsIn);
 
 /** Of several measures of one signal, the first describes a finding best. */
-export const measures: readonly Measure[] = [
+const workMeasures: readonly Measure[] = [
   serverErrors,
   outcome(
     'client-errors',
@@ -73,3 +73,11 @@ export const measures: readonly Measure[] = [
   outcome('overdue', 0.03, (counts) => counts[requestOutcomes.overdue]!),
   ...[8, 7, 6, 5, 4, 3, 2].map(slowerThan),
 ];
+
+const failedCalls = outcome('failed-calls', 0.03, (counts) => counts[requestOutcomes.clientError]!);
+
+/** The sum of all calls is only the baseline of a new name, because calls without a config key must not stop a change. */
+export function measuresOf(name: string): readonly Measure[] {
+  if (!isCall(name)) return workMeasures;
+  return isSum(name) ? [] : [failedCalls];
+}

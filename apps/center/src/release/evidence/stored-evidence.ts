@@ -1,3 +1,4 @@
+import { otherCalls } from '@conclave/config-model';
 import { type AppPoints, type StoredFinding, type StoredPoint } from '../../fleet/verdict/stored-requests.js';
 import { type Difference } from './periods.js';
 import { plus } from './tally.js';
@@ -7,8 +8,8 @@ const pointsMax = 40;
 const appsMax = 20;
 
 /** How well a difference shows that the change has caused it. */
-export function strengthOf({ doubt, others }: Difference): number {
-  if (doubt !== undefined) return 0;
+export function strengthOf({ doubt, others, route }: Difference): number {
+  if (doubt !== undefined || route === otherCalls) return 0;
   return others === undefined ? 1 : 2;
 }
 

@@ -24,8 +24,12 @@ export function isSum(name: string): boolean {
   return name === sumNameOf(name);
 }
 
-export function entriesOf({ routes, work = [] }: RequestSample): readonly RouteCounts[] {
-  return [...routes, ...work];
+export function isCall(name: string): boolean {
+  return workKindOf(name) === 'call';
+}
+
+export function entriesOf({ routes, work = [], calls = [] }: RequestSample): readonly RouteCounts[] {
+  return [...routes, ...work, ...calls];
 }
 
 export function tallyOf(entries: readonly RouteCounts[]): Tally {
@@ -39,7 +43,7 @@ export function tallyOf(entries: readonly RouteCounts[]): Tally {
   return tally;
 }
 
-/** The work for the application's users. Probes are none, and a query is a part of other work. */
+/** The work for the application's users. Probes are none, and a query or a call is a part of other work. */
 export function servedIn(tally: Tally): RequestCounts {
   return [allRoutes, 'job', 'message', 'graphql', 'custom'].reduce(
     (sum, name) => plus(sum, tally.get(name)),

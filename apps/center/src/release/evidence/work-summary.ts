@@ -17,12 +17,17 @@ export function workSummary(
   past: Tally,
 ): readonly NamedWorkCount[] {
   const known = new Map(earlier.map(({ name, now }) => [name, now]));
-  const all = [...new Set([...known.keys(), ...counted.keys()])].map((name) => ({
-    name,
-    kind: workKindOf(name),
-    now: sumOfRatios([known.get(name), failuresIn(counted.get(name))]),
-    before: past.has(name) ? failuresIn(past.get(name)) : undefined,
-  }));
+  const all = [...new Set([...known.keys(), ...counted.keys()])].flatMap((name): NamedWorkCount | [] => {
+    const kind = workKindOf(name);
+    // A successful call is no evidence.
+    if (kind === 'call') return [];
+    return {
+      name,
+      kind,
+      now: sumOfRatios([known.get(name), failuresIn(counted.get(name))]),
+      before: past.has(name) ? failuresIn(past.get(name)) : undefined,
+    };
+  });
   const addedIn = ({ now, before }: NamedWorkCount): number => now.affected - rateOf(before) * now.total;
   const sums = all
     .filter(({ name }) => isSum(name))

@@ -1,4 +1,5 @@
-import { type RequestFinding } from '@conclave/center-api';
+import { type RequestFinding, type RequestSignal } from '@conclave/center-api';
+import { otherCalls } from '@conclave/config-model';
 import { runsGray } from '../../fleet/instance/reported-releases.js';
 import { buildOf, identityOf, nameOf, processOf } from '../../fleet/processes/identity.js';
 import { type StoredFinding } from '../../fleet/verdict/stored-requests.js';
@@ -14,15 +15,19 @@ import { type Canary, type RolloutProgress, type RolloutRow } from './rollout-ro
 /** How many further instances are asked for their work when a canary is idle. */
 const askedMax = 20;
 
+/** These pause a rollout without other instances to compare with. Often one worker makes all calls of a kind. */
+const signalsOfOwnBaseline: readonly RequestSignal[] = ['lost-traffic', 'failed-calls'];
+
 /** What a finding about the canaries' work does to their rollout. */
 export function effectOf(
   { expectErrors, pausesOnRequests, progress }: RolloutRow,
-  { signal, others, doubt }: StoredFinding,
+  { signal, route, others, doubt }: StoredFinding,
 ): RequestFinding['effect'] {
   if (expectErrors !== undefined) return 'expected';
   if (doubt !== undefined) return 'no-others';
   if (signal === 'server-errors') return 'stops';
-  if (others === undefined && signal !== 'lost-traffic') return 'no-others';
+  if (route === otherCalls) return 'no-key';
+  if (others === undefined && !signalsOfOwnBaseline.includes(signal)) return 'no-others';
   if (pausesOnRequests !== true) return 'no-pause';
   return progress.requests?.accepted?.includes(signal) === true ? 'accepted' : 'stops';
 }

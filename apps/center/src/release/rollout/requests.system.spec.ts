@@ -21,6 +21,8 @@ let world: RolloutWorld;
 /** The status and the latency of a request, or undefined for none. */
 let respond: (request: Served) => readonly [status: number, ms?: number] | undefined;
 let routeOf: (template: string) => { method: string; template: string } | undefined;
+/** The outgoing calls of one second: the config key of each, and whether it fails. */
+let call: (request: Omit<Served, 'template'>) => readonly (readonly [string | undefined, boolean])[];
 let silent: string | undefined;
 /** Replaces an instance's application process, as `conclave run --restart` does. */
 const restarts = new Map<string, () => void>();
@@ -30,8 +32,8 @@ afterEach(async () => {
   expect(world.defects).toEqual([]);
 });
 
-async function open(instances: number, responder: typeof respond) {
-  [respond, silent] = [responder, undefined];
+async function open(instances: number, responder: typeof respond, caller: typeof call = () => []) {
+  [respond, call, silent] = [responder, caller, undefined];
   routeOf = (template) => ({ method: 'POST', template });
   world = await RolloutWorld.open(0);
   for (let at = 1; at <= instances; at++) await start(`pod-${at}`);
@@ -57,6 +59,7 @@ async function start(name: string, options: object = {}, perTick = 4) {
       if (ms === Infinity) counter.count(routeOf(template), requestOutcomes.overdue, now);
       else if (status !== undefined) counter.responded(routeOf(template), status, now - ms, now);
     }
+    for (const [key, hasFailed] of call({ name, isChanged })) counter.called(key, hasFailed, now);
     instance.clock.setTimer(1_000, serve);
   };
   if (perTick > 0) serve();
@@ -226,6 +229,58 @@ describe('server errors', () => {
     const seen = await (await rollOut()).after('20s', userWith('sue', 'config:releaser:prod/shop/*'));
     expect(seen.reason).toEqual({ code: 'server-errors' });
     expect(seen.requests).toEqual({ apps: [], findings: [{ signal: 'server-errors', effect: 'stops' }] });
+  });
+});
+
+describe('outgoing calls', () => {
+  const ok: typeof respond = () => [200];
+
+  it('pause a rollout when they fail, although every request succeeds', async () => {
+    await open(3, ok, ({ isChanged }) => [
+      ['PAYMENT_URL', isChanged],
+      [undefined, isChanged],
+    ]);
+    const { rollout, after } = await rollOut();
+    const { state, reason } = await after('25s');
+    expect({ state, ...reason }).toMatchObject({ state: 'paused', code: 'failed-calls' });
+    expect(reason?.detail).toMatch(
+      /^call PAYMENT_URL: (\d+) of \1 failed on the canary, 0 of \d+ elsewhere$/,
+    );
+    await world.any.rollouts.resume(ann, rollout);
+    expect(await after('35s')).toMatchObject({ state: 'promoted' });
+  });
+
+  it.each([
+    ['its own baseline', 'SMTP_HOST'],
+    ['the baseline of all calls, if their key is new', undefined],
+  ])('pause it on the only instance that makes them, by %s', async (_, earlierKey) => {
+    await open(2, ok, ({ name, isChanged }) =>
+      name === 'pod-2' ? [[isChanged ? 'SMTP_HOST' : earlierKey, isChanged]] : [],
+    );
+    const rollout = await (await rollOut({ steps: ['1', '100%'], bakeMs: 10_000 })).after('40s');
+    expect(rollout).toMatchObject({ state: 'paused', step: 1, reason: { code: 'failed-calls' } });
+  });
+
+  it('only warn if no config key has their address', async () => {
+    await open(3, ok, ({ isChanged }) => [
+      ['PAYMENT_URL', false],
+      [undefined, isChanged],
+    ]);
+    expect(await (await rollOut()).after('40s')).toMatchObject({
+      state: 'promoted',
+      requests: { findings: [{ effect: 'no-key', comparison: { route: 'call (other)' } }] },
+    });
+  });
+
+  it('stop nothing if they fail as often elsewhere, or did so before', async () => {
+    let isDown = false;
+    await open(3, ok, ({ name }) => [
+      ['PAYMENT_URL', isDown],
+      ['CACHE_URL', name === 'pod-1'],
+    ]);
+    const { after } = await rollOut();
+    isDown = true;
+    expect(await after('40s')).toMatchObject({ state: 'promoted', requests: { findings: [] } });
   });
 });
 

@@ -29,6 +29,13 @@ const requests: Work = (mode, counter, now) => {
 const jobs: Work = (mode, counter, now) => counter.finished('job', 'mail', mode === '/pay', now);
 const probes: Work = (mode, counter, now) => counter.probed('/ready', mode === '/pay', now);
 
+const withCalls =
+  (fails: (mode: string) => boolean): Work =>
+  (mode, counter, now) => {
+    requests(mode, counter, now);
+    counter.called('PAYMENT_URL', fails(mode), now);
+  };
+
 async function fleet(options: PodOptions = {}, names = ['a', 'b']) {
   const pods: Pod[] = [];
   for (const name of names) pods.push(await world.start(name, { work: requests, ...options }));
@@ -105,6 +112,31 @@ describe('a bake', () => {
     await world.base.whileTimePasses(rollbacks.rollback(ann, billing));
     expect(await world.verdictAfter(1, 2n)).toMatchObject({ state: 'working', afterVerdict: 'rolled-back' });
     expect((await history.releases(ann, billing))[1]).toMatchObject({ afterVerdict: 'rolled-back' });
+  });
+
+  it('warns of outgoing calls that fail while every request succeeds', async () => {
+    await fleet({ work: withCalls((mode) => mode === 'wrong-url') });
+    await world.release('wrong-url');
+    expect(await world.verdictAfter(63)).toMatchObject({
+      state: 'untested',
+      work: {
+        findings: [{ signal: 'failed-calls', effect: 'warns', comparison: { route: 'call PAYMENT_URL' } }],
+      },
+    });
+  });
+
+  it('rolls back failing requests of an instance whose calls were already failing', async () => {
+    await fleet({ work: withCalls(() => true) });
+    await world.release('/pay');
+    await world.verdictAfter(30);
+    expect(await world.history()).toEqual(['3 restores 1', '2 failed', '1']);
+  });
+
+  it('takes successful calls for no evidence', async () => {
+    await fleet({ work: (_, counter, now) => counter.called('PAYMENT_URL', false, now) });
+    await world.release('good');
+    const { work } = (await world.verdictAfter(63))!;
+    expect(work?.apps).toMatchObject([{ isExercised: false, canaries: { requests: 0 }, work: [] }]);
   });
 
   it('ignores a burst of six seconds', async () => {

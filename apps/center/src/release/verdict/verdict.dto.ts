@@ -19,7 +19,7 @@ export class EnvPolicyDto implements Partial<EnvPolicy> {
 
   @ApiPropertyOptional({
     description:
-      'Pause a rollout whose canary has more 4xx or 503 responses, overdue requests or much higher latency.',
+      'Pause a rollout whose canary has more 4xx or 503 responses, failed calls, overdue requests or much higher latency.',
   })
   @IsAbsentOr()
   @IsBoolean()

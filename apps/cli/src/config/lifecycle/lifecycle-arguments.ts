@@ -91,7 +91,7 @@ function addChanges(kind: Kind, group: Command, make: Make): void {
       .option('--no-rollback-on-failure', 'roll back only the releases that request it')
       .option(
         '--pause-on-worse-requests',
-        'pause a rollout for more 4xx or 503 responses, overdue requests or latency',
+        'pause a rollout for more 4xx or 503 responses, failed calls, overdue requests or latency',
       )
       .option('--no-pause-on-worse-requests', 'only warn of those; server errors still abort a rollout')
       .option('--position <number>', 'place in the list of environments, from 1');

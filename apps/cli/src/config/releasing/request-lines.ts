@@ -12,6 +12,7 @@ const effects: Readonly<Record<Exclude<RequestFinding['effect'], 'stops'>, (env:
   accepted: () => 'accepted by resuming',
   expected: () => 'the rollout expects errors',
   'no-others': () => 'no other instance of this build did enough such work to compare',
+  'no-key': () => 'no config key has the address of those calls',
   'no-pause': (env) => `to pause for this: conclave config env edit ${env} --pause-on-worse-requests`,
 };
 

@@ -9,7 +9,7 @@ import { filter, Subscription, take } from 'rxjs';
 import { type OnConfigWarning } from '../../base/config-warning.js';
 import { type ProcessEnd } from '../../base/exit/last-report.js';
 import { type Host } from '../../base/host.js';
-import { type RequestSource, type WorkRecorder } from '../../base/request-source.js';
+import { type ConfigValuesSource, type RequestSource, type WorkRecorder } from '../../base/request-source.js';
 import { redactRoute } from '../model/redaction.js';
 import { type Holder } from '../../base/process-hold.js';
 import { type ClientLeases } from '../../lease/client-leases.js';
@@ -64,6 +64,7 @@ export interface ReportedParts {
   readonly jobs: JobOutcomes;
   readonly resources: Resources;
   readonly rotations: Rotations;
+  readonly values: ConfigValuesSource;
   /** Functions, because these two count their consumers here and are created later. */
   readonly classes: () => ClassRefs;
   readonly delivery: () => ViewDelivery;
@@ -164,6 +165,7 @@ export class InstanceReporter {
   private startCounting(requests: RequestSource | undefined): void {
     if (requests === undefined) return;
     this.requests = requests;
+    this.subscriptions.add(requests.nameCallsBy?.(this.parts.values));
     this.subscriptions.add(requests.close);
     this.context.phase.on('stopping', () => this.subscriptions.add(requests.pauseProbes()));
   }

@@ -2,7 +2,7 @@ import { type RequestSample, type RouteCounts, workKindOf } from '@conclave/conf
 
 /** Removes secrets from all names in a sample. The kind of work stays, because the center compares by it. */
 export function redactedSample(
-  { counter, routes, work, ms, latest, rebuilt }: RequestSample,
+  { counter, routes, work, calls, ms, latest, rebuilt }: RequestSample,
   redact: (name: string) => string,
 ): RequestSample {
   const nameOf = (name: string): string => {
@@ -15,6 +15,7 @@ export function redactedSample(
     counter,
     routes: routes.map(rowOf),
     work: work?.map(rowOf),
+    calls: calls?.map(rowOf),
     ms,
     latest: latest?.map(rowOf),
     rebuilt: rebuilt?.map(({ name, ageMs, errorCodes }) => ({
