@@ -205,6 +205,22 @@ describe('the time of leases on a leader', () => {
     lessor.renew(2n, 600_000);
     expect(lessor.dueCheckpoints(600_000, 10)).toEqual([{ id: 2n, remainingSeconds: 0 }]);
   });
+
+  it('restores the full TTL when a checkpoint is deleted after the promotion, unless the lease was reported as expired', () => {
+    const lessor = start();
+    lessor.grant(1n, 600, 1);
+    lessor.grant(2n, 600, 2);
+    lessor.checkpoint(1n, 5);
+    lessor.checkpoint(2n, 100);
+    lessor.promote(0, 1_000);
+    expect(lessor.expired(6_000, 10)).toEqual([1n]);
+    lessor.checkpoint(1n, 0);
+    lessor.checkpoint(2n, 0);
+    expect(lessor.renew(1n, 6_000)).toBe('expired');
+    lessor.revoke(1n);
+    expect(lessor.expired(600_999, 10)).toEqual([]);
+    expect(lessor.expired(601_000, 10)).toEqual([2n]);
+  });
 });
 
 /** The reference model of a lease, without heap, queue or backend. */

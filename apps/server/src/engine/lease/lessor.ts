@@ -75,6 +75,8 @@ export class Lessor {
   private readonly queue = new LeaseQueue<Lease>();
   /** Leases granted since the last call that passed the time. Their time starts with the next such call. */
   private unarmed: Lease[] = [];
+  /** The leases that this leader started from a checkpoint, with the end that a full TTL would have given them. */
+  private readonly fullTtlEndsMs = new Map<Lease, number>();
   private isLeading = false;
   private lastKeysVersion = 0;
   private readonly totals = { granted: 0, revoked: 0, renewed: 0, expired: 0 };
@@ -176,6 +178,7 @@ export class Lessor {
     if (lease === undefined) throw ProtocolError.of('LeaseNotFound');
     this.backend.delete('lease', encodeLeaseId(id));
     this.byId.delete(id);
+    this.fullTtlEndsMs.delete(lease);
     if (lease.place !== -1) this.queue.remove(lease);
     this.totals.revoked++;
     return detachAll(this.backend, id);
@@ -219,6 +222,7 @@ export class Lessor {
     if (lease === undefined) return;
     lease.checkpointSeconds = Math.min(remainingSeconds, lease.ttlSeconds);
     this.backend.put('lease', encodeLeaseId(id), encodeLeaseRow(lease));
+    if (remainingSeconds === 0) this.restoreFullTtl(lease);
   }
 
   /**
@@ -233,6 +237,8 @@ export class Lessor {
     for (const lease of leases) {
       lease.expiresAtMs = nowMs + (lease.checkpointSeconds || lease.ttlSeconds) * 1000 + extendMs;
       lease.checkpointedAtMs = nowMs;
+      if (lease.checkpointSeconds > 0)
+        this.fullTtlEndsMs.set(lease, nowMs + lease.ttlSeconds * 1000 + extendMs);
     }
     leases.sort((a, b) => a.expiresAtMs - b.expiresAtMs);
     const rate = this.expiriesPerSecondMax;
@@ -248,6 +254,7 @@ export class Lessor {
   demote(): void {
     this.isLeading = false;
     this.unarmed = [];
+    this.fullTtlEndsMs.clear();
     this.queue.clear();
     for (const lease of this.byId.values()) {
       lease.expiresAtMs = never;
@@ -357,6 +364,17 @@ export class Lessor {
     };
     this.byId.set(id, lease);
     return lease;
+  }
+
+  /**
+   * A member can become leader before it has applied the entry with which an acknowledged renewal deleted a
+   * checkpoint. It has then started the lease with too little time.
+   */
+  private restoreFullTtl(lease: Lease): void {
+    const endMs = this.fullTtlEndsMs.get(lease);
+    this.fullTtlEndsMs.delete(lease);
+    // A lease whose revocation was proposed must not become renewable again.
+    if (endMs !== undefined && !lease.wasHandedOut) lease.expiresAtMs = Math.max(lease.expiresAtMs, endMs);
   }
 
   private armGranted(nowMs: number): void {

@@ -215,6 +215,38 @@ describe('leases in a cluster', () => {
     expect(checkpointsSent()).toBe(before);
   });
 
+  describe('that were renewed after a checkpoint', () => {
+    beforeEach(async () => {
+      cluster = await TestCluster.found(3, { leaseCheckpointIntervalSeconds: 20 });
+      await grant(cluster.leader, 1n, 30n);
+      await cluster.run(26_000);
+      expect(checkpointsSent()).toBe(1);
+    });
+
+    it('keep their TTL if the leader crashes before the followers have applied the renewal', async () => {
+      const { leader } = cluster;
+      // The followers store the entry that deletes the checkpoint, but do not learn that it is committed.
+      cluster.network.fateOf = ({ kind }) => (kind === 'committed' ? lost : delivered);
+      expect(await renew(leader, 1n)).toBe(30);
+      leader.kill();
+      cluster.network.fateOf = undefined;
+      await cluster.run(29_000);
+      expect(await remaining(cluster.leader, 1n)).toBeGreaterThan(0);
+      await cluster.run(6_000);
+      expect(await remaining(cluster.leader, 1n)).toBe(-1);
+    });
+
+    it('keep their TTL if all members crash right after the renewal', async () => {
+      const members = [...cluster.members.values()];
+      for (const member of members) await member.flush();
+      expect(await renew(cluster.leader, 1n)).toBe(30);
+      for (const member of members) member.kill();
+      for (const member of members) await cluster.restart(member);
+      await cluster.run(29_000);
+      expect(await remaining(cluster.leader, 1n)).toBeGreaterThan(0);
+    });
+  });
+
   it('that expire during a failing transfer of leadership are revoked right after it', async () => {
     const { leader, followers } = cluster;
     await grant(leader, 1n, 2n);
