@@ -1,7 +1,7 @@
 /** What a valid token says. */
 export interface TokenClaims {
   readonly user: string;
-  /** The auth revision at which the token was issued. */
+  /** The auth revision at which the password was checked. */
   readonly authRevision: number;
   /** The end of the token in milliseconds since the Unix epoch. */
   readonly expiresAt: number;

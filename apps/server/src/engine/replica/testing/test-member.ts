@@ -7,6 +7,7 @@ import { type Flip, flipBit } from '../../damage/testing/flip-bit.js';
 import { createEngine, type Engine } from '../../engine.js';
 import { type EngineOptions, type FoundingMember } from '../../engine-options.js';
 import { type EnginePlatform } from '../../engine-storage.js';
+import { type JsonWebTokens } from '../../platform/json-web-tokens.js';
 import { type ManualClock } from '../../platform/manual-clock.js';
 import { SeededRandom } from '../../platform/seeded-random.js';
 import { SimulatedDisk } from '../../platform/simulated-disk.js';
@@ -51,6 +52,8 @@ export class TestMember {
   /** How long each effect on the disk takes. */
   diskMs = 0.05;
   disk: SimulatedDisk | undefined;
+  /** Signs and verifies tokens from the next start on. */
+  jsonWebTokens: JsonWebTokens | undefined;
   private model = new DiskModel();
   private store: MemoryBackend | undefined;
   private starts = 0;
@@ -236,6 +239,7 @@ export class TestMember {
         warn: (message) => void this.warnings.push(message),
       },
       passwords: quickPasswords,
+      jsonWebTokens: this.jsonWebTokens,
       meter: {
         counter: () => nothing,
         gauge: () => nothing,

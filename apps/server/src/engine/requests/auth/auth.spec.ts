@@ -2,6 +2,7 @@ import { authpb, etcdserverpb as pb } from '@conclave/protocol';
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { formatOf } from '../../apply/command.js';
 import { quickPasswords } from '../../auth/testing/quick-passwords.js';
+import { type JsonWebTokens, type TokenClaims } from '../../platform/json-web-tokens.js';
 import { costOf } from '../../platform/passwords.js';
 import { TestCluster } from '../../replica/testing/test-cluster.js';
 import { type TestMember, type TestStream } from '../../replica/testing/test-member.js';
@@ -302,6 +303,48 @@ describe('the first user', () => {
       kind === 'append' && ++dropped % 3 === 0 ? lost : delivered;
     expect(await secured.auth('UserAdd', { name: 'ann', password: 'a' })).toBeUndefined();
     expect(await secured.auth('UserAdd', { name: 'ann', password: 'a' })).toBe('UserAlreadyExist');
+  });
+});
+
+describe('a signed token', () => {
+  const unsignedTokens: JsonWebTokens = {
+    sign: (user, authRevision) => Promise.resolve(JSON.stringify({ user, authRevision })),
+    verify: (token) =>
+      Promise.resolve({ ...(JSON.parse(token) as TokenClaims), expiresAt: Number.MAX_SAFE_INTEGER }),
+  };
+
+  it('is invalid after a password change that was committed together with its login', async () => {
+    const secured = await SecuredCluster.found(3);
+    await secured.secure();
+    const { cluster } = secured;
+    for (const member of cluster.members.values()) {
+      member.kill();
+      member.jsonWebTokens = unsignedTokens;
+      await cluster.restart(member);
+    }
+    const leader = await cluster.untilLeader();
+    const root = await secured.logIn('root');
+    expect(await secured.put('app/a', root)).toBeUndefined();
+
+    const resumeDisks = [...cluster.members.values()].map((member) => member.stallDisk());
+    const request = { name: 'ann', password: 'a' };
+    const login = leader.call('Auth/Authenticate', pb.AuthenticateRequest, request, pb.AuthenticateResponse);
+    await cluster.run(50);
+    const change = pb.AuthUserChangePasswordRequest.fromPartial({ name: 'ann', password: 'new' });
+    const changed = leader.call(
+      'Auth/UserChangePassword',
+      pb.AuthUserChangePasswordRequest,
+      change,
+      pb.AuthUserChangePasswordResponse,
+      root,
+    );
+    await cluster.run(50);
+    for (const resume of resumeDisks) resume();
+    await cluster.until(() => login.isDone && changed.isDone);
+
+    expect([login.error, changed.error]).toEqual([undefined, undefined]);
+    expect(await secured.put('app/a', login.answer!.token)).toBe('InvalidAuthToken');
+    expect(await secured.put('app/a', await secured.logIn('ann', 'new'))).toBeUndefined();
   });
 });
 

@@ -43,7 +43,7 @@ export function authenticateMethod(parts: MemberComponents): UnaryMethod {
       logIn(parts, logins, user, password, address).then(
         (token) => {
           rehash.afterLogin(user, password);
-          connection?.provedToBe(name, machine.auth.revision);
+          connection?.provedToBe(name, user.authRevision);
           const body = new WireWriter(64).string(2, token).take();
           reply(undefined, parts.header.response(parts.store.currentRevision, body));
         },
@@ -89,14 +89,15 @@ async function logIn(
   password: string,
   address: string,
 ): Promise<string> {
-  const { jsonWebTokens, machine, random } = parts;
+  const { jsonWebTokens, random } = parts;
   const { name } = user;
   await logins.check(name, password, address);
   const secret = jsonWebTokens === undefined ? randomLetters(random) : undefined;
   const digest = secret === undefined ? new Uint8Array(0) : sha256(secret);
   const { body } = await proposed(parts, user, digest);
   if (secret !== undefined) return `${secret}.${decodeLoginIndex(joined(body))}`;
-  if (jsonWebTokens?.sign !== undefined) return jsonWebTokens.sign(name, machine.auth.revision);
+  // The token has the revision of the password check, because the password may have changed since the login.
+  if (jsonWebTokens?.sign !== undefined) return jsonWebTokens.sign(name, user.authRevision);
   throw ProtocolError.unnamed(
     GrpcStatus.Unimplemented,
     'conclave: this member can verify tokens but not issue them: --auth-token has no priv-key',
