@@ -252,6 +252,24 @@ describe('users and roles', () => {
     expect(told(watch)).toEqual(['created', 'app/short']);
   });
 
+  it.each([
+    ['UserAdd', 'cat'],
+    ['UserChangePassword', 'ann'],
+  ] as const)('get no empty password from a %s request that has only a hash', async (method, name) => {
+    const root = await secured.logIn('root');
+    const hashedPassword = btoa(await quickPasswords.hash('new'));
+    const error = await secured.auth(method, { name, hashedPassword }, root);
+    const request = { name, password: '' };
+    const login = secured.leader.call(
+      'Auth/Authenticate',
+      pb.AuthenticateRequest,
+      request,
+      pb.AuthenticateResponse,
+    );
+    expect((await secured.cluster.answered(login)).error).toBe('AuthFailed');
+    expect(error).toMatch(/hashedPassword is not supported/);
+  });
+
   it('survive a change of the leader and a restart of a member', async () => {
     const { cluster, leader } = secured;
     leader.kill();

@@ -17,6 +17,8 @@ const randomPasswordLength = 43;
 interface NewPassword {
   readonly name: string;
   readonly password: string;
+  /** etcd's servers fill in this field for their own log. */
+  readonly hashedPassword?: string;
   /** Declared by the generator of the password. */
   readonly isRandom?: boolean;
 }
@@ -78,11 +80,18 @@ function refusalWithoutAccounts(kind: CommandKind): ProtocolErrorName | undefine
 /** Hashes the password of a request, so that it never reaches the log. @throws ProtocolError InvalidArgument */
 export function withHash(
   { passwords, logger }: MemberComponents,
-  { name, password, isRandom = false }: NewPassword,
+  { name, password, hashedPassword = '', isRandom = false }: NewPassword,
   reply: Reply,
   done: (hash: string) => void,
 ): void {
   checkPasswordLength(password);
+  // Ignoring the hash would let any client log in with an empty password.
+  if (password === '' && hashedPassword !== '') {
+    throw ProtocolError.unnamed(
+      GrpcStatus.InvalidArgument,
+      'conclave: hashedPassword is not supported, and nothing was changed; set password instead',
+    );
+  }
   if (password.length < shortPassword)
     logger.warn(`a password has fewer than ${shortPassword} characters and may be guessed`, { user: name });
   const cost = isRandom && password.length >= randomPasswordLength ? randomPasswordCost : undefined;
