@@ -175,6 +175,29 @@ describe('BackupSchedule', () => {
     expect(log.join()).toContain('ahead of this store');
   });
 
+  it('keeps the backups of a lost store if the member passes their index while backups fail', async () => {
+    const lost = await plant(60_000, 9_000);
+    member.index = 8_000;
+    member.damagesCopy = true;
+    await start(1);
+    await nextAttempt();
+    member.damagesCopy = false;
+    member.index = 9_001;
+    await nextAttempt();
+    const newest = backupFile(owner, clock.wall(), 9_001).name;
+    expect(readdirSync(directory).sort()).toEqual([newest, `preserved-${lost}`]);
+  });
+
+  it('keeps the backups of a lost store if the member passes their index during its first backup', async () => {
+    const lost = await plant(60_000, 9_000);
+    member.index = 8_990;
+    await start(1);
+    member.index = 9_001;
+    await nextAttempt();
+    const newest = backupFile(owner, clock.wall(), 9_001).name;
+    expect(readdirSync(directory).sort()).toEqual([newest, `preserved-${lost}`]);
+  });
+
   it('waits for the promotion of a learner without counting failures', async () => {
     member.isLearner = true;
     const schedule = await start();

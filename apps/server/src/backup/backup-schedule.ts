@@ -30,6 +30,8 @@ export class BackupSchedule {
   private readonly stopping = new AbortController();
   private readonly loggedOrphans = new Set<string>();
   private wasDamaged = false;
+  /** The store's index at the start, or at its last backup. It has written no backup with a higher index. */
+  private knownIndex = 0;
   private timer: Timer | undefined;
   private running: Promise<void> = Promise.resolve();
 
@@ -45,9 +47,9 @@ export class BackupSchedule {
       if (time <= clock.wall()) this.lastSuccess = Math.max(this.lastSuccess, time);
     }
     await ready;
-    // Backups that are ahead must be preserved now, before this store's index passes theirs.
-    const applied = this.options.appliedIndex();
-    const isDue = this.lastSuccess === 0 || files.some(({ index }) => index > applied);
+    this.knownIndex = this.options.appliedIndex();
+    // Backups that are ahead must be preserved now. After another restart, this store may have passed them.
+    const isDue = this.lastSuccess === 0 || files.some((file) => this.isAhead(file));
     this.runAfter(isDue ? 0 : this.lastSuccess + intervalMs - clock.wall());
   }
 
@@ -93,7 +95,9 @@ export class BackupSchedule {
     const { folder, clock, logger } = this.options;
     const { signal } = this.stopping;
     const began = clock.wall();
-    const earlier = await folder.list();
+    const files = await folder.list();
+    await this.preserve(files.filter((file) => this.isAhead(file)));
+    const earlier = files.filter((file) => !this.isAhead(file));
     const added = await this.options.withCopy(signal, async ({ path, mark, damage }) => {
       const file = backupFile(folder.owner, began, mark.index);
       if (damage !== undefined)
@@ -103,6 +107,7 @@ export class BackupSchedule {
       await folder.add(path, file, signal);
       return file;
     });
+    this.knownIndex = added.index;
     await this.prune(earlier, added);
     this.lastSuccess = added.time;
     logger.info('saved and verified a backup', {
@@ -127,20 +132,29 @@ export class BackupSchedule {
     }
   }
 
-  private async prune(earlier: readonly BackupFile[], added: BackupFile): Promise<void> {
-    const { folder, logger, keep } = this.options;
-    // A member that lost its disk can start empty under the same cluster id. Its backups must not replace
-    // those that have the data, also after its index has passed theirs.
-    for (const file of earlier.filter(({ index }) => index > added.index)) {
+  private isAhead({ index }: BackupFile): boolean {
+    return index > this.knownIndex;
+  }
+
+  /**
+   * A member that lost its disk can start empty under the same cluster id. Its backups must not replace those
+   * that have the data, also after its index has passed theirs.
+   */
+  private async preserve(files: readonly BackupFile[]): Promise<void> {
+    const { folder, logger } = this.options;
+    for (const file of files) {
+      const path = await folder.preserve(file);
       logger.warn(
         'preserved a backup that is ahead of this store; restore it if data was lost, or delete it',
-        {
-          path: await folder.preserve(file),
-        },
+        { path },
       );
     }
+  }
+
+  private async prune(earlier: readonly BackupFile[], added: BackupFile): Promise<void> {
+    const { folder, logger, keep } = this.options;
     const expired = earlier
-      .filter(({ index, name }) => index <= added.index && name !== added.name)
+      .filter(({ name }) => name !== added.name)
       .sort((a, b) => b.index - a.index || b.time - a.time)
       .slice(keep - 1);
     for (const file of expired) {
