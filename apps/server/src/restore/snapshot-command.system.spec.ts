@@ -206,6 +206,15 @@ describe('conclave snapshot restore', () => {
     expect(await json('restore', file)).toMatchObject({ dataDir });
   });
 
+  it('treats an empty environment variable as absent, like the server', async () => {
+    const withoutVariables = await restoreAndDiscard();
+    for (const name of ['CONCLAVE_INITIAL_CLUSTER_TOKEN', 'ETCD_NAME', 'CONCLAVE_WAL_DIR'])
+      vi.stubEnv(name, '');
+    vi.stubEnv('ETCD_WAL_DIR', join(folder, 'wal'));
+    expect(await restore()).toEqual(withoutVariables);
+    expect(fs.readdirSync(join(folder, 'wal'))).not.toEqual([]);
+  });
+
   it.each([
     ['truncated', (bytes: Buffer) => bytes.subarray(0, 20_000), /is damaged: it is incomplete/],
     ['changed', (bytes: Buffer) => bytes.fill(7, 9_000, 9_010), /checksum does not match/],

@@ -72,8 +72,11 @@ function withRestoreOptions(command: Command): Command {
   // A container's variables configure both the restore and the server.
   const serverOption = (name: string, value: string, description: string): Option => {
     const suffix = name.toUpperCase().replaceAll('-', '_');
-    const isEtcd = `ETCD_${suffix}` in process.env && !(`CONCLAVE_${suffix}` in process.env);
-    return new Option(`--${name} <${value}>`, description).env(`${isEtcd ? 'ETCD' : 'CONCLAVE'}_${suffix}`);
+    const [own, ofEtcd] = [`CONCLAVE_${suffix}`, `ETCD_${suffix}`];
+    const variable = [own, ofEtcd].find((each) => (process.env[each] ?? '') !== '') ?? own;
+    const option = new Option(`--${name} <${value}>`, description);
+    // The server treats an empty variable as absent, but commander would use it instead of the default.
+    return process.env[variable] === '' ? option : option.env(variable);
   };
   return command
     .option('--config-file <file>', "the member's config file; flags take precedence over it")
