@@ -12,8 +12,9 @@ import { type MemberComponents } from '../member-components.js';
 const waitingMax = 10_000;
 
 /**
- * LeaseKeepAlive. Each message renews one lease and is answered in order with the new TTL, or with 0 when
- * there is no such lease. The leader renews the lease, whichever member gets the message.
+ * LeaseKeepAlive. Each message renews one lease and gets one response with the new TTL, or with 0 when
+ * there is no such lease. Responses name their lease, and can overtake each other. The leader renews the lease,
+ * whichever member gets the message.
  */
 export function keepAliveMethod(parts: MemberComponents): StreamMethod {
   return { kind: 'stream', open: (context, responses) => new KeepAliveStream(parts, context, responses) };

@@ -11,7 +11,7 @@ import { type OpenWatch } from './open-watches.js';
 import { type MemberComponents } from '../member-components.js';
 
 /**
- * The Watch service: one stream has many watches (etcd v3, "Watch"). Learners do not serve it, as in etcd.
+ * The Watch service: one stream has many watches (etcd v3, "Watch"). Unlike in etcd, learners serve it too.
  */
 export const watchMethods: readonly MethodDefinition[] = [
   {
