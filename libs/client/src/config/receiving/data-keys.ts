@@ -1,12 +1,13 @@
 import { ConfigModelError, dataKeyIdsIn, decodeReaderKey, readerKeysPrefix } from '@conclave/config-model';
 import { type Subscription } from 'rxjs';
 import { asConclaveError } from '../../base/error-mapping.js';
-import { type Clock } from '../../base/runtime.js';
+import { type Clock, type Timer } from '../../base/runtime.js';
 import { type Kv } from '../../kv/kv.js';
 import { type Watches } from '../../watch/watches.js';
 import { type ConfigSettings } from '../model/config-options.js';
 import { type StoredRow, textOf } from './release-choice.js';
 import { retriedWatch } from './retried-watch.js';
+import { saveRetryMs } from './state-cache.js';
 
 interface DataKeyDependencies {
   readonly kv: Kv;
@@ -26,6 +27,9 @@ export class DataKeys {
   private readonly rows = new Map<string, StoredRow>();
   private subscription: Subscription | undefined;
   private saving: Promise<void> = Promise.resolve();
+  /** The number of consecutive saves that have failed. */
+  private failures = 0;
+  private retry: Timer | undefined;
 
   /** @param added is called when a key arrives that was missing. */
   constructor(
@@ -83,6 +87,8 @@ export class DataKeys {
   async close(): Promise<void> {
     this.subscription?.unsubscribe();
     await this.saving;
+    if (this.failures > 0) await this.saveNext();
+    this.retry?.cancel();
   }
 
   private receive(rows: readonly StoredRow[]): void {
@@ -90,7 +96,7 @@ export class DataKeys {
     const known = rows.filter(({ key }) => this.isKnown(key)).length;
     const usable = rows.filter((row) => this.unwrap(row));
     for (const { key, value, modRevision } of usable) this.rows.set(key, { key, value, modRevision });
-    if (usable.length > 0) this.saving = this.saving.then(() => this.save());
+    if (usable.length > 0) void this.saveNext();
     if (rows.filter(({ key }) => this.isKnown(key)).length > known) this.added();
   }
 
@@ -115,15 +121,25 @@ export class DataKeys {
     }
   }
 
+  private saveNext(): Promise<void> {
+    this.saving = this.saving.then(() => this.save());
+    return this.saving;
+  }
+
+  /** Retries a failure, because the cached releases cannot start a process without their keys. */
   private async save(): Promise<void> {
     const { cache, warn } = this.settings;
+    this.retry?.cancel();
     // Key IDs are random, so these rows need no cluster ID to tell stores apart.
     const state = { clusterId: 0n, revision: 0n, savedAt: this.context.clock.wall() };
-    await cache
-      ?.save(this.cacheId, { ...state, entries: [...this.rows.values()] })
-      .catch((error: unknown) => {
-        const message = `the data keys could not be cached: ${asConclaveError(error).message}`;
-        warn({ code: 'cache-not-written', message });
-      });
+    try {
+      await cache?.save(this.cacheId, { ...state, entries: [...this.rows.values()] });
+      this.failures = 0;
+    } catch (error) {
+      const message = `the data keys could not be cached: ${asConclaveError(error).message}`;
+      if (this.failures === 0) warn({ code: 'cache-not-written', message });
+      this.failures += 1;
+      this.retry = this.context.clock.setTimer(saveRetryMs(this.failures), () => void this.saveNext());
+    }
   }
 }

@@ -40,6 +40,11 @@ const checkAfterMs = 1_000;
 /** That time doubles while repeated saves have no effect, as in a read-only folder, because each of them causes a warning. */
 const checkAfterMaxMs = 300_000;
 
+/** How long to wait before a save is repeated, after this many consecutive saves without an effect. */
+export function saveRetryMs(failures: number): number {
+  return Math.min(checkAfterMs * 2 ** Math.max(0, failures - 1), checkAfterMaxMs);
+}
+
 /**
  * Keeps the last good configuration for a start without the store. One state holds all namespaces of the app,
  * so a release of several namespaces is cached in one piece. Several programs of the app may run side by
@@ -63,6 +68,8 @@ export class StateCache {
   private check: Timer | undefined;
   /** The number of consecutive checks that have missed this program's rows. */
   private losses = 0;
+  /** Revisions cannot show a failed save that only removes rows, as at the end of a gray release. */
+  private hasFailed = false;
 
   constructor(private readonly context: StateCacheDependencies) {}
 
@@ -196,12 +203,13 @@ export class StateCache {
         ),
       );
       this.written = new Map([...used].map(([name, rows]) => [name, newestOf(rows)]));
+      this.hasFailed = false;
     } catch (error) {
+      this.hasFailed = true;
       this.warn('cache-not-written', `the configuration could not be cached: ${messageOf(error)}`);
     }
     this.check?.cancel();
-    const checkMs = Math.min(checkAfterMs * 2 ** Math.max(0, this.losses - 1), checkAfterMaxMs);
-    this.check = clock.setTimer(checkMs, () => void this.checkSaved());
+    this.check = clock.setTimer(saveRetryMs(this.losses), () => void this.checkSaved());
   }
 
   /** A config class that starts late can reject a release that this process has saved. The one from its start returns. */
@@ -226,9 +234,9 @@ export class StateCache {
     this.check?.cancel();
     this.check = undefined;
     const saved = this.sorted((await this.saved())?.entries ?? []);
-    const isLost = [...this.context.collect()].some(
-      ([name, rows]) => newestOf(saved.get(name)) < newestOf(rows),
-    );
+    const isLost =
+      this.hasFailed ||
+      [...this.context.collect()].some(([name, rows]) => newestOf(saved.get(name)) < newestOf(rows));
     this.losses = isLost ? this.losses + 1 : 0;
     if (isLost) this.saveSoon();
   }
