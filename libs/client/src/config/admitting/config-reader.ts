@@ -164,6 +164,13 @@ export class ConfigReader {
     await abortable(firstValueFrom(settled$), this.stopping.signal);
   }
 
+  /** Waits for the time limit of the start again, if the store has still not delivered the namespace. */
+  async awaitStoreAgain({ watch }: RequestedNamespace): Promise<void> {
+    if (watch.live !== undefined) return;
+    await pauseWithoutStalls(this.context.clock, this.settings.startMs, watch.waiting).catch(() => undefined);
+    this.stopping.signal.throwIfAborted();
+  }
+
   /** The requested namespaces and their bases. */
   get all(): readonly TrackedNamespace[] {
     return [...this.tracked.values()];

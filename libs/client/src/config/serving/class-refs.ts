@@ -53,6 +53,8 @@ export class ClassRefs {
   /** The refs, keyed by `app/namespace`, or by `keys:` and the prefix of plain keys. */
   private readonly adopting = new Map<string, Set<AnyRef>>();
   private readonly plainSources = new Map<string, PlainClassSource>();
+  /** The classes whose last start has failed because the store was unavailable. */
+  private readonly unavailable = new WeakSet<object>();
   /** The number of classes that wait for their first view. */
   private starting = 0;
   /** True once the application has had values, and has let a turn of the event loop pass without loading a class. */
@@ -69,9 +71,14 @@ export class ClassRefs {
     const known = this.refs.get(configClass) as Promise<LiveConfigRef<C>> | undefined;
     if (known !== undefined) return known;
     const { keys } = definition;
-    const made = keys === undefined ? this.createRef(definition) : this.createPlainRef(definition, keys);
+    const isRetry = this.unavailable.delete(configClass);
+    const made =
+      keys === undefined ? this.createRef(definition, isRetry) : this.createPlainRef(definition, keys);
     this.refs.set(configClass, made as unknown as Promise<AnyRef>);
-    made.catch(() => this.refs.delete(configClass));
+    made.catch((error: unknown) => {
+      this.refs.delete(configClass);
+      if (error instanceof ConfigUnavailableError) this.unavailable.add(configClass);
+    });
     return made;
   }
 
@@ -152,7 +159,10 @@ export class ClassRefs {
     this.pause = this.context.clock.setTimer(0, () => (this.hasPaused = this.starting === 0));
   }
 
-  private async createRef<C extends object>(definition: ConfigClassDefinition<C>): Promise<LiveConfigRef<C>> {
+  private async createRef<C extends object>(
+    definition: ConfigClassDefinition<C>,
+    isRetry: boolean,
+  ): Promise<LiveConfigRef<C>> {
     const { secrets, declarations, running } = this.context;
     const reader = this.context.reader();
     const isFirstReader = !reader.requested(namespaceName(reader.settings, definition.namespace ?? ''))?.view;
@@ -163,6 +173,7 @@ export class ClassRefs {
     const stopReading = running.open(namespace.name);
     this.starting += 1;
     try {
+      if (isRetry && namespace.view === undefined) await reader.awaitStoreAgain(namespace);
       await reader.settled(namespace);
       return this.start(definition, reader, namespace, isFirstReader);
     } catch (error) {
