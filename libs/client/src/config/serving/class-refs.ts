@@ -272,7 +272,8 @@ export class ClassRefs {
       );
     const source = this.plainSource(prefix);
     const startMs = this.context.settings?.startMs ?? 5_000;
-    const view = await source.first(startMs);
+    const mayUseDefaults = this.context.settings?.mode === 'defaults';
+    const view = (await source.first(startMs)) ?? (mayUseDefaults ? source.empty() : undefined);
     this.context.checkOpen();
     if (view === undefined) {
       throw new ConfigUnavailableError(`the keys under '${prefix}' could not be read within ${startMs} ms`);

@@ -52,6 +52,11 @@ export class PlainClassSource {
     return this.newest;
   }
 
+  /** A document without keys, for a class that starts with its defaults. */
+  empty(): DocumentView {
+    return plainDocument(this.prefix, { entries: new Map(), revision: 0n, freshness: this.freshness });
+  }
+
   close(): void {
     this.subscription.unsubscribe();
     this.waiting.abort();

@@ -13,7 +13,10 @@ import { type KeysDependencies, retriedKeys } from './retried-keys.js';
  * Turns the plain keys under a prefix into a document of properties. The rest of each key is the path, and
  * its value is text.
  */
-export function plainDocument(prefix: string, state: StateView<Uint8Array>): DocumentView {
+export function plainDocument(
+  prefix: string,
+  state: Pick<StateView<Uint8Array>, 'entries' | 'revision' | 'freshness'>,
+): DocumentView {
   const values = new Map<string, ConfigValue>();
   const origins = new Map<string, ValueOrigin>();
   for (const { key, value } of state.entries.values()) {
