@@ -53,6 +53,8 @@ export class ClassRefs {
   /** The refs, keyed by `app/namespace`, or by `keys:` and the prefix of plain keys. */
   private readonly adopting = new Map<string, Set<AnyRef>>();
   private readonly plainSources = new Map<string, PlainClassSource>();
+  /** The reason of the last warning, for each class that rejects its plain keys. */
+  private readonly keyRejections = new Map<AnyRef, string>();
   /** The classes whose last start has failed because the store was unavailable. */
   private readonly unavailable = new WeakSet<object>();
   /** The number of classes that wait for their first view. */
@@ -249,9 +251,14 @@ export class ClassRefs {
   }
 
   /** Converts values that no release brings. A class that rejects them keeps its own. */
-  private convertEach(name: string, viewFor: (ref: AnyRef) => DocumentView): void {
+  private convertEach(
+    name: string,
+    viewFor: (ref: AnyRef) => DocumentView,
+    onResult?: (ref: AnyRef, result: ConfigValidation<object>) => void,
+  ): void {
     const announcements = this.of(name).flatMap((ref) => {
       const result = ref.evaluate(viewFor(ref));
+      onResult?.(ref, result);
       return 'violations' in result ? [] : (ref.adopt(viewFor(ref), result.value, 'change') ?? []);
     });
     for (const announce of announcements) announce();
@@ -280,7 +287,6 @@ export class ClassRefs {
     }
     const result = evaluateClass(definition, view, this.surroundings());
     if ('violations' in result) throw new ConfigInvalidError(prefix, view.revision, result.violations);
-    // The status covers no plain keys, so a rejected value is dropped without a report.
     const refSource: RefSource = {
       freshness: () => source.freshness,
       effective: (same) => same,
@@ -288,12 +294,26 @@ export class ClassRefs {
     return this.register(`keys:${prefix}`, definition, refSource, { value: result.value, view });
   }
 
+  /** Neither the status nor the report covers plain keys, so only this warning shows a rejection. */
+  private warnOfKeys(prefix: string, ref: AnyRef, result: ConfigValidation<object>): void {
+    if (!('violations' in result)) return void this.keyRejections.delete(ref);
+    const reason = result.violations.join('; ');
+    if (this.keyRejections.get(ref) === reason) return;
+    this.keyRejections.set(ref, reason);
+    const message = `${ref.name} keeps its last good value; the keys under '${prefix}' were rejected: ${reason}`;
+    this.context.warn({ code: 'release-rejected', message });
+  }
+
   private plainSource(prefix: string): PlainClassSource {
     let source = this.plainSources.get(prefix);
     if (source === undefined) {
       const states$ = this.context.prefixedWatches.state(prefix);
       source = new PlainClassSource(prefix, states$, this.context, (view) => {
-        this.convertEach(`keys:${prefix}`, () => view);
+        this.convertEach(
+          `keys:${prefix}`,
+          () => view,
+          (ref, result) => this.warnOfKeys(prefix, ref, result),
+        );
       });
       this.plainSources.set(prefix, source);
     }

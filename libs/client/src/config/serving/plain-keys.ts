@@ -77,9 +77,11 @@ export function plainValue<T>(
         if (change === undefined && !signal.batch.complete) return;
         if (change?.type !== 'put') return give(options.default);
         const decoded = decodedOr(options.codec, change.value, change.key);
-        if (decoded !== undefined) give(decoded.value);
-        // An unreadable value changes nothing: the last good one stays in force.
-        else if (!isKnown) give(options.default);
+        if (decoded !== undefined) return give(decoded.value);
+        // The codec's error is left out, because it can quote the value.
+        const message = `the codec cannot decode the value of '${key}', so the last good value or the default stays in use; correct the value`;
+        context.warn({ code: 'release-rejected', message });
+        if (!isKnown) give(options.default);
       },
       complete: () => subscriber.complete(),
     });
