@@ -66,7 +66,7 @@ export function handlerTimes(
  *
  * Invariants: the calls are in the order of the releases and do not overlap. The `previous` of a call is the
  * `current` of the last call, or a later value that caused no call because none of the `keys` changed. No
- * call begins after `stop`. Every ticket is settled.
+ * call begins after `stop`, or after the client has closed. Every ticket is settled.
  */
 export class ChangeHandler<C extends object> {
   private readonly subscription: Subscription;
@@ -85,7 +85,10 @@ export class ChangeHandler<C extends object> {
   ) {
     this.times = handlerTimes(options, context.name);
     this.seen = snapshotOf(ref);
-    this.subscription = ref.changes$.subscribe((change) => this.onChange(change));
+    this.subscription = ref.changes$.subscribe({
+      next: (change) => this.onChange(change),
+      complete: () => this.preventCalls(),
+    });
   }
 
   /** Adds the changes that happened before this handler existed. Call it right after the constructor. */
@@ -109,11 +112,15 @@ export class ChangeHandler<C extends object> {
 
   /** Prevents further calls. Resolves when the running call has ended. */
   async stop(): Promise<void> {
-    this.phase = 'stopped';
     this.subscription.unsubscribe();
+    this.preventCalls();
+    await this.running;
+  }
+
+  private preventCalls(): void {
+    this.phase = 'stopped';
     this.timer?.cancel();
     this.context.record.settle(this.dropWaiting(), 'skipped');
-    await this.running;
   }
 
   private onChange(change: ConfigChange<C>): void {
