@@ -290,7 +290,7 @@ export class ClientConfigs implements Configs {
     const isUsed = this.declarations.useOf(name);
     let overridden: readonly string[] | undefined;
     return (path) =>
-      isUsed(path) && !isTouched((overridden ??= this.delivery.variablePaths(name, view)), path);
+      isUsed(path) && !isTouched((overridden ??= this.delivery.replacedPaths(name, view)), path);
   }
 
   private readValues(): readonly ReadValues[] {

@@ -5,7 +5,7 @@ import { type ConfigClassDefinition } from '../model/config-class.js';
 import { type ConfigSettings } from '../model/config-options.js';
 import { type DocumentView } from '../model/document-view.js';
 import { inputsOf, releasedValues } from '../receiving/effective-document.js';
-import { isTouched } from '../serving/environment-layer.js';
+import { isTouched, listItemAt } from '../serving/environment-layer.js';
 import { type StartupValues } from '../serving/startup-values.js';
 
 type Definition = ConfigClassDefinition<object>;
@@ -135,8 +135,9 @@ function variableLeaves(
       path: plainPath(at),
       value: held,
     });
-    // In a tree, the string replaces a whole object.
-    const others = familyOf(view.format) === 'tree' ? [...view.values.keys()] : [];
+    // In a tree, the string replaces a whole object, but not the list that contains it.
+    const replacesOthers = familyOf(view.format) === 'tree' && listItemAt(view.values, path) === undefined;
+    const others = replacesOthers ? [...view.values.keys()] : [];
     return [
       leaf(path, value),
       ...others.filter((at) => isTouched([plainPath(path)], at)).map((at) => leaf(at, null)),

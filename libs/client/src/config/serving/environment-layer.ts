@@ -1,4 +1,4 @@
-import { type ConfigValue, overlay, plainPath, unflatten } from '@conclave/config-model';
+import { type ConfigValue, flatten, mergeTrees, overlay, plainPath, unflatten } from '@conclave/config-model';
 import { type ConfigClassDefinition } from '../model/config-class.js';
 import { type DocumentView } from '../model/document-view.js';
 
@@ -18,10 +18,62 @@ export function withEnvironment(
   if (values.size === 0) return view;
   const { format } = view;
   if (format === 'text') return { format, values: new Map([...view.values, ...values]), tree: {} };
-  return overlay([
+  const leaves = withWholeLists(view.values, values);
+  const merged = overlay([
     { document: view, origin: undefined },
-    { document: { format, values, tree: unflatten(values) }, origin: undefined },
+    { document: { format, values: leaves, tree: unflatten(leaves) }, origin: undefined },
   ]);
+  // A property gets its variable even if the list is too short to have that item.
+  const items = [...values].filter(([path]) => !leaves.has(path));
+  return items.length === 0 ? merged : { ...merged, values: new Map([...merged.values, ...items]) };
+}
+
+type Leaves = ReadonlyMap<string, ConfigValue>;
+
+interface ListItem {
+  /** The path of the list, as the document spells it. */
+  readonly listPath: string;
+  readonly index: number;
+  /** The rest of the path, with its leading dot. Empty for the item itself. */
+  readonly below: string;
+}
+
+/** Undefined unless the path is within an item of a list. */
+export function listItemAt(leaves: Leaves, path: string): ListItem | undefined {
+  const asked = plainPath(path);
+  for (const [listPath, value] of leaves) {
+    if (!Array.isArray(value)) continue;
+    const prefix = `${plainPath(listPath)}.`;
+    const match = asked.startsWith(prefix) ? /^(\d+)(\..*)?$/s.exec(asked.slice(prefix.length)) : null;
+    if (match !== null) return { listPath, index: Number(match[1]), below: match[2] ?? '' };
+  }
+  return undefined;
+}
+
+/** A merge replaces a list as a whole, so a value for one item becomes a copy of the list with that value. */
+function withWholeLists(released: Leaves, values: Leaves): Leaves {
+  const leaves = new Map<string, ConfigValue>();
+  for (const [path, value] of values) {
+    const item = listItemAt(released, path);
+    if (item === undefined) {
+      leaves.set(path, value);
+      continue;
+    }
+    const { listPath, index, below } = item;
+    const list = leaves.get(listPath) ?? released.get(listPath);
+    if (!Array.isArray(list) || index > list.length) continue;
+    const items = [...(list as readonly ConfigValue[])];
+    items[index] = withValueAt(items[index] ?? null, below, value);
+    leaves.set(listPath, items);
+  }
+  return leaves;
+}
+
+/** Wraps the item in a tree, so that dotted keys and further lists in it follow the rules of a document. */
+function withValueAt(item: ConfigValue, below: string, value: ConfigValue): ConfigValue {
+  if (below === '') return value;
+  const leaves = withWholeLists(flatten({ item }), new Map([[`item${below}`, value]]));
+  return mergeTrees({ item }, unflatten(leaves))['item'] ?? null;
 }
 
 /** The values of environment variables by path. */

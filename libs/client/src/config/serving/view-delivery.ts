@@ -7,7 +7,7 @@ import { type ClassRefs } from './class-refs.js';
 import { type ConfigSettings } from '../model/config-options.js';
 import { type ViewChange } from '../admitting/release-admission.js';
 import { type DocumentView } from '../model/document-view.js';
-import { isTouched } from './environment-layer.js';
+import { isTouched, listItemAt } from './environment-layer.js';
 import { type KnownSecrets } from '../model/known-secrets.js';
 import { type Outcomes } from './outcomes.js';
 import { tracedApplying } from './observed-config.js';
@@ -77,19 +77,24 @@ export class ViewDelivery {
     return [...preset, ...this.context.classes.of(name).flatMap((ref) => ref.environmentPaths(view))];
   }
 
+  /** Like {@link variablePaths}, without the items of lists, because a list is one value and its other items stay in use. */
+  replacedPaths(name: string, view: DocumentView): readonly string[] {
+    return this.variablePaths(name, view).filter((path) => listItemAt(view.values, path) === undefined);
+  }
+
   /** A restart would not change a value that a variable overrides. */
   withheld(name: string, view: DocumentView): readonly WithheldPath[] {
     return withoutOverridden(
       this.context.startup.withheld(name, view),
       ({ path }) => path,
-      () => this.variablePaths(name, view),
+      () => this.replacedPaths(name, view),
     );
   }
 
   /** The restart-only paths that differ between two views, except those that a variable overrides. */
   restartPaths(name: string, before: () => DocumentView | undefined, view: DocumentView): readonly string[] {
     return withoutOverridden(this.context.startup.changedPaths(name, before, view), String, () =>
-      this.variablePaths(name, view),
+      this.replacedPaths(name, view),
     );
   }
 
