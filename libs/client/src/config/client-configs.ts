@@ -185,7 +185,9 @@ export class ClientConfigs implements Configs {
   current(namespace: string): DocumentView | undefined {
     const view = this.peek(namespace);
     const name = view && this.settings && namespaceName(this.settings, namespace);
-    if (name !== undefined && this.declarations.addWholeDocument(name)) this.reporter.due();
+    if (name === undefined) return view;
+    if (this.declarations.addWholeDocument(name)) this.reporter.due();
+    this.reporter.running.noteRead(name);
     return view;
   }
 

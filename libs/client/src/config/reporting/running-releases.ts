@@ -32,6 +32,8 @@ export class RunningReleases implements Consumers {
   /** The number of refs and subscriptions by `app/namespace`. The key undefined stands for all namespaces. */
   private readonly consumers = new Map<string | undefined, number>();
   private readonly lastReceived = new Map<string, AppliedRelease | undefined>();
+  /** The views of the last {@link noteRead}, which the application may call for every request. */
+  private readonly lastRead = new Map<string, DocumentView | undefined>();
 
   constructor(private readonly context: RunningDependencies) {}
 
@@ -46,6 +48,16 @@ export class RunningReleases implements Consumers {
         this.lastReceived.set(namespace.name, this.describe(namespace, true));
       }
     };
+  }
+
+  /** Records that the application has taken the accepted view, which it can do without a ref or a subscription. */
+  noteRead(name: string): void {
+    const namespace = this.context.reader()?.requested(name);
+    if (namespace === undefined || this.isConsumed(name)) return;
+    if (this.lastRead.get(name) === namespace.accepted) return;
+    this.lastRead.set(name, namespace.accepted);
+    this.lastReceived.set(name, this.describe(namespace, true));
+    this.context.changed();
   }
 
   /** Keyed by `app/namespace`. */
