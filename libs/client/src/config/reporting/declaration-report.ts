@@ -11,6 +11,7 @@ import { type Clock } from '../../base/runtime.js';
 import { type Kv } from '../../kv/kv.js';
 import { compare, op } from '../../kv/operations.js';
 import { type ConfigSettings } from '../model/config-options.js';
+import { retryFailedMs } from '../receiving/retried-watch.js';
 import { combined, type Declarations } from '../serving/declarations.js';
 import { restartRulesOf, type RestartSettings } from './restart-rules.js';
 
@@ -30,6 +31,8 @@ const attemptsMax = 5;
 /** Stores the declared keys of a build. All of its instances share one row, and normally only the first writes. */
 export class DeclarationReport {
   private reported: { readonly namespaces: Namespaces; readonly lease: unknown } | undefined;
+  /** Set after the store has denied the row: the monotonic time from which a report sends it again. */
+  private retryAt: number | undefined;
 
   constructor(private readonly context: Dependencies) {}
 
@@ -39,19 +42,27 @@ export class DeclarationReport {
    * @param lease the instance's lease. A new one may mean a restored store, so the row is checked again.
    */
   async write(build: string, lease: unknown, signal: AbortSignal): Promise<void> {
-    const { namespaces } = this.context.declarations;
-    if (namespaces.size === 0 || (this.reported?.namespaces === namespaces && this.reported.lease === lease))
-      return;
+    const { declarations, clock } = this.context;
+    const { namespaces } = declarations;
+    const isKnown = this.reported?.namespaces === namespaces && this.reported.lease === lease;
+    if (namespaces.size === 0 || (isKnown && clock.monotonic() < (this.retryAt ?? Infinity))) return;
     try {
       for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
         if (await this.store(build, namespaces, signal)) break;
       }
+      this.retryAt = undefined;
     } catch (error) {
       const { retryable, code } = asConclaveError(error);
       // A hand-made role may allow only the instance's own key. The center then treats its keys as unknown.
       if (signal.aborted || retryable || code === 'maybe-applied') throw error;
+      this.retryAt = clock.monotonic() + retryFailedMs;
     }
     this.reported = { namespaces, lease };
+  }
+
+  /** Call it when the instance's own row fails too. One grant usually permits both, so they are retried together. */
+  retryWithNextReport(): void {
+    if (this.retryAt !== undefined) this.retryAt = this.context.clock.monotonic();
   }
 
   /** @returns false (resolves) when another instance wrote first. */

@@ -318,6 +318,7 @@ export class InstanceReport implements ReportPeer {
         if (stopping.aborted) throw error;
         const known = asConclaveError(error);
         this.isDue = true;
+        this.declared.retryWithNextReport();
         if (!known.retryable && !['maybe-applied', 'lease-not-found', 'closed'].includes(known.code))
           this.warn(known.message);
         await pause(clock, 1_000 + backoff.next(), stopping);
