@@ -119,7 +119,9 @@ function merged(verdicts: readonly Verdict[]): Verdict {
   const requests = new Map(
     [...samples, ...samples.filter(({ work }) => work !== undefined)].map((one) => [one.counter, one]),
   );
-  const [first = [], ...others] = verdicts.map((verdict) => verdict.uncheckedKeys ?? []);
+  // A client that does not read the changed namespaces lists no keys, although it has checked none.
+  const readers = verdicts.filter((verdict) => verdict.validators > 0 || verdict.uncheckedKeys !== undefined);
+  const [first = [], ...others] = readers.map((verdict) => verdict.uncheckedKeys ?? []);
   const uncheckedKeys = first.filter(({ namespace, path }) =>
     others.every((keys) => keys.some((key) => key.namespace === namespace && key.path === path)),
   );

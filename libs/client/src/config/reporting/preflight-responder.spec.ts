@@ -178,3 +178,14 @@ describe('the response to a check', () => {
     },
   );
 });
+
+it('names the unchecked keys although another client of the process does not read their namespace', async () => {
+  const shared = { report: true, [internal]: { connection: 'unchecked keys' } };
+  const { center, client } = await started(shared);
+  const other = center.client(shared);
+  other.config.document$('mail').subscribe();
+  await center.clock.advance(2_000);
+  const verdict = await verdictOn(center, 'password: good\npasword: better');
+  await Promise.all([client.close(), other.close()]);
+  expect(verdict?.uncheckedKeys).toEqual([{ namespace: 'shop/billing', path: 'pasword' }]);
+});
