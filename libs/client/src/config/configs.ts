@@ -26,8 +26,8 @@ export interface Configs {
   /** The app and the environment that this client reads. Undefined for a client without an app. */
   readonly identity: { readonly app: string; readonly env: string } | undefined;
   /**
-   * The status of all requested namespaces, under the names that the application used. Emits the newest
-   * status on subscription.
+   * The status of all requested namespaces, by {@link DocumentView.namespace}. Emits the newest status on
+   * subscription.
    */
   readonly status$: Observable<ReadonlyMap<string, NamespaceStatus>>;
   /**
@@ -77,7 +77,7 @@ export interface Configs {
    */
   document$(namespace: string): Observable<DocumentView>;
   /**
-   * All requested namespaces, under the names that the application used. Emits first when all of them are
+   * All requested namespaces, by {@link DocumentView.namespace}. Emits first when all of them are
    * known, then once for each revision that changes any of them. A release of several namespaces arrives as
    * one emission. Namespaces without a document are left out. It includes documents that a config class rejects.
    */

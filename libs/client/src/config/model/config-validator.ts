@@ -8,7 +8,7 @@ export interface ValidationContext {
 }
 
 /**
- * Validates all requested namespaces together, under the names that the application used. Returns the violations;
+ * Validates all requested namespaces together, by {@link DocumentView.namespace}. Returns the violations;
  * an empty list accepts the documents. An error or a call of `process.exit` counts as a violation. Calls may overlap.
  */
 export type ConfigValidator = (

@@ -23,7 +23,7 @@ export interface ValueOrigin {
 
 /** The effective document of a namespace, after inheritance and gray release rules. It is frozen. */
 export interface DocumentView {
-  /** The name that the application used. */
+  /** The namespace without the app if it belongs to this client's app, and otherwise `app/namespace`. */
   readonly namespace: string;
   /** False when nothing was released in the namespace. The document is empty then. */
   readonly exists: boolean;

@@ -24,7 +24,7 @@ import { type LoadedRelease } from './release-content.js';
 
 /** The inputs of an effective document. Equal inputs make equal documents. */
 export interface DocumentLayers {
-  /** The name that the application used. */
+  /** The name that the application sees. */
   readonly namespace: string;
   /** `app/namespace`. */
   readonly name: string;
