@@ -185,7 +185,9 @@ export class ClientConfigs implements Configs {
   current(namespace: string): DocumentView | undefined {
     const view = this.peek(namespace);
     const name = view && this.settings && namespaceName(this.settings, namespace);
-    if (name !== undefined && this.declarations.addWholeDocument(name)) this.reporter.due();
+    if (name === undefined) return view;
+    if (this.declarations.addWholeDocument(name)) this.reporter.due();
+    this.reporter.running.noteRead(name);
     return view;
   }
 
@@ -290,7 +292,7 @@ export class ClientConfigs implements Configs {
     const isUsed = this.declarations.useOf(name);
     let overridden: readonly string[] | undefined;
     return (path) =>
-      isUsed(path) && !isTouched((overridden ??= this.delivery.variablePaths(name, view)), path);
+      isUsed(path) && !isTouched((overridden ??= this.delivery.replacedPaths(name, view)), path);
   }
 
   private readValues(): readonly ReadValues[] {

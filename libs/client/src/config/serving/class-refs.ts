@@ -53,6 +53,10 @@ export class ClassRefs {
   /** The refs, keyed by `app/namespace`, or by `keys:` and the prefix of plain keys. */
   private readonly adopting = new Map<string, Set<AnyRef>>();
   private readonly plainSources = new Map<string, PlainClassSource>();
+  /** The reason of the last warning, for each class that rejects its plain keys. */
+  private readonly keyRejections = new Map<AnyRef, string>();
+  /** The classes whose last start has failed because the store was unavailable. */
+  private readonly unavailable = new WeakSet<object>();
   /** The number of classes that wait for their first view. */
   private starting = 0;
   /** True once the application has had values, and has let a turn of the event loop pass without loading a class. */
@@ -69,9 +73,14 @@ export class ClassRefs {
     const known = this.refs.get(configClass) as Promise<LiveConfigRef<C>> | undefined;
     if (known !== undefined) return known;
     const { keys } = definition;
-    const made = keys === undefined ? this.createRef(definition) : this.createPlainRef(definition, keys);
+    const isRetry = this.unavailable.delete(configClass);
+    const made =
+      keys === undefined ? this.createRef(definition, isRetry) : this.createPlainRef(definition, keys);
     this.refs.set(configClass, made as unknown as Promise<AnyRef>);
-    made.catch(() => this.refs.delete(configClass));
+    made.catch((error: unknown) => {
+      this.refs.delete(configClass);
+      if (error instanceof ConfigUnavailableError) this.unavailable.add(configClass);
+    });
     return made;
   }
 
@@ -152,7 +161,10 @@ export class ClassRefs {
     this.pause = this.context.clock.setTimer(0, () => (this.hasPaused = this.starting === 0));
   }
 
-  private async createRef<C extends object>(definition: ConfigClassDefinition<C>): Promise<LiveConfigRef<C>> {
+  private async createRef<C extends object>(
+    definition: ConfigClassDefinition<C>,
+    isRetry: boolean,
+  ): Promise<LiveConfigRef<C>> {
     const { secrets, declarations, running } = this.context;
     const reader = this.context.reader();
     const isFirstReader = !reader.requested(namespaceName(reader.settings, definition.namespace ?? ''))?.view;
@@ -163,6 +175,7 @@ export class ClassRefs {
     const stopReading = running.open(namespace.name);
     this.starting += 1;
     try {
+      if (isRetry && namespace.view === undefined) await reader.awaitStoreAgain(namespace);
       await reader.settled(namespace);
       return this.start(definition, reader, namespace, isFirstReader);
     } catch (error) {
@@ -238,9 +251,14 @@ export class ClassRefs {
   }
 
   /** Converts values that no release brings. A class that rejects them keeps its own. */
-  private convertEach(name: string, viewFor: (ref: AnyRef) => DocumentView): void {
+  private convertEach(
+    name: string,
+    viewFor: (ref: AnyRef) => DocumentView,
+    onResult?: (ref: AnyRef, result: ConfigValidation<object>) => void,
+  ): void {
     const announcements = this.of(name).flatMap((ref) => {
       const result = ref.evaluate(viewFor(ref));
+      onResult?.(ref, result);
       return 'violations' in result ? [] : (ref.adopt(viewFor(ref), result.value, 'change') ?? []);
     });
     for (const announce of announcements) announce();
@@ -261,14 +279,14 @@ export class ClassRefs {
       );
     const source = this.plainSource(prefix);
     const startMs = this.context.settings?.startMs ?? 5_000;
-    const view = await source.first(startMs);
+    const mayUseDefaults = this.context.settings?.mode === 'defaults';
+    const view = (await source.first(startMs)) ?? (mayUseDefaults ? source.empty() : undefined);
     this.context.checkOpen();
     if (view === undefined) {
       throw new ConfigUnavailableError(`the keys under '${prefix}' could not be read within ${startMs} ms`);
     }
     const result = evaluateClass(definition, view, this.surroundings());
     if ('violations' in result) throw new ConfigInvalidError(prefix, view.revision, result.violations);
-    // The status covers no plain keys, so a rejected value is dropped without a report.
     const refSource: RefSource = {
       freshness: () => source.freshness,
       effective: (same) => same,
@@ -276,12 +294,26 @@ export class ClassRefs {
     return this.register(`keys:${prefix}`, definition, refSource, { value: result.value, view });
   }
 
+  /** Neither the status nor the report covers plain keys, so only this warning shows a rejection. */
+  private warnOfKeys(prefix: string, ref: AnyRef, result: ConfigValidation<object>): void {
+    if (!('violations' in result)) return void this.keyRejections.delete(ref);
+    const reason = result.violations.join('; ');
+    if (this.keyRejections.get(ref) === reason) return;
+    this.keyRejections.set(ref, reason);
+    const message = `${ref.name} keeps its last good value; the keys under '${prefix}' were rejected: ${reason}`;
+    this.context.warn({ code: 'release-rejected', message });
+  }
+
   private plainSource(prefix: string): PlainClassSource {
     let source = this.plainSources.get(prefix);
     if (source === undefined) {
       const states$ = this.context.prefixedWatches.state(prefix);
       source = new PlainClassSource(prefix, states$, this.context, (view) => {
-        this.convertEach(`keys:${prefix}`, () => view);
+        this.convertEach(
+          `keys:${prefix}`,
+          () => view,
+          (ref, result) => this.warnOfKeys(prefix, ref, result),
+        );
       });
       this.plainSources.set(prefix, source);
     }
