@@ -1,13 +1,13 @@
 import { CenterError, type ConfigRole, type LinkDecision, type Scope } from '@conclave/center-api';
 import { type Entry } from '@conclave/client';
 import {
-  appKey,
   decodeNamespace,
   encodeSegment,
   formatRef,
   type NamespaceId,
   namespaceKey,
   type NamespaceRef,
+  purgedKey,
   refText,
 } from '@conclave/config-model';
 import { distinctRefs, includesRef } from './dependents.js';
@@ -52,9 +52,14 @@ export async function decisionOn(
 ): Promise<LinkDecision | undefined> {
   const entry = await rows.get(decisionKey(base, app));
   if (entry === null) return undefined;
-  // A name can be deleted and created again by another team, which must not inherit the decision.
-  const parties = await Promise.all([rows.get(namespaceKey(base)), rows.get(appKey(app))]);
-  if (parties.some((party) => party !== null && party.createRevision > entry.modRevision)) return undefined;
+  // A name can be deleted and created again by another team, which must not inherit the decision. An app can exist
+  // without a row, so only the record of a purge shows that it is another app.
+  const [namespace, purge] = await Promise.all([
+    rows.get(namespaceKey(base)),
+    rows.get(purgedKey({ kind: 'app', app })),
+  ]);
+  const replacedAt = [namespace?.createRevision ?? 0n, purge?.modRevision ?? 0n];
+  if (replacedAt.some((revision) => revision > entry.modRevision)) return undefined;
   return entry.text === 'approved' ? 'approved' : 'rejected';
 }
 
