@@ -38,7 +38,7 @@ import { CenterClock, StoreClient } from '../platform/runtime/runtime.js';
 import { StoreWriter, type Write } from '../platform/store/store-writer.js';
 import { Tombstones } from '../platform/store/tombstones.js';
 import { Catalogue, declaredSummary, described } from './catalogue.js';
-import { encodeEnvPolicy, policyKey } from './env-policy-row.js';
+import { decodeEnvPolicy, encodeEnvPolicy, policyKey } from './env-policy-row.js';
 
 type CatalogueRow = AppRow | EnvRow | NamespaceRow;
 
@@ -59,10 +59,7 @@ export class CatalogueWriter {
     checkName(env, isImported);
     const row = { ...(await this.lastEnv(by)), production: isProduction, ...described(description) };
     // An imported environment is not new, and keeps the behavior that it had.
-    const policy =
-      isProduction && !isImported
-        ? [op.put(policyKey(env), encodeEnvPolicy({ pauseOnWorseRequests: true }))]
-        : [];
+    const policy = isProduction && !isImported ? [await this.productionPolicy(env)] : [];
     await this.create({ kind: 'env', env }, row, { action: 'env-created', env }, clonedFrom, policy);
     return shownEnv(env, row);
   }
@@ -159,6 +156,13 @@ export class CatalogueWriter {
       }));
     }
     return free;
+  }
+
+  /** An undeclared environment can already have a policy, whose other settings stay. */
+  private async productionPolicy(env: string): Promise<Write> {
+    const stored = await this.client.kv.get(policyKey(env));
+    const earlier = stored === null ? {} : decodeEnvPolicy(stored.text);
+    return op.put(policyKey(env), encodeEnvPolicy({ ...earlier, pauseOnWorseRequests: true }));
   }
 
   /** The row of an environment at the end of the list. */

@@ -4,6 +4,7 @@ import { encodeInstance, instanceKey } from '@conclave/config-model';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { DeletionService } from '../editing/lifecycle/deletion.service.js';
 import { SharingService } from '../pipeline/sharing/sharing.service.js';
+import { EnvPolicyService } from '../release/verdict/env-policy.service.js';
 import { idOf, root, Teams } from '../testing/teams.js';
 import { openTestCenter, type TestCenter } from '../testing/test-center.js';
 
@@ -28,6 +29,14 @@ async function reportInstance(env: string, app: string): Promise<void> {
   await client.kv.put(instanceKey({ env, app, instance: 'a' }), report);
   await conclave.settle();
 }
+
+it('keeps the automatic rollback of an environment that a user creates later', async () => {
+  const policies = center.app.get(EnvPolicyService);
+  await reportInstance('prod', 'shop');
+  await policies.change(root, 'prod', { rollbackOnFailure: true });
+  await center.catalogue.createEnv(root, { name: 'prod', isProduction: true });
+  expect(await policies.read(root, 'prod')).toEqual({ rollbackOnFailure: true, pauseOnWorseRequests: true });
+});
 
 describe('the decision on a private link of an undeclared app', () => {
   const base = idOf('pay/pub');
