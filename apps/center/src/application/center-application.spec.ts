@@ -272,6 +272,32 @@ describe('the HTTP API', () => {
     await expect(unknown.createApp({ name: 'x' })).rejects.toThrow(/is reserved for Conclave/);
   });
 
+  it('treats null in an optional field as absent, except for a revision', async () => {
+    const headers = { 'content-type': 'application/json', [authorHeader]: 'person Ann' };
+    const write = async (method: string, path: string, body: object): Promise<number> =>
+      (await send(method, path, headers, JSON.stringify(body))).status;
+    const optional = { description: null, isImported: null };
+    const draft = '/envs/test/apps/cart/namespaces/main/draft';
+    const documents = [{ app: 'cart', namespace: 'main', without: null }];
+    expect([
+      await write('POST', '/envs', { name: 'test', isProduction: null, ...optional }),
+      await write('PATCH', '/envs/test', { position: null }),
+      await write('POST', '/apps', { name: 'cart', ...optional }),
+      await write('POST', '/apps/cart/namespaces', { name: 'main', format: null, isPublic: null }),
+      await write('PATCH', draft, { set: { limit: null, pool: { max: null } }, remove: null }),
+      await write('POST', '/releases', { env: 'test', documents, comment: null }),
+    ]).toEqual([201, 200, 201, 201, 200, 201]);
+    expect((await ann.envs()).at(-1)).toEqual({ name: 'test', isProduction: false, isDeclared: true });
+    expect(await ann.apps()).toContainEqual({ name: 'cart', isDeclared: true });
+    expect(await ann.namespaces('test', 'cart')).toMatchObject([{ format: 'yaml', isDeclared: true }]);
+    const { current } = await ann.namespace({ env: 'test', app: 'cart', namespace: 'main' });
+    expect(current?.content).toBe('limit: null\npool:\n  max: null\n');
+    expect(await write('POST', '/apps', { name: null })).toBe(400);
+    await ann.editDraft({ env: 'test', app: 'cart', namespace: 'main' }, { set: { limit: 1 } });
+    const unseen = documents.map((document) => ({ ...document, seenDraft: null }));
+    expect(await write('POST', '/releases', { env: 'test', documents: unseen })).toBe(409);
+  });
+
   it('accepts writes only from programs and from its own pages', async () => {
     const json = { 'content-type': 'application/json' };
     const author = { [authorHeader]: 'person Ann' };

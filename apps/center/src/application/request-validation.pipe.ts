@@ -2,6 +2,7 @@ import { CenterError } from '@conclave/center-api';
 import { type ArgumentMetadata, ValidationPipe } from '@nestjs/common';
 import { type ValidationError } from 'class-validator';
 import { EditDraftDto } from '../editing/draft/draft.dto.js';
+import { keepsNullKey } from '../platform/dto/int64.js';
 
 /** Far above any DTO. class-transformer recurses by level, and its time is quadratic in the number of fields. */
 const levelsMax = 10;
@@ -24,9 +25,23 @@ export class RequestValidationPipe extends ValidationPipe {
     return Object.assign((await this.transformBounded(rest, metadata)) as EditDraftDto, { set });
   }
 
-  private transformBounded(value: unknown, metadata: ArgumentMetadata): Promise<unknown> {
-    if (metadata.type === 'body') checkShape(value);
-    return super.transform(value, metadata);
+  private async transformBounded(value: unknown, metadata: ArgumentMetadata): Promise<unknown> {
+    if (metadata.type !== 'body') return super.transform(value, metadata);
+    checkShape(value);
+    const body: unknown = await super.transform(value, metadata);
+    clearNullFields(body);
+    return body;
+  }
+}
+
+/** `IsOptional` accepts null, which many clients send for an absent field. Services expect undefined there. */
+function clearNullFields(value: unknown): void {
+  if (Array.isArray(value)) return value.forEach(clearNullFields);
+  // A plain object is no DTO, so its nulls are data.
+  if (!isRecord(value) || Object.getPrototypeOf(value) === Object.prototype) return;
+  for (const [field, content] of Object.entries(value)) {
+    if (content !== null) clearNullFields(content);
+    else if (!Reflect.hasMetadata(keepsNullKey, value, field)) Reflect.set(value, field, undefined);
   }
 }
 

@@ -5,6 +5,12 @@ import { IsOptional, Matches } from 'class-validator';
 const decimal = /^(0|[1-9]\d{0,19})$/;
 const message = '$property must be an integer in a string, such as "12"';
 
+/**
+ * Marks the fields in which null does not mean absent. A script gets null from a failed lookup, and that must not skip
+ * the check of a revision or select another release.
+ */
+export const keepsNullKey = 'conclave:keeps-null';
+
 /** Validates a 64-bit number, which JSON carries as decimal text. */
 export function IsInt64(description: string): PropertyDecorator {
   return applyDecorators(
@@ -15,6 +21,7 @@ export function IsInt64(description: string): PropertyDecorator {
 
 export function IsOptionalInt64(description: string): PropertyDecorator {
   return applyDecorators(
+    Reflect.metadata(keepsNullKey, true),
     ApiPropertyOptional({ description, type: String, example: '12' }),
     IsOptional(),
     Matches(decimal, { message }),
