@@ -47,6 +47,21 @@ it('counts instances again only after a change or an expiry', async () => {
   expect(await counts()).toEqual([]);
 });
 
+it('counts the instances of an environment that no user has created', async () => {
+  const conclave = fakeConclave();
+  const client = conclave.client();
+  const center = await openTestCenter(client, { wall: () => conclave.clock.wall(), clock: conclave.clock });
+  onTestFinished(() => center.close());
+  const row = { sdk: '1', labels: {}, address: undefined, namespaces: new Map() };
+  const key = instanceKey({ env: 'staging', app: 'shop', instance: 'a' });
+  await client.kv.put(key, encodeInstance({ ...row, health: { state: 'unhealthy' } }));
+  await conclave.advance('2s');
+  const samples = (await new StateSamples(center.app).instances())!;
+  expect(samples.filter(({ value }) => value > 0)).toEqual([
+    { name: 'conclave_center_instances', labels: { state: 'unhealthy', production: 'false' }, value: 1 },
+  ]);
+});
+
 it('counts instances by the outcomes of their releases', async () => {
   const world = await RolloutWorld.open(0);
   onTestFinished(() => world.close());

@@ -4,6 +4,7 @@ import { type InstanceOutcome } from '@conclave/config-model';
 import { type INestApplicationContext } from '@nestjs/common';
 import { firstValueFrom, type Observable } from 'rxjs';
 import { WebhookService } from '../../activity/webhook/webhook.service.js';
+import { Catalogue } from '../../catalogue/catalogue.js';
 import { KeyringService } from '../../editing/secret/keyring.service.js';
 import { type FleetRow, FleetRows } from '../../fleet/instance/fleet-rows.js';
 import { Instances } from '../../fleet/instance/instances.js';
@@ -130,13 +131,22 @@ export class StateSamples {
 
   /** An instance counts in every state that applies, so that a rejection does not hide a failed health check. */
   private async countInstances(): Promise<readonly CenterSample[]> {
-    const [rows, instances] = [this.app.get(LiveRows), this.app.get(Instances)];
+    const instances = this.app.get(Instances);
     const [production, other]: [(readonly Instance[])[], (readonly Instance[])[]] = [[], []];
-    for (const { key, row } of ofKind(await rows.read('catalogue'), 'env')) {
-      const reports = await instances.select({ env: key.env, app: undefined }, () => true, { missing: true });
-      (row.production ? production : other).push(await instances.describe(key.env, reports));
+    for (const [env, isProduction] of await this.productionFlags()) {
+      const reports = await instances.select({ env, app: undefined }, () => true, { missing: true });
+      (isProduction ? production : other).push(await instances.describe(env, reports));
     }
     return [...instanceSamples(production.flat(), 'true'), ...instanceSamples(other.flat(), 'false')];
+  }
+
+  /** By environment. Instances also run in deleted environments, and in those that no user has created. */
+  private async productionFlags(): Promise<ReadonlyMap<string, boolean>> {
+    const listed = await this.app.get(Catalogue).envs();
+    const flags = new Map(listed.map(({ name, isProduction }) => [name, isProduction]));
+    for (const { key, row } of ofKind(await this.app.get(LiveRows).read('catalogue'), 'env'))
+      flags.set(key.env, row.production);
+    return flags;
   }
 }
 
