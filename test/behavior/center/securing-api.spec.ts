@@ -7,7 +7,7 @@ import { filter, firstValueFrom } from 'rxjs';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { runEtcdctl } from '../../e2e/server/command.js';
 import { hasProgram } from '../../members/member-process.js';
-import { password, startFixture, useFixture } from '../behavior-fixture.js';
+import { password, rootAuth, startFixture, useFixture } from '../behavior-fixture.js';
 
 const env = 'prod';
 
@@ -190,6 +190,15 @@ describe('the token of an app', () => {
     expect(await codeOf(client.kv.put('shop/b', '2'))).not.toBe('ok');
     expect(await codeOf(root.deleteAppToken('root'))).toBe('not-found');
     await shop.kv.put('shop/a', '2');
+  });
+
+  it('is listed and can be revoked after its role was deleted in the store', async () => {
+    const { name } = await root.createAppToken({ app: 'shop', env, rights: [] });
+    await fixture.client({ auth: rootAuth }).cluster.call('roleDelete', { role: name });
+    expect(await root.appTokens()).toContainEqual(expect.objectContaining({ name, rights: [] }));
+    expect((await root.appRights(env, 'shop')).used).toHaveLength(4);
+    await root.deleteAppToken(name);
+    expect((await root.appTokens()).map((each) => each.name)).toEqual([token.name]);
   });
 });
 

@@ -17,6 +17,7 @@ import { checkNotDeleted } from '../../platform/namespace/deleted.js';
 import { CenterRandom } from '../../platform/runtime/random.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { Readership } from '../../platform/store/readership.js';
+import { tolerate } from '../../platform/store/store-errors.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { checkAppAdmin, isAppAdmin } from '../users/delegation.js';
 import { type AppPlace, AppRightsFinder, appScopeRight, readsPrefix } from './app-rights.js';
@@ -124,7 +125,7 @@ export class TokenService {
     const place = await this.existingPlace(name);
     await this.users.deleteUser(name);
     try {
-      await this.users.deleteRole(name);
+      await this.users.deleteRole(name).catch(tolerate('RoleNotFound'));
     } finally {
       // Without its user the token is revoked, and a second request would not find it.
       await this.writer.recordApplied(principal.actor, { action: 'token-deleted', ...place, subject: name });

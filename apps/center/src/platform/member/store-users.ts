@@ -76,9 +76,11 @@ export class StoreUsers {
     await this.change('RoleDelete', pb.AuthRoleDeleteRequest.encode({ role }).finish(), 'RoleNotFound');
   }
 
+  /** A missing role has no permissions. It can be deleted at any time, also without its token's user. */
   async rights(role: string): Promise<readonly KeyRight[]> {
-    const answer = await this.call('RoleGet', pb.AuthRoleGetRequest.encode({ role }).finish());
-    return pb.AuthRoleGetResponse.decode(answer).perm.map(rightOf);
+    const request = pb.AuthRoleGetRequest.encode({ role }).finish();
+    const response = await this.call('RoleGet', request).catch(tolerate('RoleNotFound'));
+    return response === undefined ? [] : pb.AuthRoleGetResponse.decode(response).perm.map(rightOf);
   }
 
   async grantRight(role: string, right: KeyRight): Promise<void> {

@@ -1,7 +1,6 @@
 import { type AppId, encodeSegment, type NamespaceId, namespacePrefix } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { Member } from '../runtime/runtime.js';
-import { tolerate } from '../store/store-errors.js';
 import { Accounts } from './accounts.js';
 import { StoreUsers } from './store-users.js';
 
@@ -34,7 +33,7 @@ export class TokenAccess {
   }
 
   private async canRead(token: string, prefix: string): Promise<boolean> {
-    const rights = (await this.users.rights(token).catch(tolerate('RoleNotFound'))) ?? [];
+    const rights = await this.users.rights(token);
     return rights.some(
       ({ key, isPrefix, access }) => isPrefix && access !== 'write' && prefix.startsWith(key),
     );
