@@ -200,6 +200,25 @@ describe('the token of an app', () => {
     await root.deleteAppToken(name);
     expect((await root.appTokens()).map((each) => each.name)).toEqual([token.name]);
   });
+
+  it('has every access that its request names for the same keys, and keeps its standard permissions', async () => {
+    const scope = `/conclave/scopes/${env}/shop/`;
+    const created = await root.createAppToken({
+      app: 'shop',
+      env,
+      rights: [
+        { key: 'carts/', isPrefix: true, access: 'read' },
+        { key: 'carts/', isPrefix: true, access: 'write' },
+        { key: scope, isPrefix: true, access: 'read' },
+      ],
+    });
+    const { kv } = clientOf(created);
+    const outcomes = [kv.put('carts/1', '1'), kv.get('carts/1'), kv.put(`${scope}note`, '1')];
+    expect(await Promise.all(outcomes.map(codeOf))).toEqual(['ok', 'ok', 'ok']);
+    const listed = (await root.appTokens()).find(({ name }) => name === created.name);
+    expect(new Set(listed?.rights)).toEqual(new Set(created.rights));
+    await root.deleteAppToken(created.name);
+  });
 });
 
 describe('a member that serves users only', () => {

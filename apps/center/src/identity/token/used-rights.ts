@@ -26,20 +26,28 @@ const centerKeys = '/conclave/';
  * @param env The environment whose environment-wide names can be proposed.
  */
 export function usedRights(rights: readonly KeyRight[], env?: string): readonly UsedRight[] {
-  const byKeys = new Map<string, UsedRight>();
+  const isProposable = ({ key, isPrefix }: KeyRight): boolean => {
+    const scope = scopeOfKey(key);
+    const isCenter = key.startsWith(centerKeys) || (isPrefix && centerKeys.startsWith(key));
+    return (!isCenter || (scope?.kind === 'env' && scope.env === env)) && !cededKey.test(key);
+  };
+  const merged = mergedRights(rights.filter(isProposable));
+  return merged
+    .filter((right) => !merged.some((other) => other !== right && includesRight(other, right)))
+    .map((right) => ({ ...right, ...useOf(right) }))
+    .sort((a, b) => (a.use === b.use ? compared(a.name, b.name) : compared(a.use, b.use)));
+}
+
+/** Combines the accesses to the same keys. A role has one permission for each range, and a later grant replaces it. */
+export function mergedRights(rights: readonly KeyRight[]): readonly KeyRight[] {
+  const byKeys = new Map<string, KeyRight>();
   for (const right of rights) {
-    const scope = scopeOfKey(right.key);
-    const isCenter = right.key.startsWith(centerKeys) || (right.isPrefix && centerKeys.startsWith(right.key));
-    if (isCenter && !(scope?.kind === 'env' && scope.env === env)) continue;
-    if (cededKey.test(right.key)) continue;
     const place = `${right.isPrefix ? 'prefix' : 'key'} ${right.key}`;
     const known = byKeys.get(place);
     const access = known === undefined || known.access === right.access ? right.access : 'readwrite';
-    byKeys.set(place, { ...right, access, ...useOf(right) });
+    byKeys.set(place, { ...right, access });
   }
-  return [...byKeys.values()]
-    .filter((right) => ![...byKeys.values()].some((other) => other !== right && includesRight(other, right)))
-    .sort((a, b) => (a.use === b.use ? compared(a.name, b.name) : compared(a.use, b.use)));
+  return [...byKeys.values()];
 }
 
 function useOf({ key, isPrefix }: KeyRight): Pick<UsedRight, 'use' | 'name'> {
