@@ -221,6 +221,17 @@ describe('the token of an app', () => {
   });
 });
 
+it('rejects a password for the first administrator that no other user could have', async () => {
+  const { api } = await startFixture();
+  for (const given of [`${password}\n`, '密'.repeat(25)]) {
+    await expect(api.createAdministrator({ password: given })).rejects.toMatchObject({
+      code: 'invalid',
+      field: 'password',
+    });
+  }
+  expect(await api.securing()).toMatchObject({ hasAdministrator: false });
+});
+
 describe('a member that serves users only', () => {
   it.skipIf(!hasProgram('etcdctl'))('lets in whoever has the link in its data directory, once', async () => {
     const fixture = await startFixture({ flags: ['--require-auth'] });

@@ -11,6 +11,7 @@ import { StoreClients } from '../../platform/member/store-clients.js';
 import { StoreUsers } from '../../platform/member/store-users.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { FirstAdministrator } from './first-administrator.js';
+import { checkPassword } from './user-input.js';
 
 /** The user without whom authentication cannot be enabled, and the role that may do everything. */
 const root = 'root';
@@ -45,13 +46,17 @@ export class SecuringService {
     };
   }
 
-  /** @throws CenterError (rejects): `conflict` when there is an administrator, `forbidden` without the right link. */
+  /**
+   * @throws CenterError (rejects): `conflict` when there is an administrator, `invalid` for an unusable password,
+   * `forbidden` without the right link.
+   */
   async createAdministrator({ password, link }: CreateAdministrator): Promise<Secured> {
     const { exists, roles, isEnabled } = await this.accounts.describe(root, true);
     if (isEnabled || (this.first === undefined && roles.includes(root))) {
       const message = `an administrator already exists; log in as ${root}, or change that user's password: conclave user passwd ${root}`;
       throw new CenterError({ code: 'conflict', message });
     }
+    checkPassword(password);
     const make = async (): Promise<void> => {
       // An earlier attempt may have been interrupted.
       if (exists) await this.users.changePassword(root, password);
