@@ -55,11 +55,15 @@ export async function runCenter(options: CenterCommandOptions, environment = pro
     process.exitCode = exitUsage;
     return;
   }
+  let temporary: string | undefined;
+  const deleteTemporaryIndex = (): void => {
+    if (temporary !== undefined) rmSync(dirname(temporary), { recursive: true, force: true });
+  };
   try {
     const clientOptions = clientOptionsOf(options, environment, tell);
     const client = createClient(clientOptions);
     const login = options.login === true ? { member: await connectLogin(client, clientOptions) } : undefined;
-    const index = options.database ?? temporaryIndex();
+    const index = options.database ?? (temporary = temporaryIndex());
     const [releases = 1, auditDays = 1] = numbers;
     // Loading Nest takes a while, so errors in the flags and credentials are reported first.
     const { serveCenter } = await import('./serve-center.js');
@@ -80,7 +84,7 @@ export async function runCenter(options: CenterCommandOptions, environment = pro
     process.stdout.write(`config center  ${center.url}  for ${options.endpoints}\n`);
     const end = async (): Promise<void> => {
       await center.close();
-      if (options.database === undefined) rmSync(dirname(index), { recursive: true, force: true });
+      deleteTemporaryIndex();
     };
     for (const signal of ['SIGINT', 'SIGTERM'] as const) {
       process.once(signal, () => void end().finally(() => process.exit(0)));
@@ -88,6 +92,7 @@ export async function runCenter(options: CenterCommandOptions, environment = pro
   } catch (error) {
     tell(error instanceof Error ? error.message : String(error));
     process.exitCode = exitFailed;
+    deleteTemporaryIndex();
   }
 }
 
