@@ -7,7 +7,7 @@ import { filter, firstValueFrom } from 'rxjs';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { runEtcdctl } from '../../e2e/server/command.js';
 import { hasProgram } from '../../members/member-process.js';
-import { password, startFixture, useFixture } from '../behavior-fixture.js';
+import { password, rootAuth, startFixture, useFixture } from '../behavior-fixture.js';
 
 const env = 'prod';
 
@@ -191,6 +191,45 @@ describe('the token of an app', () => {
     expect(await codeOf(root.deleteAppToken('root'))).toBe('not-found');
     await shop.kv.put('shop/a', '2');
   });
+
+  it('is listed and can be revoked after its role was deleted in the store', async () => {
+    const { name } = await root.createAppToken({ app: 'shop', env, rights: [] });
+    await fixture.client({ auth: rootAuth }).cluster.call('roleDelete', { role: name });
+    expect(await root.appTokens()).toContainEqual(expect.objectContaining({ name, rights: [] }));
+    expect((await root.appRights(env, 'shop')).used).toHaveLength(4);
+    await root.deleteAppToken(name);
+    expect((await root.appTokens()).map((each) => each.name)).toEqual([token.name]);
+  });
+
+  it('has every access that its request names for the same keys, and keeps its standard permissions', async () => {
+    const scope = `/conclave/scopes/${env}/shop/`;
+    const created = await root.createAppToken({
+      app: 'shop',
+      env,
+      rights: [
+        { key: 'carts/', isPrefix: true, access: 'read' },
+        { key: 'carts/', isPrefix: true, access: 'write' },
+        { key: scope, isPrefix: true, access: 'read' },
+      ],
+    });
+    const { kv } = clientOf(created);
+    const outcomes = [kv.put('carts/1', '1'), kv.get('carts/1'), kv.put(`${scope}note`, '1')];
+    expect(await Promise.all(outcomes.map(codeOf))).toEqual(['ok', 'ok', 'ok']);
+    const listed = (await root.appTokens()).find(({ name }) => name === created.name);
+    expect(new Set(listed?.rights)).toEqual(new Set(created.rights));
+    await root.deleteAppToken(created.name);
+  });
+});
+
+it('rejects a password for the first administrator that no other user could have', async () => {
+  const { api } = await startFixture();
+  for (const given of [`${password}\n`, '密'.repeat(25)]) {
+    await expect(api.createAdministrator({ password: given })).rejects.toMatchObject({
+      code: 'invalid',
+      field: 'password',
+    });
+  }
+  expect(await api.securing()).toMatchObject({ hasAdministrator: false });
 });
 
 describe('a member that serves users only', () => {

@@ -17,12 +17,13 @@ import { checkNotDeleted } from '../../platform/namespace/deleted.js';
 import { CenterRandom } from '../../platform/runtime/random.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { Readership } from '../../platform/store/readership.js';
+import { tolerate } from '../../platform/store/store-errors.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { checkAppAdmin, isAppAdmin } from '../users/delegation.js';
 import { type AppPlace, AppRightsFinder, appScopeRight, readsPrefix } from './app-rights.js';
 import { StoreAddresses } from './store-addresses.js';
 import { placeOf } from './token-names.js';
-import { includesRight, withCededKeys } from './used-rights.js';
+import { includesRight, mergedRights, withCededKeys } from './used-rights.js';
 
 /** Without letters and digits that look alike. */
 const letters = 'abcdefghjkmnpqrstuvwxyz23456789';
@@ -84,7 +85,8 @@ export class TokenService {
     ).join('');
     const name = tokenPrefix({ env, app }) + suffix;
     const password = this.random.bytes(passwordBytes).toString('base64url');
-    const all = withCededKeys([...(await this.rights.always({ app, env }, named)), ...rights]);
+    const standard = await this.rights.always({ app, env }, named);
+    const all = mergedRights(withCededKeys([...standard, ...rights]));
     if (!principal.isAdministrator) await this.checkDelegated(principal, { app, env, rights });
     // With authentication disabled, the store lets every client read everything.
     if (principal.user !== undefined) checkReadable({ app, env }, named, all);
@@ -124,7 +126,7 @@ export class TokenService {
     const place = await this.existingPlace(name);
     await this.users.deleteUser(name);
     try {
-      await this.users.deleteRole(name);
+      await this.users.deleteRole(name).catch(tolerate('RoleNotFound'));
     } finally {
       // Without its user the token is revoked, and a second request would not find it.
       await this.writer.recordApplied(principal.actor, { action: 'token-deleted', ...place, subject: name });
