@@ -1,4 +1,5 @@
 import { differenceOf, leafChanges, type ValueChange } from '../difference.js';
+import { plainPath } from '../formats/path.js';
 import { formatRef } from '../keyspace/namespace-ref.js';
 import { type AbortedChanges, type DraftRow } from '../rows/draft-row.js';
 import { sealedTextsIn } from '../secrets/secret-values.js';
@@ -14,11 +15,11 @@ export function abortedIn(
   draft: Version,
 ): AbortedChanges | undefined {
   if (aborted === undefined) return undefined;
-  const values = valuesOf(draft);
+  const values = plainValues(draft);
   if (values === undefined) return aborted;
   const changed = new Set(differenceOf(releasedValues(current), values).map(({ path }) => path));
   const paths = aborted.paths.filter((path) =>
-    path === wholeDocument ? changed.size > 0 : changed.has(path),
+    path === wholeDocument ? changed.size > 0 : changed.has(plainPath(path)),
   );
   const hasBases = aborted.extends === true && basesOf(draft) !== basesOf(current);
   if (paths.length === 0 && !hasBases) return undefined;
@@ -39,21 +40,23 @@ export function abortedAfter(
 ): AbortedChanges | undefined {
   if (former?.aborted === undefined) return undefined;
   const { aborted } = former;
-  const [before, after] = [valuesOf(former), valuesOf(next)];
+  const [before, after] = [plainValues(former), plainValues(next)];
   // While a text is invalid, nothing shows what has changed.
   if (before === undefined || after === undefined) return abortedIn(aborted, current, next);
   const released = releasedValues(current);
+  const chosen = new Set([...chosenPaths].map(plainPath));
   const remains = (path: string): boolean => {
+    if (chosen.has(path)) return false;
     if (path === wholeDocument && !before.has(path)) return true;
     const edits = changesAt(path, before, after).filter(
       (edit) => !isSecret(edit.before) || !isSecret(edit.after),
     );
     const replaced = new Set(edits.map((edit) => edit.path));
     return changesAt(path, released, before).some(
-      (leaf) => !replaced.has(leaf.path) && !chosenPaths.has(leaf.path),
+      (leaf) => !replaced.has(leaf.path) && !chosen.has(plainPath(leaf.path)),
     );
   };
-  const paths = aborted.paths.filter((path) => !chosenPaths.has(path) && remains(path));
+  const paths = aborted.paths.filter((path) => remains(plainPath(path)));
   const added = former.extends
     .map(formatRef)
     .filter((name) => !current?.extends.map(formatRef).includes(name));
@@ -69,13 +72,19 @@ export function abortedAfter(
 
 type Values = ReadonlyMap<string, ConfigValue>;
 
+/** The values by unescaped path, because a dotted key and nested keys have the same mark. */
+function plainValues(version: DocumentText): Values | undefined {
+  const values = valuesOf(version);
+  return values && new Map([...values].map(([path, value]) => [plainPath(path), value]));
+}
+
 function changesAt(path: string, from: Values, to: Values): readonly ValueChange[] {
   const only = (values: Values): Values => new Map(values.has(path) ? [[path, values.get(path)!]] : []);
   return differenceOf(only(from), only(to)).flatMap(leafChanges);
 }
 
 function releasedValues(current: Version | undefined): Values {
-  return (current && valuesOf(current)) ?? new Map<string, ConfigValue>();
+  return (current && plainValues(current)) ?? new Map<string, ConfigValue>();
 }
 
 function basesOf(version: Version | undefined): string {
