@@ -52,6 +52,14 @@ it('resolves conflicts one at a time, and blocks the release until the last one'
   expect(await world.content(id)).toBe('a: 3\nb: 2\n');
 });
 
+it('accepts the paths of dotted keys without escapes in its choices', async () => {
+  const text = (value: number): string => `db.a: ${value}\ndb.b: ${value}\ndb.c: ${value}\n`;
+  await diverge(text(1), text(3), text(2));
+  await expect(conflicts({ set: { 'db.a': 4 }, keepDraft: ['db\\.a'] })).rejects.toThrow('twice');
+  expect(await conflicts({ keepDraft: ['db.a'], takeRelease: ['db.b'] })).toEqual(['db\\.c']);
+  expect(await world.content(id)).toBe('db.a: 3\ndb.b: 2\ndb.c: 3\n');
+});
+
 it('still blocks the release without the field that older centers ignore', async () => {
   await threeConflicts();
   await conflicts({ set: { a: 4 } });

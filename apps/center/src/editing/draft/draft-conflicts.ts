@@ -101,34 +101,42 @@ function isPlainText(...documents: readonly DocumentText[]): boolean {
   return documents.every(({ format }) => format === 'text');
 }
 
+/** The conflicts that an edit resolves, by their own spelling of each path. */
+export interface ConflictChoices {
+  readonly keepDraft: readonly string[];
+  readonly takeRelease: readonly string[];
+}
+
 /** @throws CenterError when a choice is ambiguous, or is not about a conflict that the user has seen. */
-export function checkChoices(
+export function checkedChoices(
   edit: EditDraft,
   { current }: StoredNamespace,
   conflicts: readonly MergeConflict[],
-): void {
+): ConflictChoices {
   const release = (current?.row.release ?? 0n).toString();
   if ((edit.seenRelease ?? release) !== release) {
     const message = `release ${release} was published after you loaded the draft; nothing was changed; review the draft again`;
     throw new CenterError({ code: 'conflict', message });
   }
-  const open = new Set(conflicts.map(({ path }) => path));
-  const named = new Set([...Object.keys(edit.set ?? {}), ...(edit.remove ?? [])]);
-  for (const path of choicesOf(edit)) {
-    if (named.has(path)) {
+  const open = new Map(conflicts.map(({ path }) => [plainPath(path), path]));
+  const named = new Set([...Object.keys(edit.set ?? {}), ...(edit.remove ?? [])].map(plainPath));
+  const conflictAt = (path: string): string => {
+    if (named.has(plainPath(path))) {
       const message = `the edit names '${path}' twice; nothing was changed; choose one value for it`;
       throw new CenterError({ code: 'invalid', message });
     }
-    if (!open.has(path)) {
+    const conflict = open.get(plainPath(path));
+    if (conflict === undefined) {
       const message = `the draft has no conflict at '${path}'; nothing was changed; review the draft again, and name each conflict by its full path`;
       throw new CenterError({ code: 'conflict', message });
     }
-    named.add(path);
-  }
-}
-
-function choicesOf({ keepDraft, takeRelease }: EditDraft): readonly string[] {
-  return [...(keepDraft ?? []), ...(takeRelease ?? [])];
+    named.add(plainPath(path));
+    return conflict;
+  };
+  return {
+    keepDraft: (edit.keepDraft ?? []).map(conflictAt),
+    takeRelease: (edit.takeRelease ?? []).map(conflictAt),
+  };
 }
 
 /** The draft with the current release's values at `paths`. Secrets are copied without decryption. */

@@ -54,7 +54,7 @@ import { StoreWriter } from '../../platform/store/store-writer.js';
 import {
   baseAfterEdit,
   baseAfterSave,
-  checkChoices,
+  checkedChoices,
   withEdits,
   withReleasedValues,
 } from './draft-conflicts.js';
@@ -216,12 +216,10 @@ export class DraftService {
     const request = { setPaths, cleartext: edit.cleartext, encrypt: edit.encrypt };
     let encrypted: readonly string[] = [];
     const change: TextChange = async (before, stored) => {
-      checkChoices(edit, stored, before.conflicts ?? []);
+      const { keepDraft, takeRelease } = checkedChoices(edit, stored, before.conflicts ?? []);
       // A restored alias resolves other conflicts too, which must not include those that the edit keeps.
-      const conflicts = (before.conflicts ?? []).filter(
-        ({ path }) => edit.keepDraft?.includes(path) !== true,
-      );
-      const resolved = withReleasedValues({ ...before, conflicts }, stored, edit.takeRelease ?? []);
+      const conflicts = (before.conflicts ?? []).filter(({ path }) => !keepDraft.includes(path));
+      const resolved = withReleasedValues({ ...before, conflicts }, stored, takeRelease);
       const values = await withVariableText(id.namespace, edits, () =>
         this.withInherited(principal, id, resolved),
       );
