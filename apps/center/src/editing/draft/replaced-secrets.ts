@@ -4,6 +4,7 @@ import {
   exposedValues,
   type FoundSecret,
   parseStored,
+  PathSelection,
   plainPath,
   secretsOf,
   valueAt,
@@ -86,11 +87,16 @@ function chosenValues(next: DocumentText, paths: readonly string[]): ReadonlyMap
       'correct the syntax first',
     );
   const { values, tree } = parseStored(next.format, next.content);
-  const missing = paths.find((path) => !values.has(path) && valueAt(tree, path) === undefined);
+  const selection = new PathSelection(paths, [values]);
+  // A list item is not a value of its own, so only the tree has it.
+  const missing = paths.find(
+    (path) => selection.unknown.includes(plainPath(path)) && valueAt(tree, path) === undefined,
+  );
   if (missing !== undefined) throw invalid(`there is no value to encrypt at '${missing}'`, 'check the path');
+  const selected = [...values.keys()].filter((path) => selection.has(path));
   return exposedValues(
     next,
-    paths.map((path) => ({ path })),
+    [...paths, ...selected].map((path) => ({ path })),
   );
 }
 

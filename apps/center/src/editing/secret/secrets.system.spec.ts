@@ -27,6 +27,22 @@ describe('a write that names paths to encrypt', () => {
   });
 
   it.each([
+    ['properties', 'db.password=hunter2\nother=1\n'],
+    ['yaml', 'db:\n  user: app\ndb.password: hunter2\nother: 1\n'],
+    ['yaml', 'db.password: hunter2\nother: 1\n'],
+  ] as const)('encrypts the dotted keys below a path, in %s %j', async (format, text) => {
+    await world.center.drafts.save(root, billing, { format, content: text, seen: '0', encrypt: ['db'] });
+    expect(await world.stored()).not.toContain('hunter2');
+    expect(await world.reveal(billing, 'db.password', 'draft')).toBe('hunter2');
+    expect(await world.content(billing)).toMatch(/^other(=|: )1$/m);
+  });
+
+  it('leaves a dotted key alone if the path has a value of its own', async () => {
+    await save('token: hunter2\ntoken.ttl: 5\n', ['token']);
+    expect(await world.content(billing)).toMatch(/^token: .?enc:v1:.*\ntoken.ttl: 5\n$/);
+  });
+
+  it.each([
     [content, 'pasword', "no value to encrypt at 'pasword'"],
     ['password: "hunter2', 'password', 'syntax error'],
   ])('saves nothing if it cannot encrypt %j at %s', async (text, path, message) => {
