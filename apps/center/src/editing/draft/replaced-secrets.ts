@@ -53,7 +53,8 @@ export async function encryptReplacedSecrets(
   if (secrets.length + others.length + chosen.size === 0)
     return { content: change.next.content, encrypted: [] };
   const next = { ...change.next, content: await withRespelledSecrets(documents, change, secrets) };
-  if (cleartext !== true && valuesOf(next) === undefined) checkInvalidText(change, secrets);
+  if (cleartext !== true && valuesOf(next) === undefined)
+    checkInvalidText(change, secrets, others.flatMap(secretsOf));
   const replacing =
     cleartext === true
       ? []
@@ -127,19 +128,32 @@ async function withRespelledSecrets(
   return cipher.replace(next, cleartextOf, secrets);
 }
 
-/** A text that cannot be parsed has no paths. It probably replaces a secret if it keeps the name but not the ciphertext. */
-function checkInvalidText({ before, next }: DraftChange, secrets: readonly FoundSecret[]): void {
-  const names = new Set(next.content.split(/[\s"':=.,{}[\]]+/));
-  const replaced = secrets.find(({ path, text }) => {
-    // Properties may escape the colons of the prefix.
-    const body = text.split(':').at(-1)!;
-    return (
-      names.has(plainPath(path).split('.').at(-1)!) &&
-      before.content.includes(body) &&
-      !next.content.includes(body)
-    );
-  });
+/**
+ * A text that cannot be parsed has no paths. It probably replaces a secret if it has the name without the ciphertext,
+ * unless the previous text already did.
+ *
+ * @param nearby the secrets of bases and rollouts. The error omits their paths, because a base can be private.
+ */
+function checkInvalidText(
+  { before, next }: DraftChange,
+  own: readonly FoundSecret[],
+  nearby: readonly FoundSecret[],
+): void {
+  const [wasReplaced, isReplaced] = [replacementTest(before.content), replacementTest(next.content)];
+  const replaced = [...own, ...nearby].find((secret) => isReplaced(secret) && !wasReplaced(secret));
   if (replaced === undefined) return;
-  const message = `the text has a syntax error, so a new value for the secret at '${replaced.path}' cannot be encrypted; nothing was saved; correct the syntax first`;
+  const place = own.includes(replaced) ? `at '${replaced.path}'` : `named '${nameOf(replaced)}'`;
+  const message = `the text has a syntax error, so a new value for the secret ${place} cannot be encrypted; nothing was saved; correct the syntax first`;
   throw new CenterError({ code: 'invalid', message, field: 'content' });
+}
+
+/** Returns a test of whether a text has a secret's name without its ciphertext. */
+function replacementTest(content: string): (secret: FoundSecret) => boolean {
+  const names = new Set(content.split(/[\s"':=.,{}[\]]+/));
+  // Properties may escape the colons of the prefix.
+  return (secret) => names.has(nameOf(secret)) && !content.includes(secret.text.split(':').at(-1)!);
+}
+
+function nameOf({ path }: FoundSecret): string {
+  return plainPath(path).split('.').at(-1)!;
 }

@@ -178,6 +178,27 @@ describe('a plain value at an encrypted path', () => {
     expect((await edit({ p: 'hunter2' })).encrypted).toEqual(['p']);
   });
 
+  it("is rejected in an invalid text if only a base has the secret, without the base's path", async () => {
+    await world.set(shared, 'internal.password', 'one');
+    await world.release(shared);
+    await world.save(billing, 'a: 1\n', ['shop/shared']);
+    await expect(world.save(billing, 'a: [\ninternal:\n  password: hunter2\n')).rejects.toThrow(
+      "syntax error, so a new value for the secret named 'password' cannot be encrypted",
+    );
+    expect(await world.stored()).not.toContain('hunter2');
+    await world.save(billing, 'a: [\n');
+  });
+
+  it('is rejected in an invalid text after the draft has removed the secret', async () => {
+    await world.set(billing, 'password', 'one');
+    await world.release(billing);
+    await world.save(billing, 'a: 1\n');
+    await expect(world.save(billing, 'a: [\npassword: hunter2\n')).rejects.toThrow('syntax error');
+    expect(await world.stored()).not.toContain('hunter2');
+    await edit({ password: 'public' }, true);
+    await world.save(billing, 'a: [\npassword: public\n');
+  });
+
   it('is encrypted while only a running rollout has the secret', async () => {
     await world.set(billing, 'p', 'one');
     const plan = { steps: ['1'], manual: true };
