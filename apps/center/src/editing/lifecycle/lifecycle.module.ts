@@ -12,11 +12,21 @@ import { PurgeSteps } from './purge-steps.js';
 import { Purger } from './purger.js';
 import { ReaderWatch } from './reader-watch.js';
 import { RowCopier } from './row-copier.js';
+import { SharedKeys } from './shared-keys.js';
 
 @Module({
   imports: [CatalogueModule, KeysModule, MemberModule, ProtectionModule, StoreModule],
   controllers: [LifecycleController],
-  providers: [CloneService, DeletionService, MessageRetention, Purger, PurgeSteps, ReaderWatch, RowCopier],
+  providers: [
+    CloneService,
+    DeletionService,
+    MessageRetention,
+    Purger,
+    PurgeSteps,
+    ReaderWatch,
+    RowCopier,
+    SharedKeys,
+  ],
   exports: [DeletionService, PurgeSteps],
 })
 export class LifecycleModule {}

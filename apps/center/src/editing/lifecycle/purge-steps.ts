@@ -45,6 +45,7 @@ import {
 } from './object-keys.js';
 import { releaseRecordsOf } from './release-records.js';
 import { remainingDetail, remainingKeysOf } from './remaining-keys.js';
+import { SharedKeys } from './shared-keys.js';
 
 const decisionRoot = '/conclave/sharing/decisions/';
 const keysPerStep = 200;
@@ -65,6 +66,7 @@ export class PurgeSteps {
     private readonly member: Member,
     private readonly clock: CenterClock,
     private readonly writer: StoreWriter,
+    private readonly sharedKeys: SharedKeys,
   ) {}
 
   /** @param revision the revision of the use. One from before the deletion is ignored. */
@@ -96,11 +98,19 @@ export class PurgeSteps {
       ? seen
       : await this.commit(object, seen, op.put(key, encodeTombstone({ ...row, isPurging: true })));
     if (revision === undefined) return;
+    // Changes of readers, users and roles cannot compare the tombstone, so it is read before each of them.
+    const hasEnded = async (): Promise<boolean> => (await this.client.kv.get(key))?.modRevision !== revision;
+    if (object.kind === 'app') {
+      // This precedes the rows, because a release gives every recorded reader its keys again.
+      for (const id of await this.sharedKeys.namespacesReadBy(object.app)) {
+        if (await hasEnded()) return;
+        await this.sharedKeys.removeReader(id, object.app);
+      }
+    }
     for (const range of await this.rowsOf(object))
       if (!(await this.deleteRows(object, revision, range))) return;
     for (const step of await this.accountSteps(object)) {
-      // Users and roles cannot be part of a transaction.
-      if ((await this.client.kv.get(key))?.modRevision !== revision) return;
+      if (await hasEnded()) return;
       // Another center may have removed it first.
       await step().catch(tolerate('UserNotFound', 'RoleNotFound', 'PermissionNotGranted'));
     }
@@ -124,6 +134,7 @@ export class PurgeSteps {
 
   private async rowsOf(object: CatalogueObject): Promise<readonly KeyRange[]> {
     const ranges = await releaseRecordsOf(this.client, object);
+    ranges.push(...(await this.sharedKeys.copiesOf(object)));
     for (const root of [configRoot, centerPrefixes.drafts, releaseRoot, decisionRoot, keysRoot]) {
       ranges.push(...(await rangesOf(this.client, root, object)));
     }

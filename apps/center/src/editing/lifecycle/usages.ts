@@ -133,8 +133,8 @@ export function usageText({ env, app, instance, namespace }: Omit<Suspension, 'a
   return `${instance === undefined ? 'an instance' : `instance ${instance}`} of ${app} in ${env}`;
 }
 
-/** Clients write their own reports, so any part of one can be malformed. */
-function readable<T>(read: () => T): T | undefined {
+/** Undefined for a malformed row, which must not block a deletion. Clients write their own reports. */
+export function readable<T>(read: () => T): T | undefined {
   try {
     return read();
   } catch (error) {

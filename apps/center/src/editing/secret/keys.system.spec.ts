@@ -1,6 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileCache } from '@conclave/client';
+import { type CatalogueObject } from '@conclave/config-model';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { KeyReaders } from '../../pipeline/keys/key-readers.js';
 import { KeyStore } from '../../pipeline/keys/key-store.js';
@@ -266,6 +267,49 @@ describe('readers of a public namespace', () => {
     await world.release(shared);
     expect(await world.content(shared)).toContain((await dataKeyIds(shared))[1]);
     expect(await world.stored(copiesOfPay)).toBe('');
+  });
+
+  async function purge(object: CatalogueObject, center = world.center): Promise<void> {
+    const deletions = center.app.get(DeletionService);
+    await deletions.delete(root, object);
+    await deletions.purge(root, object);
+  }
+
+  it('lose their copies of its data keys when it is purged, and keep all others', async () => {
+    await world.dataKeys.addReader(root, shared, 'pay');
+    const [purgedKey] = await dataKeyIds(shared);
+    await purge({ kind: 'namespace', app: 'shop', namespace: 'shared' });
+    expect(await world.stored()).not.toContain(purgedKey);
+    const instance = await world.instance('shop', 'billing', { appKey: await world.keyOf('shop') });
+    expect(instance.value('p')).toBe('private');
+  });
+
+  it('lose their copies of its data keys when its app is purged', async () => {
+    await world.dataKeys.addReader(root, shared, 'pay');
+    await purge({ kind: 'app', app: 'shop' });
+    expect(await world.stored(copiesOfPay)).toBe('');
+  });
+
+  it('get no keys after their own purge, and never had the key of a later secret', async () => {
+    await world.dataKeys.addReader(root, shared, 'pay');
+    const [knownKey] = await dataKeyIds(shared);
+    await purge({ kind: 'app', app: 'pay' });
+    await world.set(shared, 'token', 'second');
+    await world.release(shared);
+    expect((await world.dataKeys.list(root, shared)).readers).toEqual([]);
+    expect(await world.stored()).not.toContain('/prod/pay/');
+    expect(await world.content(shared)).not.toContain(knownKey);
+    const instance = await world.instance('shop', 'shared', { appKey: await world.keyOf('shop') });
+    expect(instance.value('token')).toBe('second');
+  });
+
+  it.each(['the center has no keyring', 'the namespace is deleted'])('are purged while %s', async (state) => {
+    await world.dataKeys.addReader(root, shared, 'pay');
+    const hasKeyring = state === 'the namespace is deleted';
+    const namespace = { kind: 'namespace', app: 'shop', namespace: 'shared' } as const;
+    if (hasKeyring) await world.center.app.get(DeletionService).delete(root, namespace);
+    await purge({ kind: 'app', app: 'pay' }, hasKeyring ? world.center : await world.openCenter(undefined));
+    expect(await world.stored()).not.toContain('/prod/pay/');
   });
 
   it('that do not extend it are added and removed by the owner', async () => {
