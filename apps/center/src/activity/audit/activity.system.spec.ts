@@ -161,6 +161,17 @@ it('does not recreate the data directory of a member after it was moved aside', 
   expect(existsSync(memberFolder)).toBe(false);
 });
 
+it('finds a dotted key by either spelling of its path, in values and in the audit log', async () => {
+  await open();
+  await release(shop, 'hint: see retry.max\nretry.max: 5\n', 'added');
+  await release(shop, 'hint: see retry.max\nretry.max: 5\nother: 1\n', 'other');
+  await indexed();
+  for (const text of ['Retry.Max', 'retry\\.max']) {
+    expect((await center.search.find(ann, { text })).found[0]).toMatchObject({ path: 'retry\\.max' });
+    expect(comments((await center.audit.find(ann, { changed: text })).entries)).toEqual(['added']);
+  }
+});
+
 describe('the changes of a release', () => {
   it('are found in the audit log after the release is pruned, also those of a rollback', async () => {
     await open({ releases: 1 });

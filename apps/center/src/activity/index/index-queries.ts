@@ -6,8 +6,9 @@ import { type Deletions } from '../../platform/store/tombstones.js';
 import { IndexedAudit } from './entities/indexed-audit.js';
 import { IndexedChange } from './entities/indexed-change.js';
 import { IndexedText } from './entities/indexed-text.js';
-import { outside, readableAudit, withinPlaces } from './index-scope.js';
+import { type Condition, outside, readableAudit, withinPlaces } from './index-scope.js';
 import { storable } from './indexed-rows.js';
+import { escapedDot, hasWords, unescapedDots } from './path-words.js';
 
 export interface TextQuery {
   readonly kind: IndexedText['kind'];
@@ -66,7 +67,7 @@ export class IndexQueries {
     );
     const fitting = asked();
     for (const [at, word] of words.entries()) {
-      fitting.andWhere(`t.folded LIKE :word${at} ESCAPE '!'`, { [`word${at}`]: pattern(word) });
+      fitting.andWhere(...containsPath('t.folded', `word${at}`, word));
     }
     const others = await orUnavailable(fitting.take(consideredMax).getMany());
     const seen = new Set(named.map(({ id }) => id));
@@ -74,7 +75,7 @@ export class IndexQueries {
       .filter(({ id }) => !seen.has(id))
       .map((row) => ({
         row,
-        rank: words.every((word) => row.name.includes(word)) ? row.name.length : Infinity,
+        rank: hasWords(row.name, words) ? unescapedDots(row.name).length : Infinity,
       }))
       .sort((a, b) => (a.rank === b.rank ? a.row.id - b.row.id : a.rank - b.rank));
     const found: IndexedText[] = [];
@@ -132,6 +133,7 @@ export class IndexQueries {
   }
 
   private onlyChanging(query: SelectQueryBuilder<IndexedAudit>, changed: string): void {
+    const [hasPath, parameters] = containsPath('c.path', 'changed', changed.toLowerCase());
     const paths = query
       .subQuery()
       .select('1')
@@ -139,8 +141,8 @@ export class IndexQueries {
       .where('c.env = a.env AND c.app = a.app AND c.namespace = a.namespace AND c.release = a.release')
       // A purged name reuses its release numbers, so another entry's paths must not match.
       .andWhere(`(c.source = a.source OR c.source NOT LIKE '${centerPrefixes.audit}%')`)
-      .andWhere(`c.path LIKE :changed ESCAPE '!'`);
-    query.andWhere(`EXISTS ${paths.getQuery()}`, { changed: pattern(changed.toLowerCase()) });
+      .andWhere(hasPath);
+    query.andWhere(`EXISTS ${paths.getQuery()}`, parameters);
   }
 }
 
@@ -153,6 +155,16 @@ async function orUnavailable<Result>(query: Promise<Result>): Promise<Result> {
       'the search index is unavailable: its database failed a query; everything else works without it';
     throw new CenterError({ code: 'unavailable', message }, { cause: error });
   }
+}
+
+/** Matches a column that contains the text. A path has `retry\.max` for a dotted key, but users type `retry.max`. */
+function containsPath(column: string, parameter: string, text: string): Condition {
+  const like = `LIKE :${parameter} ESCAPE '!'`;
+  if (!text.includes('.')) return [`${column} ${like}`, { [parameter]: pattern(text) }];
+  return [
+    `(${column} ${like} OR REPLACE(${column}, :escapedDot, '.') ${like})`,
+    { [parameter]: pattern(text), escapedDot },
+  ];
 }
 
 function pattern(text: string): string {

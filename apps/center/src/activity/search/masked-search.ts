@@ -1,5 +1,6 @@
 import { secretMask, type SecretPaths } from '@conclave/config-model';
 import { type IndexedText } from '../index/entities/indexed-text.js';
+import { hasWords } from '../index/path-words.js';
 import { type DeclaredSecrets } from '../../fleet/declared/declared-secrets.js';
 
 /** Returns a function that masks a found secret, and drops it unless its name alone has all the words. */
@@ -15,6 +16,6 @@ export function searchMask(
     known.set(id, secrets);
     if (text === '' || !secrets.overlaps(path)) return row;
     const name = `${app}/${namespace} ${path}`.toLowerCase();
-    return words.every((word) => name.includes(word)) ? { ...row, text: secretMask } : undefined;
+    return hasWords(name, words) ? { ...row, text: secretMask } : undefined;
   };
 }
