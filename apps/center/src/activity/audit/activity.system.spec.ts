@@ -173,6 +173,13 @@ it('finds a dotted key by either spelling of its path, in values and in the audi
 });
 
 describe('the changes of a release', () => {
+  it('are found in the history behind more than a page of other releases', async () => {
+    await open({ hasIndex: false, releases: 200 });
+    await release(shop, 'fraud-check: true\n', 'added');
+    for (let step = 0; step < 100; step += 1) await release(shop, `fraud-check: true\nstep: ${step}\n`);
+    expect(comments(await center.history.releases(ann, shop, { changed: 'fraud' }))).toEqual(['added']);
+  });
+
   it('are found in the audit log after the release is pruned, also those of a rollback', async () => {
     await open({ releases: 1 });
     await release(shop, 'Fraud-Check: true\nstep: 0\n', 'added');

@@ -28,6 +28,12 @@ export interface ReleasesPage {
   readonly changed?: string;
 }
 
+interface ListedRelease {
+  readonly release: ReleaseHead;
+  /** The revision that created its row. */
+  readonly from: Revision;
+}
+
 /** The earlier releases of a namespace, as far as they are kept. */
 @Injectable()
 export class HistoryService {
@@ -48,23 +54,11 @@ export class HistoryService {
     principal.check('viewer', [id]);
     const { current } = await readNamespace(this.client, id);
     const rangeEnd = releaseKey(id, before ?? 2n ** 64n - 1n);
-    const { entries } = await this.client.kv.range(releasesPrefix(id), {
-      rangeEnd,
-      limit: changed === undefined ? Math.min(limit, pageMax) : pageMax,
-      keysOnly: true,
-      sort: { by: 'key', order: 'descend' },
-    });
-    const found: { readonly release: ReleaseHead; readonly from: Revision }[] = [];
-    for (const entry of entries.filter(({ lease }) => lease === 0n)) {
-      if (changed !== undefined && !hasChanged(await this.digests.notes(id, entry), changed)) continue;
-      const release = await this.digests.head(entry);
-      if (release !== undefined) found.push({ release, from: entry.createRevision });
-    }
+    const listed = await this.matching(id, rangeEnd, Math.min(limit, pageMax), changed);
     const restores = await readRestores(this.client);
     const since = await this.protections.since(id.env);
     // The previous page has shown the restores after its last release.
     let until = before === undefined ? undefined : (await this.client.kv.get(rangeEnd))?.createRevision;
-    const listed = found.slice(0, limit);
     const verdicts = await this.verdicts.summariesOf(
       listed.map(({ release: head }) => ({ id, head })),
       this.digests,
@@ -88,6 +82,33 @@ export class HistoryService {
       };
       return storeRestores.length === 0 ? summary : { ...summary, storeRestores };
     });
+  }
+
+  /** Reads until the page is full, because a shorter page means that the history has ended. */
+  private async matching(
+    id: NamespaceId,
+    before: string,
+    limit: number,
+    changed: string | undefined,
+  ): Promise<readonly ListedRelease[]> {
+    const found: ListedRelease[] = [];
+    for (let rangeEnd = before; ;) {
+      const { entries, more } = await this.client.kv.range(releasesPrefix(id), {
+        rangeEnd,
+        limit: changed === undefined ? limit : pageMax,
+        keysOnly: true,
+        sort: { by: 'key', order: 'descend' },
+      });
+      for (const entry of entries.filter(({ lease }) => lease === 0n)) {
+        if (changed !== undefined && !hasChanged(await this.digests.notes(id, entry), changed)) continue;
+        const release = await this.digests.head(entry);
+        if (release !== undefined) found.push({ release, from: entry.createRevision });
+        if (found.length === limit) return found;
+      }
+      const last = entries.at(-1);
+      if (!more || last === undefined) return found;
+      rangeEnd = last.key;
+    }
   }
 
   /**
