@@ -180,6 +180,15 @@ describe('the changes of a release', () => {
     expect(comments(await center.history.releases(ann, shop, { changed: 'fraud' }))).toEqual(['added']);
   });
 
+  it('exclude the unchanged values after the previous release is pruned', async () => {
+    await open({ hasIndex: false, releases: 1 });
+    for (const a of [1, 2, 3]) await release(shop, `a: ${a}\nb: 1\n`);
+    await expect(center.history.release(ann, shop, 1n)).rejects.toThrow('no longer retained');
+    const { changes, settings } = await center.history.release(ann, shop, 2n);
+    expect(changes).toMatchObject([{ path: 'a', before: 1, after: 2, by: root.actor }]);
+    expect(settings).toBeUndefined();
+  });
+
   it('are found in the audit log after the release is pruned, also those of a rollback', async () => {
     await open({ releases: 1 });
     await release(shop, 'Fraud-Check: true\nstep: 0\n', 'added');

@@ -1,4 +1,4 @@
-import { CenterError, type ReleaseDetail, type ReleaseSummary } from '@conclave/center-api';
+import { CenterError, maskedChanges, type ReleaseDetail, type ReleaseSummary } from '@conclave/center-api';
 import { type Revision } from '@conclave/client';
 import {
   type ChangeNotes,
@@ -8,6 +8,7 @@ import {
   type ReleaseRow,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
+import { DeclaredSecrets } from '../../fleet/declared/declared-secrets.js';
 import { VerdictRows } from '../../fleet/verdict/verdict-rows.js';
 import { Changes } from '../../pipeline/changes/changes.js';
 import { isUnapproved, Protections } from '../../pipeline/protection/protections.js';
@@ -43,6 +44,7 @@ export class HistoryService {
     private readonly changes: Changes,
     private readonly protections: Protections,
     private readonly verdicts: VerdictRows,
+    private readonly declaredSecrets: DeclaredSecrets,
   ) {}
 
   /** The releases, newest first. */
@@ -134,9 +136,22 @@ export class HistoryService {
       ...summaryOf(id, release, current?.row.release),
       format: release.format,
       content: release.content,
-      ...(await this.changes.ofDocument(former, { ...release, id })),
+      ...(await this.changesOf(id, former, release)),
       ...(revision !== undefined && { effective: await this.changes.ofRelease(principal, [id], revision) }),
     };
+  }
+
+  /** Without the previous release, every value would look added. The stored summary is exact if it has all changes. */
+  private async changesOf(
+    id: NamespaceId,
+    former: ReleaseRow | undefined,
+    release: ReleaseRow,
+  ): Promise<Pick<ReleaseDetail, 'changes' | 'settings'>> {
+    const { first, count } = release.diff ?? {};
+    const isFormerPruned = former === undefined && release.basedOn > 0n;
+    if (isFormerPruned && first !== undefined && first.length === count)
+      return { changes: maskedChanges(first, await this.declaredSecrets.of(id)) };
+    return this.changes.ofDocument(former, { ...release, id });
   }
 
   private async kept(id: NamespaceId, number: bigint): Promise<ReleaseRow> {
