@@ -161,7 +161,34 @@ it('does not recreate the data directory of a member after it was moved aside', 
   expect(existsSync(memberFolder)).toBe(false);
 });
 
+it('finds a dotted key by either spelling of its path, in values and in the audit log', async () => {
+  await open();
+  await release(shop, 'hint: see retry.max\nretry.max: 5\n', 'added');
+  await release(shop, 'hint: see retry.max\nretry.max: 5\nother: 1\n', 'other');
+  await indexed();
+  for (const text of ['Retry.Max', 'retry\\.max']) {
+    expect((await center.search.find(ann, { text })).found[0]).toMatchObject({ path: 'retry\\.max' });
+    expect(comments((await center.audit.find(ann, { changed: text })).entries)).toEqual(['added']);
+  }
+});
+
 describe('the changes of a release', () => {
+  it('are found in the history behind more than a page of other releases', async () => {
+    await open({ hasIndex: false, releases: 200 });
+    await release(shop, 'fraud-check: true\n', 'added');
+    for (let step = 0; step < 100; step += 1) await release(shop, `fraud-check: true\nstep: ${step}\n`);
+    expect(comments(await center.history.releases(ann, shop, { changed: 'fraud' }))).toEqual(['added']);
+  });
+
+  it('exclude the unchanged values after the previous release is pruned', async () => {
+    await open({ hasIndex: false, releases: 1 });
+    for (const a of [1, 2, 3]) await release(shop, `a: ${a}\nb: 1\n`);
+    await expect(center.history.release(ann, shop, 1n)).rejects.toThrow('no longer retained');
+    const { changes, settings } = await center.history.release(ann, shop, 2n);
+    expect(changes).toMatchObject([{ path: 'a', before: 1, after: 2, by: root.actor }]);
+    expect(settings).toBeUndefined();
+  });
+
   it('are found in the audit log after the release is pruned, also those of a rollback', async () => {
     await open({ releases: 1 });
     await release(shop, 'Fraud-Check: true\nstep: 0\n', 'added');

@@ -1,4 +1,4 @@
-import { CenterError, type ReleaseDetail, type ReleaseSummary } from '@conclave/center-api';
+import { CenterError, maskedChanges, type ReleaseDetail, type ReleaseSummary } from '@conclave/center-api';
 import { type Revision } from '@conclave/client';
 import {
   type ChangeNotes,
@@ -8,6 +8,7 @@ import {
   type ReleaseRow,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
+import { DeclaredSecrets } from '../../fleet/declared/declared-secrets.js';
 import { VerdictRows } from '../../fleet/verdict/verdict-rows.js';
 import { Changes } from '../../pipeline/changes/changes.js';
 import { isUnapproved, Protections } from '../../pipeline/protection/protections.js';
@@ -28,6 +29,12 @@ export interface ReleasesPage {
   readonly changed?: string;
 }
 
+interface ListedRelease {
+  readonly release: ReleaseHead;
+  /** The revision that created its row. */
+  readonly from: Revision;
+}
+
 /** The earlier releases of a namespace, as far as they are kept. */
 @Injectable()
 export class HistoryService {
@@ -37,6 +44,7 @@ export class HistoryService {
     private readonly changes: Changes,
     private readonly protections: Protections,
     private readonly verdicts: VerdictRows,
+    private readonly declaredSecrets: DeclaredSecrets,
   ) {}
 
   /** The releases, newest first. */
@@ -48,23 +56,11 @@ export class HistoryService {
     principal.check('viewer', [id]);
     const { current } = await readNamespace(this.client, id);
     const rangeEnd = releaseKey(id, before ?? 2n ** 64n - 1n);
-    const { entries } = await this.client.kv.range(releasesPrefix(id), {
-      rangeEnd,
-      limit: changed === undefined ? Math.min(limit, pageMax) : pageMax,
-      keysOnly: true,
-      sort: { by: 'key', order: 'descend' },
-    });
-    const found: { readonly release: ReleaseHead; readonly from: Revision }[] = [];
-    for (const entry of entries.filter(({ lease }) => lease === 0n)) {
-      if (changed !== undefined && !hasChanged(await this.digests.notes(id, entry), changed)) continue;
-      const release = await this.digests.head(entry);
-      if (release !== undefined) found.push({ release, from: entry.createRevision });
-    }
+    const listed = await this.matching(id, rangeEnd, Math.min(limit, pageMax), changed);
     const restores = await readRestores(this.client);
     const since = await this.protections.since(id.env);
     // The previous page has shown the restores after its last release.
     let until = before === undefined ? undefined : (await this.client.kv.get(rangeEnd))?.createRevision;
-    const listed = found.slice(0, limit);
     const verdicts = await this.verdicts.summariesOf(
       listed.map(({ release: head }) => ({ id, head })),
       this.digests,
@@ -90,6 +86,33 @@ export class HistoryService {
     });
   }
 
+  /** Reads until the page is full, because a shorter page means that the history has ended. */
+  private async matching(
+    id: NamespaceId,
+    before: string,
+    limit: number,
+    changed: string | undefined,
+  ): Promise<readonly ListedRelease[]> {
+    const found: ListedRelease[] = [];
+    for (let rangeEnd = before; ;) {
+      const { entries, more } = await this.client.kv.range(releasesPrefix(id), {
+        rangeEnd,
+        limit: changed === undefined ? limit : pageMax,
+        keysOnly: true,
+        sort: { by: 'key', order: 'descend' },
+      });
+      for (const entry of entries.filter(({ lease }) => lease === 0n)) {
+        if (changed !== undefined && !hasChanged(await this.digests.notes(id, entry), changed)) continue;
+        const release = await this.digests.head(entry);
+        if (release !== undefined) found.push({ release, from: entry.createRevision });
+        if (found.length === limit) return found;
+      }
+      const last = entries.at(-1);
+      if (!more || last === undefined) return found;
+      rangeEnd = last.key;
+    }
+  }
+
   /**
    * @param against the release to compare with; default: the previous one.
    * @throws CenterError `not-found` (rejects).
@@ -113,9 +136,22 @@ export class HistoryService {
       ...summaryOf(id, release, current?.row.release),
       format: release.format,
       content: release.content,
-      ...(await this.changes.ofDocument(former, { ...release, id })),
+      ...(await this.changesOf(id, former, release)),
       ...(revision !== undefined && { effective: await this.changes.ofRelease(principal, [id], revision) }),
     };
+  }
+
+  /** Without the previous release, every value would look added. The stored summary is exact if it has all changes. */
+  private async changesOf(
+    id: NamespaceId,
+    former: ReleaseRow | undefined,
+    release: ReleaseRow,
+  ): Promise<Pick<ReleaseDetail, 'changes' | 'settings'>> {
+    const { first, count } = release.diff ?? {};
+    const isFormerPruned = former === undefined && release.basedOn > 0n;
+    if (isFormerPruned && first !== undefined && first.length === count)
+      return { changes: maskedChanges(first, await this.declaredSecrets.of(id)) };
+    return this.changes.ofDocument(former, { ...release, id });
   }
 
   private async kept(id: NamespaceId, number: bigint): Promise<ReleaseRow> {

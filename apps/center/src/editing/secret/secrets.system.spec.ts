@@ -27,6 +27,22 @@ describe('a write that names paths to encrypt', () => {
   });
 
   it.each([
+    ['properties', 'db.password=hunter2\nother=1\n'],
+    ['yaml', 'db:\n  user: app\ndb.password: hunter2\nother: 1\n'],
+    ['yaml', 'db.password: hunter2\nother: 1\n'],
+  ] as const)('encrypts the dotted keys below a path, in %s %j', async (format, text) => {
+    await world.center.drafts.save(root, billing, { format, content: text, seen: '0', encrypt: ['db'] });
+    expect(await world.stored()).not.toContain('hunter2');
+    expect(await world.reveal(billing, 'db.password', 'draft')).toBe('hunter2');
+    expect(await world.content(billing)).toMatch(/^other(=|: )1$/m);
+  });
+
+  it('leaves a dotted key alone if the path has a value of its own', async () => {
+    await save('token: hunter2\ntoken.ttl: 5\n', ['token']);
+    expect(await world.content(billing)).toMatch(/^token: .?enc:v1:.*\ntoken.ttl: 5\n$/);
+  });
+
+  it.each([
     [content, 'pasword', "no value to encrypt at 'pasword'"],
     ['password: "hunter2', 'password', 'syntax error'],
   ])('saves nothing if it cannot encrypt %j at %s', async (text, path, message) => {
@@ -160,6 +176,27 @@ describe('a plain value at an encrypted path', () => {
     await edit({ a: 2 });
     await world.center.rollbacks.rollback(root, billing);
     expect((await edit({ p: 'hunter2' })).encrypted).toEqual(['p']);
+  });
+
+  it("is rejected in an invalid text if only a base has the secret, without the base's path", async () => {
+    await world.set(shared, 'internal.password', 'one');
+    await world.release(shared);
+    await world.save(billing, 'a: 1\n', ['shop/shared']);
+    await expect(world.save(billing, 'a: [\ninternal:\n  password: hunter2\n')).rejects.toThrow(
+      "syntax error, so a new value for the secret named 'password' cannot be encrypted",
+    );
+    expect(await world.stored()).not.toContain('hunter2');
+    await world.save(billing, 'a: [\n');
+  });
+
+  it('is rejected in an invalid text after the draft has removed the secret', async () => {
+    await world.set(billing, 'password', 'one');
+    await world.release(billing);
+    await world.save(billing, 'a: 1\n');
+    await expect(world.save(billing, 'a: [\npassword: hunter2\n')).rejects.toThrow('syntax error');
+    expect(await world.stored()).not.toContain('hunter2');
+    await edit({ password: 'public' }, true);
+    await world.save(billing, 'a: [\npassword: public\n');
   });
 
   it('is encrypted while only a running rollout has the secret', async () => {
