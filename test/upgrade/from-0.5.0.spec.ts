@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import * as currentSdk from '@conclave/client';
 import { expect, it } from 'vitest';
 import { loadReleasedSdk, releasedPackages, releasedProgram, releases } from '../members/released-program.js';
-import { continuedBakes, verdicts } from './chapters/bakes.js';
+import { continuedBakes, unknownEvidence, verdicts } from './chapters/bakes.js';
 import { sharedCheckNotes } from './chapters/check-notes.js';
 import { handOffs } from './chapters/hand-offs.js';
 import { pendingPromotion } from './chapters/pending-promotion.js';
@@ -31,6 +31,7 @@ story(commit, () => {
   releaseRules(commit);
   verdicts(commit);
   continuedBakes(commit);
+  unknownEvidence(commit);
   unfinishedChanges(commit);
   handOffs(commit);
   sharedCheckNotes(commit);

@@ -56,9 +56,16 @@ export type AfterVerdict = 'rolled-back' | 'failed-later';
 /**
  * `crashed`: it exited with the release, without a clean shutdown. `missing`: it did so before it reported the release.
  * In the state `untested`, that was a single death which other instances have survived. `gray`: it runs a trial or
- * rollout. Only verdicts of 0.4.0 have `replacement` and `gone`, for instances that had stopped.
+ * rollout. `exited`: a server has exited with 0 before it was up. Only verdicts of 0.4.0 have `replacement` and `gone`, for instances that had stopped.
  */
-export type EvidenceCause = JudgementCause | 'crashed' | 'missing' | 'replacement' | 'gone' | 'gray';
+export type EvidenceCause =
+  | JudgementCause
+  | 'crashed'
+  | 'missing'
+  | 'replacement'
+  | 'gone'
+  | 'gray'
+  | 'exited';
 
 /** Instances of one app with the same result. */
 export interface Evidence {
@@ -124,16 +131,23 @@ export interface VerdictWork {
   readonly findings: readonly WorkFinding[];
 }
 
-/** Harm in the first minute of a release whose verdict came earlier. It rolls nothing back. */
+/** Harm in the first minute of a release whose verdict came earlier, or of the processes that first run it. It rolls nothing back. */
 export interface LaterFailure {
   /** Milliseconds since the Unix epoch. */
   readonly at: number;
-  /** The instances that have died. */
+  /** The instances that have crashed, or have exited before they were up. */
   readonly evidence: readonly Evidence[];
   readonly findings: readonly WorkFinding[];
+  /** Present when the failing processes were the first to start with a restart-only value. Their code may be new too. */
+  readonly firstRun?: FirstRun | undefined;
 }
 
-/** Whether a release has worked. Once it is no longer pending, only `recovery`, `laterFailure` and `afterVerdict` can change. */
+export interface FirstRun {
+  /** The releases whose restart-only values the earlier processes had, if those are older than the previous release. */
+  readonly startedWith: readonly NumberedRelease[];
+}
+
+/** Whether a release has worked. Once it is no longer pending, only `recovery`, `laterFailure`, `afterVerdict` and the warnings in `work` can change. */
 export interface Verdict {
   readonly env: string;
   readonly state: VerdictState;

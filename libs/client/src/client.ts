@@ -48,6 +48,8 @@ import { type Leases } from './lease/leases.js';
 import { clientNames, closeNames, readyNames } from './option-names.js';
 import { printAs } from './printing.js';
 import { ClientEnd } from './process/client-end.js';
+import { processFacts } from './process/process-role.js';
+import { scriptIdOf } from './process/script-id.js';
 import { type ClientNetwork } from './remote/client-network.js';
 import { type ClusterApi, heldCluster, noCluster } from './remote/cluster/cluster.js';
 import { type NetworkOptions, positive, remoteNetwork } from './remote/remote-network.js';
@@ -221,7 +223,8 @@ export function hostOf(options: ClientOptions): Host {
   const isReal = simulatedClockOf(options) === undefined;
   const hold = isReal ? nodeHost.hold : undefined;
   const countRequests = isReal ? () => processRequests(nodeRuntime.clock) : undefined;
-  const own: Host = { ...nodeHost, warn: options.onWarning ?? unheard, hold, countRequests };
+  const script = isReal ? scriptIdOf(processFacts().script, process.argv.slice(2)) : undefined;
+  const own: Host = { ...nodeHost, warn: options.onWarning ?? unheard, hold, countRequests, script };
   return observedHost(own, telemetryOf(options.telemetry));
 }
 
@@ -411,6 +414,7 @@ export class StoreClient implements ConclaveClient {
       end,
       onIdle: holder.hold === undefined ? undefined : holder.onIdle,
       countRequests: holder.countRequests,
+      script: holder.script,
       coordination: () => log.current(),
       coordinationChanges$: log.changes$,
     };

@@ -156,8 +156,10 @@ export class Model {
     );
   }
 
+  /** A restart watch, which has version 3, does not count, because it waits for a deployment. */
   hasOpenVerdict(): boolean {
-    return this.table('/conclave/open-verdicts/').size > 0;
+    const rows = [...this.table('/conclave/open-verdicts/').values()];
+    return rows.some((text) => (JSON.parse(text) as { version: number }).version < 3);
   }
 
   reportKey(env: string, app: string, instance: string): string {

@@ -192,3 +192,54 @@ export function continuedBakes(commit: string): void {
     await expect.poll(() => conclusions(center), patience).toBe(1);
   });
 }
+
+/** For releases whose center bakes, but knows neither outgoing calls nor restart watches. */
+export function unknownEvidence(commit: string): void {
+  it('takes no outgoing call for a request in its center, and rolls back failing requests', async () => {
+    const { member, center } = await startWithFirstRelease(releasedProgram(commit));
+    let isChanged = false;
+    const config = servingRequests(
+      () => (isChanged ? 500 : 200),
+      40,
+      () => true,
+    );
+    const client = await startInstance(member, { config });
+    client.config.document$('billing').subscribe(({ tree }) => (isChanged = tree['hosts'] === 0));
+    await untilApplied(center, 1);
+    await center.editDraft(billing, { set: { hosts: 0 } });
+    await center.release({ env, documents, policy: { rollBack: true } });
+    await expect
+      .poll(() => center.verdict(billing, '2'), patience)
+      .toMatchObject({
+        state: 'failed',
+        work: {
+          findings: [{ signal: 'server-errors' }],
+          apps: [{ before: { requests: 40, otherFailures: 0 } }],
+        },
+        rollback: { documents: [{ release: '3' }] },
+      });
+  });
+
+  it('keeps the watch of a restart-only value across a downgrade and an upgrade', async () => {
+    const { member, center } = await startWithFirstRelease();
+    const start = async (instanceId: string, status: number): Promise<void> => {
+      const config = { ...servingRequests(() => status), instanceId, restartOnly: ['size'] };
+      (await startInstance(member, { config })).config.current$('billing').subscribe();
+    };
+    await start('old', 200);
+    await untilApplied(center, 1);
+    await center.editDraft(billing, { set: { size: 2 } });
+    await center.release({ env, documents, policy: { rollBack: true } });
+    await expect.poll(() => center.verdict(billing), patience).toMatchObject({ state: 'untested' });
+
+    await switchWithCenter(releasedProgram(commit), [member]);
+    expect(await center.verdict(billing)).toMatchObject({ state: 'untested' });
+
+    await switchWithCenter(conclaveProgram, [member]);
+    await start('new', 500);
+    await expect
+      .poll(() => center.verdict(billing), patience)
+      .toMatchObject({ state: 'untested', laterFailure: { firstRun: {} } });
+    expect([await historyOf(center), await conclusions(center)]).toEqual([['1', '2'], 1]);
+  });
+}

@@ -12,6 +12,13 @@ const Settings = configClass<{ readonly mode: unknown }>({
   validate: ({ mode }) => (mode === 'invalid' ? { violations: ['mode is invalid'] } : { value: { mode } }),
 });
 
+const StartupSettings = configClass<{ readonly mode: unknown }>({
+  name: 'StartupSettings',
+  namespace: 'shop/billing',
+  properties: { mode: { default: 'first', restartOnly: true } },
+  validate: ({ mode }) => ({ value: { mode } }),
+});
+
 export interface Pod {
   readonly client: ConclaveClient;
   /** Suspend it to kill the process. */
@@ -22,6 +29,9 @@ export interface PodOptions {
   readonly app?: string;
   readonly build?: string;
   readonly isStarting?: boolean;
+  /** It keeps the mode with which it has started. */
+  readonly isRestartOnly?: boolean;
+  readonly script?: string;
   /** Counts the work of one second. */
   readonly work?: (mode: string, counter: RequestCounter, now: number) => void;
   /** It reports as the preload does before the application has loaded. */
@@ -38,10 +48,8 @@ export class VerdictWorld {
     return new VerdictWorld(await RolloutWorld.open(0, centers));
   }
 
-  async start(
-    instanceId: string,
-    { app = 'shop', isStarting = false, isPreload, build, work, handle = handleMode }: PodOptions = {},
-  ): Promise<Pod> {
+  async start(instanceId: string, options: PodOptions = {}): Promise<Pod> {
+    const { app = 'shop', isStarting = false, isPreload, build, script, work, handle = handleMode } = options;
     const { conclave } = this.base;
     const clock = new ProcessClock(conclave.clock);
     const counter = new RequestCounter();
@@ -54,6 +62,7 @@ export class VerdictWorld {
       environment: {},
       start: isStarting ? ({ up: 'manual' } as const) : {},
       [internal]: {
+        script,
         ...(isPreload && { isPreload }),
         ...(work && { requests: requestSourceOf(counter, clock, instanceId) }),
       },
@@ -65,7 +74,7 @@ export class VerdictWorld {
         config,
       }),
     };
-    const ref = await pod.client.config.ref(Settings);
+    const ref = await pod.client.config.ref(options.isRestartOnly === true ? StartupSettings : Settings);
     pod.client.config.onChange(ref, async ({ current }) => void (await handle(String(current.mode), pod)));
     const serve = (): void => {
       work?.(String(ref.value.mode), counter, clock.monotonic());

@@ -42,7 +42,7 @@ export function releaseResult(facts: ReleaseFacts, say: Say): ReleaseResult {
   const failure = laterFailureText(facts, say);
   if (failure !== undefined) {
     const note = verdict?.afterVerdict === 'rolled-back' ? 'resultRolledBackSince' : 'resultFailedSince';
-    const notes = verdict === undefined ? [] : [say(note)];
+    const notes = verdict === undefined ? [] : [say(note), ...firstRunNotes(facts, say)];
     return { tone: 'bad', sentence: failure, notes, nextStep: remedyOf(facts, say) };
   }
   if (verdict?.afterVerdict === 'rolled-back')
@@ -119,6 +119,7 @@ function failedResult(verdict: Verdict, facts: ReleaseFacts, say: Say): ReleaseR
 function laterFailureText({ name, verdict, current }: ReleaseFacts, say: Say): string | undefined {
   const { failedStarts, hasObservedFailure, rejected = 0 } = current?.progress ?? {};
   if (failedStarts !== undefined) return say('resultFailedStarts', { count: failedStarts });
+  if (verdict?.laterFailure?.firstRun !== undefined) return say('resultFailedFirstRun');
   if (verdict?.laterFailure !== undefined || hasObservedFailure === true) return say('resultFailedLater');
   const evidence = verdict?.documents.find((each) => isSame(each, name))?.evidence ?? [];
   return rejected > knownFailures(evidence) ? say('resultFailing', { count: rejected }) : undefined;
@@ -129,6 +130,13 @@ function knownFailures(evidence: readonly Evidence[]): number {
     (sum, { state, count }) => sum + (state === 'failed' || state === 'ignored' ? count : 0),
     0,
   );
+}
+
+function firstRunNotes({ name, verdict }: ReleaseFacts, say: Say): readonly string[] {
+  const firstRun = verdict?.laterFailure?.firstRun;
+  if (firstRun === undefined) return [];
+  const earlier = firstRun.startedWith.filter((each) => isSame(each, name));
+  return [say('resultFirstRunCause'), ...earlier.map(({ release }) => say('resultStartedWith', { release }))];
 }
 
 function remedyOf({ current }: ReleaseFacts, say: Say): string | undefined {

@@ -74,6 +74,6 @@ function detailOf(evidence: Evidence, verdict: Verdict, say: Say): string | unde
   if (state === 'failed' && cause === undefined && hasFailedWork(verdict)) return undefined;
   if (reason !== undefined) return cause === 'health-check' ? say('outcomeHealthFailed', { reason }) : reason;
   // The other texts describe work in progress.
-  const hasText = state !== 'failed' || cause === 'rejected' || cause === 'crashed' || cause === 'missing';
+  const hasText = state !== 'failed' || ['rejected', 'crashed', 'missing', 'exited'].includes(cause ?? '');
   return cause !== undefined && hasText ? say(`outcomeCause_${cause}`) : undefined;
 }

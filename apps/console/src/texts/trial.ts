@@ -72,7 +72,7 @@ export const trialEn = {
   restartAttention_other: '{{count, number}} instances need a restart for {{name}}',
   rolloutNoRestartCanary: 'No instance that can restart for this change was ready.',
   preflightRestart:
-    'These keys apply only at a restart: {{paths}}. A rollout tests them only under conclave run --restart.',
+    'These keys apply only at a restart: {{paths}}. Without conclave run --restart, no rollout tests them, and they have no automatic rollback.',
   preflightOtherApp: 'This app uses these namespaces, so its values can change too.',
   preflightRestartHidden: 'Some keys apply only at a restart.',
   instanceState_unhealthy: 'Unhealthy',
@@ -147,7 +147,7 @@ export const trialZh: Readonly<Record<keyof typeof trialEn, string>> = {
   restartAttention_other: '{{count, number}} 个实例需要重启才能使用 {{name}} 的新配置',
   rolloutNoRestartCanary: '没有可为此次修改自动重启的实例。',
   preflightRestart:
-    '以下配置项需重启后生效：{{paths}}。灰度发布只能在通过 conclave run --restart 运行的实例上验证它们。',
+    '以下配置项需重启后生效：{{paths}}。不通过 conclave run --restart 运行时，灰度发布无法验证它们，也不会自动回滚。',
   preflightOtherApp: '该应用使用了这些命名空间，其配置值也可能随之变化。',
   preflightRestartHidden: '部分配置项需重启后生效。',
   instanceState_unhealthy: '不健康',

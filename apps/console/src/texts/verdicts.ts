@@ -33,6 +33,10 @@ export const verdictsEn = {
   resultFailedStarts_other:
     'Failing: {{count, number}} starts with this release have failed, and none has succeeded',
   resultFailedLater: 'Failed after its verdict: instances died or failed their work in its first minute',
+  resultFailedFirstRun:
+    'Failed after a restart: the first processes with its restart-only values are failing',
+  resultFirstRunCause: 'If their code is new too, that may be the cause.',
+  resultStartedWith: 'The earlier processes had the restart-only values of release {{release}}.',
   resultFailedSince: 'A failure after the verdict is not rolled back automatically.',
   resultBakeCutShort: 'The bake ended after {{baked}} of {{total}} s.',
   resultCurrent: 'This release is current.',
@@ -143,6 +147,9 @@ export const verdictsZh: Readonly<Record<keyof typeof verdictsEn, string>> = {
   resultFailedStarts_one: '出现故障：使用此版本的 {{count, number}} 次启动全部失败',
   resultFailedStarts_other: '出现故障：使用此版本的 {{count, number}} 次启动全部失败',
   resultFailedLater: '得出结论后出现故障：发布后一分钟内有实例异常退出或请求失败',
+  resultFailedFirstRun: '重启后出现故障：最先使用需重启配置值的进程运行失败',
+  resultFirstRunCause: '如果同时部署了新代码，故障也可能由代码引起。',
+  resultStartedWith: '之前的进程使用的是版本 {{release}} 中需重启的配置值。',
   resultFailedSince: '得出结论之后的失败不会自动回滚。',
   resultBakeCutShort: '观察期为 {{total}} 秒，在第 {{baked}} 秒提前结束。',
   resultCurrent: '此版本是当前版本。',

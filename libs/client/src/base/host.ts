@@ -160,6 +160,8 @@ export interface Host extends Holder {
   readonly onIdle?: ((listener: () => void) => () => void) | undefined;
   /** Begins to count the HTTP requests that the process serves. */
   readonly countRequests?: (() => RequestSource) | undefined;
+  /** Identifies the main script. Absent for a simulated process. */
+  readonly script?: string | undefined;
 }
 
 /**

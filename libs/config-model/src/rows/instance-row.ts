@@ -151,6 +151,8 @@ export interface InstanceRow {
   readonly capabilities?: readonly string[];
   /** Identifies the application's code. Absent for older SDKs. */
   readonly build?: string;
+  /** Identifies the main script, across builds. Absent for SDKs up to 0.5.0. */
+  readonly script?: string | undefined;
   /** The IDs of the configured app keys and data keys. Absent for older SDKs, and without keys. */
   readonly keyIds?: readonly string[];
 }
@@ -188,6 +190,7 @@ export function encodeInstance(row: InstanceRow): string {
     sharedId,
     capabilities: row.capabilities,
     build: row.build,
+    script: row.script,
     keyIds: row.keyIds?.length === 0 ? undefined : row.keyIds,
     coordination: coordinationField(row.coordination),
   });
@@ -241,6 +244,7 @@ export function decodeInstance(text: string): InstanceRow {
     ...(row.has('capabilities') ? { capabilities: row.strings('capabilities') } : {}),
     ...(row.has('keyIds') ? { keyIds: row.strings('keyIds') } : {}),
     ...(row.has('build') ? { build: row.string('build') } : {}),
+    ...(row.has('script') ? { script: row.string('script').slice(0, scriptMax) } : {}),
   };
 }
 
@@ -253,6 +257,9 @@ function labelsOf(row: RowReader): InstanceRow['labels'] {
     }),
   );
 }
+
+/** The center stores it in the rows of verdicts. */
+const scriptMax = 32;
 
 /** Formatting a later time throws. */
 const timeMax = 8.64e15;

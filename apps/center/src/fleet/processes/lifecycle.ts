@@ -30,6 +30,8 @@ export interface Process {
   readonly identity: Identity;
   readonly state: ProcessState;
   readonly since: number;
+  /** The time of its first report in the log. */
+  readonly appearedAt: number;
   /** True when it already had a report at the start of the log. */
   readonly isAdopted: boolean;
   /** Its last report before a stop, and its last one of all. */
@@ -45,10 +47,18 @@ export function reduce(before: Process | undefined, event: Reported | Removal): 
   return { ...next, since: next.state === before?.state ? before.since : event.at };
 }
 
-function afterReport(before: Process | undefined, { kind, report }: Reported): Omit<Process, 'since'> {
+function afterReport(before: Process | undefined, { kind, at, report }: Reported): Omit<Process, 'since'> {
   const { identity = identityOf(report), active = report, isAdopted = kind === 'adopted' } = before ?? {};
   const state = reportedState(report.row);
-  return { identity, state, isAdopted, active: report.row.stopping === true ? active : report, last: report };
+  const appearedAt = before?.appearedAt ?? at;
+  return {
+    identity,
+    state,
+    appearedAt,
+    isAdopted,
+    active: report.row.stopping === true ? active : report,
+    last: report,
+  };
 }
 
 function afterRemoval(before: Process, removal: Removal): Process {

@@ -56,7 +56,7 @@ export class ProcessHistory {
     this.canaries.add(identity);
   }
 
-  private allIn(env: string): readonly Process[] {
+  allIn(env: string): readonly Process[] {
     return this.log.all.filter(({ last }) => last.id.env === env);
   }
 

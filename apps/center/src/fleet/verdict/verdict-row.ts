@@ -2,16 +2,18 @@ import {
   type AutomaticRollback,
   type Evidence,
   type Int64,
+  type LaterFailure,
+  type NumberedRelease,
   type Verdict,
   type VerdictDocument,
 } from '@conclave/center-api';
 import { type Revision } from '@conclave/client';
 import { type Actor, encodeSegment, formatRef, parseRef } from '@conclave/config-model';
-import { type StoredFinding, type StoredRequests } from './stored-requests.js';
+import { type StoredFinding, type StoredPast, type StoredRequests } from './stored-requests.js';
 
 /**
  * A row moves from the first root to the second when it is concluded. Centers watch only the first, where a copy stays
- * during a follow-up.
+ * during a follow-up and a restart watch.
  */
 export const openVerdictRoot = '/conclave/open-verdicts/';
 export const verdictRoot = '/conclave/verdicts/';
@@ -62,6 +64,26 @@ export interface StoredLaterFailure {
   readonly findings: readonly StoredFinding[];
   /** Those that the harmed apps read, as `app/namespace`. */
   readonly namespaces: readonly string[];
+  readonly firstRun?: LaterFailure['firstRun'];
+}
+
+/** The processes of one app and script that keep an earlier value until they restart. */
+export interface RestartGroup {
+  readonly app: string;
+  /** Absent for SDKs up to 0.5.0. Any new process of the app is then their successor. */
+  readonly script?: string | undefined;
+  /** Those that have such a value, as `app/namespace`. */
+  readonly namespaces: readonly string[];
+}
+
+export interface StoredRestartWatch {
+  /** Those whose successors have not run the release for a minute yet. */
+  readonly groups: readonly RestartGroup[];
+  /** With the script in place of the build. */
+  readonly pasts: readonly StoredPast[];
+  readonly startedWith: readonly NumberedRelease[];
+  /** Set once the verdict and its follow-up have ended. */
+  readonly hasBegun?: true | undefined;
 }
 
 /** One row for all namespaces of a release. An open row's create revision is that of the release. */
@@ -86,6 +108,8 @@ export interface VerdictRow extends Omit<Verdict, 'rollback' | 'bake' | 'work' |
   /** The sampled instances that did not respond just before the release. */
   readonly silent?: readonly string[] | undefined;
   readonly laterFailure?: StoredLaterFailure | undefined;
+  /** Only in an open row. */
+  readonly restartWatch?: StoredRestartWatch | undefined;
   /** The instances of the release's own apps that had failed with the previous release. */
   readonly failedBefore?: number | undefined;
   /** Those, and the ones that were failing for another reason. */
@@ -118,12 +142,23 @@ export function encodeFollowUp(row: VerdictRow): string {
   return JSON.stringify({ version: 2, verdict: row });
 }
 
+/** Centers of 0.5.0 skip this version. They would take the row for an outdated follow-up, and delete it. */
+export function encodeRestartWatch(row: VerdictRow, watch: StoredRestartWatch): string {
+  return JSON.stringify({ version: 3, verdict: { ...row, restartWatch: { ...watch, hasBegun: true } } });
+}
+
+/** What a driver does with an open row. */
+export function phaseOf({ state, restartWatch }: VerdictRow): 'pending' | 'follow-up' | 'restart' {
+  if (state === 'pending') return 'pending';
+  return restartWatch?.hasBegun === true ? 'restart' : 'follow-up';
+}
+
 /** Undefined for a row that this version cannot read. */
 export function decodeVerdictRow(text: string): VerdictRow | undefined {
   try {
     const { version, verdict } = JSON.parse(text) as { version: unknown; verdict: VerdictRow };
     const names = [...numbersOf(verdict).keys()].map(parseRef);
-    return (version === 1 || version === 2) && names.length > 0 ? verdict : undefined;
+    return (version === 1 || version === 2 || version === 3) && names.length > 0 ? verdict : undefined;
   } catch {
     return undefined;
   }

@@ -25,7 +25,7 @@ const releasesPerRead = 60;
 /** Reads stored verdicts, for any caller. */
 @Injectable()
 export class VerdictRows {
-  /** The pending verdicts and the follow-ups of all environments. An entry that this version cannot read is undefined. */
+  /** The pending verdicts, follow-ups and restart watches of all environments. An entry that this version cannot read is undefined. */
   readonly open$: Observable<StateView<VerdictRow | undefined>>;
 
   constructor(private readonly client: StoreClient) {

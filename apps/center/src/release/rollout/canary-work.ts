@@ -8,7 +8,7 @@ import { type EvidenceSources } from '../evidence/evidence-sources.js';
 import { mergedPasts, workIn } from '../evidence/past.js';
 import { acrossBuilds, type Change, type Sampled } from '../evidence/sampling.js';
 import { taskPasts } from '../evidence/task-pasts.js';
-import { isEligible, outsideOf } from './cohort.js';
+import { isEligible, keepsStartupValues, outsideOf } from './cohort.js';
 import { type Reader } from './readers.js';
 import { type Canary, type RolloutProgress, type RolloutRow } from './rollout-row.js';
 
@@ -111,7 +111,7 @@ function sampledCanaries(cohort: readonly Canary[], readers: readonly Reader[]):
 /** The sampled canaries that run the change, and instances that do not. */
 function sampleOf(cohort: readonly Canary[], readers: readonly Reader[]): readonly Sampled[] {
   const canaries = sampledCanaries(cohort, readers).filter(
-    ({ content, awaitsRestart, isInProgress }) => content === 'applied' && !awaitsRestart && !isInProgress,
+    (each) => each.content === 'applied' && !keepsStartupValues(each) && !each.isInProgress,
   );
   const builds = groupedBy(canaries, buildOf);
   // Failing instances stay, because they show an outage that the canary shares.

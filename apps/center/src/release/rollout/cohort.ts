@@ -32,6 +32,14 @@ function kindOf(reader: Kind): string {
   return `${buildOf(reader)}${reader.isPreload === true ? ' preload' : ''}`;
 }
 
+/**
+ * True when it cannot test the change. One that restarts its application stays a canary even if it reports startup values.
+ * If it were dropped, it would be selected again without end, and its errors would not be counted.
+ */
+export function keepsStartupValues({ awaitsRestart, canRestart }: Reader): boolean {
+  return awaitsRestart && !canRestart;
+}
+
 /** Records that processes like these would keep their startup values. */
 export function withRestartNeeded(progress: RolloutProgress, readers: readonly Kind[]): RolloutProgress {
   if (readers.length === 0) return progress;

@@ -330,6 +330,12 @@ table('changes that need a restart', [
     { canaries: 'c', bakedMs: 0, restartApps: [app] },
   ],
   [
+    'a canary that restarts its application is awaited instead',
+    withCanary({ awaitsRestart: true, canRestart: true }),
+    'wait',
+    { canaries: 'a', stalledMs: 1_000 },
+  ],
+  [
     'an instance outside the cohort changes nothing',
     withCanary({}, applied('b', { awaitsRestart: true })),
     'bake',

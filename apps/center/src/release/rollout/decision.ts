@@ -2,7 +2,7 @@ import { isRequestSignal, requestComparisonText, type RolloutHold } from '@concl
 import { type StoredFinding } from '../../fleet/verdict/stored-requests.js';
 import { orderedRules } from '../ordered-rules.js';
 import { failuresOf, holdMs, isGone, isLost, type Observation, reasonOf } from './assessment.js';
-import { membersOf, outsideOf, withRestartNeeded } from './cohort.js';
+import { keepsStartupValues, membersOf, outsideOf, withRestartNeeded } from './cohort.js';
 import { type StoredReason } from './rollout-row.js';
 import {
   resumed,
@@ -83,7 +83,7 @@ const pauseRules = orderedRules<Situation, Decision>({
     pause(facts, { code: 'unstable' }),
   'worse requests pause': (facts) => facts.findings[0] && pause(facts, reasonOfFinding(facts.findings[0])),
   'canaries that await a restart are dropped, and the bake restarts': (facts) => {
-    const awaiting = membersOf(facts.progress.cohort, facts.readers).filter((each) => each.awaitsRestart);
+    const awaiting = membersOf(facts.progress.cohort, facts.readers).filter(keepsStartupValues);
     if (awaiting.length === 0) return undefined;
     const cohort = outsideOf(awaiting, facts.progress.cohort);
     const progress = { ...withRestartNeeded(facts.progress, awaiting), cohort };

@@ -131,6 +131,16 @@ describe('server errors', () => {
     expect(await after('30s')).toMatchObject({ state: 'aborted', reason: { code: 'server-errors' } });
   });
 
+  it('abort on a canary that restarts its application, but reports a startup value', async () => {
+    let hasChange = false;
+    await open(0, () => [hasChange ? 500 : 200]);
+    await start('pod-1', { restartsApplication: true, restartOnly: ['version'] });
+    await world.conclave.advance('22s');
+    const { after } = await rollOut();
+    hasChange = true;
+    expect(await after('20s')).toMatchObject({ state: 'aborted', reason: { code: 'server-errors' } });
+  });
+
   it('abort after a bake that is shorter than the ignored seconds', async () => {
     await open(3, failsPay);
     expect(await (await rollOut({ bakeMs: 2_000 })).after('20s')).toMatchObject({ state: 'aborted' });

@@ -109,6 +109,12 @@ describe('a rollout of a restart-only key', () => {
     expect(await states()).toEqual(['kept up-to-date']);
   });
 
+  it('ends at the deadline if a canary that restarts keeps reporting its startup value', async () => {
+    await startInstance('supervised', { ...keeping, restartsApplication: true });
+    const rollout = await start();
+    expect(await after('310s', rollout)).toMatchObject({ state: 'aborted', reason: { code: 'not-applied' } });
+  });
+
   it('leaves out only the build that would keep its value', async () => {
     await startInstance('primary', { ...keeping, build: '2' });
     await startInstance('worker', {});

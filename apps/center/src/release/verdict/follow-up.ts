@@ -1,5 +1,6 @@
 import { defaultVerdictBakeMs } from '@conclave/center-api';
 import { formatRef } from '@conclave/config-model';
+import { type StoredFinding } from '../../fleet/verdict/stored-requests.js';
 import { type StoredVerdict, type VerdictRow } from '../../fleet/verdict/verdict-row.js';
 import { type DriverView } from '../evidence/driver-view.js';
 import { bakedMs } from './bake.js';
@@ -14,12 +15,18 @@ import { type VerdictWrites } from './verdict-writes.js';
 const staleMs = 95_000;
 
 /** What a concluded verdict gains. It is empty when there is nothing to add. */
-export type Addition = Pick<VerdictRow, 'recovery' | 'laterFailure' | 'requests'>;
+export interface Addition extends Pick<
+  VerdictRow,
+  'recovery' | 'laterFailure' | 'requests' | 'restartWatch'
+> {
+  /** Findings that do not fail the release. */
+  readonly warnings?: readonly StoredFinding[] | undefined;
+}
 
 /** Watches a release after its verdict: for the rest of its first minute, or until its rollback has shown an effect. */
 export class FollowUp {
-  readonly isPending = false;
-  readonly observer: Observer;
+  readonly phase = 'follow-up';
+  private readonly observer: Observer;
 
   constructor(
     private readonly fleet: DriverView,
@@ -28,6 +35,10 @@ export class FollowUp {
   ) {
     const start = row.recovery === undefined ? row : { ...row, requests: { pasts: row.requests?.pasts } };
     this.observer = new Observer(fleet, start);
+  }
+
+  close(): void {
+    this.observer.close();
   }
 
   /** Calls must not overlap. @returns when to call it again, if soon (resolves). */

@@ -7,6 +7,7 @@ import { isBaked, isOverdue } from './bake.js';
 import { decide, type Decision } from './decision.js';
 import { Observer, type Seen } from './observer.js';
 import { changeOf } from './release-work.js';
+import { restartWatchOf } from './restart-groups.js';
 import { type VerdictWrites } from './verdict-writes.js';
 import { witnessesOf } from './witnesses.js';
 
@@ -19,8 +20,8 @@ const confirmationPollMs = 200;
 
 /** One pending verdict during one term of a driver. */
 export class ObservedRelease {
-  readonly isPending = true;
-  readonly observer: Observer;
+  readonly phase = 'pending';
+  private readonly observer: Observer;
   private readonly probe: LivenessProbe;
   /** An observed failure stands, also while it cannot be written. A success must still hold when it is. */
   private failure: Decision | undefined;
@@ -33,6 +34,10 @@ export class ObservedRelease {
   ) {
     this.observer = new Observer(fleet, row);
     this.probe = new LivenessProbe(fleet.sources.signs, this.observer.signal);
+  }
+
+  close(): void {
+    this.observer.close();
   }
 
   /** Makes one decision and writes it. Calls must not overlap. @returns when to call it again, if soon (resolves). */
@@ -72,7 +77,7 @@ export class ObservedRelease {
     if (row.state === 'pending') probe.reset();
     const isProbing = row.state !== 'pending' && !isConfirmed && this.keepProbing(row, seen);
     const awaitsCounts = !isOverdue(row) && observer.work.outstanding(change) !== undefined;
-    if (row.state !== 'pending' && !isProbing && !awaitsCounts) return decision;
+    if (row.state !== 'pending' && !isProbing && !awaitsCounts) return withRestartWatch(decision, seen);
     this.isConfirming = row.state !== 'pending';
     observer.work.follow(change);
     return undefined;
@@ -96,4 +101,12 @@ export class ObservedRelease {
       );
     return (await Promise.all(successors)).some((head) => head === undefined || head.restores !== undefined);
   }
+}
+
+/** A release that has passed is watched further if processes will first run some of its values after a restart. */
+function withRestartWatch(decision: Decision, { results }: Seen): Decision {
+  const { row } = decision;
+  if (isFailedVerdict(row.state)) return decision;
+  const readers = new Set(results.map(({ process }) => process));
+  return { ...decision, row: { ...row, restartWatch: restartWatchOf(row, [...readers]) } };
 }

@@ -129,7 +129,7 @@ function wasStartingEarlier({ process: { first, identity }, result, releasedAt }
 }
 
 /** Such a process has not applied a release that arrived after its start, so that release cannot have crashed it. */
-function hasStartupValues({ starting, capabilities }: InstanceRow): boolean {
+export function hasStartupValues({ starting, capabilities }: InstanceRow): boolean {
   return starting === true || capabilities?.includes(preloadCapability) === true;
 }
 

@@ -1,5 +1,6 @@
 import { Injectable, type OnModuleInit } from '@nestjs/common';
 import { map, type Observable } from 'rxjs';
+import { phaseOf } from '../../fleet/verdict/verdict-row.js';
 import { VerdictRows } from '../../fleet/verdict/verdict-rows.js';
 import { type Term } from '../../platform/jobs/job.js';
 import { Jobs } from '../../platform/jobs/jobs.js';
@@ -7,10 +8,12 @@ import { type DriverTask, DriverView } from '../evidence/driver-view.js';
 import { EvidenceSources } from '../evidence/evidence-sources.js';
 import { FollowUp } from './follow-up.js';
 import { ObservedRelease } from './observed-release.js';
+import { RestartWatch } from './restart-watch.js';
 import { VerdictWrites } from './verdict-writes.js';
 
 /** Reports within this time lead to one decision. */
 const gatherMs = 100;
+const phases = { pending: ObservedRelease, 'follow-up': FollowUp, restart: RestartWatch };
 
 /** Concludes all releases that have a policy, while this center is elected. */
 @Injectable()
@@ -36,19 +39,18 @@ export class VerdictDriver implements OnModuleInit {
 
   private decisions$(term: Term): Observable<readonly DriverTask[]> {
     const fleet = new DriverView(this.sources, term);
-    const observed = new Map<string, ObservedRelease | FollowUp>();
+    const observed = new Map<string, ObservedRelease | FollowUp | RestartWatch>();
     return fleet.follow$(this.verdicts.open$, gatherMs).pipe(
       map(([{ entries }]) => {
         for (const [key, release] of observed) {
-          const state = entries.get(key)?.value?.state;
-          if (state !== undefined && release.isPending === (state === 'pending')) continue;
+          const row = entries.get(key)?.value;
+          if (row !== undefined && release.phase === phaseOf(row)) continue;
           observed.delete(key);
-          release.observer.close();
+          release.close();
         }
         return [...entries.values()].flatMap(({ key, value: row, modRevision }) => {
           if (row === undefined) return [];
-          const Phase = row.state === 'pending' ? ObservedRelease : FollowUp;
-          const release = observed.get(key) ?? new Phase(fleet, this.writes, row);
+          const release = observed.get(key) ?? new phases[phaseOf(row)](fleet, this.writes, row);
           observed.set(key, release);
           const createRevision = BigInt(row.revision ?? modRevision);
           return { key, run: () => release.advance({ row, createRevision, modRevision }) };

@@ -13,6 +13,7 @@ import { observedFailureWrites } from '../../fleet/journal/release-failures.js';
 import {
   decodeVerdictRow,
   encodeFollowUp,
+  encodeRestartWatch,
   encodeVerdictRow,
   numbersOf,
   openVerdictRoot,
@@ -35,8 +36,9 @@ import { readRelease } from '../../platform/namespace/stored-namespace.js';
 import { type CenterOptions, centerOptionsToken } from '../../platform/runtime/center-options.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { ContentionError, isStoreError } from '../../platform/store/store-errors.js';
-import { StoreWriter } from '../../platform/store/store-writer.js';
+import { StoreWriter, type Write } from '../../platform/store/store-writer.js';
 import { RollbackService } from '../direct/rollback.service.js';
+import { withFindings } from '../evidence/stored-evidence.js';
 import { type Decision } from './decision.js';
 import { type Addition } from './follow-up.js';
 import { failedWork } from './release-work.js';
@@ -101,20 +103,25 @@ export class VerdictWrites {
     return this.end(stored, { ...row, notRolledBack: 'superseded' }, fence);
   }
 
-  /** Adds to a concluded verdict what has been seen since. @returns false (resolves) when another write came first. */
+  /**
+   * Adds to a concluded verdict what has been seen since. Without a failure, its restart watch begins or continues.
+   *
+   * @returns false (resolves) when another write came first.
+   */
   async endFollowUp(stored: StoredVerdict, addition: Addition, fence: Fence): Promise<boolean> {
     const { env } = stored.row;
-    const { laterFailure, recovery } = addition;
+    const { laterFailure, recovery, warnings = [], restartWatch = stored.row.restartWatch } = addition;
+    const next = { ...stored.row, restartWatch: laterFailure === undefined ? restartWatch : undefined };
     const key = verdictRoot + verdictPath(env, numbersOf(stored.row));
     const parts: CommitPart[] = [
-      { conditions: [...fence, isUnchanged(stored)], operations: [op.delete(openKey(stored.row))] },
+      { conditions: [...fence, isUnchanged(stored)], operations: [afterFollowUp(next)] },
     ];
-    const entry = (laterFailure ?? recovery) && (await this.client.kv.get(key));
+    const entry = (laterFailure ?? recovery ?? warnings[0]) && (await this.client.kv.get(key));
     const concluded = entry && decodeVerdictRow(entry.text);
     if (entry && concluded) {
       parts.push({
         conditions: [compare.modRevision(key).equals(entry.modRevision)],
-        operations: [op.put(key, encodeVerdictRow({ ...concluded, ...addition }))],
+        operations: [op.put(key, encodeVerdictRow(withAddition(concluded, addition)))],
       });
       const isHarmful = (each: StoredDocument): boolean =>
         laterFailure?.namespaces.includes(formatRef(each)) === true;
@@ -210,6 +217,7 @@ export class VerdictWrites {
 
   private closing(stored: StoredVerdict, row: VerdictRow, fence: Fence, isFollowed: boolean): CommitPart {
     const concluded = { ...row, concludedAt: Math.floor(this.clock.wall()) };
+    const followed = { ...concluded, revision: String(stored.createRevision) };
     const { env, state: detail, notRolledBack: reason } = row;
     const releases = numbersOf(row);
     const keyAt = (change: (number: bigint) => bigint): string =>
@@ -217,9 +225,7 @@ export class VerdictWrites {
     return {
       conditions: [...fence, isUnchanged(stored)],
       operations: [
-        isFollowed
-          ? op.put(openKey(row), encodeFollowUp({ ...concluded, revision: String(stored.createRevision) }))
-          : op.delete(openKey(row)),
+        isFollowed ? op.put(openKey(row), encodeFollowUp(followed)) : afterFollowUp(followed),
         op.delete(
           keyAt(() => 0n),
           {
@@ -241,12 +247,33 @@ export class VerdictWrites {
   }
 }
 
+/** Turns the open row into a restart watch, or deletes it if no group is left to watch. */
+function afterFollowUp(row: VerdictRow): Write {
+  const { restartWatch } = row;
+  if (restartWatch === undefined || restartWatch.groups.length === 0) return op.delete(openKey(row));
+  return op.put(
+    openKey(row),
+    encodeRestartWatch({ ...withoutBaseline(row), requests: undefined }, restartWatch),
+  );
+}
+
+function withAddition(
+  concluded: VerdictRow,
+  { warnings = [], restartWatch: _, ...added }: Addition,
+): VerdictRow {
+  const row = { ...concluded, ...added };
+  if (warnings.length === 0) return row;
+  const { apps = [], findings = [] } = row.requests ?? {};
+  return { ...row, requests: { ...row.requests, apps, findings: withFindings(findings, warnings) } };
+}
+
 function withoutBaseline({ requests, ...row }: VerdictRow): VerdictRow {
   return {
     ...row,
     earlierDeaths: undefined,
     taskBuilds: undefined,
     silent: undefined,
+    restartWatch: undefined,
     requests: requests?.apps && { ...requests, pasts: undefined },
   };
 }

@@ -96,6 +96,9 @@ export class VerdictService {
         at: laterFailure.at,
         evidence: shownEvidence(laterFailure.evidence, scope),
         findings: shownFindings(laterFailure.findings),
+        firstRun: laterFailure.firstRun && {
+          startedWith: laterFailure.firstRun.startedWith.filter(isViewed),
+        },
       },
     };
   }

@@ -158,7 +158,7 @@ function groupLines({
       : []),
     ...instanceLines({ ...group, violations }),
     ...resources.flatMap(resourceLines),
-    ...(restartKeys === undefined ? [] : [`    ${restartText(restartKeys)}`]),
+    ...(restartKeys === undefined ? [] : [`    ${restartText(restartKeys)}`, `    ${unprotectedText}`]),
     ...(startupKeys === undefined ? [] : [`    warning: ${startupReadText(pathsText(startupKeys))}`]),
     ...(uncheckedKeys === undefined
       ? []
@@ -195,6 +195,9 @@ function resourceLines({ name, state, reason }: PreflightResource): readonly str
 function pathsText(keys: readonly { readonly path: string }[]): string {
   return visible([...new Set(keys.map(({ path }) => path))].join(', '));
 }
+
+const unprotectedText =
+  'without `conclave run --restart`, a value that needs a restart has no automatic rollback';
 
 function restartText(keys: NonNullable<PreflightGroup['restartKeys']>): string {
   const paths = pathsText(keys);

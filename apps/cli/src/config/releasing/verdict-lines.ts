@@ -1,6 +1,7 @@
 import {
   type AfterVerdict,
   type Evidence,
+  type FirstRun,
   hasCountedFailures,
   hasFailedWork,
   isToleratedDeath,
@@ -111,17 +112,29 @@ export function verdictLines(
 
 /** What has failed since a verdict that had passed. */
 export function laterFailureLines(
-  { laterFailure }: Verdict,
+  { laterFailure, env }: Verdict,
   progress: readonly Progress[],
 ): readonly string[] {
   return [
     ...(laterFailure?.evidence ?? []).map((each) => `  failed: ${deathText(each)}`),
     ...(laterFailure?.findings ?? []).map(findingLine),
+    ...(laterFailure?.firstRun === undefined ? [] : firstRunLines(laterFailure.firstRun, env)),
     ...progress.flatMap(({ failedStarts, ...each }) =>
       failedStarts === undefined
         ? []
         : `  failed: ${counted(failedStarts, 'start')} with release ${each.release} of ${refText(each)}, and none has succeeded`,
     ),
+  ];
+}
+
+function firstRunLines({ startedWith }: FirstRun, env: string): readonly string[] {
+  return [
+    '  these processes were the first to start with its restart-only values; if their code is new too, that may be the cause',
+    ...startedWith.map((each) => {
+      const rollback = commandLine(['config', 'rollback', refText(each), '--env', env, '--to', each.release]);
+      return `  earlier processes had the values of release ${each.release}; to return to those: ${rollback}`;
+    }),
+    '  after a rollback, restart them again',
   ];
 }
 
@@ -146,8 +159,12 @@ function findingLine({ effect, ...finding }: WorkFinding): string {
   return `  warning: ${text}${Object.hasOwn(tolerances, effect) ? `; ${tolerances[effect]}` : ''}`;
 }
 
-function deathText({ count, instances }: Evidence): string {
-  return `${counted(count, 'instance')} died${instances.length === 0 ? '' : ` (${namesText(instances, count)})`}`;
+function deathText({ count, instances, cause }: Evidence): string {
+  const end =
+    cause === 'exited'
+      ? `${counted(count, 'start')} exited with 0 before being up`
+      : `${counted(count, 'instance')} died`;
+  return `${end}${instances.length === 0 ? '' : ` (${namesText(instances, count)})`}`;
 }
 
 function conclusionOf(verdict: Verdict, output: Output, progress: readonly Progress[]): readonly string[] {

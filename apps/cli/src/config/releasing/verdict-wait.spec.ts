@@ -113,6 +113,11 @@ describe('a working verdict', () => {
       { laterFailure: { at: 1, evidence: [{ ...death, state: 'failed' }], findings: [] } },
       {},
     ],
+    [
+      'after a rollback, restart them again',
+      { laterFailure: { at: 1, evidence: [], findings: [], firstRun: { startedWith: [] } } },
+      {},
+    ],
     ['2 starts with release 11', {}, { failedStarts: 2 }],
   ])('exits with 4 after a later failure: %s', async (text, later, live) => {
     const { lines, code } = await follow([{ ...working, ...later }], live);

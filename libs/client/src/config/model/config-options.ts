@@ -152,6 +152,8 @@ export interface ProcessWiring {
   readonly link?: ReportLink;
   /** Replaces the requests of this process, for an instance that is simulated. */
   readonly requests?: RequestSource;
+  /** Replaces the ID of this process's script, for an instance that is simulated. */
+  readonly script?: string | undefined;
 }
 
 export interface ReaderTraits extends InstanceTraits {

@@ -58,6 +58,7 @@ export interface ReportDependencies extends PlacementDependencies {
   readonly restart: () => InstanceRow['restart'];
   readonly holder: Holder;
   readonly onIdle?: Host['onIdle'];
+  readonly script?: Host['script'];
 }
 
 type ReportedState = Pick<
@@ -370,6 +371,7 @@ export class InstanceReport implements ReportPeer {
       sdk: sdkVersion,
       labels,
       address,
+      script: settings.wiring.script ?? this.context.script,
       restart: this.context.restart(),
       jobs: this.context.jobs(),
       starting:

@@ -50,6 +50,7 @@ export interface ReportingContext extends ReaderDependencies {
   readonly holder: Holder;
   readonly onIdle?: ((listener: () => void) => () => void) | undefined;
   readonly countRequests?: Host['countRequests'];
+  readonly script?: Host['script'];
   /** The part of the instance report about locks, elections and schedules. */
   readonly coordination: () => Coordination | undefined;
 }

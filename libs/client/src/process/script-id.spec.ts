@@ -1,0 +1,24 @@
+import { expect, it } from 'vitest';
+import { scriptIdOf } from './script-id.js';
+
+const idOf = (command: string) => {
+  const [script = '', ...args] = command.split(' ');
+  return scriptIdOf(script, args);
+};
+
+it.each([
+  ['/releases/1/main.js', 'C:\\releases\\2\\main.js'],
+  ['main.js --port 3000', 'main.js --port 3001'],
+  ['main.js 3000', 'main.js web-2'],
+  ['conclave run --instance-id a -- node dist/main.js', 'conclave run --instance-id b -- node main.js'],
+])('gives %s the same ID as %s', (one, other) => {
+  expect(idOf(one)).toBe(idOf(other));
+});
+
+it.each([
+  ['main.js', 'seed.js'],
+  ['cli.js start', 'cli.js db:migrate'],
+  ['conclave run -- npm run start', 'conclave run -- npm run migrate'],
+])('distinguishes %s from %s', (one, other) => {
+  expect(idOf(one)).not.toBe(idOf(other));
+});
