@@ -37,6 +37,10 @@ export class KnownKeys {
     return known;
   }
 
+  copy(): KnownKeys {
+    return new KnownKeys(new Map(this.versions));
+  }
+
   /** @param text the key as UTF-8. Mostly it equals the name, and saves making and keeping another string. */
   add({ key, mod_revision }: mvccpb.KeyValue, text?: string): void {
     const isAscii = text?.length === key.length && !text.includes('\uFFFD');

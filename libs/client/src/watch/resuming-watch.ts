@@ -108,7 +108,7 @@ class ResumingWatch {
     private readonly subscriber: Subscriber<WatchSignal>,
   ) {
     this.next = options.initial ? 0n : (options.fromRevision ?? 0n);
-    this.known = options.baseline;
+    this.known = options.baseline?.copy();
     this.jobs = new SlicedWork(runtime.clock);
     this.backoff = new Backoff(options.backoff, runtime.random);
     const { auditEveryMs = 0, trackKeys } = options;

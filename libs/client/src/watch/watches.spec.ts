@@ -57,6 +57,26 @@ describe('watches on a store', () => {
     expect(seen).toEqual(['4 resync: -k']);
   });
 
+  it('P27 applies the key prefix to a baseline, and starts each subscription from that baseline', async () => {
+    const world = new FakeWorld();
+    world.store.putKey('p/k/kept', '1');
+    const fromRevision = world.store.putKey('p/k/deleted', '1') + 1n;
+    const baseline = ['k/kept', 'k/deleted'];
+    const signals$ = world.client('p/').watch.open('k/', { prefix: true, fromRevision, baseline });
+    const live = signals$.subscribe();
+    await world.clock.settle();
+    world.store.deleteKey('p/k/deleted');
+    await world.clock.settle();
+    live.unsubscribe();
+    world.store.compactTo(world.store.putKey('other', '1'));
+    const seen: string[] = [];
+    signals$.subscribe((signal) => {
+      if (signal.kind === 'batch') seen.push(tell(signal.batch));
+    });
+    await world.clock.settle();
+    expect(seen).toEqual(['5 resync: -k/deleted']);
+  });
+
   it('P24 resumes after each lost stream without a gap or a duplicate', async () => {
     const world = new FakeWorld();
     const revisions: bigint[] = [];

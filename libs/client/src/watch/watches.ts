@@ -231,7 +231,7 @@ export class Watches {
         trackKeys,
         ...(options.baseline === undefined
           ? {}
-          : { baseline: KnownKeys.named(options.baseline.map(bytesOf)) }),
+          : { baseline: KnownKeys.named(options.baseline.map((name) => this.names.key(name))) }),
         progress: options.progress ?? false,
         puts,
         deletes,
