@@ -22,7 +22,16 @@ export class KnownKeys {
    * The revisions by name. A name has one character per byte, so that keys that are not UTF-8 stay distinct.
    * 0n means that the revision is not known.
    */
-  private constructor(private readonly versions: Map<string, bigint>) {}
+  private constructor(
+    private readonly versions: Map<string, bigint>,
+    /** True if the range may have keys from before the watch began, which are missing here. */
+    readonly isPartial = false,
+  ) {}
+
+  /** Creates the set for a watch that could not list the keys before its first revision. */
+  static partial(): KnownKeys {
+    return new KnownKeys(new Map(), true);
+  }
 
   /** Makes the set from names alone, without revisions. */
   static named(keys: Iterable<Uint8Array>): KnownKeys {
@@ -38,7 +47,7 @@ export class KnownKeys {
   }
 
   copy(): KnownKeys {
-    return new KnownKeys(new Map(this.versions));
+    return new KnownKeys(new Map(this.versions), this.isPartial);
   }
 
   /** @param text the key as UTF-8. Mostly it equals the name, and saves making and keeping another string. */

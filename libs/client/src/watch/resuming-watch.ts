@@ -75,9 +75,9 @@ function isRevisionMissing({ code }: ConclaveError): boolean {
  *
  * Invariants: every change with a revision below `next` was delivered exactly once, and none from `next` on
  * (0n: the first revision is not known yet). `known`, when set, holds the keys that exist after revision
- * `next - 1`. At most one of a stream, a list request and a timer is under way, held in `work`; the list of
- * the audit runs beside it. `isLive` is true exactly while a stream is open that the server has confirmed.
- * These hold between two of the `jobs`, which handle the output of the work in order.
+ * `next - 1`, or some of them if it is partial. At most one of a stream, a list request and a timer is under way, held
+ * in `work`; the list of the audit runs next to it. `isLive` is true exactly while a stream is open that the server has
+ * confirmed. These hold between two of the `jobs`, which handle the output of the work in order.
  */
 class ResumingWatch {
   private next: bigint;
@@ -120,7 +120,7 @@ class ResumingWatch {
       jobs: this.jobs,
       current: () => {
         const { known, next } = this;
-        return this.isLive && known !== undefined ? { known, position: next - 1n } : undefined;
+        return this.isLive && known?.isPartial === false ? { known, position: next - 1n } : undefined;
       },
       differs: ({ lost }, position) => {
         if (lost > 0) this.options.monitor?.lostChanges(lost, position);
@@ -187,10 +187,10 @@ class ResumingWatch {
     this.list(
       { values: false, revision: fromRevision - 1n },
       (listing) => this.openAfter(listing),
-      // The revision is compacted or does not exist yet. The watch begins without knowing which keys existed
-      // before.
+      // The revision is compacted or does not exist yet. The watch then knows only the keys that it delivers.
       (error) => {
         if (!isRevisionMissing(error)) return false;
+        this.known = KnownKeys.partial();
         this.open();
         return true;
       },
@@ -352,13 +352,13 @@ class ResumingWatch {
     this.clusterId = listing.clusterId;
     this.next = listing.revision + 1n;
     const { known } = this;
-    const replaced = cause === 'store-replaced';
+    const complete = known === undefined || known.isPartial || cause === 'store-replaced';
     const changes = known
-      ? yield* known.changesTo(listing.kvs, delivered, replaced, this.names)
+      ? yield* known.changesTo(listing.kvs, delivered, complete, this.names)
       : all.changes;
     this.resynced?.({ revision: listing.revision, changes: changes.length });
     this.resynced = undefined;
-    this.emit(listing.revision, cause, changes, known === undefined || replaced);
+    this.emit(listing.revision, cause, changes, complete);
     yield* this.openAfter(listing, all.keys);
   }
 

@@ -77,6 +77,32 @@ describe('watches on a store', () => {
     expect(seen).toEqual(['5 resync: -k/deleted']);
   });
 
+  it.for(['in the future', 'the oldest retained one'] as const)(
+    'P27 reports the delete of a delivered key after a compaction if the first revision is %s',
+    async (start) => {
+      const world = new FakeWorld();
+      world.store.putKey('k/earlier', '1');
+      world.store.compactTo(world.store.putKey('other', '1'));
+      const fromRevision = start === 'in the future' ? 5n : 3n;
+      const seen: RevisionBatch[] = [];
+      world
+        .client()
+        .watch.events('k/', { prefix: true, fromRevision })
+        .subscribe((batch) => seen.push(batch));
+      await world.clock.settle();
+      world.store.putKey('other', '2');
+      world.store.putKey('k/kept', '1');
+      world.store.putKey('k/deleted', '1');
+      await world.clock.settle();
+      world.store.cutStreams();
+      world.store.deleteKey('k/deleted');
+      world.store.compactTo(world.store.putKey('other', '3'));
+      await world.clock.advance(1_000);
+      expect(seen.map(tell).at(-1)).toBe('8 resync: -k/deleted +k/earlier +k/kept');
+      expect(seen.at(-1)?.complete).toBe(true);
+    },
+  );
+
   it('P24 resumes after each lost stream without a gap or a duplicate', async () => {
     const world = new FakeWorld();
     const revisions: bigint[] = [];
