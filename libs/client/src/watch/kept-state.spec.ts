@@ -173,6 +173,21 @@ describe('a state with a cache', () => {
     expect(seen.slice(1)).toEqual(['change live s/a=1 s/b=2 (s/a s/b)']);
   });
 
+  it('names the pinned keys as changed if the pin was removed before the store responded', async () => {
+    const world = new FakeWorld();
+    const cache = new MemoryCache();
+    cache.pinnedState = { source: 'pinned.json', entries: new Map([['s/pinned', 'by hand']]) };
+    world.store.putKey('p/s/a', '1');
+    world.store.partition();
+    const { seen } = watch(world, cache);
+    await world.clock.settle();
+    cache.pinnedState = undefined;
+    await world.clock.advance(5_000);
+    world.store.heal();
+    await world.clock.advance(10_000);
+    expect(seen).toEqual(['initial pinned s/pinned=by hand (s/pinned)', 'initial live s/a=1 (s/a s/pinned)']);
+  });
+
   it('goes on without a cache that fails, and warns', async () => {
     const world = new FakeWorld();
     const broken = new MemoryCache();

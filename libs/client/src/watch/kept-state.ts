@@ -91,7 +91,13 @@ class KeptState<T> {
     const view = yield* this.fold.take(signal);
     if (view === undefined) return;
     if (signal.kind === 'batch') this.saveSoon();
-    if (this.seenPin !== undefined && this.pin === undefined) this.show(view);
+    this.showUnlessPinned(view);
+  }
+
+  private showUnlessPinned(view: StateView<T> | undefined): void {
+    if (view === undefined || this.seenPin === undefined || this.pin !== undefined) return;
+    // A removed pin stays visible until there is another view, whose changes must be relative to that pin.
+    this.show(this.shown?.freshness.kind === 'pinned' ? this.fold.after(this.shown) : view);
   }
 
   private show(view: StateView<T> | undefined): void {
@@ -117,8 +123,7 @@ class KeptState<T> {
   }
 
   private *seed(cached: CachedState): Steps {
-    const view = yield* this.fold.seed(cached);
-    if (this.seenPin !== undefined && this.pin === undefined) this.show(view);
+    this.showUnlessPinned(yield* this.fold.seed(cached));
   }
 
   private async look(): Promise<void> {
