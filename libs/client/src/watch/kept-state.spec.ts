@@ -188,6 +188,26 @@ describe('a state with a cache', () => {
     expect(seen).toEqual(['initial pinned s/pinned=by hand (s/pinned)', 'initial live s/a=1 (s/a s/pinned)']);
   });
 
+  it('retries a failed save at intervals that double up to 5 minutes, although no key changes', async () => {
+    const world = new FakeWorld();
+    const cache = new MemoryCache();
+    const attempts: number[] = [];
+    const save = vi.spyOn(cache, 'save').mockImplementation(() => {
+      attempts.push(world.clock.monotonic());
+      return Promise.reject(new Error('the disk is full'));
+    });
+    world.store.putKey('p/s/a', '1');
+    const life = watch(world, cache);
+    await world.clock.advance(1_000_000);
+    const seconds = attempts.slice(1).map((time, at) => (time - attempts[at]!) / 1_000);
+    expect(seconds).toEqual([5, 10, 20, 40, 80, 160, 300, 300]);
+    save.mockRestore();
+    await world.clock.advance(300_000);
+    expect(cache.states.get('state/p/s/*')?.revision).toBe(2n);
+    await life.end();
+    expect(world.clock.timers).toBe(0);
+  });
+
   it('goes on without a cache that fails, and warns', async () => {
     const world = new FakeWorld();
     const broken = new MemoryCache();

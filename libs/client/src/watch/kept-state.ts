@@ -36,6 +36,8 @@ export function keptStateOf<T>(
 /** The first state is saved after this time. */
 const firstSaveMs = 200;
 const saveEveryMs = 5_000;
+/** The delay before the retry of a failed save doubles up to this. */
+const retryMaxMs = 300_000;
 /** The interval between two checks of the pinned file. */
 const lookEveryMs = 5_000;
 
@@ -55,6 +57,9 @@ class KeptState<T> {
   private watching: Subscription | undefined;
   private lookTimer: Timer | undefined;
   private saveTimer: Timer | undefined;
+  /** Separate from `saveTimer`, so that a long retry delay does not postpone the save of a change. */
+  private retryTimer: Timer | undefined;
+  private retryMs = saveEveryMs;
   private hasSaved = false;
   /** The cached state without its entries. */
   private loaded: CachedState | undefined;
@@ -82,9 +87,7 @@ class KeptState<T> {
     this.jobs.stop();
     this.watching?.unsubscribe();
     this.lookTimer?.cancel();
-    const isDue = this.saveTimer !== undefined;
-    this.saveTimer?.cancel();
-    if (isDue) void this.save();
+    if (this.saveTimer !== undefined || this.retryTimer !== undefined) void this.save();
   }
 
   private *take(signal: WatchSignal): Steps {
@@ -150,16 +153,27 @@ class KeptState<T> {
   }
 
   private async save(): Promise<void> {
+    this.saveTimer?.cancel();
+    this.retryTimer?.cancel();
     this.saveTimer = undefined;
+    this.retryTimer = undefined;
     this.hasSaved = true;
     const state = this.fold.toCache();
     if (state === undefined) return;
     const { store, id, owner } = this.keeping;
     try {
       await store.save(id, { ...state, ...endpointsAfter(this.loaded, owner()) });
+      this.retryMs = saveEveryMs;
     } catch (error) {
       this.warn('cache-not-written', `the state ${id.join(' ')} could not be cached: ${messageOf(error)}`);
+      this.retrySave();
     }
+  }
+
+  private retrySave(): void {
+    if (this.subscriber.closed) return;
+    this.retryTimer ??= this.keeping.clock.setTimer(this.retryMs, () => void this.save());
+    this.retryMs = Math.min(2 * this.retryMs, retryMaxMs);
   }
 
   private warn(code: ConfigWarningCode, message: string): void {
