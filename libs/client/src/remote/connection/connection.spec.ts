@@ -1,6 +1,7 @@
 import { etcdserverpb as pb, GrpcStatus, protocolErrors } from '@conclave/protocol';
 import { BehaviorSubject } from 'rxjs';
 import { describe, expect, it } from 'vitest';
+import { pause } from '../../base/cancellation.js';
 import { TransportError } from '../../base/transport.js';
 import { type ClientOptions, createClient } from '../../client.js';
 import { world } from '../../testing/connection-world.js';
@@ -365,6 +366,18 @@ describe('connection', () => {
     expect(network.connections).toEqual(['c']);
     await client.close();
     expect(endpoints.observed).toBe(false);
+  });
+
+  it('does not use a member that was removed from the list while it was being dialed', async () => {
+    const endpoints = new BehaviorSubject<readonly string[]>(['a']);
+    const { clock, network, client, states } = world({ endpoints });
+    network.add('a', { beforeResponse: () => pause(clock, 100) });
+    outcomeOf(client.ready());
+    await clock.advance(50);
+    endpoints.next(['b']);
+    await clock.advance(5_000);
+    expect(states.filter((state) => state.startsWith('connected'))).toEqual(['connected b']);
+    expect(network.connections).toEqual(['b']);
   });
 
   it('lets calls that run finish when it moves to another member', async () => {

@@ -329,9 +329,11 @@ export class ClusterConnection {
    */
   private async tryRound(): Promise<Dialled | undefined> {
     const best = await this.bestOf(this.endpoints.round());
-    if (!this.stop.signal.aborted) return best;
+    // The list of endpoints may have changed during the round.
+    if (best !== undefined && this.knownEndpoints().includes(best.link.endpoint)) return best;
     best?.link.close();
-    throw new ClosedError();
+    if (this.stop.signal.aborted) throw new ClosedError();
+    return undefined;
   }
 
   private bestOf(
