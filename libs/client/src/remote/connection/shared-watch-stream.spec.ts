@@ -90,6 +90,17 @@ describe('many watches on one stream', () => {
     expect(told).toEqual(['a created', 'b created canceled: permission denied', 'c created', 'c c']);
   });
 
+  it('keep running when a denied watch leaves whose proposed id a proxy has given to one of them', () => {
+    const [denied] = ['a', 'b', 'c'].map(add);
+    answer({ watch_id: -1n, created: true, canceled: true, cancel_reason: 'permission denied' });
+    created(0n);
+    created(1n);
+    if (denied !== undefined) stream.leave(denied);
+    event(1n, 'c');
+    expect(told.at(-1)).toBe('c c');
+    expect(sent).not.toContain('cancel 1');
+  });
+
   it('are cancelled at the server too after a compaction has ended them', () => {
     add('a');
     add('b');

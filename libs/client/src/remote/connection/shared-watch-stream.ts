@@ -76,7 +76,11 @@ export class SharedWatchStream implements StreamObserver<pb.WatchResponse> {
       return this.wire.cancel('done');
     }
     // A watch that is still being created has no id yet. It is cancelled when the server answers.
-    if (!this.waiting.delete(watch) && this.running.delete(watch.id)) this.sendCancel(watch.id);
+    this.waiting.delete(watch);
+    // A proxy may have given the id that this watch proposed to another one.
+    if (this.running.get(watch.id) !== watch) return;
+    this.running.delete(watch.id);
+    this.sendCancel(watch.id);
   }
 
   /** Ends every watch with an error, so that its owner opens it again on another stream. */
