@@ -146,20 +146,16 @@ export class RemoteKvStore implements KvStore {
   }
 
   async leaseRevoke(request: pb.LeaseRevokeRequest, options?: CallOptions): Promise<pb.LeaseRevokeResponse> {
-    let attempts = 0;
+    let mayBeRevoked = false;
+    const onMaybeApplied = (): void => {
+      mayBeRevoked = true;
+    };
     try {
-      const counted = {
-        ...methods.leaseRevoke,
-        encode: (message: pb.LeaseRevokeRequest) => {
-          attempts += 1;
-          return methods.leaseRevoke.encode(message);
-        },
-      };
-      return await this.mustAnswer(counted, request, options);
+      return await this.mustAnswer({ ...methods.leaseRevoke, onMaybeApplied }, request, options);
     } catch (error) {
       // An earlier attempt of this call has revoked the lease, and its answer was lost.
       const revokedBefore =
-        attempts > 1 && error instanceof ConclaveError && error.code === 'lease-not-found';
+        mayBeRevoked && error instanceof ConclaveError && error.code === 'lease-not-found';
       if (revokedBefore) return pb.LeaseRevokeResponse.create();
       throw error;
     }

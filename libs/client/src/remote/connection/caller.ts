@@ -45,6 +45,8 @@ export interface MessageCodec<Q, S> {
   decode(bytes: Uint8Array): S;
   /** Decodes a large message of a stream. */
   readonly decodeInSteps?: (bytes: Uint8Array) => Steps<S>;
+  /** Called when a `harmless` call is retried after an attempt that may have been applied. */
+  readonly onMaybeApplied?: () => void;
 }
 
 export interface CallerOptions {
@@ -236,6 +238,7 @@ export class Caller {
     const delayMs = attempts.backoff.next();
     const isLate = runtime.clock.monotonic() + delayMs >= attempts.deadline;
     if (isLate || !budget.take()) throw toConclaveError(error, link.endpoint);
+    if (outcomeUnknown(failure)) codec.onMaybeApplied?.();
     this.options.onRetry?.(codec.path);
     // After the close, the timer of the pause does not keep the process running.
     await abortable(pause(runtime.clock, delayMs, attempts.signal), this.connection.closed);

@@ -175,6 +175,22 @@ describe('connection', () => {
     expect(attempts).toBe(3);
   });
 
+  it.for([
+    ['was rejected', protocolErrors.NoLeader, 'lease-not-found'],
+    ['may have been applied', protocolErrors.Timeout, undefined],
+  ] as const)('revokes a missing lease after an attempt that %s', async ([, first, expectedCode]) => {
+    const { clock, network, client } = world({}, ['a']);
+    const errors: { readonly code: GrpcStatus; readonly message: string }[] = [first];
+    const answer = (): Promise<Uint8Array> => {
+      const { code, message } = errors.shift() ?? protocolErrors.LeaseNotFound;
+      return failWith(code, message)();
+    };
+    network.add('a', { answer });
+    const revoked = outcomeOf(client.leases.revoke(7n));
+    await clock.advance(1_000);
+    expect([revoked.settled, revoked.error?.code]).toEqual([true, expectedCode]);
+  });
+
   it('P11 names the outcome of a write by what the server said', async () => {
     const { clock, network, client } = world({}, ['a']);
     await client.ready();
