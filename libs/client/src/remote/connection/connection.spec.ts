@@ -284,6 +284,24 @@ describe('connection', () => {
     expect(replaced).toEqual([{ previousClusterId: 1n, clusterId: 2n }]);
   });
 
+  it('follows a replaced store whose members report their status only to root', async () => {
+    const { clock, network, client } = world({}, ['a']);
+    const { code, message } = protocolErrors.PermissionDenied;
+    const beforeResponse = (path: string): Promise<void> =>
+      path.endsWith('/Status') ? failWith(code, message)() : Promise.resolve();
+    network.add('a', { beforeResponse });
+    const replacements: unknown[] = [];
+    client.store.replaced$.subscribe((replacement) => replacements.push(replacement));
+    await client.kv.get('k');
+    network.crash('a');
+    network.add('a', { beforeResponse, clusterId: 2n });
+    await clock.advance(5_000);
+    outcomeOf(client.kv.get('k'));
+    await clock.advance(5_000);
+    expect(replacements).toEqual([{ previousClusterId: 1n, clusterId: 2n }]);
+    await expect(client.kv.get('k')).resolves.toBeNull();
+  });
+
   it('P26 never accepts a serializable answer older than what was seen, and asks again through the leader', async () => {
     const { network, client } = world({}, ['a']);
     await client.ready();

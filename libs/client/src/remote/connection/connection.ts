@@ -368,7 +368,7 @@ export class ClusterConnection {
 
   private use(dialled: Dialled): Link {
     const { link, status, kind } = dialled;
-    const clusterId = status?.header?.cluster_id ?? 0n;
+    const clusterId = (status?.header ?? link.header)?.cluster_id ?? 0n;
     this.setLink(link);
     this.connectedAt = this.options.runtime.clock.monotonic();
     this.dialing = undefined;

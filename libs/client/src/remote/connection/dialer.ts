@@ -1,4 +1,4 @@
-import { type etcdserverpb, GrpcStatus, protocolErrorNamed } from '@conclave/protocol';
+import { etcdserverpb, GrpcStatus, protocolErrorNamed } from '@conclave/protocol';
 import { abortable, throwIfCancelled } from '../../base/cancellation.js';
 import { ClosedError } from '../../base/errors.js';
 import { type ClientWarning } from '../../base/host.js';
@@ -87,7 +87,7 @@ export class Dialer {
       });
       throwIfCancelled(signal);
       const status = await abortable(this.firstProbe(link, timeoutMs), signal);
-      return { kind: kindOf(status, identity), link, status };
+      return { kind: kindOf(link, status, identity), link, status };
     } catch (caught) {
       link?.close();
       throw this.explained(caught, endpoint);
@@ -162,12 +162,28 @@ export class Dialer {
   }
 
   /** A restarted member knows no token. Discarding it now spares each stream a rejection and a retry delay. */
-  private firstProbe(link: Link, timeoutMs: number): Promise<etcdserverpb.StatusResponse | undefined> {
+  private async firstProbe(link: Link, timeoutMs: number): Promise<etcdserverpb.StatusResponse | undefined> {
     const { tokens } = this.options;
     const used = tokens.hasPassword ? tokens.now() : undefined;
-    return this.probe(link, timeoutMs, (error) => {
+    let isDenied = false;
+    const status = await this.probe(link, timeoutMs, (error) => {
       if (used !== undefined) tokens.judge(used, error);
+      isDenied = protocolErrorNamed(error.message) === 'PermissionDenied';
     });
+    if (isDenied) await this.identify(link, timeoutMs);
+    return status;
+  }
+
+  /** Finds the cluster of a member that reports its status only to root. An empty transaction needs no permission. */
+  private async identify(link: Link, timeoutMs: number): Promise<void> {
+    const { metadata } = this.options.tokens;
+    try {
+      const bytes = await link.unary(txnPath, new Uint8Array(), { metadata, timeoutMs });
+      link.noteHeader(etcdserverpb.TxnResponse.decode(bytes).header);
+    } catch (error) {
+      // A member that rejects the request is still alive.
+      if (!(error instanceof TransportError) || protocolErrorNamed(error.message) === undefined) throw error;
+    }
   }
 
   private async open(
@@ -214,9 +230,13 @@ export class Dialer {
   }
 }
 
-function kindOf(status: etcdserverpb.StatusResponse | undefined, identity: StoreIdentity): Dialled['kind'] {
+function kindOf(
+  link: Link,
+  status: etcdserverpb.StatusResponse | undefined,
+  identity: StoreIdentity,
+): Dialled['kind'] {
+  if (!identity.matches((status?.header ?? link.header)?.cluster_id ?? 0n)) return 'foreign';
   if (status === undefined) return 'usable';
-  if (!identity.matches(status.header?.cluster_id ?? 0n)) return 'foreign';
   if (status.isLearner) return 'learner';
   return status.leader === 0n ? 'leaderless' : 'usable';
 }
