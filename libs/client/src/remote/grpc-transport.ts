@@ -21,6 +21,7 @@ import {
   type TransportStream,
   type UnaryOptions,
 } from '../base/transport.js';
+import { standardAuthStatus } from './auth/maintenance-errors.js';
 import { product } from './client-name.js';
 import { parseEndpoint } from './connection/endpoint.js';
 
@@ -166,9 +167,10 @@ function throwTransportError(error: unknown): never {
 
 function toTransportError(error: unknown): TransportError {
   if (error instanceof GrpcError) {
+    const status = standardAuthStatus(error.message) ?? error;
     // The code for a call that was cut short. Unlike Unavailable it says nothing about the member.
-    const code = error.isAlone ? GrpcStatus.Aborted : error.code;
-    return new TransportError(code, error.message, !error.notSent, { cause: error });
+    const code = error.isAlone ? GrpcStatus.Aborted : status.code;
+    return new TransportError(code, status.message, !error.notSent, { cause: error });
   }
   // The channel refuses a malformed path or metadata, such as a token with a line break. A retry would be
   // refused as well.

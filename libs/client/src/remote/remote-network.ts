@@ -146,7 +146,7 @@ export function remoteNetwork(
     onRetry: (path) =>
       host.telemetry?.meter?.count('conclave_client_retries_total', { method: methodLabel(path) }),
   });
-  const cluster = new RemoteCluster(connection, caller);
+  const cluster = new RemoteCluster(connection, caller, tokens);
   const discovery = discoveryOf(options, runtime, connection, cluster);
   const route = (): ExitRoute => exitRoute(connection, tokens, tls);
   const onExit: OnExit = (abandon) =>

@@ -4,6 +4,7 @@ import { type Revision } from '../../base/entry.js';
 import { InvalidArgumentError, UnavailableError } from '../../base/errors.js';
 import { type CallOptions } from '../../base/kv-store.js';
 import { heldUntil, heldWhileSubscribed, type Holder } from '../../base/process-hold.js';
+import { type Tokens } from '../auth/tokens.js';
 import { type Caller } from '../connection/caller.js';
 import { type ClusterConnection } from '../connection/connection.js';
 import { parseEndpoint } from '../connection/endpoint.js';
@@ -89,6 +90,7 @@ export class RemoteCluster implements ClusterApi {
   constructor(
     private readonly connection: ClusterConnection,
     private readonly caller: Caller,
+    private readonly tokens: Tokens,
   ) {
     this.endpoints$ = connection.endpoints$;
   }
@@ -127,10 +129,9 @@ export class RemoteCluster implements ClusterApi {
   }
 
   async *snapshot(options: CallOptions = {}): AsyncGenerator<SnapshotChunk, void> {
-    // Unlike a stream, a unary call renews an expired token.
+    // Unlike a stream, a unary call is retried until a member responds.
     await this.call('status', {}, options);
-    const { link, authorization } = await this.caller.prepareStream('snapshot', options);
-    yield* snapshotChunks(link, authorization.metadata, options.signal);
+    yield* snapshotChunks(this.caller, this.tokens, options);
   }
 }
 

@@ -1,0 +1,48 @@
+import { type ConclaveClient, createClient } from '@conclave/client';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { etcdctl } from '../../members/etcdctl.js';
+import { hasProgram, MemberProcess } from '../../members/member-process.js';
+
+async function startEtcd(): Promise<MemberProcess> {
+  const member = await MemberProcess.create('etcd', { flags: ['--bcrypt-cost=4'] });
+  onTestFinished(() => member.remove());
+  await member.start();
+  return member;
+}
+
+function enableAuth({ address }: MemberProcess): void {
+  etcdctl(address, 'user', 'add', 'root:secret');
+  etcdctl(address, 'user', 'grant-role', 'root', 'root');
+  etcdctl(address, 'auth', 'enable');
+}
+
+function connect({ address }: MemberProcess): ConclaveClient {
+  const auth = { username: 'root', password: 'secret' };
+  const client = createClient({ endpoints: [address], auth, onWarning: () => undefined });
+  onTestFinished(() => client.close());
+  return client;
+}
+
+/** Setting a password invalidates the user's tokens, as their expiry does. */
+function invalidateTokens({ address }: MemberProcess): Promise<unknown> {
+  const admin = createClient({ endpoints: [address], auth: { username: 'root', password: 'secret' } });
+  const request = { name: 'root', password: 'secret', hashedPassword: '' };
+  return admin.cluster.call('userChangePassword', request).finally(() => admin.close());
+}
+
+describe.skipIf(!hasProgram('etcd') || !hasProgram('etcdctl'))('authentication on etcd', () => {
+  it('renews a token that a maintenance call or a snapshot has found invalid', async () => {
+    const member = await startEtcd();
+    enableAuth(member);
+    const { kv, cluster } = connect(member);
+    await kv.put('key', 'value');
+    await invalidateTokens(member);
+    await expect(cluster.call('hashKv', { revision: 0n })).resolves.toHaveProperty('hash');
+    await invalidateTokens(member);
+    await expect(cluster.call('defragment', {}, { endpoint: member.address })).resolves.toBeDefined();
+    await invalidateTokens(member);
+    let size = 0;
+    for await (const { bytes } of cluster.snapshot()) size += bytes.length;
+    expect(size).toBeGreaterThan(0);
+  });
+});
