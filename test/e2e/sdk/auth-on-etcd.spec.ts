@@ -45,4 +45,16 @@ describe.skipIf(!hasProgram('etcd') || !hasProgram('etcdctl'))('authentication o
     for await (const { bytes } of cluster.snapshot()) size += bytes.length;
     expect(size).toBeGreaterThan(0);
   });
+
+  it('logs in for a watch that is the first request after authentication was enabled', async () => {
+    const member = await startEtcd();
+    const { kv, watch } = connect(member);
+    const { revision } = await kv.put('key', 'value');
+    enableAuth(member);
+    const revisions: bigint[] = [];
+    watch
+      .events('key', { fromRevision: revision, trackKeys: false })
+      .subscribe((batch) => revisions.push(batch.revision));
+    await expect.poll(() => revisions, { timeout: 15_000 }).toEqual([revision]);
+  });
 });

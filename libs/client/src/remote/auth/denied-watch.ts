@@ -50,6 +50,9 @@ export class DeniedWatch implements StreamObserver<pb.WatchResponse> {
 
   private async examine(response: pb.WatchResponse): Promise<void> {
     const used = this.stream?.authorization;
+    const denial = watchCancelError(response.cancel_reason);
+    // etcd accepts the harmless call without any token, so that call alone would cause no login.
+    if (used !== undefined && denial.reason === 'UserEmpty') this.tokens.discard(used);
     try {
       await this.tryToken();
     } catch (error) {
@@ -57,7 +60,6 @@ export class DeniedWatch implements StreamObserver<pb.WatchResponse> {
       return this.error(asConclaveError(error));
     }
     if (this.isOver) return;
-    const denial = watchCancelError(response.cancel_reason);
     if (used === this.tokens.now() && denial.reason === 'PermissionDenied')
       return this.observer.next(response);
     this.stream?.cancel();

@@ -122,6 +122,11 @@ export class Tokens {
     await this.renewed(link).catch(() => undefined);
   }
 
+  /** Makes the next request log in, unless this authorization was already replaced. */
+  discard(used: Authorization): void {
+    if (this.areUsed && used === this.current) this.current = undefined;
+  }
+
   /** Records that a member accepted this authorization. */
   accepted(used: Authorization): void {
     if (used === this.proven || used !== this.current) return;
