@@ -1,7 +1,11 @@
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { type ConclaveClient, createClient } from '@conclave/client';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { etcdctl } from '../../members/etcdctl.js';
 import { hasProgram, MemberProcess } from '../../members/member-process.js';
+
+const asRoot = '--user=root:secret';
 
 async function startEtcd(): Promise<MemberProcess> {
   const member = await MemberProcess.create('etcd', { flags: ['--bcrypt-cost=4'] });
@@ -56,5 +60,28 @@ describe.skipIf(!hasProgram('etcd') || !hasProgram('etcdctl'))('authentication o
       .events('key', { fromRevision: revision, trackKeys: false })
       .subscribe((batch) => revisions.push(batch.revision));
     await expect.poll(() => revisions, { timeout: 15_000 }).toEqual([revision]);
+  });
+
+  it('resumes a watch after the store was restored from a snapshot', async () => {
+    const member = await startEtcd();
+    const { address } = member;
+    enableAuth(member);
+    // A restore resets the Raft index, so the token must come from a later index than the restored member reaches.
+    const writer = connect(member);
+    await Promise.all(Array.from({ length: 50 }, () => writer.kv.put('key', 'before')));
+    await writer.close();
+    const values: string[] = [];
+    connect(member)
+      .watch.state('key')
+      .subscribe(({ entries }) => values.push(String(entries.get('key')?.value)));
+    await expect.poll(() => values, { timeout: 15_000 }).toContain('before');
+    const file = join(member.directory, 'snapshot.db');
+    etcdctl(address, asRoot, 'snapshot', 'save', file);
+    await member.stop('SIGKILL');
+    rmSync(member.dataDirectory, { recursive: true });
+    etcdctl(address, 'snapshot', 'restore', file, ...member.identityFlags);
+    await member.start();
+    etcdctl(address, asRoot, 'put', 'key', 'after');
+    await expect.poll(() => values, { timeout: 15_000 }).toContain('after');
   });
 });
