@@ -1,6 +1,7 @@
 import { etcdserverpb as pb, GrpcStatus, protocolErrors } from '@conclave/protocol';
 import { BehaviorSubject } from 'rxjs';
 import { describe, expect, it } from 'vitest';
+import { pause } from '../../base/cancellation.js';
 import { TransportError } from '../../base/transport.js';
 import { type ClientOptions, createClient } from '../../client.js';
 import { world } from '../../testing/connection-world.js';
@@ -174,6 +175,22 @@ describe('connection', () => {
     expect(attempts).toBe(3);
   });
 
+  it.for([
+    ['was rejected', protocolErrors.NoLeader, 'lease-not-found'],
+    ['may have been applied', protocolErrors.Timeout, undefined],
+  ] as const)('revokes a missing lease after an attempt that %s', async ([, first, expectedCode]) => {
+    const { clock, network, client } = world({}, ['a']);
+    const errors: { readonly code: GrpcStatus; readonly message: string }[] = [first];
+    const answer = (): Promise<Uint8Array> => {
+      const { code, message } = errors.shift() ?? protocolErrors.LeaseNotFound;
+      return failWith(code, message)();
+    };
+    network.add('a', { answer });
+    const revoked = outcomeOf(client.leases.revoke(7n));
+    await clock.advance(1_000);
+    expect([revoked.settled, revoked.error?.code]).toEqual([true, expectedCode]);
+  });
+
   it('P11 names the outcome of a write by what the server said', async () => {
     const { clock, network, client } = world({}, ['a']);
     await client.ready();
@@ -265,6 +282,24 @@ describe('connection', () => {
     await clock.advance(500);
     expect(states.at(-1)).toBe('connected b');
     expect(replaced).toEqual([{ previousClusterId: 1n, clusterId: 2n }]);
+  });
+
+  it('follows a replaced store whose members report their status only to root', async () => {
+    const { clock, network, client } = world({}, ['a']);
+    const { code, message } = protocolErrors.PermissionDenied;
+    const beforeResponse = (path: string): Promise<void> =>
+      path.endsWith('/Status') ? failWith(code, message)() : Promise.resolve();
+    network.add('a', { beforeResponse });
+    const replacements: unknown[] = [];
+    client.store.replaced$.subscribe((replacement) => replacements.push(replacement));
+    await client.kv.get('k');
+    network.crash('a');
+    network.add('a', { beforeResponse, clusterId: 2n });
+    await clock.advance(5_000);
+    outcomeOf(client.kv.get('k'));
+    await clock.advance(5_000);
+    expect(replacements).toEqual([{ previousClusterId: 1n, clusterId: 2n }]);
+    await expect(client.kv.get('k')).resolves.toBeNull();
   });
 
   it('P26 never accepts a serializable answer older than what was seen, and asks again through the leader', async () => {
@@ -365,6 +400,18 @@ describe('connection', () => {
     expect(network.connections).toEqual(['c']);
     await client.close();
     expect(endpoints.observed).toBe(false);
+  });
+
+  it('does not use a member that was removed from the list while it was being dialed', async () => {
+    const endpoints = new BehaviorSubject<readonly string[]>(['a']);
+    const { clock, network, client, states } = world({ endpoints });
+    network.add('a', { beforeResponse: () => pause(clock, 100) });
+    outcomeOf(client.ready());
+    await clock.advance(50);
+    endpoints.next(['b']);
+    await clock.advance(5_000);
+    expect(states.filter((state) => state.startsWith('connected'))).toEqual(['connected b']);
+    expect(network.connections).toEqual(['b']);
   });
 
   it('lets calls that run finish when it moves to another member', async () => {
