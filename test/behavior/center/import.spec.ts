@@ -103,6 +103,23 @@ describe('importing a folder', () => {
   });
 });
 
+describe('importing into a namespace with secrets', () => {
+  const setSecret = (ref: string, path: string, input: string, format = 'yaml'): Promise<unknown> =>
+    fixture.cli(`config set ${ref} --secret ${path} --create --format ${format}`, { input });
+
+  it('stores no earlier value of a repeated secret as a comment', async () => {
+    await setSecret('vault/repeated', 'db.password', 'first', 'properties');
+    const folder = fixture.folder({
+      'vault/repeated.properties': 'db.password=hunter2\na=1\na=2\ndb.password=hunter2\n',
+    });
+    expect((await fixture.import(folder)).code).toBe(0);
+    const draft = await fixture.run('config get vault/repeated --draft');
+    expect(draft).not.toContain('hunter2');
+    expect(draft).toContain('# a=1\na=2\ndb.password=enc:');
+    expect((await fixture.import(folder)).text).toContain('1 unchanged');
+  });
+});
+
 describe('importing an archive', () => {
   it('imports the rest after a bad document', async () => {
     const long = `com.acme.${'settlement.'.repeat(20)}Service:1.0.properties`;

@@ -22,8 +22,11 @@ export interface ConvertedDocument extends DocumentText {
   readonly textReason?: string;
 }
 
+type IsSecret = (path: string) => boolean;
+type Rewrite = (text: string, isSecret: IsSecret) => string;
+
 /** Each rewrite keeps the values that the document's original readers saw. */
-const rewrites: Readonly<Record<DocumentFormat, readonly [(text: string) => string, string] | undefined>> = {
+const rewrites: Readonly<Record<DocumentFormat, readonly [Rewrite, string] | undefined>> = {
   json: [withoutComments, 'comments and trailing commas were removed'],
   properties: [
     withoutRepeatedKeys,
@@ -38,9 +41,14 @@ const ambiguity = /^line \d+, column \d+: (?:duplicate key|the alias |the merge 
 
 /**
  * @param wasReleased true for an export. Its readers saw keys, so it never becomes text.
+ * @param isSecret selects the paths whose values must not end up in a comment, which is never encrypted.
  * @throws DocumentRejection
  */
-export function convertDocument(given: DocumentText, wasReleased = false): ConvertedDocument {
+export function convertDocument(
+  given: DocumentText,
+  wasReleased = false,
+  isSecret: IsSecret = () => false,
+): ConvertedDocument {
   const { format } = given;
   checkSize(given.content);
   if (!wasReleased) checkNoNul(given.content);
@@ -50,7 +58,7 @@ export function convertDocument(given: DocumentText, wasReleased = false): Conve
   const [rewrite, notice] = rewrites[format] ?? [];
   if (first === undefined || rewrite === undefined || notice === undefined)
     return { format, content, notices: [] };
-  const rewritten = rewrite(content);
+  const rewritten = rewrite(content, isSecret);
   checkSize(rewritten);
   const problem = rewritten === content ? first : problemOf(format, rewritten);
   const notices = rewritten === content ? [] : [notice];
@@ -129,7 +137,7 @@ function withoutComments(text: string): string {
     .join('\n');
 }
 
-function withoutRepeatedKeys(text: string): string {
+function withoutRepeatedKeys(text: string, isSecret: IsSecret): string {
   let lines: ReturnType<typeof propertyLines>;
   try {
     lines = propertyLines(text);
@@ -139,8 +147,9 @@ function withoutRepeatedKeys(text: string): string {
   }
   const last = new Map(lines.map((line) => [line.path, line]));
   let [result, from] = ['', 0];
-  for (const { start, end } of lines.filter((line) => last.get(line.path) !== line)) {
-    result += `${text.slice(from, start)}# ${text.slice(start, end).replace(/\r\n|[\r\n]/g, '$&# ')}`;
+  for (const { path, start, end } of lines.filter((line) => last.get(line.path) !== line)) {
+    const line = isSecret(path) ? 'an earlier value of a secret was removed' : text.slice(start, end);
+    result += `${text.slice(from, start)}# ${line.replace(/\r\n|[\r\n]/g, '$&# ')}`;
     from = end;
   }
   return result + text.slice(from);

@@ -21,7 +21,7 @@ import { type ArchivedDocument, DocumentRejection, type ListedFile } from './arc
 import { type ConvertedDocument, convertDocument } from './convert-document.js';
 import { inFormat } from './env-document.js';
 import { ExistingNames } from './existing-names.js';
-import { withIncludedSecrets } from './included-secrets.js';
+import { secretCheck, withIncludedSecrets } from './included-secrets.js';
 import { checkRole } from './permissions.js';
 import { keptSecretsNotice, pathsNotice, withSecrets } from './planned-secrets.js';
 import { type Comparison, StoredComparison } from './stored-comparison.js';
@@ -218,7 +218,7 @@ async function planDraft(planning: Planning, document: Located, target: Target):
   // A release that an earlier version accepted is left as it is.
   if (state?.draft === null && document.variables === undefined && matches(document))
     return { ...document, ...seen, notices, outcome: 'same' };
-  const file = converted(document);
+  const file = converted(document, secretCheck(state, target.inherited));
   if (file.format === 'text' && !matches(file)) checkText(file, document, summary, state);
   const { notices: secretNotices, encrypts, ...text } = await withSecrets(file, document, target, planning);
   const { format, content } = text;
@@ -242,8 +242,8 @@ async function planDraft(planning: Planning, document: Located, target: Target):
   return withShortDescriptions({ ...saved, ...seen, ...unchanged, notices, newBases, outcome });
 }
 
-function converted(document: Located): ConvertedDocument {
-  return convertDocument(document, document.exported !== undefined);
+function converted(document: Located, isSecret?: (path: string) => boolean): ConvertedDocument {
+  return convertDocument(document, document.exported !== undefined, isSecret);
 }
 
 /** The text of a `.env` file is not stored, so only its values can show that it is unchanged. */

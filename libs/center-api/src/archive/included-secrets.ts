@@ -1,4 +1,5 @@
 import { isSealed, plainPath, valuesOf, variablesIncluding } from '@conclave/config-model';
+import { secretPathsOf } from '../declared.js';
 import { type InheritedSecrets } from '../inherited-secrets.js';
 import { type NamespaceState } from '../namespace.js';
 import { type ArchivedDocument, DocumentRejection } from './archived-document.js';
@@ -39,6 +40,17 @@ export function withIncludedSecrets<Document extends ArchivedDocument>(
   }
   const included = includersOf(document, [...encrypt, ...(cleartext ? [] : stored)]);
   return { ...document, encrypt: [...encrypt, ...included] };
+}
+
+/** Returns a check of whether a path has a stored or inherited secret, or a class marks it as one. */
+export function secretCheck(
+  state: NamespaceState | undefined,
+  inherited: InheritedSecrets,
+): (path: string) => boolean {
+  if (state === undefined) return () => false;
+  const stored = new Set(storedSecrets(state, inherited));
+  const declared = secretPathsOf(state);
+  return (path) => stored.has(plainPath(path)) || declared.overlaps(path);
 }
 
 /** The config center also encrypts a value that overrides an inherited secret. */
