@@ -118,6 +118,45 @@ describe('importing into a namespace with secrets', () => {
     expect(draft).toContain('# a=1\na=2\ndb.password=enc:');
     expect((await fixture.import(folder)).text).toContain('1 unchanged');
   });
+
+  /** Releases `password`, then drafts a new value for it, a second secret, and an error. */
+  async function draftInvalid(namespace: string, error: string): Promise<string> {
+    const name = { env: 'dev', app: 'vault', namespace };
+    await setSecret(`vault/${namespace}`, 'password', 'old');
+    await fixture.run(`config release vault/${namespace}`);
+    await setSecret(`vault/${namespace}`, 'password', 'new');
+    await setSecret(`vault/${namespace}`, 'token', 'added');
+    const { content, revision } = (await fixture.api.namespace(name)).draft!;
+    await fixture.api.saveDraft(name, { content: content + error, seen: revision });
+    return fixture.folder({ [`vault/${namespace}.yaml`]: 'zip: "01067"\n' });
+  }
+
+  it('keeps the unreleased secrets of an invalid draft', async () => {
+    expect((await fixture.import(await draftInvalid('invalid', 'zip: 01067\n'))).code).toBe(0);
+    expect(await fixture.run('config secret reveal vault/invalid password --draft')).toMatch(/^new\n/);
+    expect(await fixture.run('config secret reveal vault/invalid token --draft')).toMatch(/^added\n/);
+  });
+
+  it('rejects a file if a syntax error hides unreleased secrets, but still checks it for drift', async () => {
+    const folder = await draftInvalid('broken', 'zip: [\n');
+    // Later tests release every draft.
+    onTestFinished(async () => void (await fixture.run('config discard vault/broken')));
+    expect(await fixture.import(folder)).toEqual({
+      code: 2,
+      text: expect.stringMatching(/syntax error.*unreleased secrets/) as string,
+    });
+    expect((await fixture.import(folder, '--fail-on-drift')).code).toBe(6);
+  });
+
+  it('replaces a draft with a syntax error that has only released secrets', async () => {
+    const name = { env: 'dev', app: 'vault', namespace: 'released' };
+    await setSecret('vault/released', 'password', 'old');
+    await fixture.run('config release vault/released');
+    const { content } = (await fixture.api.namespace(name)).current!;
+    await fixture.api.saveDraft(name, { content: `${content}zip: [\n`, seen: '0' });
+    expect((await fixture.import(fixture.folder({ 'vault/released.yaml': 'a: 1\n' }))).code).toBe(0);
+    expect(await fixture.run('config secret reveal vault/released password --draft')).toMatch(/^old\n/);
+  });
 });
 
 describe('importing an archive', () => {

@@ -22,6 +22,7 @@ import { type ConvertedDocument, convertDocument } from './convert-document.js';
 import { inFormat } from './env-document.js';
 import { ExistingNames } from './existing-names.js';
 import { secretCheck, withIncludedSecrets } from './included-secrets.js';
+import { checkUnreadableSecrets } from './omitted-secrets.js';
 import { checkRole } from './permissions.js';
 import { keptSecretsNotice, pathsNotice, withSecrets } from './planned-secrets.js';
 import { type Comparison, StoredComparison } from './stored-comparison.js';
@@ -226,8 +227,11 @@ async function planDraft(planning: Planning, document: Located, target: Target):
   const keptNotices = [...notices, ...pathsNotice(keptSecretsNotice, text.keptSecrets ?? [])];
   if (variables === undefined ? matches(text) : variables.state === 'same')
     return { ...document, ...seen, ...text, notices: keptNotices, outcome: 'same' };
-  if (!planning.isReadOnly) checkEditor(planning.grants, document);
-  checkKeptSecrets(text.keptSecrets ?? [], state);
+  if (!planning.isReadOnly) {
+    checkEditor(planning.grants, document);
+    checkKeptSecrets(text.keptSecrets ?? [], state);
+    checkUnreadableSecrets(text, state);
+  }
   checkStoredSize(content, document.extends ?? there?.extends ?? []);
   if (state === undefined && !planning.isReadOnly) checkCreation(planning, document, summary);
   const saved = { ...document, ...text, ...(format === 'text' ? { extends: [] } : {}) };

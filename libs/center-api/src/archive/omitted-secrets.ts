@@ -8,6 +8,7 @@ import {
   valueAt,
   valuesOf,
 } from '@conclave/config-model';
+import { type NamespaceState } from '../namespace.js';
 import { hasSecret, isBlank, SecretGaps } from '../secret-gaps.js';
 import { DocumentRejection } from './archived-document.js';
 
@@ -41,6 +42,36 @@ export function withOmittedSecrets(file: DocumentText, existing: DocumentText | 
   if (content !== undefined) return { content, kept, removed: found.removed };
   throw new DocumentRejection(
     `it omits secrets (${kept.join(', ')}), and its structure has no place for them; change the file, or remove them first with \`conclave config set --unset\``,
+  );
+}
+
+/**
+ * Adds the draft's secrets, or the release's if there is no draft. An invalid draft may lack a secret by mistake, so the
+ * release supplies the rest.
+ *
+ * @throws DocumentRejection
+ */
+export function withStoredSecrets(file: DocumentText, state: NamespaceState | undefined): KeptSecrets {
+  const current = state?.current ?? undefined;
+  const drafted = withOmittedSecrets(file, state?.draft ?? current);
+  if (state?.draft?.problem === undefined) return drafted;
+  const { content, kept, removed } = withOmittedSecrets({ ...file, content: drafted.content }, current);
+  return {
+    content,
+    kept: [...drafted.kept, ...kept],
+    removed: [...new Set([...drafted.removed, ...removed])],
+  };
+}
+
+/** A syntax error hides the paths of a draft's secrets, so they cannot be kept. @throws DocumentRejection */
+export function checkUnreadableSecrets(file: DocumentText, state: NamespaceState | undefined): void {
+  if (state?.draft?.problem === undefined || valuesOf(state.draft) !== undefined) return;
+  const remaining = `${file.content}\n${state.current?.content ?? ''}`;
+  // Properties may escape the colons of the prefix.
+  const ciphertexts = [...state.draft.content.matchAll(/\benc\\?:v\d+\\?:[\w.-]+\\?:([\w-]+)/g)];
+  if (ciphertexts.every(([, body]) => remaining.includes(body!))) return;
+  throw new DocumentRejection(
+    'the draft has a syntax error, so its unreleased secrets cannot be kept; correct it with `conclave config edit`, or discard it',
   );
 }
 

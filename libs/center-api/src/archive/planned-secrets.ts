@@ -13,7 +13,7 @@ import { type InheritedSecrets, withInheritedSecretsKept } from '../inherited-se
 import { type NamespaceState } from '../namespace.js';
 import { type ArchivedDocument } from './archived-document.js';
 import { includersOf } from './included-secrets.js';
-import { withOmittedSecrets } from './omitted-secrets.js';
+import { withStoredSecrets } from './omitted-secrets.js';
 
 export interface PlannedSecrets extends DocumentText {
   readonly keptSecrets?: readonly string[];
@@ -43,7 +43,7 @@ export async function withSecrets(
   const current = state?.current ?? undefined;
   const before = state?.draft?.problem === undefined ? (state?.draft ?? current) : current;
   const inheriting = withInheritedSecretsKept(file, inherited, 'import');
-  const { content, removed, ...own } = withOmittedSecrets({ ...file, content: inheriting.content }, before);
+  const { content, removed, ...own } = withStoredSecrets({ ...file, content: inheriting.content }, state);
   const kept = [...own.kept, ...inheriting.kept];
   const leftOut = new Set(inheriting.kept.map(plainPath));
   const encrypt = (document.encrypt ?? []).filter((path) => !leftOut.has(plainPath(path)));
