@@ -71,6 +71,25 @@ describe('importing a folder', () => {
     expect(await fixture.names('cart')).toEqual(['a']);
   });
 
+  it('rejects the file of a deleted namespace before it writes anything', async () => {
+    await fixture.publish({ env: 'dev', app: 'retired', namespace: 'b' }, 'a=1');
+    await fixture.run('config namespace delete retired/b');
+    const folder = fixture.folder({
+      'retired/a.yaml': 'a: 1',
+      'retired/b.yaml': 'a: 1',
+      'retired/c.yaml': 'a: 1',
+    });
+    expect(await fixture.import(folder, '--create')).toEqual({
+      code: 2,
+      text: expect.stringMatching(
+        /rejected retired\/b.yaml: the namespace 'retired\/b' is deleted/,
+      ) as string,
+    });
+    expect(await fixture.names('retired')).toEqual([]);
+    expect((await fixture.import(folder, '--create', '--keep-going')).code).toBe(2);
+    expect(await fixture.names('retired')).toEqual(['a', 'c']);
+  });
+
   it('rejects a file for any environment next to one for the chosen environment', async () => {
     const folder = fixture.folder({ 'shop/mail.json': '{}', 'shop/dev/mail.json': '{}' });
     const { code, text } = await fixture.import(folder, '--create');

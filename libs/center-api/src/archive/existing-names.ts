@@ -1,7 +1,14 @@
-import { formatRef, type NamespaceRef } from '@conclave/config-model';
+import {
+  type CatalogueObject,
+  formatRef,
+  type NamespaceRef,
+  objectsAround,
+  tombstoneKey,
+} from '@conclave/config-model';
 import { type CreateNamespace, type NamespaceSummary } from '../catalogue.js';
 import { type CenterClient } from '../center-client.js';
 import { CenterError } from '../failure.js';
+import { type DeletedObject } from '../lifecycle.js';
 import { type NamespaceName } from '../namespace.js';
 import { type PrivateLink } from '../sharing.js';
 import { type ArchivedDocument } from './archived-document.js';
@@ -15,6 +22,7 @@ export class ExistingNames {
   private readonly namespaces = new Map<string, Set<string>>();
   private readonly summaries = new Map<string, ReadonlyMap<string, NamespaceSummary>>();
   private readonly links = new Map<string, readonly PrivateLink[]>();
+  private deleted: readonly DeletedObject[] | undefined;
 
   private constructor(
     private readonly center: CenterClient,
@@ -40,9 +48,16 @@ export class ExistingNames {
     return (await this.summariesOf(env)).get(formatRef(ref));
   }
 
+  /** The deleted environment, app or namespace that reserves this name, if the user can view it. */
+  async deletedAround(name: NamespaceName): Promise<CatalogueObject | undefined> {
+    this.deleted ??= await this.center.lifecycle.deleted().catch(emptyIfUnsupported);
+    const keys = new Set(this.deleted.map(({ object }) => tombstoneKey(object)));
+    return objectsAround(name).find((object) => keys.has(tombstoneKey(object)));
+  }
+
   /** True when the owner of a private namespace lets the app extend it. */
   async isApproved({ env, app }: NamespaceName, base: NamespaceRef): Promise<boolean> {
-    const links = this.links.get(env) ?? (await this.center.privateLinks(env).catch(noLinks));
+    const links = this.links.get(env) ?? (await this.center.privateLinks(env).catch(emptyIfUnsupported));
     this.links.set(env, links);
     return links.some(
       (link) => link.app === app && link.decision === 'approved' && formatRef(link.base) === formatRef(base),
@@ -84,8 +99,8 @@ export class ExistingNames {
   }
 }
 
-/** An older config center has no approvals. */
-function noLinks(error: unknown): readonly PrivateLink[] {
+/** An older config center has neither link approvals nor deletion. */
+function emptyIfUnsupported(error: unknown): readonly never[] {
   if (error instanceof CenterError && error.code === 'not-found') return [];
   throw error;
 }

@@ -5,6 +5,7 @@ import {
   draftBytesMax,
   familyOf,
   isImportableName,
+  objectName,
   parseRef,
   plainPath,
   refText,
@@ -110,7 +111,13 @@ const descriptionMax = 1_000;
 /** Room for the key and the author of a stored draft. */
 const draftOverheadBytes = 8_192;
 /** These concern one document. Any other failure would repeat for the following ones. */
-const documentFailures: readonly FailureCode[] = ['invalid', 'not-found', 'conflict', 'forbidden'];
+const documentFailures: readonly FailureCode[] = [
+  'invalid',
+  'not-found',
+  'already-exists',
+  'conflict',
+  'forbidden',
+];
 
 /** The second step of an import: validates every document and compares it with the config center. Changes nothing. */
 export async function planImport(
@@ -233,7 +240,7 @@ async function planDraft(planning: Planning, document: Located, target: Target):
     checkUnreadableSecrets(text, state);
   }
   checkStoredSize(content, document.extends ?? there?.extends ?? []);
-  if (state === undefined && !planning.isReadOnly) checkCreation(planning, document, summary);
+  if (state === undefined && !planning.isReadOnly) await checkCreation(planning, document, summary);
   const saved = { ...document, ...text, ...(format === 'text' ? { extends: [] } : {}) };
   const newBases = (document.extends ?? []).filter((base) => state?.current?.extends.includes(base) !== true);
   notices.push(...secretNotices, ...file.notices, ...changeNotices({ ...file, content }, state));
@@ -296,12 +303,18 @@ function checkEditor(grants: readonly Grant[], document: Located): void {
   checkRole(grants, 'editor', document, `edit ${refText(document)} in ${document.env}`);
 }
 
-function checkCreation(
+async function checkCreation(
   { names, grants, create }: Planning,
   document: Located,
   summary: NamespaceSummary | undefined,
-): void {
+): Promise<void> {
   const { env, app } = document;
+  const deleted = await names.deletedAround(document);
+  if (deleted !== undefined) {
+    const kind = deleted.kind === 'env' ? 'environment' : deleted.kind;
+    const message = `the ${kind} '${objectName(deleted)}' is deleted; remove the file, or use \`conclave config ${deleted.kind}\` to restore or purge it`;
+    throw new CenterError({ code: create ? 'already-exists' : 'not-found', reason: 'deleted', message });
+  }
   const missing = names.hasEnv(env) ? `namespace ${refText(document)}` : `environment '${env}'`;
   if (!create) {
     const message = `${missing} does not exist; create it, or add --create`;
