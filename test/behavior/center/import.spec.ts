@@ -138,6 +138,20 @@ describe('importing into a namespace with secrets', () => {
     expect((await fixture.import(folder)).text).toContain('1 unchanged');
   });
 
+  it('reports an unchanged secret as the same to a caller of importDocuments', async () => {
+    await setSecret('vault/same', 'password', 'kept');
+    const document = {
+      file: 'f',
+      app: 'vault',
+      namespace: 'same',
+      format: 'yaml',
+      content: 'password: kept\n',
+    } as const;
+    expect(await importDocuments(fixture.api, [document], { env: 'dev' })).toMatchObject([
+      { outcome: 'same' },
+    ]);
+  });
+
   /** Releases `password`, then drafts a new value for it, a second secret, and an error. */
   async function draftInvalid(namespace: string, error: string): Promise<string> {
     const name = { env: 'dev', app: 'vault', namespace };

@@ -78,9 +78,10 @@ export async function importDocuments(
   checkAccepted(plan);
   let done = 0;
   const report = (): void => onDone?.((done += 1));
-  if (!dryRun) checkAccepted(await writeImport(center, plan, report));
+  const result = dryRun ? plan : await writeImport(center, plan, report);
+  checkAccepted(result);
   while (onDone !== undefined && done < documents.length) report();
-  return plan.documents.map(outcomeOf);
+  return result.documents.map(outcomeOf);
 }
 
 export function outcomeOf({
