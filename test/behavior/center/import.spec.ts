@@ -90,6 +90,14 @@ describe('importing a folder', () => {
     expect(await fixture.names('retired')).toEqual(['a', 'c']);
   });
 
+  it.each(['store-full', 'no-master-key'])('exits with 1 if a save fails with %s', async (reason) => {
+    const failure = JSON.stringify({ code: 'invalid', reason, message: 'the server needs a repair' });
+    const failing: typeof fetch = (url, init) =>
+      init?.method === 'PUT' ? Promise.resolve(new Response(failure, { status: 400 })) : fetch(url, init);
+    const words = ['config', 'import', fixture.folder({ 'unsaved/a.yaml': 'a: 1' }), '--create'];
+    expect((await fixture.cli(words, { fetch: failing })).code).toBe(1);
+  });
+
   it('rejects a file for any environment next to one for the chosen environment', async () => {
     const folder = fixture.folder({ 'shop/mail.json': '{}', 'shop/dev/mail.json': '{}' });
     const { code, text } = await fixture.import(folder, '--create');

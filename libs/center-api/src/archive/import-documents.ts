@@ -60,7 +60,7 @@ export async function writeImport(
   } catch (error) {
     if (!(error instanceof CenterError)) throw error;
     const message = `${error.message}; the import stopped after ${saved.size} of ${pending.length} drafts; run it again to continue`;
-    throw new CenterError({ code: error.code, message }, { cause: error });
+    throw new CenterError({ code: error.code, reason: error.reason, message }, { cause: error });
   }
   const documents = plan.documents
     .filter((document) => !failed.has(document))
@@ -105,8 +105,17 @@ export function outcomeOf({
 }
 
 function checkAccepted({ rejected: [first] }: ImportPlan): void {
-  if (first === undefined) return;
-  throw new CenterError({ code: first.code ?? 'invalid', message: `${first.file}: ${first.reason}` });
+  if (first !== undefined) throw rejectionError(first);
+}
+
+/** The error with which a single request for this document would have failed. */
+export function rejectionError({
+  file,
+  reason,
+  code = 'invalid',
+  failureReason,
+}: RejectedDocument): CenterError {
+  return new CenterError({ code, reason: failureReason, message: `${file}: ${reason}` });
 }
 
 function createNames(names: ExistingNames, document: PlannedDocument): Promise<void> {

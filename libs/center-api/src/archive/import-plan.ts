@@ -15,7 +15,7 @@ import {
 import { allows, type Grant } from '../access.js';
 import { type NamespaceSummary } from '../catalogue.js';
 import { type CenterClient } from '../center-client.js';
-import { CenterError, type FailureCode } from '../failure.js';
+import { CenterError, type FailureCode, type FailureReason } from '../failure.js';
 import { InheritedSecrets } from '../inherited-secrets.js';
 import { type NamespaceName, type NamespaceState } from '../namespace.js';
 import { type ArchivedDocument, DocumentRejection, type ListedFile } from './archived-document.js';
@@ -78,6 +78,8 @@ export interface PlannedDocument extends Omit<ArchivedDocument, 'env'>, Imported
 export interface RejectedDocument extends ListedFile {
   /** Absent when the file itself is the cause. */
   readonly code?: FailureCode;
+  /** The `reason` of the error that has this code. */
+  readonly failureReason?: FailureReason;
 }
 
 export interface ImportPlan {
@@ -173,7 +175,12 @@ export async function planImport(
 export function rejectionOf(file: string, error: unknown): RejectedDocument {
   if (error instanceof DocumentRejection) return { file, reason: error.message };
   if (!(error instanceof CenterError) || !documentFailures.includes(error.code)) throw error;
-  return { file, reason: error.message, code: error.code };
+  return {
+    file,
+    reason: error.message,
+    code: error.code,
+    ...(error.reason && { failureReason: error.reason }),
+  };
 }
 
 function keyOf({ env, app, namespace }: NamespaceName): string {

@@ -29,7 +29,13 @@ export {
 } from './export-documents.js';
 export { type EnvFileExport, readEnvExport } from './export-env-file.js';
 export { ExistingNames } from './existing-names.js';
-export { importDocuments, type ImportOptions, outcomeOf, writeImport } from './import-documents.js';
+export {
+  importDocuments,
+  type ImportOptions,
+  outcomeOf,
+  rejectionError,
+  writeImport,
+} from './import-documents.js';
 export {
   type ImportedDocument,
   type ImportPlan,

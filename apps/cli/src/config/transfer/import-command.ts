@@ -9,6 +9,7 @@ import {
   type PlannedDocument,
   readSource,
   type RejectedDocument,
+  rejectionError,
   writeImport,
 } from '@conclave/center-api/archive';
 import { isImportableName, refText } from '@conclave/config-model';
@@ -17,6 +18,7 @@ import { exitCodes, UsageError } from '../../exit-codes.js';
 import { reportFailure } from '../../failure-report.js';
 import { tableLines } from '../../table.js';
 import { counted } from '../base/changes.js';
+import { exitCodeOf } from '../base/failures.js';
 import { cleartextLine } from '../reading/declared-command.js';
 import { driftCounts, driftNotices, exitCodeOfDrift, releaseStates } from './import-drift.js';
 import { openSource } from './import-source.js';
@@ -187,8 +189,9 @@ function checkFlags({ app, namespace, encoding, forceEncoding }: ImportFlags): v
 
 function exitCodeOfRejections(rejected: readonly RejectedDocument[]): number {
   if (rejected.length === 0) return exitCodes.done;
-  if (rejected.some(({ code }) => code === 'forbidden')) return exitCodes.failed;
-  return rejected.every(({ code }) => code === 'conflict') ? exitCodes.conflict : exitCodes.usage;
+  const codes = rejected.map((document) => exitCodeOf(rejectionError(document)));
+  if (codes.includes(exitCodes.failed)) return exitCodes.failed;
+  return codes.every((code) => code === exitCodes.conflict) ? exitCodes.conflict : exitCodes.usage;
 }
 
 function outcomeLines(
