@@ -137,3 +137,18 @@ describe('a promotion', () => {
     expect(() => saved(from, to, options)).toThrow(message);
   });
 });
+
+describe('a public source in which the user has no role', () => {
+  const { source, target } = pairOf('a: 1', { released: 'a: 2', extends: ['shop/private'] });
+  const pair = { source: { ...source, isReadOnly: true as const }, target };
+
+  it("does not replace the target's bases, because its own private ones are left out", () => {
+    expect(() => planPromotion(pair)).toThrow(/needs the role viewer in 'dev'/);
+  });
+
+  it('still supplies the values that are named', () => {
+    const { save } = planPromotion(pair, { paths: ['a'] });
+    expect(save?.content).toContain('a: 1');
+    expect(save).not.toHaveProperty('extends');
+  });
+});

@@ -63,7 +63,7 @@ export interface PromotionPlan {
  * Plans how released values of the source get into the target's draft. It sends no request.
  *
  * @throws CenterError `conflict` when work in the target's draft would be lost; `invalid` for a selection that
- * cannot be promoted. ConfigModelError when the target's text cannot be edited.
+ * cannot be promoted; `forbidden` for bases that you cannot view. ConfigModelError when the target's text cannot be edited.
  */
 export function planPromotion(pair: EnvironmentPair, options: PromotionOptions = {}): PromotionPlan {
   const release = checkedSource(pair);
@@ -90,7 +90,10 @@ export function planPromotion(pair: EnvironmentPair, options: PromotionOptions =
   const source = entriesOf(release);
   const isEncryptedInSource = ({ path }: ComparedValue): boolean =>
     sealedTextsIn(source.get(plainPath(path))?.value).length > 0;
-  if (setsBases) checkKeptBases(pair, skipped, release.extends);
+  if (setsBases) {
+    checkVisibleBases(pair);
+    checkKeptBases(pair, skipped, release.extends);
+  }
   const inherits = ((setsBases ? release : (draft ?? current))?.extends ?? []).length > 0;
   const save = (): SaveDraft => ({
     ...promotedText(pair, release, pending),
@@ -111,6 +114,17 @@ export function planPromotion(pair: EnvironmentPair, options: PromotionOptions =
       .filter((path) => !selected.has(plainPath(path))),
     save: pending.length > 0 || setsBases ? save() : null,
   };
+}
+
+/** Without a role, a public namespace is shown without its private bases, so the target would lose its own. */
+function checkVisibleBases({ source }: EnvironmentPair): void {
+  if (source.isReadOnly !== true) return;
+  throw rejected(
+    'forbidden',
+    `promoting the bases of ${refText(source)} needs the role viewer in '${source.env}'`,
+    'get that role, or name the paths to promote, which keeps the bases',
+    'extends',
+  );
 }
 
 /** A skipped secret stays only while its base does. Otherwise the target would have no value at all. */
