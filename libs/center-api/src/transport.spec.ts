@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import { createServer as createHttpServer } from 'node:http';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { CenterClient } from './center-client.js';
@@ -83,5 +84,36 @@ describe('a write is unavailable', () => {
       socket.end(reply(503, '{"code":"unavailable","message":"no quorum"}')),
     );
     expect(await codesOf(new CenterClient({ url: `http://${address}` }))).toEqual(allUnavailable);
+  });
+});
+
+describe('a POST request that a proxy redirects', () => {
+  /** The client of a center that has moved, and the methods that have reached that center. */
+  async function redirectedWith(status: number): Promise<{ center: CenterClient; methods: unknown[] }> {
+    const methods: unknown[] = [];
+    const server = createHttpServer(({ url, method }, response) => {
+      if (url !== '/moved') return void response.writeHead(status, { location: '/moved' }).end();
+      methods.push(method);
+      response.end('{}');
+    });
+    onTestFinished(() => server.close().closeAllConnections());
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    return {
+      center: new CenterClient({ url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` }),
+      methods,
+    };
+  }
+
+  it.each([301, 302, 303])('fails after %i, which would turn it into a read', async (status) => {
+    const { center, methods } = await redirectedWith(status);
+    await expect(center.createApp({ name: 'shop' })).rejects.toMatchObject({ reason: 'not-a-center' });
+    await center.apps();
+    expect(methods).toEqual(['GET']);
+  });
+
+  it.each([307, 308])('arrives once after %i', async (status) => {
+    const { center, methods } = await redirectedWith(status);
+    await center.createApp({ name: 'shop' });
+    expect(methods).toEqual(['POST']);
   });
 });

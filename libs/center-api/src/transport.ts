@@ -67,7 +67,7 @@ export class Transport {
     let response: Response | undefined;
     let text: string;
     try {
-      response = await send(`${url}/api/v1${request.path}`, init);
+      response = await sendKeepingMethod(send, `${url}/api/v1${request.path}`, init);
       text = await response.text();
     } catch (cause) {
       const mayHaveArrived = response !== undefined || !isUnsent(cause);
@@ -106,6 +106,18 @@ export class Transport {
     const message = `${center} cannot be reached; check the URL, and that the server is running`;
     return { code: 'unavailable', message };
   }
+}
+
+/** After most redirects, `fetch` repeats a POST as a GET, whose response would look like that of a successful write. */
+async function sendKeepingMethod(send: typeof fetch, url: string, init: RequestInit): Promise<Response> {
+  if (init.method !== 'POST' || init.redirect === 'manual') return send(url, init);
+  const response = await send(url, { ...init, redirect: 'manual' });
+  // A browser hides the status of a redirect.
+  const mayKeepMethod = response.type === 'opaqueredirect' || [307, 308].includes(response.status);
+  if (!mayKeepMethod) return response;
+  // An unread body would keep its connection busy.
+  await response.text();
+  return send(url, init);
 }
 
 /** @param known what is known about the request. */
@@ -151,10 +163,11 @@ function parseFailure(text: string): Failure | undefined {
 }
 
 function notACenter(status: number, text: string): Failure {
+  const remedy = status >= 300 && status < 400 ? '; use the URL to which it redirects' : '';
   return {
     code: status === 404 ? 'not-found' : status >= 500 || status < 300 ? 'unavailable' : 'invalid',
     reason: 'not-a-center',
-    message: `the response is not from a config center: ${excerpt(status, text)}`,
+    message: `the response is not from a config center: ${excerpt(status, text)}${remedy}`,
   };
 }
 
