@@ -57,6 +57,12 @@ describe('only a write has an unknown outcome', () => {
   });
 });
 
+it('omits the credentials and the query of its URL from an error', async () => {
+  const url = 'conclave://shop:hunter2@127.0.0.1:1/prod/shop?key=hunter2';
+  const center = new CenterClient({ url, fetch: () => Promise.reject(new Error('unknown scheme')) });
+  await expect(center.envs()).rejects.toThrow('at conclave://127.0.0.1:1/prod/shop cannot be reached');
+});
+
 describe('a write is unavailable', () => {
   const allUnavailable = ['unavailable', 'unavailable'];
 

@@ -101,7 +101,9 @@ export class Transport {
   }
 
   private noResponse(url: string, mayBeApplied: boolean): Failure {
-    const center = `the config center at ${url || 'this address'}`;
+    // A connection URL, given by mistake, has a token before its host and a key in its query.
+    const address = url.replace(/\?.*/s, '').replace(/\/\/.*@/s, '//');
+    const center = `the config center at ${address || 'this address'}`;
     if (mayBeApplied) return unknownOutcome(`no complete response arrived from ${center}`);
     const message = `${center} cannot be reached; check the URL, and that the server is running`;
     return { code: 'unavailable', message };

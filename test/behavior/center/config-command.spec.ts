@@ -104,6 +104,14 @@ describe.each(quickTargets)('conclave config on %s', (kind) => {
     }
   });
 
+  it('rejects addresses with credentials without printing them', async () => {
+    const [first, second] = await freePorts(2);
+    const url = `conclave://shop:hunter2@127.0.0.1:${first},127.0.0.1:${second}/prod/shop?key=hunter2`;
+    const { code, stderr } = await fixture.config('app', 'list', '--center', url);
+    expect(stderr).not.toContain('hunter2');
+    expect(code).toBe(2);
+  });
+
   it('says with its exit code and in words what is wrong', async () => {
     const [unusedPort] = await freePorts(1);
     const away = await fixture.config('get', 'shop/billing', '--center', `http://127.0.0.1:${unusedPort}`);

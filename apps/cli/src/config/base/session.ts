@@ -54,6 +54,11 @@ export class ConfigSession {
       throw new UsageError(
         '--center, --endpoints or CONCLAVE_CENTER_URL is empty; pass an address, or remove it',
       );
+    // Later errors print the addresses.
+    if (given?.some((address) => /[@?]/.test(address)) === true)
+      throw new UsageError(
+        '--center, --endpoints or CONCLAVE_CENTER_URL has credentials or a query; use https://HOST:PORT, and pass credentials with --user',
+      );
     const addresses = context?.centers ?? given ?? [defaultAddress];
     const tls = await (context === undefined
       ? readTls(flags, environment, addresses)
