@@ -4,6 +4,7 @@ import { beforeAll, expect, it, vi } from 'vitest';
 import { Retries } from '../../e2e/center/retries.js';
 import { conclaveProgram } from '../../members/member-process.js';
 import { useFixture } from '../behavior-fixture.js';
+import { CliRun } from '../run-cli.js';
 
 const refs: ConfigRef<Retries>[] = [];
 const fixture = useFixture();
@@ -31,6 +32,25 @@ it('runs the draft on one instance until it is interrupted', async (test) => {
   trying.kill('SIGINT');
   await expect.poll(() => trying.exitCode).toBe(0);
   await expect.poll(running).toEqual([3, 3]);
+});
+
+it.each([
+  ['cancels the trial', false, 'trial canceled'],
+  ['reports a trial that has ended', true, 'the trial has ended'],
+])('outlasts failed polls, and then %s at Ctrl+C', async (_, hasEnded, message) => {
+  await fixture.config('set', 'shop/billing', 'retry.max=6');
+  const failure = JSON.stringify({ code: 'unavailable', message: 'there is no leader' });
+  const failingPolls: typeof fetch = (url, init) =>
+    (url as string).includes('/trials?')
+      ? Promise.resolve(new Response(failure, { status: 503 }))
+      : fetch(url, init);
+  const words = ['config', 'try', 'shop/billing', '--on', 'pod-1', '--center', fixture.url];
+  const trying = new CliRun(words, { fetch: failingPolls });
+  await expect.poll(() => trying.stderr).toContain('waiting for the config center');
+  if (hasEnded) await fixture.api.takeBack((await fixture.api.trials('dev'))[0]!);
+  await trying.interrupt();
+  expect(trying.stderr).toContain(message);
+  expect(await fixture.api.trials('dev')).toEqual([]);
 });
 
 it('says which instances there are', async () => {

@@ -1,4 +1,4 @@
-import { type Instance, type Trial } from '@conclave/center-api';
+import { CenterError, type Instance, type Trial } from '@conclave/center-api';
 import { exitCodes, UsageError } from '../../exit-codes.js';
 import { visible } from '../../table.js';
 import { type ConfigSession } from '../base/session.js';
@@ -25,24 +25,48 @@ export async function tryOn(
   });
   const { app, instance } = chosen(await center.instances(env), on, documents[0]?.app ?? '');
   const interrupted = terminal.interruption();
-  let trial: Trial | undefined = await center.tryOn({ env, app, instance, documents });
+  let trial = await center.tryOn({ env, app, instance, documents });
   const { id } = trial;
-  let last = trial;
+  const deadline = terminal.now() + trial.until - trial.startedAt;
   terminal.tell(`trial started on ${instance} for up to ten minutes; press Ctrl+C to cancel it`);
-  for (let told = ''; trial !== undefined;) {
-    last = trial;
+  let printed = '';
+  let isReachable = true;
+  for (;;) {
     const lines = linesOf(trial);
-    if (lines.join() !== told) session.show(trial, () => lines);
-    told = lines.join();
+    if (lines.join() !== printed) session.show(trial, () => lines);
+    printed = lines.join();
     if (await Promise.race([interrupted, terminal.wait(lookEveryMs)])) {
-      await center.takeBack({ env, id });
+      if (!(await cancel(session, trial))) break;
       terminal.tell(`trial canceled: ${instance} returns to the current release`);
-      return exitCodeOf(last);
+      return exitCodeOf(trial);
     }
-    trial = (await center.trials(env)).find((each) => each.id === id);
+    try {
+      const running = (await center.trials(env)).find((each) => each.id === id);
+      if (running === undefined) break;
+      trial = running;
+      isReachable = true;
+    } catch (error) {
+      // The trial outlasts an election, so Ctrl+C must still cancel it afterwards.
+      const isTransient = error instanceof CenterError && error.code === 'unavailable';
+      if (!isTransient || terminal.now() >= deadline) throw error;
+      if (isReachable) terminal.tell('waiting for the config center');
+      isReachable = false;
+    }
   }
   terminal.tell(`the trial has ended: ${instance} returns to the current release`);
-  return exitCodeOf(last);
+  return exitCodeOf(trial);
+}
+
+/** Resolves to false if the trial had already ended. */
+async function cancel({ center }: ConfigSession, trial: Trial): Promise<boolean> {
+  try {
+    await center.takeBack(trial);
+    return true;
+  } catch (error) {
+    if (error instanceof CenterError && error.code === 'not-found' && error.reason === undefined)
+      return false;
+    throw error;
+  }
 }
 
 /**
