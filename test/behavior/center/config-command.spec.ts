@@ -112,6 +112,15 @@ describe.each(quickTargets)('conclave config on %s', (kind) => {
     expect(code).toBe(2);
   });
 
+  it('prints an own null of an earlier release as it does for the current one', async () => {
+    await fixture.publish({ env: 'prod', app: 'nulls', namespace: 'base' }, 'a=1');
+    await fixture.run('config set nulls/main a=null --create --env prod');
+    await fixture.run('config extend nulls/main nulls/base --env prod');
+    await fixture.run('config release nulls/main --env prod');
+    for (const flags of ['', ' --release 1'])
+      expect(await fixture.run(`config get nulls/main a --env prod${flags}`)).toMatch(/^null\n/);
+  });
+
   it('says with its exit code and in words what is wrong', async () => {
     const [unusedPort] = await freePorts(1);
     const away = await fixture.config('get', 'shop/billing', '--center', `http://127.0.0.1:${unusedPort}`);

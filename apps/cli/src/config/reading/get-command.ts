@@ -109,7 +109,7 @@ async function getPast(
     return;
   }
   const ownValue = effective ? undefined : valueIn({ format: past.format, content: past.ownContent }, path);
-  const value = ownValue ?? valueIn(past, path);
+  const value = ownValue === undefined ? valueIn(past, path) : ownValue;
   if (value === undefined) throw new UsageError(`${ref} had no value at '${path}' then`);
   showValue(session, path, value, ownValue === undefined ? past : undefined);
 }
