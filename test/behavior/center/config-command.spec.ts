@@ -121,6 +121,15 @@ describe.each(quickTargets)('conclave config on %s', (kind) => {
       expect(await fixture.run(`config get nulls/main a --env prod${flags}`)).toMatch(/^null\n/);
   });
 
+  it('warns that a discard cannot list the changes of an invalid draft', async () => {
+    const name = { env: 'prod', app: 'shop', namespace: 'unlisted' };
+    await fixture.publish(name, 'a=1');
+    await fixture.api.saveDraft(name, { content: 'a: 2\nzip: 01067\n', seen: '0' });
+    expect(await fixture.run('config discard shop/unlisted --dry-run --env prod')).toContain(
+      'the draft is invalid, so its changed values cannot be listed',
+    );
+  });
+
   it('says with its exit code and in words what is wrong', async () => {
     const [unusedPort] = await freePorts(1);
     const away = await fixture.config('get', 'shop/billing', '--center', `http://127.0.0.1:${unusedPort}`);

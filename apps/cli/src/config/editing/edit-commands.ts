@@ -201,6 +201,10 @@ export async function discard(
   }
   await (draft === null ? requireEnv(session, env) : warnOfRequests(session, [name]));
   if (draft !== null && !dryRun) await center.discardDraft(name, draft.revision);
+  if (draft?.problem !== undefined) {
+    const remedy = dryRun ? '; to read it, run `conclave config get` with --draft' : '';
+    session.terminal.tell(`warning: the draft is invalid, so its changed values cannot be listed${remedy}`);
+  }
   const { changes = [], settings = [] } = draft ?? {};
   session.show({ ...name, isDiscarded: draft !== null && !dryRun, changes, settings }, () => [
     draft === null
