@@ -71,6 +71,33 @@ describe('importing a folder', () => {
     expect(await fixture.names('cart')).toEqual(['a']);
   });
 
+  it('rejects the file of a deleted namespace before it writes anything', async () => {
+    await fixture.publish({ env: 'dev', app: 'retired', namespace: 'b' }, 'a=1');
+    await fixture.run('config namespace delete retired/b');
+    const folder = fixture.folder({
+      'retired/a.yaml': 'a: 1',
+      'retired/b.yaml': 'a: 1',
+      'retired/c.yaml': 'a: 1',
+    });
+    expect(await fixture.import(folder, '--create')).toEqual({
+      code: 2,
+      text: expect.stringMatching(
+        /rejected retired\/b.yaml: the namespace 'retired\/b' is deleted/,
+      ) as string,
+    });
+    expect(await fixture.names('retired')).toEqual([]);
+    expect((await fixture.import(folder, '--create', '--keep-going')).code).toBe(2);
+    expect(await fixture.names('retired')).toEqual(['a', 'c']);
+  });
+
+  it.each(['store-full', 'no-master-key'])('exits with 1 if a save fails with %s', async (reason) => {
+    const failure = JSON.stringify({ code: 'invalid', reason, message: 'the server needs a repair' });
+    const failing: typeof fetch = (url, init) =>
+      init?.method === 'PUT' ? Promise.resolve(new Response(failure, { status: 400 })) : fetch(url, init);
+    const words = ['config', 'import', fixture.folder({ 'unsaved/a.yaml': 'a: 1' }), '--create'];
+    expect((await fixture.cli(words, { fetch: failing })).code).toBe(1);
+  });
+
   it('rejects a file for any environment next to one for the chosen environment', async () => {
     const folder = fixture.folder({ 'shop/mail.json': '{}', 'shop/dev/mail.json': '{}' });
     const { code, text } = await fixture.import(folder, '--create');
@@ -100,6 +127,76 @@ describe('importing a folder', () => {
     const { code, text } = await fixture.import(join(fixture.folder({ 'a.yaml': '' }), 'a.yaml'), '--create');
     expect(code).toBe(2);
     expect(text).toMatch(/skipped a\.yaml: .*--app.*no documents were found/s);
+  });
+});
+
+describe('importing into a namespace with secrets', () => {
+  const setSecret = (ref: string, path: string, input: string, format = 'yaml'): Promise<unknown> =>
+    fixture.cli(`config set ${ref} --secret ${path} --create --format ${format}`, { input });
+
+  it('stores no earlier value of a repeated secret as a comment', async () => {
+    await setSecret('vault/repeated', 'db.password', 'first', 'properties');
+    const folder = fixture.folder({
+      'vault/repeated.properties': 'db.password=hunter2\na=1\na=2\ndb.password=hunter2\n',
+    });
+    expect((await fixture.import(folder)).code).toBe(0);
+    const draft = await fixture.run('config get vault/repeated --draft');
+    expect(draft).not.toContain('hunter2');
+    expect(draft).toContain('# a=1\na=2\ndb.password=enc:');
+    expect((await fixture.import(folder)).text).toContain('1 unchanged');
+  });
+
+  it('reports an unchanged secret as the same to a caller of importDocuments', async () => {
+    await setSecret('vault/same', 'password', 'kept');
+    const document = {
+      file: 'f',
+      app: 'vault',
+      namespace: 'same',
+      format: 'yaml',
+      content: 'password: kept\n',
+    } as const;
+    expect(await importDocuments(fixture.api, [document], { env: 'dev' })).toMatchObject([
+      { outcome: 'same' },
+    ]);
+  });
+
+  /** Releases `password`, then drafts a new value for it, a second secret, and an error. */
+  async function draftInvalid(namespace: string, error: string): Promise<string> {
+    const name = { env: 'dev', app: 'vault', namespace };
+    await setSecret(`vault/${namespace}`, 'password', 'old');
+    await fixture.run(`config release vault/${namespace}`);
+    await setSecret(`vault/${namespace}`, 'password', 'new');
+    await setSecret(`vault/${namespace}`, 'token', 'added');
+    const { content, revision } = (await fixture.api.namespace(name)).draft!;
+    await fixture.api.saveDraft(name, { content: content + error, seen: revision });
+    return fixture.folder({ [`vault/${namespace}.yaml`]: 'zip: "01067"\n' });
+  }
+
+  it('keeps the unreleased secrets of an invalid draft', async () => {
+    expect((await fixture.import(await draftInvalid('invalid', 'zip: 01067\n'))).code).toBe(0);
+    expect(await fixture.run('config secret reveal vault/invalid password --draft')).toMatch(/^new\n/);
+    expect(await fixture.run('config secret reveal vault/invalid token --draft')).toMatch(/^added\n/);
+  });
+
+  it('rejects a file if a syntax error hides unreleased secrets, but still checks it for drift', async () => {
+    const folder = await draftInvalid('broken', 'zip: [\n');
+    // Later tests release every draft.
+    onTestFinished(async () => void (await fixture.run('config discard vault/broken')));
+    expect(await fixture.import(folder)).toEqual({
+      code: 2,
+      text: expect.stringMatching(/syntax error.*unreleased secrets/) as string,
+    });
+    expect((await fixture.import(folder, '--fail-on-drift')).code).toBe(6);
+  });
+
+  it('replaces a draft with a syntax error that has only released secrets', async () => {
+    const name = { env: 'dev', app: 'vault', namespace: 'released' };
+    await setSecret('vault/released', 'password', 'old');
+    await fixture.run('config release vault/released');
+    const { content } = (await fixture.api.namespace(name)).current!;
+    await fixture.api.saveDraft(name, { content: `${content}zip: [\n`, seen: '0' });
+    expect((await fixture.import(fixture.folder({ 'vault/released.yaml': 'a: 1\n' }))).code).toBe(0);
+    expect(await fixture.run('config secret reveal vault/released password --draft')).toMatch(/^old\n/);
   });
 });
 
