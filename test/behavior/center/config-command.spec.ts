@@ -104,6 +104,32 @@ describe.each(quickTargets)('conclave config on %s', (kind) => {
     }
   });
 
+  it('rejects addresses with credentials without printing them', async () => {
+    const [first, second] = await freePorts(2);
+    const url = `conclave://shop:hunter2@127.0.0.1:${first},127.0.0.1:${second}/prod/shop?key=hunter2`;
+    const { code, stderr } = await fixture.config('app', 'list', '--center', url);
+    expect(stderr).not.toContain('hunter2');
+    expect(code).toBe(2);
+  });
+
+  it('prints an own null of an earlier release as it does for the current one', async () => {
+    await fixture.publish({ env: 'prod', app: 'nulls', namespace: 'base' }, 'a=1');
+    await fixture.run('config set nulls/main a=null --create --env prod');
+    await fixture.run('config extend nulls/main nulls/base --env prod');
+    await fixture.run('config release nulls/main --env prod');
+    for (const flags of ['', ' --release 1'])
+      expect(await fixture.run(`config get nulls/main a --env prod${flags}`)).toMatch(/^null\n/);
+  });
+
+  it('warns that a discard cannot list the changes of an invalid draft', async () => {
+    const name = { env: 'prod', app: 'shop', namespace: 'unlisted' };
+    await fixture.publish(name, 'a=1');
+    await fixture.api.saveDraft(name, { content: 'a: 2\nzip: 01067\n', seen: '0' });
+    expect(await fixture.run('config discard shop/unlisted --dry-run --env prod')).toContain(
+      'the draft is invalid, so its changed values cannot be listed',
+    );
+  });
+
   it('says with its exit code and in words what is wrong', async () => {
     const [unusedPort] = await freePorts(1);
     const away = await fixture.config('get', 'shop/billing', '--center', `http://127.0.0.1:${unusedPort}`);

@@ -5,6 +5,7 @@ import {
   draftBytesMax,
   familyOf,
   isImportableName,
+  objectName,
   parseRef,
   plainPath,
   refText,
@@ -14,14 +15,15 @@ import {
 import { allows, type Grant } from '../access.js';
 import { type NamespaceSummary } from '../catalogue.js';
 import { type CenterClient } from '../center-client.js';
-import { CenterError, type FailureCode } from '../failure.js';
+import { CenterError, type FailureCode, type FailureReason } from '../failure.js';
 import { InheritedSecrets } from '../inherited-secrets.js';
 import { type NamespaceName, type NamespaceState } from '../namespace.js';
 import { type ArchivedDocument, DocumentRejection, type ListedFile } from './archived-document.js';
 import { type ConvertedDocument, convertDocument } from './convert-document.js';
 import { inFormat } from './env-document.js';
 import { ExistingNames } from './existing-names.js';
-import { withIncludedSecrets } from './included-secrets.js';
+import { secretCheck, withIncludedSecrets } from './included-secrets.js';
+import { checkUnreadableSecrets } from './omitted-secrets.js';
 import { checkRole } from './permissions.js';
 import { keptSecretsNotice, pathsNotice, withSecrets } from './planned-secrets.js';
 import { type Comparison, StoredComparison } from './stored-comparison.js';
@@ -76,6 +78,8 @@ export interface PlannedDocument extends Omit<ArchivedDocument, 'env'>, Imported
 export interface RejectedDocument extends ListedFile {
   /** Absent when the file itself is the cause. */
   readonly code?: FailureCode;
+  /** The `reason` of the error that has this code. */
+  readonly failureReason?: FailureReason;
 }
 
 export interface ImportPlan {
@@ -109,7 +113,13 @@ const descriptionMax = 1_000;
 /** Room for the key and the author of a stored draft. */
 const draftOverheadBytes = 8_192;
 /** These concern one document. Any other failure would repeat for the following ones. */
-const documentFailures: readonly FailureCode[] = ['invalid', 'not-found', 'conflict', 'forbidden'];
+const documentFailures: readonly FailureCode[] = [
+  'invalid',
+  'not-found',
+  'already-exists',
+  'conflict',
+  'forbidden',
+];
 
 /** The second step of an import: validates every document and compares it with the config center. Changes nothing. */
 export async function planImport(
@@ -165,7 +175,12 @@ export async function planImport(
 export function rejectionOf(file: string, error: unknown): RejectedDocument {
   if (error instanceof DocumentRejection) return { file, reason: error.message };
   if (!(error instanceof CenterError) || !documentFailures.includes(error.code)) throw error;
-  return { file, reason: error.message, code: error.code };
+  return {
+    file,
+    reason: error.message,
+    code: error.code,
+    ...(error.reason && { failureReason: error.reason }),
+  };
 }
 
 function keyOf({ env, app, namespace }: NamespaceName): string {
@@ -218,7 +233,7 @@ async function planDraft(planning: Planning, document: Located, target: Target):
   // A release that an earlier version accepted is left as it is.
   if (state?.draft === null && document.variables === undefined && matches(document))
     return { ...document, ...seen, notices, outcome: 'same' };
-  const file = converted(document);
+  const file = converted(document, secretCheck(state, target.inherited));
   if (file.format === 'text' && !matches(file)) checkText(file, document, summary, state);
   const { notices: secretNotices, encrypts, ...text } = await withSecrets(file, document, target, planning);
   const { format, content } = text;
@@ -226,10 +241,13 @@ async function planDraft(planning: Planning, document: Located, target: Target):
   const keptNotices = [...notices, ...pathsNotice(keptSecretsNotice, text.keptSecrets ?? [])];
   if (variables === undefined ? matches(text) : variables.state === 'same')
     return { ...document, ...seen, ...text, notices: keptNotices, outcome: 'same' };
-  if (!planning.isReadOnly) checkEditor(planning.grants, document);
-  checkKeptSecrets(text.keptSecrets ?? [], state);
+  if (!planning.isReadOnly) {
+    checkEditor(planning.grants, document);
+    checkKeptSecrets(text.keptSecrets ?? [], state);
+    checkUnreadableSecrets(text, state);
+  }
   checkStoredSize(content, document.extends ?? there?.extends ?? []);
-  if (state === undefined && !planning.isReadOnly) checkCreation(planning, document, summary);
+  if (state === undefined && !planning.isReadOnly) await checkCreation(planning, document, summary);
   const saved = { ...document, ...text, ...(format === 'text' ? { extends: [] } : {}) };
   const newBases = (document.extends ?? []).filter((base) => state?.current?.extends.includes(base) !== true);
   notices.push(...secretNotices, ...file.notices, ...changeNotices({ ...file, content }, state));
@@ -242,8 +260,8 @@ async function planDraft(planning: Planning, document: Located, target: Target):
   return withShortDescriptions({ ...saved, ...seen, ...unchanged, notices, newBases, outcome });
 }
 
-function converted(document: Located): ConvertedDocument {
-  return convertDocument(document, document.exported !== undefined);
+function converted(document: Located, isSecret?: (path: string) => boolean): ConvertedDocument {
+  return convertDocument(document, document.exported !== undefined, isSecret);
 }
 
 /** The text of a `.env` file is not stored, so only its values can show that it is unchanged. */
@@ -292,12 +310,18 @@ function checkEditor(grants: readonly Grant[], document: Located): void {
   checkRole(grants, 'editor', document, `edit ${refText(document)} in ${document.env}`);
 }
 
-function checkCreation(
+async function checkCreation(
   { names, grants, create }: Planning,
   document: Located,
   summary: NamespaceSummary | undefined,
-): void {
+): Promise<void> {
   const { env, app } = document;
+  const deleted = await names.deletedAround(document);
+  if (deleted !== undefined) {
+    const kind = deleted.kind === 'env' ? 'environment' : deleted.kind;
+    const message = `the ${kind} '${objectName(deleted)}' is deleted; remove the file, or use \`conclave config ${deleted.kind}\` to restore or purge it`;
+    throw new CenterError({ code: create ? 'already-exists' : 'not-found', reason: 'deleted', message });
+  }
   const missing = names.hasEnv(env) ? `namespace ${refText(document)}` : `environment '${env}'`;
   if (!create) {
     const message = `${missing} does not exist; create it, or add --create`;
