@@ -1,7 +1,13 @@
 import { nodeRuntime } from '@conclave/grpc';
 import { errorMonitor, once } from 'node:events';
 import { createServer, request, type RequestListener } from 'node:http';
-import { type AddressInfo, connect, createServer as createTcpServer } from 'node:net';
+import {
+  type AddressInfo,
+  connect,
+  createServer as createTcpServer,
+  type LookupFunction,
+  type TcpNetConnectOpts,
+} from 'node:net';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type RequestSource } from '../base/request-source.js';
 import { addressesIn, CallNames } from './call-names.js';
@@ -60,7 +66,7 @@ const clients = {
     ),
 };
 
-const connectTo = (options: { host: string; port: number; lookup?: any }) =>
+const connectTo = (options: TcpNetConnectOpts) =>
   new Promise((resolve) => {
     const socket = connect(options, () => socket.destroy());
     socket.on('error', () => undefined).on('close', resolve);
@@ -110,8 +116,10 @@ describe('outgoing calls', () => {
 
   it('include other TCP connections, by the name that was looked up', async () => {
     const [port, closed] = [await listen(), await closedPort()];
-    const lookup = (host: string, _: object, done: (error: Error | null, found?: object[]) => void) =>
-      host === 'mail.test' ? done(null, [{ address: '127.0.0.1', family: 4 }]) : done(new Error('not found'));
+    const lookup: LookupFunction = (host, _, done) =>
+      host === 'mail.test'
+        ? done(null, [{ address: '127.0.0.1', family: 4 }])
+        : done(new Error('not found'), []);
     configure({ SMTP_HOST: 'mail.test', REDIS_URL: 'redis://cache.test:6379' });
     await connectTo({ host: 'mail.test', port, lookup });
     await connectTo({ host: 'mail.test', port: closed, lookup });
