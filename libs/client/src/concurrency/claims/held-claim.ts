@@ -5,6 +5,7 @@ import { type LeaseId, type Revision } from '../../base/entry.js';
 import { asConclaveError } from '../../base/error-mapping.js';
 import { type ConclaveError, FencedOffError, type LossReason, NotHeldError } from '../../base/errors.js';
 import { type ClientWarning } from '../../base/host.js';
+import { KeyNamespace } from '../../base/key-range.js';
 import { type CallOptions } from '../../base/kv-store.js';
 import { heldUntil } from '../../base/process-hold.js';
 import { type Timer } from '../../base/runtime.js';
@@ -18,6 +19,7 @@ import { type ConcurrencyContext } from './context.js';
 import { type Fence, type FencingToken } from '../fencing/fence.js';
 import { type HeldLink, runHolding } from './held-chain.js';
 import { type Held, type Validity } from './held.js';
+import { relativeResults } from './relative-results.js';
 import { SessionWork } from './session-work.js';
 
 /** The words for error messages and warnings about a lock or a leadership. */
@@ -240,7 +242,10 @@ export abstract class HeldClaim implements Held {
   }
 
   async guardTxn(build: (txn: TxnBuilder) => TxnBuilder, options?: CallOptions): Promise<TxnResult> {
-    return this.guard(build(this.context.userTxn()), options);
+    const result = await this.guard(build(this.context.userTxn()), options);
+    const { keyPrefix } = this.context.scopes.settings;
+    if (keyPrefix === '') return result;
+    return { ...result, results: relativeResults(result.results, new KeyNamespace(keyPrefix)) };
   }
 
   /** Commits a guarded transaction whose keys have their full names. */

@@ -2,6 +2,7 @@ import { firstValueFrom, toArray } from 'rxjs';
 import { describe, expect, it } from 'vitest';
 import { LockLostError, LockTimeoutError } from '../../base/errors.js';
 import { compare, op } from '../../kv/operations.js';
+import { type TxnBuilder } from '../../kv/txn.js';
 import { FakeWorld } from '../../testing/fake-client.js';
 import { outcomeOf } from '../../testing/outcome.js';
 
@@ -112,6 +113,23 @@ describe('mutex', () => {
     });
     expect((await client.kv.get('k'))?.text).toBe('1');
     expect(handle.signal.aborted).toBe(true);
+  });
+
+  it('returns the keys of a guarded transaction without the key prefix, as kv.txn() does', async () => {
+    const client = new FakeWorld().client('p/');
+    const handle = await client.locks.mutex('m').acquire();
+    const build = (txn: TxnBuilder): TxnBuilder =>
+      txn.do(
+        op.range('orders/', { prefix: true }),
+        op.put('orders/1', 'paid', { prevKv: true }),
+        op.txn(client.kv.txn().do(op.delete('orders/2', { prevKv: true }))),
+      );
+    for (const key of ['orders/1', 'orders/2']) await client.kv.put(key, 'open');
+    expect((await handle.guardTxn(build)).results).toMatchObject([
+      { entries: [{ key: 'orders/1', text: 'open' }, { key: 'orders/2' }] },
+      { previous: { key: 'orders/1' } },
+      { results: [{ previous: [{ key: 'orders/2' }] }] },
+    ]);
   });
 
   it('verifies against the store, and is not-held after a release', async () => {
