@@ -193,6 +193,18 @@ describe('runAsLeader', () => {
     expect(result.error).toMatchObject({ code: 'leadership-lost', lossReason: 'lease-expired-local' });
   });
 
+  it('P2 leads again when the function throws after a stall longer than the TTL, before any timer has fired', async () => {
+    const world = new FakeWorld();
+    const work = new Work();
+    const result = work.start(world.client());
+    await world.clock.settle();
+    world.clock.stall(30_000);
+    work.throw(new Error('the database has rejected the token'));
+    await world.clock.settle();
+    await world.clock.advance(20_000);
+    expect([result, work.runs]).toEqual([{ settled: false }, 2]);
+  });
+
   it('runs again after its leadership was resigned while the function ran', async () => {
     const world = new FakeWorld();
     const work = new Work();

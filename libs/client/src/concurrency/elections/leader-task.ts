@@ -36,7 +36,7 @@ type Outcome =
   | { readonly kind: 'completed' }
   /** It has returned after `stopping` aborted. */
   | { readonly kind: 'stopped' }
-  /** An error after the leadership's `signal` has aborted is mostly a result of that. */
+  /** An error after the leadership's deadline or loss is mostly a result of that. */
   | { readonly kind: 'threw'; readonly error: unknown; readonly isAfterLoss: boolean }
   /** It has thrown the loss error of its own leadership. */
   | { readonly kind: 'lost'; readonly error: LeadershipLostError };
@@ -76,14 +76,13 @@ export class LeaderTask implements Candidate {
     return { finished, conclude: (resigned, end) => this.conclude(leadership, finished, resigned, end) };
   }
 
+  /** The clock decides: a function that ends after a long stall may have outlived its leadership. */
   private async call(leadership: LiveLeadership): Promise<Outcome> {
     try {
       await this.fn(leadership);
-      // The clock decides: a function that returns after a long stall may have outlived its leadership.
       return { kind: leadership.isHeld() && !leadership.stopping.aborted ? 'completed' : 'stopped' };
     } catch (error) {
-      if (!leadership.isOwnLoss(error))
-        return { kind: 'threw', error, isAfterLoss: leadership.signal.aborted };
+      if (!leadership.isOwnLoss(error)) return { kind: 'threw', error, isAfterLoss: !leadership.isHeld() };
       this.context.host.warn(interruptionWarning('the function of runAsLeader', this.election.name, error));
       return { kind: 'lost', error };
     }
