@@ -121,6 +121,24 @@ describe('runAsLeader', () => {
     expect(world.exits).toEqual([1]);
   });
 
+  it.each([
+    ['exits', 1_000, [1]],
+    ['does not exit', 999, []],
+  ])('%s when the function runs for %i ms after a loss during its drain', async (_, runsMs, exits) => {
+    const world = new FakeWorld();
+    const stop = new AbortController();
+    const work = new Work();
+    const result = work.start(world.client(), { onLost: 'exit', signal: stop.signal });
+    await world.clock.settle();
+    stop.abort();
+    await world.clock.advance(100);
+    world.store.deleteKey(work.leadership?.key ?? '');
+    await world.clock.advance(runsMs);
+    work.return();
+    await world.clock.advance(5_000);
+    expect([world.exits, result.error?.code]).toEqual([exits, 'cancelled']);
+  });
+
   it('does not end the process when the function stops in time', async () => {
     const world = new FakeWorld();
     const work = new Work();

@@ -94,7 +94,7 @@ export class LeaderTask implements Candidate {
     resigned: Promise<void>,
     end: TermEnd,
   ): Promise<Sequel> {
-    if (end === 'cancelled') return this.cancelled(finished, resigned);
+    if (end === 'cancelled') return this.cancelled(leadership, finished, resigned);
     const outcome = await ifSettled(finished);
     const loss: unknown = leadership.signal.reason;
     if (outcome?.kind === 'threw' && !outcome.isAfterLoss) {
@@ -111,8 +111,16 @@ export class LeaderTask implements Candidate {
     return outcome?.kind === 'completed' ? 'end' : 'again';
   }
 
-  private async cancelled(finished: Promise<Outcome>, resigned: Promise<void>): Promise<never> {
+  private async cancelled(
+    leadership: LiveLeadership,
+    finished: Promise<Outcome>,
+    resigned: Promise<void>,
+  ): Promise<never> {
     const { signal = AbortSignal.abort(), onLost = 'restart' } = this.options;
+    const ending = await leadership.done;
+    // `closed` is the end of a drain that the application has requested.
+    if (onLost === 'exit' && ending !== 'resigned' && ending !== 'closed')
+      await this.exitUnlessSettled(leadership, finished);
     await resigned;
     const outcome = await ifSettled(finished);
     if (outcome?.kind === 'threw' || (outcome?.kind === 'lost' && onLost !== 'restart')) throw outcome.error;
@@ -125,7 +133,7 @@ export class LeaderTask implements Candidate {
     finished: Promise<Outcome>,
   ): Promise<Sequel> {
     const { onLost = 'restart' } = this.options;
-    const { clock, host, closing } = this.context;
+    const { clock, closing } = this.context;
     switch (onLost) {
       case 'restart':
         // A client that closes has already waited for the function.
@@ -135,10 +143,15 @@ export class LeaderTask implements Candidate {
         await settledWithin(clock, this.settings.drainMs, finished);
         throw error;
       case 'exit':
-        await settledWithin(clock, leadership.marginMs, finished);
-        if ((await ifSettled(finished)) === undefined) host.exit(1);
+        await this.exitUnlessSettled(leadership, finished);
         throw error;
     }
+  }
+
+  private async exitUnlessSettled(leadership: LiveLeadership, finished: Promise<Outcome>): Promise<void> {
+    const { clock, host } = this.context;
+    await settledWithin(clock, leadership.marginMs, finished);
+    if ((await ifSettled(finished)) === undefined) host.exit(1);
   }
 
   /** Waits until the function has settled, before it may lead again. After an abort or a close, it waits at most for the drain. */
