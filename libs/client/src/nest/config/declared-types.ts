@@ -55,7 +55,8 @@ const typesOfRules: ReadonlyMap<string | undefined, unknown> = new Map<string, u
   ),
 ]);
 
-function validatedType(prototype: object, name: string): unknown {
+/** The type that a property's validators require, if any. */
+export function validatedType(prototype: object, name: string): unknown {
   const rules = rulesOf(prototype.constructor).filter(
     ({ propertyName, each }) => propertyName === name && each !== true,
   );

@@ -5,7 +5,15 @@ import {
   type Scalar,
   type ScalarType,
 } from '@conclave/config-model';
-import { isInstanceOfClass, isOwnClass, isPlain, propertyType, scalarTypes } from './declared-types.js';
+import {
+  isInstanceOfClass,
+  isOwnClass,
+  isPlain,
+  type PropertyType,
+  propertyType,
+  scalarTypes,
+  validatedType,
+} from './declared-types.js';
 import { castsToBoolean, transformer } from './nested-classes.js';
 import { itemsOf, memberAt, type PropertyPath } from './property-path.js';
 import { warnOfUnknownType } from './type-warnings.js';
@@ -13,7 +21,7 @@ import { warnOfUnknownType } from './type-warnings.js';
 /** A stored value that its property has received although it does not have the property's type. */
 export interface Mismatch {
   readonly path: PropertyPath;
-  readonly type: ScalarType;
+  readonly type: ScalarType | 'bigint';
   readonly value: Scalar;
   /** True if the type may be a union, so that the value may be correct. */
   readonly isInferred: boolean;
@@ -54,6 +62,8 @@ export class InstanceConversion {
     }
     if (isPlain(value) && isOwnClass(declared.type))
       return transformer().plainToInstance(declared.type, value, { exposeDefaultValues: true });
+    if (declared.type === BigInt && isScalar(value) && validatedType(owner, name) === undefined)
+      return this.asBigInt(value, declared, path);
     const type = scalarTypes.get(declared.type);
     if (type === undefined || !isScalar(value)) return unambiguous(value, declared.type);
     const stored = memberAt(this.plain, path);
@@ -74,6 +84,13 @@ export class InstanceConversion {
     if (result === undefined && isUnchecked && stored !== undefined)
       this.mismatches.push({ path, type, value: input, isInferred: false });
     return result ?? unambiguous(value, declared.type);
+  }
+
+  private asBigInt(value: Scalar, { source }: PropertyType, path: PropertyPath): unknown {
+    const result = Number.isSafeInteger(value) ? BigInt(value) : unambiguous(value, BigInt);
+    if (source === 'metadata' && result === memberAt(this.plain, path))
+      this.mismatches.push({ path, type: 'bigint', value, isInferred: false });
+    return result;
   }
 }
 
