@@ -65,7 +65,10 @@ function propertyKeys(scope: Scope, name: string, options: ConfigPropertyOptions
 
 function memberKeys(scope: Scope, path: string, given: unknown): readonly DeclaredKey[] {
   const type = scope.owners.at(-1)!;
-  const initial: Members = { ...initialMembers(type), ...(typeof given === 'object' ? given : {}) };
+  const initial: Members = {
+    ...defaultsOf(type.prototype as object),
+    ...(typeof given === 'object' ? given : {}),
+  };
   const names = new Set([
     ...(scope.isDecorated ? validatedProperties(type) : []),
     ...secretsOf(type.prototype as object),
@@ -74,13 +77,4 @@ function memberKeys(scope: Scope, path: string, given: unknown): readonly Declar
   return [...names].flatMap((name) =>
     propertyKeys(scope, name, { path: `${path}.${pathSegment(name)}`, default: initial[name] }),
   );
-}
-
-/** The type of a property can be a class whose constructor needs arguments, such as URL. */
-function initialMembers(type: Type): Members {
-  try {
-    return defaultsOf(type.prototype as object);
-  } catch {
-    return {};
-  }
 }

@@ -245,3 +245,22 @@ it('converts the properties of the classes in a Map or a Set', () => {
     value: { byName: new Map(Object.entries(converted)), all: new Set(Object.values(converted)) },
   });
 });
+
+describe('a class whose constructor needs arguments', () => {
+  class Version {
+    readonly major: number;
+    constructor(text: string) {
+      this.major = Number(text.split('.')[0]);
+    }
+  }
+
+  it('can be the initializer of a property', () => {
+    const Settings = classWith(Version, new Version('1.0'), []);
+    expect(outcomeOf(Settings, {})).toEqual({ value: { x: { major: 1 } } });
+  });
+
+  it('can be the result of a @Transform', () => {
+    const Settings = classWith(Version, undefined, [Transform(({ value }) => new Version(value))]);
+    expect(outcomeOf(Settings, { x: '2.1' })).toEqual({ value: { x: { major: 2 } } });
+  });
+});

@@ -76,10 +76,19 @@ const defaults = new WeakMap<object, Readonly<Record<string, unknown>>>();
 export function defaultsOf(prototype: object): Readonly<Record<string, unknown>> {
   let found = defaults.get(prototype);
   if (found === undefined) {
-    found = new (prototype.constructor as new () => Record<string, unknown>)();
+    found = initialMembers(prototype.constructor as new () => Record<string, unknown>);
     defaults.set(prototype, found);
   }
   return found;
+}
+
+/** A property can have a class whose constructor needs arguments, such as URL. */
+function initialMembers(type: new () => Record<string, unknown>): Readonly<Record<string, unknown>> {
+  try {
+    return new type();
+  } catch {
+    return {};
+  }
 }
 
 export function isOwnClass(declared: unknown): declared is new () => object {
