@@ -70,7 +70,7 @@ function definitionFor(configClass: ConfigClassRef<object>): ConfigClassDefiniti
     validate: (values, sources?: PropertySources) =>
       schema === undefined
         ? validateDecorated({ configClass, paths, parsed }, values, sources)
-        : validateBySchema({ configClass, paths, schema }, values),
+        : validateBySchema({ configClass, paths, parsed, schema }, values),
   };
 }
 

@@ -21,10 +21,16 @@ export function inDeclaredShape(type: Type, plain: ConfigTree): ConfigTree {
   return overInitializers(type, shaped);
 }
 
-/** Merges objects over the plain objects with which the properties are initialized. */
-export function overInitializers(type: Type, values: ConfigTree): ConfigTree {
+/**
+ * Merges objects over the plain objects with which the properties are initialized.
+ *
+ * @param whole the properties that are not merged.
+ */
+export function overInitializers(type: Type, values: ConfigTree, whole?: ReadonlySet<string>): ConfigTree {
   const initial = defaultsOf(type.prototype as object);
-  const partial = Object.entries(values).filter(([name, value]) => isPlain(initial[name]) && isPlain(value));
+  const partial = Object.entries(values).filter(
+    ([name, value]) => whole?.has(name) !== true && isPlain(initial[name]) && isPlain(value),
+  );
   if (partial.length === 0) return values;
   const merged = partial.map(([name, value]) => [name, merge(initial[name] as ConfigTree, value)]);
   return { ...values, ...(Object.fromEntries(merged) as ConfigTree) };

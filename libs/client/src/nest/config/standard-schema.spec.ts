@@ -1,3 +1,4 @@
+import { Agent } from 'node:http';
 import { describe, expect, it } from 'vitest';
 import { FakeCenter } from '../../config/testing/fake-center.js';
 import { ConfigClass, ConfigKey, Secret } from './decorators.js';
@@ -46,6 +47,20 @@ describe('config classes with a schema', () => {
     await expect(refOf('retry: { max: 11 }\nkey: abc')).rejects.toMatchObject({
       violations: ['retry.max: too large', 'key: does not satisfy its schema'],
     });
+  });
+
+  it('take the result of parse whole, and do not freeze an instance that it returns', async () => {
+    @ConfigClass({ namespace: 'billing', schema })
+    class Parsed {
+      max = 1;
+      @ConfigKey('weights', { parse: (text) => JSON.parse(String(text)) as object }) weights: object = {
+        eu: 1,
+      };
+      @ConfigKey('sockets', { parse: (count) => new Agent({ maxSockets: Number(count) }) }) agent!: Agent;
+    }
+    const { value } = await refOf(`max: 1\nweights: '{"us":2}'\nsockets: 3`, Parsed);
+    const { weights, agent } = value as Parsed;
+    expect([weights, Object.isFrozen(agent)]).toEqual([{ us: 2 }, false]);
   });
 
   it('without properties the schema is given the document', async () => {

@@ -1,5 +1,6 @@
 import { type ConfigTree } from '@conclave/config-model';
-import { type ConfigClassRef, type ConfigValidation } from '../../config/model/config-class.js';
+import { type ConfigValidation } from '../../config/model/config-class.js';
+import { type DecoratedClass } from './class-validation.js';
 import { overInitializers } from './declared-shape.js';
 import { frozenAndDiscreet } from './decorated-value.js';
 import { secretsOf } from './secrets.js';
@@ -8,20 +9,17 @@ import { withoutSecrets } from './violations.js';
 import { applySchema, schemaInputs, type StandardSchema } from '../../config/model/standard-schema.js';
 import { declareInputs } from '../../config/values/converted-values.js';
 
-export interface ClassWithSchema {
-  readonly configClass: ConfigClassRef<object>;
-  /** The path of each property in the document. */
-  readonly paths: ReadonlyMap<string, string>;
+export interface ClassWithSchema extends DecoratedClass {
   readonly schema: StandardSchema;
 }
 
 /** Returns an instance of the class with the output of the schema, or the violations. */
 export function validateBySchema(
-  { configClass, paths, schema }: ClassWithSchema,
+  { configClass, paths, parsed, schema }: ClassWithSchema,
   values: ConfigTree,
 ): ConfigValidation<object> {
   const secrets = secretsOf(configClass.prototype as object);
-  const result = applySchema(schema, overInitializers(configClass, values), {
+  const result = applySchema(schema, overInitializers(configClass, values, parsed), {
     name: configClass.name,
     pathOf: (property) => paths.get(property),
     redact: (message, property) => {
@@ -30,7 +28,7 @@ export function validateBySchema(
     },
   });
   if ('violations' in result) return result;
-  const value = frozenAndDiscreet(Object.assign(new configClass(), result.value), new Set());
+  const value = frozenAndDiscreet(Object.assign(new configClass(), result.value), parsed);
   declareInputs(value, schemaInputs(schema));
   return { value };
 }
