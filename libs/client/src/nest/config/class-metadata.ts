@@ -5,11 +5,16 @@ import {
   type ConfigClassOptions,
   type ConfigClassRef,
   type ConfigPropertyOptions,
+  type ConfigValidation,
 } from '../../config/model/config-class.js';
 import { InvalidArgumentError } from '../../base/errors.js';
+import { ExitAttempt } from '../../base/exit-guard.js';
+import { messageOf } from '../../config/model/error-message.js';
+import { redactReason } from '../../config/model/redaction.js';
 import { classKeys } from './class-keys.js';
 import { validateDecorated, validatedProperties } from './class-validation.js';
 import { type PropertySources } from './empty-text.js';
+import { secretTextsIn } from './secret-owners.js';
 import { secretsOf } from './secrets.js';
 import { type StandardSchema } from '../../config/model/standard-schema.js';
 import { validateBySchema } from './standard-schema.js';
@@ -68,10 +73,31 @@ function definitionFor(configClass: ConfigClassRef<object>): ConfigClassDefiniti
       ? {}
       : { properties, declare: () => classKeys(configClass, properties, schema === undefined) }),
     validate: (values, sources?: PropertySources) =>
-      schema === undefined
-        ? validateDecorated({ configClass, paths, parsed }, values, sources)
-        : validateBySchema({ configClass, paths, parsed, schema }, values),
+      withDiscreetErrors(configClass, values, () =>
+        schema === undefined
+          ? validateDecorated({ configClass, paths, parsed }, values, sources)
+          : validateBySchema({ configClass, paths, parsed, schema }, values),
+      ),
   };
+}
+
+/** The error of a validator becomes a violation, and can quote a part of a secret, as that of `JSON.parse` does. */
+function withDiscreetErrors(
+  configClass: ConfigClassRef<object>,
+  values: object,
+  validate: () => ConfigValidation<object>,
+): ConfigValidation<object> {
+  try {
+    return validate();
+  } catch (error) {
+    if (error instanceof ExitAttempt) throw error;
+    const message = messageOf(error);
+    const secrets = secretTextsIn(configClass, values).map((text) => ({ path: '', text }));
+    if (redactReason(message, secrets) === message) throw error;
+    return {
+      violations: ['a validator has thrown an error, which is hidden because it may contain a secret'],
+    };
+  }
 }
 
 /** Hides the messages of a parser for a secret property, because they may contain the value. */

@@ -1,5 +1,5 @@
 import { Transform, Type } from 'class-transformer';
-import { Equals, IsInt, Matches, Max, MaxLength, ValidateNested } from 'class-validator';
+import { Equals, IsInt, Matches, Max, MaxLength, ValidateBy, ValidateNested } from 'class-validator';
 import { inspect } from 'node:util';
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
@@ -183,6 +183,35 @@ describe('a secret property that is not encrypted', () => {
     expect(definitionOf(Composed).validate({ password: 'planted', suffix: '1' })).toEqual({
       violations: ['suffix: cannot be transformed'],
     });
+  });
+
+  it('is not quoted by a rule of the whole schema', () => {
+    const whole = z.object({ password: z.string() }).superRefine(({ password }, context) => {
+      context.addIssue(`${password} is too weak`);
+      context.addIssue('needs a user');
+    });
+    @ConfigClass({ namespace, schema: whole })
+    class Refined {
+      @Secret() password = '';
+    }
+    expect(definitionOf(Refined).validate({ password: 'planted' })).toEqual({
+      violations: ['does not satisfy its schema', 'needs a user'],
+    });
+  });
+
+  it('is not quoted by the error that a validator throws', async () => {
+    const validator = { validate: (text: string) => JSON.parse(text) !== null };
+    @ConfigClass({ namespace })
+    class Throwing {
+      @Secret() @ValidateBy({ name: 'isAccount', validator }) account = '{}';
+    }
+    const center = new FakeCenter();
+    center.publish({ billing: { content: `account: planted${'y'.repeat(100)}` } });
+    const client = center.client();
+    const failure = await client.config.ref(Throwing).then(() => expect.unreachable(), String);
+    expect(failure).toContain('was rejected');
+    expect(failure).not.toContain('planted');
+    await client.close();
   });
 
   it("is not quoted from a nested object by a schema's violation", () => {

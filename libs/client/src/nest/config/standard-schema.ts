@@ -19,15 +19,23 @@ export function validateBySchema(
   values: ConfigTree,
 ): ConfigValidation<object> {
   const secrets = secretsOf(configClass.prototype as object);
+  const redact = (message: string, own: readonly string[] = []): string =>
+    withoutSecrets(message, [...secretTextsIn(configClass, values), ...own], 'its schema');
+  const ofProperties: string[] = [];
   const result = applySchema(schema, overInitializers(configClass, values, parsed), {
     name: configClass.name,
     pathOf: (property) => paths.get(property),
     redact: (message, property) => {
-      const own = secrets.has(property) ? textsIn(values[property]) : [];
-      return withoutSecrets(message, [...secretTextsIn(configClass, values), ...own], 'its schema');
+      const shown = redact(message, secrets.has(property) ? textsIn(values[property]) : []);
+      ofProperties.push(shown);
+      return shown;
     },
   });
-  if ('violations' in result) return result;
+  if ('violations' in result) {
+    // A rule of the whole object has no path, so its message has not been redacted yet.
+    const hasPath = (text: string): boolean => ofProperties.some((shown) => text.endsWith(`: ${shown}`));
+    return { violations: result.violations.map((text) => (hasPath(text) ? text : redact(text))) };
+  }
   const value = frozenAndDiscreet(Object.assign(new configClass(), result.value), parsed);
   declareInputs(value, schemaInputs(schema));
   return { value };
