@@ -3,6 +3,7 @@ import { type ConfigPropertyOptions } from '../../config/model/config-class.js';
 import { typeOfValue } from '../../config/serving/declarations.js';
 import { validatedProperties } from './class-validation.js';
 import { defaultsOf, isInstanceOfClass, isOwnClass } from './declared-types.js';
+import { textsIn } from './secret-owners.js';
 import { secretsOf } from './secrets.js';
 import { nestedClassOf } from './nested-classes.js';
 
@@ -60,7 +61,9 @@ function propertyKeys(scope: Scope, name: string, options: ConfigPropertyOptions
   const inner = { ...scope, owners: [...scope.owners, nested] };
   const members = isCollection ? memberKeys(inner, `${path}.*`, undefined) : memberKeys(inner, path, initial);
   if (scope.isDecorated && !isCollection && members.length > 0) return members;
-  return [whole, ...members.filter(({ secret }) => secret === true)];
+  const secrets = members.filter(({ secret }) => secret === true);
+  const mayShowSecret = secrets.length > 0 && textsIn(initial).length > 0;
+  return [mayShowSecret ? { path, type } : whole, ...secrets];
 }
 
 function memberKeys(scope: Scope, path: string, given: unknown): readonly DeclaredKey[] {

@@ -174,6 +174,14 @@ describe('a secret property that is not encrypted', () => {
     });
   });
 
+  it('is not declared with the default of its object', () => {
+    @ConfigClass({ namespace, schema })
+    class WithDefault {
+      @ConfigKey('login') login: Login = { password: 'planted' };
+    }
+    expect(JSON.stringify(definitionOf(WithDefault).declare?.())).not.toContain('planted');
+  });
+
   it('is not quoted by the @Transform of another property', () => {
     @ConfigClass({ namespace })
     class Composed {
