@@ -264,3 +264,12 @@ describe('a class whose constructor needs arguments', () => {
     expect(outcomeOf(Settings, { x: '2.1' })).toEqual({ value: { x: { major: 2 } } });
   });
 });
+
+describe('a RegExp in a default', () => {
+  it('keeps its pattern when a release sets another member of its object', () => {
+    const Settings = classWith(Object, { allow: /^eu-/i, deny: [/test/], max: 1 }, []);
+    expect(outcomeOf(Settings, { x: { max: 2 } })).toEqual({
+      value: { x: { allow: /^eu-/i, deny: [/test/], max: 2 } },
+    });
+  });
+});

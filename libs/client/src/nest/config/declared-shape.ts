@@ -103,3 +103,16 @@ function keepUntouched(made: object, first: object, given: ConfigTree): void {
       members[name] = value;
   }
 }
+
+const emptyPattern = '(?:)';
+
+/** class-transformer copies a RegExp from a default or from the application's own values as one that matches everything. */
+export function keepPatterns(made: object, given: object): void {
+  for (const [name, original] of Object.entries(given) as [string, unknown][]) {
+    const copy: unknown = Object.getOwnPropertyDescriptor(made, name)?.value;
+    if (copy === original || typeof copy !== 'object' || copy === null) continue;
+    if (original instanceof RegExp) {
+      if (copy instanceof RegExp && copy.source === emptyPattern) Reflect.set(made, name, original);
+    } else if (typeof original === 'object' && original !== null) keepPatterns(copy, original);
+  }
+}

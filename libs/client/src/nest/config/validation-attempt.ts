@@ -1,7 +1,7 @@
 import { type ConfigTree } from '@conclave/config-model';
 import { ExitAttempt } from '../../base/exit-guard.js';
 import { type ConfigClassRef } from '../../config/model/config-class.js';
-import { keepInitializers } from './declared-shape.js';
+import { keepInitializers, keepPatterns } from './declared-shape.js';
 import { InstanceConversion, type Mismatch } from './instance-conversion.js';
 import { transformer } from './nested-classes.js';
 import { isSecretPath, memberAt } from './property-path.js';
@@ -57,6 +57,7 @@ function instantiate(
   plain: ConfigTree,
 ): { readonly instance: object; readonly mismatches: readonly Mismatch[] } {
   const instance = transformer().plainToInstance(type, plain, { exposeDefaultValues: true });
+  keepPatterns(instance, plain);
   const conversion = new InstanceConversion(plain);
   conversion.convert(instance);
   keepInitializers(instance, new type(), plain, conversion);
