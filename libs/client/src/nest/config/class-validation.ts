@@ -9,7 +9,7 @@ import { type Mismatch } from './instance-conversion.js';
 import { transformer } from './nested-classes.js';
 import { documentPath } from './property-path.js';
 import { transformInputs } from './transform-inputs.js';
-import { warnOfInferredType, warnOfNestedKeys } from './type-warnings.js';
+import { warnOfInferredType, warnOfNestedKeys, warnOfPlainNested } from './type-warnings.js';
 import { attempt } from './validation-attempt.js';
 import { rulesOf } from './validation-rules.js';
 
@@ -54,6 +54,7 @@ export function validateDecorated(
     warnOfInferredType(owner!, name, type, typeof value);
   }
   warnOfNestedKeys(instance);
+  warnOfPlainNested(instance);
   declareInputs(instance, transformInputs(instance, plain, transformer().plainToInstance));
   const value = frozenAndDiscreet(instance, parsed);
   noteUnconverted(

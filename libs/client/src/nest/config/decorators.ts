@@ -24,8 +24,8 @@ const remedies = {
  * again, the new options replace all of these, including `schema`.
  *
  * Values are converted to the property's declared type (number, boolean, bigint or string). Nested classes need
- * `@ValidateNested()`, and arrays of them also need `@Type(() => Item)`. Requires class-validator and
- * class-transformer, or a `schema`.
+ * `@ValidateNested()`, and in an array or a union such as `Item | null` also `@Type(() => Item)`. Requires
+ * class-validator and class-transformer, or a `schema`.
  *
  * @throws InvalidArgumentError unless exactly one of `namespace` and `keys` is set.
  *

@@ -1,5 +1,6 @@
 import { IsInt, ValidateNested } from 'class-validator';
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { definitionOf } from '../../config/model/config-class.js';
 import { FakeCenter } from '../../config/testing/fake-center.js';
 import { logger } from '../module/logger.js';
 import { ConfigClass, ConfigKey } from './decorators.js';
@@ -28,5 +29,28 @@ describe('@ConfigKey in a nested class', () => {
     expect(warn.mock.calls).toEqual([[expect.stringMatching(/^Pool\.maxIdle .*\(nested-config-key\)$/)]]);
     warn.mockRestore();
     await client.close();
+  });
+});
+
+describe('@ValidateNested() without a known class', () => {
+  it('causes one warning for each property, because nothing is validated or redacted there', () => {
+    @ConfigClass({ namespace: 'db' })
+    class Pools {
+      @ValidateNested() optional: Pool | string = 'none';
+      @ValidateNested() list: Pool[] = [];
+      @ValidateNested() annotated: Pool = new Pool();
+      @ValidateNested() initialized = new Pool();
+    }
+    const warn = vi.spyOn(logger, 'warn').mockReturnValue();
+    onTestFinished(() => warn.mockRestore());
+    for (const size of [2, 3]) {
+      const pool = { size };
+      definitionOf(Pools).validate({ optional: pool, list: [pool], annotated: pool, initialized: pool });
+    }
+    const messages = warn.mock.calls.map(([message]) => String(message));
+    expect(messages.filter((message) => message.endsWith('(type-unknown)'))).toEqual([
+      expect.stringMatching(/^Pools\.optional .*@Type/),
+      expect.stringMatching(/^Pools\.list .*@Type/),
+    ]);
   });
 });

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { objectsIn } from '../../config/values/objects-in.js';
 import { logger } from '../module/logger.js';
 import { defaultsOf, isInstanceOfClass, isPlain } from './declared-types.js';
@@ -54,6 +55,27 @@ export function warnOfNestedKeys(value: object): void {
         name,
         `is in a nested class, so its @ConfigKey is ignored and it reads the key '${name}'; move the property to the outer class, with its full path (nested-config-key)`,
       );
+    }
+  }
+}
+
+/** Warns of each `@ValidateNested()` whose objects have stayed plain. An error would stop existing applications. */
+export function warnOfPlainNested(value: object): void {
+  for (const owner of objectsIn(value).keys()) {
+    if (!isInstanceOfClass(owner)) continue;
+    const prototype = Object.getPrototypeOf(owner) as object;
+    const nested = rulesOf(prototype.constructor).filter(({ type }) => type === 'nestedValidation');
+    for (const { propertyName: name } of nested) {
+      // Without metadata, `warnOfUnknownType` names that cause.
+      if (!Reflect.hasMetadata('design:type', prototype, name)) continue;
+      const member: unknown = Reflect.get(owner, name);
+      const isDefault = isDeepStrictEqual(member, defaultsOf(prototype)[name]);
+      if (!isDefault && [member].flat().some(isPlain))
+        warnOnce(
+          prototype,
+          name,
+          'has a type that shows no class, such as a union or a list, so its value is not converted, validated or redacted; add @Type(() => ItsClass) (type-unknown)',
+        );
     }
   }
 }
