@@ -80,6 +80,8 @@ export class ConfigServiceBridge implements ServiceHooks {
     if (this.isOwnVariable(path)) return own(path, ...rest);
     const stored = this.values.get(path);
     this.startupReads.served(path, stored, rest);
+    // A released list replaces the application's own, with all its items.
+    if (this.values.isInList(path)) return writableCopy(stored) ?? own(absent, ...rest);
     if (stored === undefined) return own(path, ...rest);
     if (this.values.isLocal(path)) return own(path) ?? stored;
     return isTree(stored)

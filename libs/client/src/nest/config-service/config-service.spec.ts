@@ -215,6 +215,20 @@ describe('ConfigService', () => {
     });
   });
 
+  it('reads the items of a released list only from that list', async () => {
+    const servers = [{ host: 'first', port: 1 }, { host: 'second' }];
+    const own = ConfigModule.forRoot({ isGlobal: true, ignoreEnvFile: true, load: [() => ({ servers })] });
+    const { config } = (await start([...ours(), own])).get(Reader);
+    const paths = ['servers.0', 'servers[0].host', 'servers.0.port', 'servers.1.host', 'servers[1]'];
+    const values = (): unknown[] => paths.map((path) => config.get(path, 'default'));
+    const initial = [servers[0], 'first', 1, 'second', servers[1]];
+    expect(values()).toEqual(initial);
+    await publish('servers: [{ host: stored }]');
+    expect(values()).toEqual([{ host: 'stored' }, 'stored', 'default', 'default', 'default']);
+    await publish(content);
+    expect(values()).toEqual(initial);
+  });
+
   it('finds names that a document writes flat, and tells their changes by the path that is asked for', async () => {
     await publish('retry.max: 7\ndb: { host: stored }\nserver: { http.port: 80 }');
     const { config } = (await start([...ours(), forRoot()])).get(Reader);

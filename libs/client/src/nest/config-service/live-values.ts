@@ -65,7 +65,18 @@ export class LiveValues {
   ) {}
 
   get(path: string): ConfigValue | undefined {
-    return valueIn(this.layers, path);
+    const value = valueIn(this.layers, path);
+    if (value !== undefined || !path.includes('[') || !this.isInList(path)) return value;
+    return valueIn(this.layers, withDottedIndexes(path));
+  }
+
+  /** True when the path leads into a list of the store, whether or not the list has that item. */
+  isInList(path: string): boolean {
+    if (!/[.[]\d/.test(path)) return false;
+    const dotted = withDottedIndexes(path);
+    return [...dotted.matchAll(/\.\d+(?=\.|$)/g)].some(({ index }) =>
+      Array.isArray(valueIn(this.layers, dotted.slice(0, index))),
+    );
   }
 
   /** True when the path has its value from a variable of this process. */
@@ -196,6 +207,11 @@ export class LiveValues {
       if (!sameValue(oldValue ?? null, newValue ?? null)) this.changes.next({ path, oldValue, newValue });
     }
   }
+}
+
+/** ConfigService also accepts `servers[0]` for `servers.0`. */
+function withDottedIndexes(path: string): string {
+  return path.replaceAll(/\[(\d+)\]/g, '.$1');
 }
 
 function valueIn(layers: readonly LiveLayer[], path: string): ConfigValue | undefined {
