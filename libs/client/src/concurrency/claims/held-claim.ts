@@ -1,4 +1,4 @@
-import { merge, type Observable, ReplaySubject, type Subscription } from 'rxjs';
+import { defer, EMPTY, merge, type Observable, ReplaySubject, type Subscription } from 'rxjs';
 import { withoutContext } from '../../base/async-context.js';
 import { type Duration, durationMs } from '../../base/duration.js';
 import { type LeaseId, type Revision } from '../../base/entry.js';
@@ -104,7 +104,7 @@ export abstract class HeldClaim implements Held {
     private readonly onOver: () => void,
   ) {
     Object.defineProperty(this, 'signal', HeldClaim.lazySignal);
-    this.validity$ = this.validity.asObservable();
+    this.validity$ = defer(() => (this.over === 'released' ? EMPTY : this.validity));
     this.functions = new SessionWork(claim.session.work);
     claim.session.work.begin();
   }

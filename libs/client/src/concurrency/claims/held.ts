@@ -28,7 +28,10 @@ export interface Held extends AsyncDisposable {
    * so also call {@link assertHeld} before side effects.
    */
   readonly signal: AbortSignal;
-  /** Emits the current validity on subscription, then each change. Completes after `lost` or a release. */
+  /**
+   * Emits the current validity on subscription, then each change. Completes after `lost` or a release. A subscriber that
+   * arrives after the release gets no value.
+   */
   readonly validity$: Observable<Validity>;
   readonly token: FencingToken;
   /**

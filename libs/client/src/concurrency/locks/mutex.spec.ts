@@ -147,6 +147,12 @@ describe('mutex', () => {
     expect(() => handle.assertHeld()).toThrow(expect.objectContaining({ code: 'not-held' }));
   });
 
+  it('emits no validity to a subscriber that arrives after the release', async () => {
+    const handle = await new FakeWorld().client().locks.mutex('m').acquire();
+    await handle.release();
+    expect(await firstValueFrom(handle.validity$.pipe(toArray()))).toEqual([]);
+  });
+
   it('reports a loss at once, in every way, when the key is deleted', async () => {
     const world = new FakeWorld();
     const handle = await world.client().locks.mutex('m').acquire();
