@@ -169,12 +169,14 @@ export class LeaderRole {
     const { advertiseUrl } = this.options;
     if (typeof advertiseUrl !== 'function') return;
     const { stopping } = leadership;
-    for (let attempt = 1; !stopping.aborted; attempt += 1) {
+    let logged: string | undefined;
+    while (!stopping.aborted) {
       try {
         return await leadership.proclaim(await advertiseUrl());
       } catch (error) {
-        if (attempt === 1)
+        if (String(error) !== logged)
           logFailure(`the leader of '${this.election}' could not proclaim its URL; retrying`, error);
+        logged = String(error);
       }
       await pause(this.surroundings.clock, failureRestMs, stopping).catch(() => undefined);
     }

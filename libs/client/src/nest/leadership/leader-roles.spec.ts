@@ -227,6 +227,19 @@ describe('an election that decorators name', () => {
     expect([leader?.text, calls]).toEqual(['http://late:81', 2]);
   });
 
+  it('logs each new cause of a failed proclamation, but no repetition', async () => {
+    const causes = ['not listening', 'not listening', 'no address'];
+    const advertiseUrl = (): string => {
+      throw new Error(causes.shift() ?? 'no address');
+    };
+    await world.start({ providers: [Worker] }, { elections: { advertiseUrl } });
+    await world.clock.advance(30_000);
+    expect(world.logs.lines.filter((line) => line.includes('could not proclaim'))).toEqual([
+      expect.stringContaining('not listening'),
+      expect.stringContaining('no address'),
+    ]);
+  });
+
   it('is a line of the log at each change, unless the client has a logger', async () => {
     const leads = (): readonly string[] => world.logs.lines.filter((line) => line.includes('billing'));
     const module = await world.start({ providers: [Worker] });
