@@ -3,6 +3,7 @@ import { settledWithin } from '../../base/cancellation.js';
 import { type Duration, durationMs } from '../../base/duration.js';
 import { type Value } from '../../base/key-range.js';
 import { heldWhileSubscribed } from '../../base/process-hold.js';
+import { whenAborted } from '../../base/stop.js';
 import {
   acquirer,
   type AcquireOptions,
@@ -195,8 +196,11 @@ export class DistributedMutex {
     const handle$ = new Observable<LockHandle>((subscriber) => {
       const stop = new AbortController();
       const { signal, wait, onQueued } = options;
-      const both = signal === undefined ? stop.signal : AbortSignal.any([signal, stop.signal]);
-      this.acquire({ wait, onQueued, signal: both }).then(
+      // In Node.js 20, `AbortSignal.any` would leave a reference in the caller's signal for each subscription.
+      const cancel = (): void => stop.abort(signal?.reason);
+      if (signal?.aborted === true) cancel();
+      subscriber.add(whenAborted(signal, cancel));
+      this.acquire({ wait, onQueued, signal: stop.signal }).then(
         (handle) => {
           subscriber.add(() => void handle.release());
           if (subscriber.closed) return;

@@ -1,5 +1,6 @@
 import { isConclaveError } from '../../base/errors.js';
 import { type Clock } from '../../base/runtime.js';
+import { callSignal } from '../../concurrency/claims/call-signal.js';
 import { isUnanswered } from '../../concurrency/claims/local-holders.js';
 import { lazyKindOf, lazyResultWarning } from '../../concurrency/locks/lazy-results.js';
 import { LiveLockHandle } from '../../concurrency/locks/live-lock-handle.js';
@@ -81,9 +82,8 @@ export class LockedCall {
   private proceed(handle: LockHandle | undefined): Promise<unknown> {
     this.hasBegun = true;
     const { stopping, site } = this.context;
-    // In Node.js 20, `stopping` keeps a reference for each combined signal, for as long as the application runs.
     const isCombined = handle !== undefined && hasMark(site, 'stopSignal');
-    const stopSignal = isCombined ? AbortSignal.any([stopping, handle.signal]) : stopping;
+    const stopSignal = isCombined ? callSignal(stopping, handle.signal) : stopping;
     return this.call.proceed({ heldLock: handle, stopSignal });
   }
 
