@@ -4,7 +4,8 @@ import { type ConfigClassRef, definitionOf } from '../../config/model/config-cla
 import { KnownSecrets } from '../../config/model/known-secrets.js';
 import { redactReason } from '../../config/model/redaction.js';
 
-const linesExceptFrames = /^(?! {4}at ).+$/gm;
+/** Consecutive lines are one match, because a secret can have several lines. */
+const textBetweenFrames = /^(?! {4}at ).+(?:\r?\n(?! {4}at ).*)*/gm;
 
 /** The secrets that a change handler has received. A driver's error often quotes the URL that it was given. */
 export class HandlerSecrets {
@@ -27,6 +28,6 @@ export class HandlerSecrets {
   redactedStack(error: unknown): string {
     const stack = (error instanceof Error ? error.stack : undefined) ?? String(error);
     const secrets = this.known.all;
-    return stack.replace(linesExceptFrames, (line) => redactReason(line, secrets));
+    return stack.replace(textBetweenFrames, (text) => redactReason(text, secrets));
   }
 }

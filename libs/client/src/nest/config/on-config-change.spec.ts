@@ -189,6 +189,30 @@ describe('@OnConfigChange', () => {
     await app.close();
   });
 
+  it('an error is logged without the short lines of a multi-line secret', async () => {
+    @ConfigClass({ namespace: 'billing' })
+    class Signing {
+      @Secret() key = '';
+    }
+    @Injectable()
+    class Worker {
+      @OnConfigChange(Signing) load({ current }: ConfigChange<Signing>): void {
+        throw new Error(`cannot use ${current.key}`);
+      }
+    }
+    const [center, errors] = [new FakeCenter(), [] as unknown[]];
+    center.publish({ billing: { content: '{}' } });
+    const imports = [ConclaveModule.forRoot(connectedTo(center)), ConclaveModule.forFeature([Signing])];
+    const app = await Test.createTestingModule({ imports, providers: [Worker] })
+      .setLogger({ log() {}, warn() {}, error: (_, stack) => errors.push(stack) })
+      .compile();
+    await app.init();
+    center.publish({ billing: { content: JSON.stringify({ key: 'Zq7vK2Wm4p\nX8=\n\nJd9sY5\n' }) } });
+    await center.clock.settle();
+    expect(errors).toEqual([expect.stringMatching(/^Error: cannot use \[secret\]\n +at Worker.load/)]);
+    await app.close();
+  });
+
   it('a release that is refused is no change', async () => {
     const { app, calls, publish } = await application();
     await publish(101);
