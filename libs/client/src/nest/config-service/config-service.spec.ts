@@ -229,6 +229,23 @@ describe('ConfigService', () => {
     expect(values()).toEqual(initial);
   });
 
+  it('reads a path into a list only from the first namespace that has the list', async () => {
+    center.publish({
+      billing: { content: 'servers: [{ host: first }]' },
+      shared: { content: 'servers: [{ host: second, port: 1 }, { host: third }]' },
+    });
+    const imports = [...ours({ configService: { namespaces: ['billing', 'shared'] } }), forRoot()];
+    const { config } = (await start(imports)).get(Reader);
+    const paths = ['servers', 'servers.0', 'servers[0].host', 'servers.0.port', 'servers[1].host'];
+    expect(paths.map((path) => config.get(path, 'default'))).toEqual([
+      [{ host: 'first' }],
+      { host: 'first' },
+      'first',
+      'default',
+      'default',
+    ]);
+  });
+
   it('finds names that a document writes flat, and tells their changes by the path that is asked for', async () => {
     await publish('retry.max: 7\ndb: { host: stored }\nserver: { http.port: 80 }');
     const { config } = (await start([...ours(), forRoot()])).get(Reader);

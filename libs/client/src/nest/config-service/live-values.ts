@@ -65,18 +65,12 @@ export class LiveValues {
   ) {}
 
   get(path: string): ConfigValue | undefined {
-    const value = valueIn(this.layers, path);
-    if (value !== undefined || !path.includes('[') || !this.isInList(path)) return value;
-    return valueIn(this.layers, withDottedIndexes(path));
+    return valueIn(this.layers, path);
   }
 
   /** True when the path leads into a list of the store, whether or not the list has that item. */
   isInList(path: string): boolean {
-    if (!/[.[]\d/.test(path)) return false;
-    const dotted = withDottedIndexes(path);
-    return [...dotted.matchAll(/\.\d+(?=\.|$)/g)].some(({ index }) =>
-      Array.isArray(valueIn(this.layers, dotted.slice(0, index))),
-    );
+    return listPathIn(this.layers, path) !== undefined;
   }
 
   /** True when the path has its value from a variable of this process. */
@@ -214,7 +208,24 @@ function withDottedIndexes(path: string): string {
   return path.replaceAll(/\[(\d+)\]/g, '.$1');
 }
 
+/** The path of the outermost list that a path leads into. */
+function listPathIn(layers: readonly LiveLayer[], path: string): string | undefined {
+  if (!/[.[]\d/.test(path)) return undefined;
+  const dotted = withDottedIndexes(path);
+  return [...dotted.matchAll(/\.\d+(?=\.|$)/g)]
+    .map(({ index }) => dotted.slice(0, index))
+    .find((prefix) => Array.isArray(mergedAt(layers, prefix)));
+}
+
+/** A list replaces those of later layers, with all their items. */
 function valueIn(layers: readonly LiveLayer[], path: string): ConfigValue | undefined {
+  const listPath = listPathIn(layers, path);
+  if (listPath === undefined) return mergedAt(layers, path);
+  const visible = layers.slice(0, layers.findIndex((layer) => layer.get(listPath) !== undefined) + 1);
+  return mergedAt(visible, path) ?? mergedAt(visible, withDottedIndexes(path));
+}
+
+function mergedAt(layers: readonly LiveLayer[], path: string): ConfigValue | undefined {
   return layers.reduceRight<ConfigValue | undefined>(
     (below, layer) => merge(below, layer.get(path)),
     undefined,
