@@ -29,9 +29,10 @@ function freeze(value: unknown): void {
 function hideSecrets(instance: object, secrets: ReadonlySet<string>): void {
   declareSecrets(instance, secrets);
   const shown = (): object => {
-    const hidden = [...secrets].filter((name) => name in instance).map((name) => [name, redacted]);
-    const copy = Object.create(Object.getPrototypeOf(instance) as object) as object;
-    return Object.assign(copy, instance, Object.fromEntries(hidden));
+    const copy = Object.assign(Object.create(Object.getPrototypeOf(instance) as object) as object, instance);
+    // An assignment would throw for a getter, which is not printed anyway.
+    for (const name of secrets) if (name in instance) Reflect.set(copy, name, redacted);
+    return copy;
   };
   // These have no effect on an object that the application has frozen.
   if (!('toJSON' in instance)) Reflect.defineProperty(instance, 'toJSON', { value: () => ({ ...shown() }) });

@@ -163,6 +163,19 @@ describe('a secret property that is not encrypted', () => {
     },
   );
 
+  it('is printed as redacted next to a secret getter', () => {
+    @ConfigClass({ namespace })
+    class WithGetter {
+      @Secret() password = '';
+      @Secret() get url(): string {
+        return `postgres://shop:${this.password}@db`;
+      }
+    }
+    const result = definitionOf(WithGetter).validate({ password: 'planted' });
+    expect(JSON.stringify(result)).toBe('{"value":{"password":"[redacted]"}}');
+    expect(inspect(result)).not.toContain('planted');
+  });
+
   it('is quoted by no violation, as an item of a list or by the rule of another property', () => {
     @ConfigClass({ namespace })
     class Keys {
