@@ -187,6 +187,27 @@ describe('a secret property that is not encrypted', () => {
     });
   });
 
+  it('is not quoted by a violation after it was parsed as a URL', async () => {
+    const validator = {
+      validate: () => false,
+      defaultMessage: (failure?: { value: unknown }) => `${String(failure?.value)} has no TLS`,
+    };
+    @ConfigClass({ namespace })
+    class Database {
+      @ConfigKey('url', { parse: (text) => new URL(String(text)) })
+      @Secret()
+      @ValidateBy({ name: 'hasTls', validator })
+      url!: URL;
+    }
+    const center = new FakeCenter();
+    center.publish({ billing: { content: 'url: "postgres://shop:planted@db"' } });
+    const client = center.client();
+    await expect(client.config.ref(Database)).rejects.toMatchObject({
+      violations: ['url: does not satisfy hasTls'],
+    });
+    await client.close();
+  });
+
   it('is not declared with the default of its object', () => {
     @ConfigClass({ namespace, schema })
     class WithDefault {

@@ -42,7 +42,9 @@ export function secretTextsIn(type: Type, value: object): readonly string[] {
 
 /** The strings and numbers in a value, as a message would quote them. */
 export function textsIn(value: unknown): readonly string[] {
-  const members = [...objectsIn(value).keys()].flatMap(membersOf).map(([, member]) => member);
+  const members = [...objectsIn(value).keys()].flatMap((object): readonly unknown[] =>
+    object instanceof URL ? [object.href, object.password] : membersOf(object).map(([, member]) => member),
+  );
   return [value, ...members]
     .filter((member) => (typeof member === 'string' && member !== '') || typeof member === 'number')
     .map(String);
