@@ -1,5 +1,7 @@
 import { inspect } from 'node:util';
 import { declareSecrets } from '../../config/model/known-secrets.js';
+import { objectsIn } from '../../config/values/objects-in.js';
+import { writableCopy } from '../../config/values/writable-copy.js';
 import { secretOwnersIn } from './secret-owners.js';
 
 /** Replaces a secret in output. */
@@ -11,12 +13,23 @@ export const redacted = '[redacted]';
  * (`exempt`) are not frozen.
  */
 export function frozenAndDiscreet<C extends object>(instance: C, exempt: ReadonlySet<string>): C {
-  for (const [owner, secrets] of secretOwnersIn(instance.constructor as new () => object, instance))
-    hideSecrets(owner, secrets);
+  const type = instance.constructor as new () => object;
+  copyFrozenOwners(instance, [...secretOwnersIn(type, instance).keys()]);
+  for (const [owner, secrets] of secretOwnersIn(type, instance)) hideSecrets(owner, secrets);
   for (const [name, value] of Object.entries(instance)) {
     if (!exempt.has(name)) freeze(value);
   }
   return Object.freeze(instance);
+}
+
+/** A frozen object cannot hide its secrets. A schema can freeze its output, or return a part of the frozen document. */
+function copyFrozenOwners(instance: object, owners: readonly object[]): void {
+  const frozen = owners.filter((owner) => !Object.isExtensible(owner) && !(inspect.custom in owner));
+  if (frozen.length === 0) return;
+  for (const [name, value] of Object.entries(instance) as [string, unknown][]) {
+    const objects = objectsIn(value);
+    if (frozen.some((owner) => objects.has(owner))) Reflect.set(instance, name, writableCopy(value));
+  }
 }
 
 function freeze(value: unknown): void {
@@ -34,7 +47,6 @@ function hideSecrets(instance: object, secrets: ReadonlySet<string>): void {
     for (const name of secrets) if (name in instance) Reflect.set(copy, name, redacted);
     return copy;
   };
-  // These have no effect on an object that the application has frozen.
   if (!('toJSON' in instance)) Reflect.defineProperty(instance, 'toJSON', { value: () => ({ ...shown() }) });
   if (!(inspect.custom in instance)) Reflect.defineProperty(instance, inspect.custom, { value: shown });
 }
