@@ -1,11 +1,12 @@
 import { type ConfigValue, type DeclaredKey, type DeclaredType, pathSegment } from '@conclave/config-model';
 import { type ConfigPropertyOptions } from '../../config/model/config-class.js';
 import { typeOfValue } from '../../config/serving/declarations.js';
+import { objectsIn } from '../../config/values/objects-in.js';
 import { validatedProperties } from './class-validation.js';
-import { defaultsOf, isInstanceOfClass, isOwnClass } from './declared-types.js';
-import { textsIn } from './secret-owners.js';
+import { defaultsOf, isInstanceOfClass, isOwnClass, scalarTypes } from './declared-types.js';
+import { firstInstanceIn, textsIn } from './secret-owners.js';
 import { secretsOf } from './secrets.js';
-import { nestedClassOf } from './nested-classes.js';
+import { nestedClassOf, typedClassOf } from './nested-classes.js';
 
 type Type = new () => object;
 type Members = Readonly<Record<string, unknown>>;
@@ -47,23 +48,29 @@ function propertyKeys(scope: Scope, name: string, options: ConfigPropertyOptions
   const type = parse === undefined ? (typeNames.get(designed) ?? typeOfValue(initial)) : undefined;
   if (secretsOf(owner.prototype as object).has(name)) return [{ path, type, secret: true }];
   if (parse !== undefined) return [{ path }];
-  const whole: DeclaredKey = { path, type, default: initial as ConfigValue };
+  const whole: DeclaredKey = hasSecretOwner(initial)
+    ? { path, type }
+    : { path, type, default: initial as ConfigValue };
   const nested =
     (scope.isDecorated ? nestedClassOf(owner, name) : undefined) ??
-    (isOwnClass(designed)
-      ? designed
-      : isInstanceOfClass(initial)
-        ? (initial.constructor as Type)
-        : undefined);
+    (isOwnClass(designed) ? designed : (firstInstanceIn(initial)?.constructor as Type | undefined)) ??
+    (scope.isDecorated || scalarTypes.has(designed) ? undefined : typedClassOf(owner, name));
   if (nested === undefined) return [whole];
   if (scope.owners.includes(nested)) return [{ path }];
-  const isCollection = type === 'array' || designed === Map;
+  const isCollection =
+    type === 'array' || [Map, Set].some((each) => designed === each || initial instanceof each);
   const inner = { ...scope, owners: [...scope.owners, nested] };
   const members = isCollection ? memberKeys(inner, `${path}.*`, undefined) : memberKeys(inner, path, initial);
   if (scope.isDecorated && !isCollection && members.length > 0) return members;
   const secrets = members.filter(({ secret }) => secret === true);
   const mayShowSecret = secrets.length > 0 && textsIn(initial).length > 0;
   return [mayShowSecret ? { path, type } : whole, ...secrets];
+}
+
+function hasSecretOwner(initial: unknown): boolean {
+  return [...objectsIn(initial).keys()].some(
+    (each) => isInstanceOfClass(each) && secretsOf(Object.getPrototypeOf(each) as object).size > 0,
+  );
 }
 
 function memberKeys(scope: Scope, path: string, given: unknown): readonly DeclaredKey[] {

@@ -8,7 +8,7 @@ import {
 } from '../../config/model/config-class.js';
 import { checkOptions, rejectStandardDecorator } from '../module/option-checks.js';
 import { type DecoratedClassOptions, describeClass, setClassOptions } from './class-metadata.js';
-import { addSecret } from './secrets.js';
+import { addConfigClass, addSecret } from './secrets.js';
 import { addKey } from './property-options.js';
 
 const decoratedNames = namesOf<DecoratedClassOptions>()({ ...classNames, schema: true });
@@ -62,6 +62,7 @@ export function ConfigClass(options: DecoratedClassOptions): ClassDecorator {
       throw new InvalidArgumentError(`@ConfigClass of ${target.name}: set either namespace or keys`);
     }
     setClassOptions(target, options);
+    addConfigClass(target.prototype as object);
     describeConfigClass(target, describeClass);
   };
 }

@@ -1,6 +1,8 @@
 import { membersOf, objectsIn } from '../../config/values/objects-in.js';
 import { defaultsOf, isInstanceOfClass, isOwnClass, isPlain } from './declared-types.js';
-import { secretsOf } from './secrets.js';
+import { typedClassOf } from './nested-classes.js';
+import { itemsOf } from './property-path.js';
+import { isSecretName, secretsOf } from './secrets.js';
 
 type Type = new () => object;
 
@@ -12,25 +14,80 @@ const distinctiveLength = 4;
  * schema receives and returns plain objects, which have the secrets of the class that their property declares.
  */
 export function secretOwnersIn(type: Type, value: object): ReadonlyMap<object, ReadonlySet<string>> {
-  const samples = new Map<unknown, object | undefined>([[value, defaultsOf(type.prototype as object)]]);
   const owners = new Map<object, ReadonlySet<string>>();
-  for (const object of objectsIn(value).keys()) {
-    const sample = samples.get(object) ?? object;
-    if (!isInstanceOfClass(sample)) continue;
+  for (const [object, sample] of samplesIn(type, value)) {
     const secrets = secretsOf(Object.getPrototypeOf(sample) as object);
     if (secrets.size > 0) owners.set(object, secrets);
-    for (const [name, member] of membersOf(object))
-      if (isPlain(member)) samples.set(member, sampleOf(sample, name));
   }
   return owners;
 }
 
-/** An object of a property's class. It calls no constructor, because a parser can return an object of any class. */
-function sampleOf(owner: object, name: string): object | undefined {
-  const initial: unknown = Reflect.get(owner, name);
-  if (isInstanceOfClass(initial)) return initial;
+/** The plain objects in a value of a config class whose class is unknown, except those inside a secret. */
+export function undeclaredObjectsIn(type: Type, value: object): ReadonlySet<object> {
+  const samples = samplesIn(type, value);
+  const undeclared = new Set(
+    [...objectsIn(value).keys()].filter((each) => isPlain(each) && !samples.has(each)),
+  );
+  for (const [owner, names] of secretOwnersIn(type, value))
+    for (const [name, member] of membersOf(owner))
+      if (names.has(name)) for (const hidden of objectsIn(member).keys()) undeclared.delete(hidden);
+  return undeclared;
+}
+
+/** For each object whose class is known, an instance of that class. */
+function samplesIn(type: Type, value: object): ReadonlyMap<object, object> {
+  const samples = new Map<object, object>([[value, instanceOf(type)]]);
+  for (const object of objectsIn(value).keys()) {
+    if (!samples.has(object) && isInstanceOfClass(object)) samples.set(object, object);
+    const owner = samples.get(object);
+    if (owner === undefined) continue;
+    for (const [name, member] of membersOf(object)) {
+      const plain = plainObjectsOf(member);
+      // Finding a class runs its constructor and transforms, which most values do not need.
+      if (plain.length === 0 || !hasSecretName(member)) continue;
+      const declared = declaredSample(owner, name);
+      // A parser can return an object of any class, whose constructor must not be called.
+      const typed = declared !== undefined || owner === object ? undefined : typedSample(owner, name);
+      // `@Type` does not show whether a plain object is one item or a record of items.
+      const recordItems = typed !== undefined && isPlain(member) ? Object.values(member).filter(isPlain) : [];
+      const sample = declared ?? typed;
+      if (sample !== undefined) for (const each of [...plain, ...recordItems]) samples.set(each, sample);
+    }
+  }
+  return samples;
+}
+
+/** A plain object itself, or the plain objects in a list, `Set` or `Map`. */
+function plainObjectsOf(member: unknown): readonly object[] {
+  const items = itemsOf(member).map(([, item]) => item);
+  return [member, ...items.flat()].filter(isPlain);
+}
+
+/** An object of the class that a property's initializer or annotation shows. */
+function declaredSample(owner: object, name: string): object | undefined {
+  const initial = firstInstanceIn(Reflect.get(owner, name));
+  if (initial !== undefined) return initial;
   const declared: unknown = Reflect.getMetadata('design:type', owner, name);
-  return isOwnClass(declared) ? (Object.create(declared.prototype as object) as object) : undefined;
+  return isOwnClass(declared) ? instanceOf(declared) : undefined;
+}
+
+function typedSample(owner: object, name: string): object | undefined {
+  const type = typedClassOf(owner.constructor as Type, name);
+  return type && instanceOf(type);
+}
+
+function hasSecretName(value: unknown): boolean {
+  return [...objectsIn(value).keys()].some((each) => Object.keys(each).some(isSecretName));
+}
+
+function instanceOf(type: Type): object {
+  const initial = defaultsOf(type.prototype as object);
+  return isInstanceOfClass(initial) ? initial : (Object.create(type.prototype as object) as object);
+}
+
+/** An instance of a class itself, or the first one in a list, `Set` or `Map`. */
+export function firstInstanceIn(value: unknown): object | undefined {
+  return [value, ...itemsOf(value).map(([, item]) => item)].find(isInstanceOfClass);
 }
 
 /** The secrets in a value of a config class, which the violation of no property may quote. */

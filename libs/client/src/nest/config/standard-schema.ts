@@ -5,6 +5,7 @@ import { overInitializers } from './declared-shape.js';
 import { frozenAndDiscreet } from './decorated-value.js';
 import { secretsOf } from './secrets.js';
 import { secretTextsIn, textsIn } from './secret-owners.js';
+import { warnOfUndeclaredSecrets } from './type-warnings.js';
 import { withoutSecrets } from './violations.js';
 import { applySchema, schemaInputs, type StandardSchema } from '../../config/model/standard-schema.js';
 import { declareInputs } from '../../config/values/converted-values.js';
@@ -37,6 +38,7 @@ export function validateBySchema(
     return { violations: result.violations.map((text) => (hasPath(text) ? text : redact(text))) };
   }
   const value = frozenAndDiscreet(Object.assign(new configClass(), result.value), parsed);
+  warnOfUndeclaredSecrets(value);
   declareInputs(value, schemaInputs(schema));
   return { value };
 }

@@ -3,7 +3,8 @@ import { objectsIn } from '../../config/values/objects-in.js';
 import { logger } from '../module/logger.js';
 import { defaultsOf, isInstanceOfClass, isPlain } from './declared-types.js';
 import { keysOf } from './property-options.js';
-import { secretsOf } from './secrets.js';
+import { undeclaredObjectsIn } from './secret-owners.js';
+import { nestedClassWithSecret, secretsOf } from './secrets.js';
 import { rulesOf } from './validation-rules.js';
 
 const warned = new WeakMap<object, ReadonlySet<string>>();
@@ -76,6 +77,26 @@ export function warnOfPlainNested(value: object): void {
           name,
           'has a type that shows no class, such as a union or a list, so its value is not converted, validated or redacted; add @Type(() => ItsClass) (type-unknown)',
         );
+    }
+  }
+}
+
+/**
+ * Warns of a schema's output that may have a secret of a nested class. Redacting by name alone would also change the
+ * JSON of unrelated values.
+ */
+export function warnOfUndeclaredSecrets(value: object): void {
+  const undeclared = undeclaredObjectsIn(value.constructor as new () => object, value);
+  for (const [name, member] of Object.entries(value) as [string, unknown][]) {
+    const objects = [...objectsIn(member).keys()].filter((each) => undeclared.has(each));
+    for (const key of new Set(objects.flatMap(Object.keys))) {
+      const nested = nestedClassWithSecret(key);
+      if (nested === undefined) continue;
+      warnOnce(
+        Object.getPrototypeOf(value) as object,
+        name,
+        `contains '${key}' in an object of an unknown class, so the @Secret() of ${nested}.${key} does not redact it; if it is a secret, add @Type(() => ${nested}), or mark the whole property with @Secret() (type-unknown)`,
+      );
     }
   }
 }

@@ -1,0 +1,123 @@
+import { inspect } from 'node:util';
+import { type ConfigTree } from '@conclave/config-model';
+import { Type } from 'class-transformer';
+import { ValidateNested } from 'class-validator';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { z } from 'zod';
+import { type ConfigClassRef, definitionOf } from '../../config/model/config-class.js';
+import { logger } from '../module/logger.js';
+import { ConfigClass, ConfigKey, Secret } from './decorators.js';
+
+const namespace = 'billing';
+const login = z.object({ password: z.string() });
+const schema = z.object({ logins: z.array(login) });
+const planted = { password: 'planted' };
+
+class Login {
+  @Secret() password: string = '';
+}
+
+function printed(Class: ConfigClassRef<object>, values: Record<string, object>): string {
+  const result = definitionOf(Class).validate(JSON.parse(JSON.stringify(values)) as ConfigTree);
+  return inspect(result, { depth: null }) + JSON.stringify(result);
+}
+
+describe('a secret in the class of an item', () => {
+  @ConfigClass({ namespace, schema })
+  class Typed {
+    @Type(() => Login) logins: Login[] = [];
+  }
+
+  @ConfigClass({ namespace, schema })
+  class Initialized {
+    logins = [new Login()];
+  }
+
+  @ConfigClass({ namespace, schema: z.object({ logins: z.record(z.string(), login) }) })
+  class InRecord {
+    @Type(() => Login) logins: Record<string, Login> = {};
+  }
+
+  @ConfigClass({ namespace, schema: z.object({ logins: login.nullable() }) })
+  class InUnion {
+    @Type(() => Login) logins: Login | null = null;
+  }
+
+  class Region {
+    login = new Login();
+  }
+
+  @ConfigClass({ namespace, schema: z.object({ logins: z.array(z.object({ login })) }) })
+  class BelowItem {
+    @Type(() => Region) logins: Region[] = [];
+  }
+
+  @ConfigClass({ namespace, schema: z.object({ logins: z.object({ login }) }) })
+  class BelowAnnotation {
+    @ConfigKey('logins') logins!: Region;
+  }
+
+  it.each<[ConfigClassRef<object>, object]>([
+    [BelowAnnotation, { login: planted }],
+    [Typed, [planted]],
+    [Initialized, [planted]],
+    [InRecord, { eu: planted }],
+    [InUnion, planted],
+    [BelowItem, [{ login: planted }]],
+  ])('is not printed from %o, which has a schema', (Class, logins) => {
+    const text = printed(Class, { logins });
+    expect(text).toContain('[redacted]');
+    expect(text).not.toContain('planted');
+  });
+
+  it("is not quoted by a schema's violation", () => {
+    const password = z.number({ error: ({ input }) => `received ${String(input)}` });
+    @ConfigClass({ namespace, schema: z.object({ logins: z.array(z.object({ password })) }) })
+    class Quoting {
+      @Type(() => Login) logins: Login[] = [];
+    }
+    expect(definitionOf(Quoting).validate({ logins: [planted] })).toEqual({
+      violations: ['logins.0.password: does not satisfy its schema'],
+    });
+  });
+
+  it('causes a warning if nothing declares that class', () => {
+    const warn = vi.spyOn(logger, 'warn').mockImplementation(() => undefined);
+    onTestFinished(() => warn.mockRestore());
+    @ConfigClass({ namespace, schema: z.record(z.string(), z.unknown()) })
+    class Undeclared {
+      @ConfigKey('logins') logins: Login[] = [];
+      @Secret() hidden: Login[] = [];
+      @Type(() => Login) typed: Login[] = [];
+      @Secret() url = '';
+      links: { url: string }[] = [];
+    }
+    printed(Undeclared, { logins: [planted], hidden: [planted], typed: [planted], links: [{ url: '/' }] });
+    expect(warn.mock.calls).toEqual([
+      [expect.stringMatching(/^Undeclared\.logins .*@Type\(\(\) => Login\).*\(type-unknown\)$/)],
+    ]);
+  });
+
+  @ConfigClass({ namespace })
+  class InSet {
+    @ValidateNested() @Type(() => Login) logins: Set<Login> = new Set();
+  }
+
+  it.each<ConfigClassRef<object>>([Typed, Initialized, InSet])(
+    'is declared as a secret key of %o',
+    (Class) => {
+      expect(definitionOf(Class).declare?.()).toContainEqual(
+        expect.objectContaining({ path: 'logins.*.password', secret: true }),
+      );
+    },
+  );
+
+  it('is not declared with the default of its list or record', () => {
+    @ConfigClass({ namespace })
+    class WithDefaults {
+      list = [Object.assign(new Login(), planted)];
+      record = { eu: Object.assign(new Login(), planted) };
+    }
+    expect(JSON.stringify(definitionOf(WithDefaults).declare?.())).not.toContain('planted');
+  });
+});
