@@ -1,7 +1,17 @@
 import { getEventListeners } from 'node:events';
+import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
-import { collectGarbage, derivedSignalCount } from '../../testing/signal-memory.js';
+import { derivedSignalCount } from '../../testing/signal-memory.js';
 import { callSignal } from './call-signal.js';
+
+/** Collects unreachable objects, and lets their finalizers run. Each finalizer can free further objects. */
+async function collectGarbage(): Promise<void> {
+  for (let round = 0; round < 5; round += 1) {
+    await setImmediate();
+    globalThis.gc?.();
+    await setImmediate();
+  }
+}
 
 describe('the signal of one call', () => {
   it.each(['lasting', 'own'] as const)('aborts with the reason of its %s source', (source) => {
