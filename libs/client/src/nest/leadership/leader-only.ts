@@ -5,6 +5,7 @@ import { defaultAbortGraceMs } from '../../concurrency/locks/hold-limit.js';
 import { type Leadership } from '../../concurrency/elections/leadership.js';
 import { LiveLeadership, performAsLeader } from '../../concurrency/elections/live-leadership.js';
 import { namesOf } from '../../base/unknown-options.js';
+import { OuterElections } from '../locks/outer-elections.js';
 import { type MarkedParameters } from '../methods/marked-parameters.js';
 import {
   type AsyncMethod,
@@ -94,6 +95,7 @@ export function LeaderOnly(election: string, options: LeaderOnlyOptions = {}): D
       );
     });
     joinElection({ election, connection }, wrapMethod('@LeaderOnly', target, key, descriptor, guarded));
+    OuterElections.add(election, target, key);
   };
 }
 

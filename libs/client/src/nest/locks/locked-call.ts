@@ -8,6 +8,7 @@ import { type DistributedMutex, isHeldByClient, type LockHandle } from '../../co
 import { type KeepHold } from '../methods/held-result.js';
 import { hasMark, type MethodCall, type MethodSite } from '../methods/wrapped-method.js';
 import { logger } from '../module/logger.js';
+import { type OuterElections } from './outer-elections.js';
 import { waitOfRequest } from './request-end.js';
 import { type LockPlan } from './with-lock.js';
 
@@ -16,6 +17,7 @@ interface CallContext {
   readonly clock: Clock;
   readonly site: MethodSite;
   readonly keep: KeepHold;
+  readonly elections: OuterElections;
   /** Called when the work has succeeded, before the release. */
   readonly onResult: () => void;
 }
@@ -80,8 +82,9 @@ export class LockedCall {
   }
 
   private proceed(handle: LockHandle | undefined): Promise<unknown> {
+    const { stopping, site, elections } = this.context;
+    elections.assertHeld();
     this.hasBegun = true;
-    const { stopping, site } = this.context;
     const isCombined = handle !== undefined && hasMark(site, 'stopSignal');
     const stopSignal = isCombined ? callSignal(stopping, handle.signal) : stopping;
     return this.call.proceed({ heldLock: handle, stopSignal });

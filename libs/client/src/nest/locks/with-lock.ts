@@ -17,6 +17,7 @@ import { commonScopingOf, scopeOptionsIn } from '../module/named-scopes.js';
 import { clockOf } from '../module/started-client.js';
 import { applicationOf } from '../shutdown/application.js';
 import { LockedCall } from './locked-call.js';
+import { OuterElections } from './outer-elections.js';
 import { checkOptions } from '../module/option-checks.js';
 
 export interface WithLockOptions extends MigrationOptions {
@@ -174,12 +175,14 @@ export function WithLock(
           clock,
           site,
           keep,
+          elections,
           onResult,
         }).run();
         return work.trackLocked(running, site.title);
       });
     });
     const method = wrapMethod('@WithLock', target as object, key, descriptor, locked);
+    const elections = OuterElections.of(target as object, key);
     for (const name of fixedNames) declareAtStartup(method, plan.connection, 'locks', name, plan.lock);
   };
 }
