@@ -2,6 +2,7 @@ import { firstValueFrom, toArray } from 'rxjs';
 import { describe, expect, it } from 'vitest';
 import { LockLostError, LockTimeoutError } from '../../base/errors.js';
 import { compare, op } from '../../kv/operations.js';
+import { type TxnBuilder } from '../../kv/txn.js';
 import { FakeWorld } from '../../testing/fake-client.js';
 import { outcomeOf } from '../../testing/outcome.js';
 
@@ -114,6 +115,23 @@ describe('mutex', () => {
     expect(handle.signal.aborted).toBe(true);
   });
 
+  it('returns the keys of a guarded transaction without the key prefix, as kv.txn() does', async () => {
+    const client = new FakeWorld().client('p/');
+    const handle = await client.locks.mutex('m').acquire();
+    const build = (txn: TxnBuilder): TxnBuilder =>
+      txn.do(
+        op.range('orders/', { prefix: true }),
+        op.put('orders/1', 'paid', { prevKv: true }),
+        op.txn(client.kv.txn().do(op.delete('orders/2', { prevKv: true }))),
+      );
+    for (const key of ['orders/1', 'orders/2']) await client.kv.put(key, 'open');
+    expect((await handle.guardTxn(build)).results).toMatchObject([
+      { entries: [{ key: 'orders/1', text: 'open' }, { key: 'orders/2' }] },
+      { previous: { key: 'orders/1' } },
+      { results: [{ previous: [{ key: 'orders/2' }] }] },
+    ]);
+  });
+
   it('verifies against the store, and is not-held after a release', async () => {
     const world = new FakeWorld();
     const handle = await world.client().locks.mutex('m').acquire();
@@ -127,6 +145,12 @@ describe('mutex', () => {
     expect(handle.signal.aborted).toBe(false);
     expect(handle.remainingMs()).toBe(0);
     expect(() => handle.assertHeld()).toThrow(expect.objectContaining({ code: 'not-held' }));
+  });
+
+  it('emits no validity to a subscriber that arrives after the release', async () => {
+    const handle = await new FakeWorld().client().locks.mutex('m').acquire();
+    await handle.release();
+    expect(await firstValueFrom(handle.validity$.pipe(toArray()))).toEqual([]);
   });
 
   it('reports a loss at once, in every way, when the key is deleted', async () => {

@@ -69,6 +69,10 @@ describe('the conversion of a property', () => {
     ['a string by its type', String, 'a', [], 5, '5'],
     ['a string by its validator', Object, 'a', [IsString()], true, 'true'],
     ['a bigint', BigInt, 1n, [], '7', 7n],
+    ['a bigint that is stored as a number', BigInt, 1n, [], 7, 7n],
+    ['an inferred bigint', Object, 1n, [], 7, 7n],
+    ['a bigint whose validator needs a number', BigInt, 1n, [IsInt()], 7, 7],
+    ['an empty bigint', BigInt, 1n, [], '', 1n],
     ['an inferred boolean', Object, true, [], 'false', false],
     ['an inferred boolean', Object, true, [], 'off', 'off'],
     ['an inferred number', undefined, 1, [], '', ''],
@@ -97,6 +101,8 @@ describe('the conversion of a property', () => {
     ['a boolean that is stored as a number', Boolean, false, [], 2, 2],
     ['a boolean with @Type', Boolean, false, [Type(() => Boolean), IsBoolean()], 'maybe', true],
     ['a number', Number, 1, [], '5s', '5s'],
+    ['a bigint', BigInt, 1n, [], 'many', 'many'],
+    ['a bigint that is stored as a fraction', BigInt, 1n, [], 1.5, 1.5],
     ['a number with @Type', Number, 1, [Type(() => Number)], 'many', NaN],
     ['a number that may be empty, but not missing', Number, undefined, [unlessEmpty, IsInt()], '', ''],
   ])('marks what does not convert, in %s', (_, designed, initial, decorators, x, expected) => {
@@ -237,5 +243,33 @@ it('converts the properties of the classes in a Map or a Set', () => {
   const converted = { a: { port: 80, isActive: false }, b: { port: 1, isActive: false } };
   expect(outcomeOf(Settings, { byName: stored, all: Object.values(stored) })).toEqual({
     value: { byName: new Map(Object.entries(converted)), all: new Set(Object.values(converted)) },
+  });
+});
+
+describe('a class whose constructor needs arguments', () => {
+  class Version {
+    readonly major: number;
+    constructor(text: string) {
+      this.major = Number(text.split('.')[0]);
+    }
+  }
+
+  it('can be the initializer of a property', () => {
+    const Settings = classWith(Version, new Version('1.0'), []);
+    expect(outcomeOf(Settings, {})).toEqual({ value: { x: { major: 1 } } });
+  });
+
+  it('can be the result of a @Transform', () => {
+    const Settings = classWith(Version, undefined, [Transform(({ value }) => new Version(value))]);
+    expect(outcomeOf(Settings, { x: '2.1' })).toEqual({ value: { x: { major: 2 } } });
+  });
+});
+
+describe('a RegExp in a default', () => {
+  it('keeps its pattern when a release sets another member of its object', () => {
+    const Settings = classWith(Object, { allow: /^eu-/i, deny: [/test/], max: 1 }, []);
+    expect(outcomeOf(Settings, { x: { max: 2 } })).toEqual({
+      value: { x: { allow: /^eu-/i, deny: [/test/], max: 2 } },
+    });
   });
 });

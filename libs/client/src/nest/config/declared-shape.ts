@@ -21,10 +21,16 @@ export function inDeclaredShape(type: Type, plain: ConfigTree): ConfigTree {
   return overInitializers(type, shaped);
 }
 
-/** Merges objects over the plain objects with which the properties are initialized. */
-export function overInitializers(type: Type, values: ConfigTree): ConfigTree {
+/**
+ * Merges objects over the plain objects with which the properties are initialized.
+ *
+ * @param whole the properties that are not merged.
+ */
+export function overInitializers(type: Type, values: ConfigTree, whole?: ReadonlySet<string>): ConfigTree {
   const initial = defaultsOf(type.prototype as object);
-  const partial = Object.entries(values).filter(([name, value]) => isPlain(initial[name]) && isPlain(value));
+  const partial = Object.entries(values).filter(
+    ([name, value]) => whole?.has(name) !== true && isPlain(initial[name]) && isPlain(value),
+  );
   if (partial.length === 0) return values;
   const merged = partial.map(([name, value]) => [name, merge(initial[name] as ConfigTree, value)]);
   return { ...values, ...(Object.fromEntries(merged) as ConfigTree) };
@@ -95,5 +101,18 @@ function keepUntouched(made: object, first: object, given: ConfigTree): void {
   for (const [name, value] of Object.entries(first) as [string, ConfigValue][]) {
     if (!Object.hasOwn(given, name) && sameValue(members[name] ?? null, begun[name] ?? null))
       members[name] = value;
+  }
+}
+
+const emptyPattern = '(?:)';
+
+/** class-transformer copies a RegExp from a default or from the application's own values as one that matches everything. */
+export function keepPatterns(made: object, given: object): void {
+  for (const [name, original] of Object.entries(given) as [string, unknown][]) {
+    const copy: unknown = Object.getOwnPropertyDescriptor(made, name)?.value;
+    if (copy === original || typeof copy !== 'object' || copy === null) continue;
+    if (original instanceof RegExp) {
+      if (copy instanceof RegExp && copy.source === emptyPattern) Reflect.set(made, name, original);
+    } else if (typeof original === 'object' && original !== null) keepPatterns(copy, original);
   }
 }

@@ -8,7 +8,7 @@ import {
 } from '../../config/model/config-class.js';
 import { checkOptions, rejectStandardDecorator } from '../module/option-checks.js';
 import { type DecoratedClassOptions, describeClass, setClassOptions } from './class-metadata.js';
-import { addSecret } from './secrets.js';
+import { addConfigClass, addSecret } from './secrets.js';
 import { addKey } from './property-options.js';
 
 const decoratedNames = namesOf<DecoratedClassOptions>()({ ...classNames, schema: true });
@@ -24,8 +24,8 @@ const remedies = {
  * again, the new options replace all of these, including `schema`.
  *
  * Values are converted to the property's declared type (number, boolean, bigint or string). Nested classes need
- * `@ValidateNested()`, and arrays of them also need `@Type(() => Item)`. Requires class-validator and
- * class-transformer, or a `schema`.
+ * `@ValidateNested()`, and in an array or a union such as `Item | null` also `@Type(() => Item)`. Requires
+ * class-validator and class-transformer, or a `schema`.
  *
  * @throws InvalidArgumentError unless exactly one of `namespace` and `keys` is set.
  *
@@ -62,6 +62,7 @@ export function ConfigClass(options: DecoratedClassOptions): ClassDecorator {
       throw new InvalidArgumentError(`@ConfigClass of ${target.name}: set either namespace or keys`);
     }
     setClassOptions(target, options);
+    addConfigClass(target.prototype as object);
     describeConfigClass(target, describeClass);
   };
 }

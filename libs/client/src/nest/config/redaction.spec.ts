@@ -1,5 +1,5 @@
 import { Transform, Type } from 'class-transformer';
-import { Equals, IsInt, Matches, Max, MaxLength, ValidateNested } from 'class-validator';
+import { Equals, IsInt, Matches, Max, MaxLength, ValidateBy, ValidateNested } from 'class-validator';
 import { inspect } from 'node:util';
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
@@ -163,6 +163,19 @@ describe('a secret property that is not encrypted', () => {
     },
   );
 
+  it('is printed as redacted next to a secret getter', () => {
+    @ConfigClass({ namespace })
+    class WithGetter {
+      @Secret() password = '';
+      @Secret() get url(): string {
+        return `postgres://shop:${this.password}@db`;
+      }
+    }
+    const result = definitionOf(WithGetter).validate({ password: 'planted' });
+    expect(JSON.stringify(result)).toBe('{"value":{"password":"[redacted]"}}');
+    expect(inspect(result)).not.toContain('planted');
+  });
+
   it('is quoted by no violation, as an item of a list or by the rule of another property', () => {
     @ConfigClass({ namespace })
     class Keys {
@@ -174,6 +187,35 @@ describe('a secret property that is not encrypted', () => {
     });
   });
 
+  it('is not quoted by a violation after it was parsed as a URL', async () => {
+    const validator = {
+      validate: () => false,
+      defaultMessage: (failure?: { value: unknown }) => `${String(failure?.value)} has no TLS`,
+    };
+    @ConfigClass({ namespace })
+    class Database {
+      @ConfigKey('url', { parse: (text) => new URL(String(text)) })
+      @Secret()
+      @ValidateBy({ name: 'hasTls', validator })
+      url!: URL;
+    }
+    const center = new FakeCenter();
+    center.publish({ billing: { content: 'url: "postgres://shop:planted@db"' } });
+    const client = center.client();
+    await expect(client.config.ref(Database)).rejects.toMatchObject({
+      violations: ['url: does not satisfy hasTls'],
+    });
+    await client.close();
+  });
+
+  it('is not declared with the default of its object', () => {
+    @ConfigClass({ namespace, schema })
+    class WithDefault {
+      @ConfigKey('login') login: Login = { password: 'planted' };
+    }
+    expect(JSON.stringify(definitionOf(WithDefault).declare?.())).not.toContain('planted');
+  });
+
   it('is not quoted by the @Transform of another property', () => {
     @ConfigClass({ namespace })
     class Composed {
@@ -183,6 +225,35 @@ describe('a secret property that is not encrypted', () => {
     expect(definitionOf(Composed).validate({ password: 'planted', suffix: '1' })).toEqual({
       violations: ['suffix: cannot be transformed'],
     });
+  });
+
+  it('is not quoted by a rule of the whole schema', () => {
+    const whole = z.object({ password: z.string() }).superRefine(({ password }, context) => {
+      context.addIssue(`${password} is too weak`);
+      context.addIssue('needs a user');
+    });
+    @ConfigClass({ namespace, schema: whole })
+    class Refined {
+      @Secret() password = '';
+    }
+    expect(definitionOf(Refined).validate({ password: 'planted' })).toEqual({
+      violations: ['does not satisfy its schema', 'needs a user'],
+    });
+  });
+
+  it('is not quoted by the error that a validator throws', async () => {
+    const validator = { validate: (text: string) => JSON.parse(text) !== null };
+    @ConfigClass({ namespace })
+    class Throwing {
+      @Secret() @ValidateBy({ name: 'isAccount', validator }) account = '{}';
+    }
+    const center = new FakeCenter();
+    center.publish({ billing: { content: `account: planted${'y'.repeat(100)}` } });
+    const client = center.client();
+    const failure = await client.config.ref(Throwing).then(() => expect.unreachable(), String);
+    expect(failure).toContain('was rejected');
+    expect(failure).not.toContain('planted');
+    await client.close();
   });
 
   it("is not quoted from a nested object by a schema's violation", () => {

@@ -1,8 +1,10 @@
+import { isDeepStrictEqual } from 'node:util';
 import { objectsIn } from '../../config/values/objects-in.js';
 import { logger } from '../module/logger.js';
 import { defaultsOf, isInstanceOfClass, isPlain } from './declared-types.js';
 import { keysOf } from './property-options.js';
-import { secretsOf } from './secrets.js';
+import { undeclaredObjectsIn } from './secret-owners.js';
+import { nestedClassWithSecret, secretsOf } from './secrets.js';
 import { rulesOf } from './validation-rules.js';
 
 const warned = new WeakMap<object, ReadonlySet<string>>();
@@ -53,6 +55,47 @@ export function warnOfNestedKeys(value: object): void {
         prototype,
         name,
         `is in a nested class, so its @ConfigKey is ignored and it reads the key '${name}'; move the property to the outer class, with its full path (nested-config-key)`,
+      );
+    }
+  }
+}
+
+/** Warns of each `@ValidateNested()` whose objects have stayed plain. An error would stop existing applications. */
+export function warnOfPlainNested(value: object): void {
+  for (const owner of objectsIn(value).keys()) {
+    if (!isInstanceOfClass(owner)) continue;
+    const prototype = Object.getPrototypeOf(owner) as object;
+    const nested = rulesOf(prototype.constructor).filter(({ type }) => type === 'nestedValidation');
+    for (const { propertyName: name } of nested) {
+      // Without metadata, `warnOfUnknownType` names that cause.
+      if (!Reflect.hasMetadata('design:type', prototype, name)) continue;
+      const member: unknown = Reflect.get(owner, name);
+      const isDefault = isDeepStrictEqual(member, defaultsOf(prototype)[name]);
+      if (!isDefault && [member].flat().some(isPlain))
+        warnOnce(
+          prototype,
+          name,
+          'has a type that shows no class, such as a union or a list, so its value is not converted, validated or redacted; add @Type(() => ItsClass) (type-unknown)',
+        );
+    }
+  }
+}
+
+/**
+ * Warns of a schema's output that may have a secret of a nested class. Redacting by name alone would also change the
+ * JSON of unrelated values.
+ */
+export function warnOfUndeclaredSecrets(value: object): void {
+  const undeclared = undeclaredObjectsIn(value.constructor as new () => object, value);
+  for (const [name, member] of Object.entries(value) as [string, unknown][]) {
+    const objects = [...objectsIn(member).keys()].filter((each) => undeclared.has(each));
+    for (const key of new Set(objects.flatMap(Object.keys))) {
+      const nested = nestedClassWithSecret(key);
+      if (nested === undefined) continue;
+      warnOnce(
+        Object.getPrototypeOf(value) as object,
+        name,
+        `contains '${key}' in an object of an unknown class, so the @Secret() of ${nested}.${key} does not redact it; if it is a secret, add @Type(() => ${nested}), or mark the whole property with @Secret() (type-unknown)`,
       );
     }
   }

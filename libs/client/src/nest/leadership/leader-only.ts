@@ -1,9 +1,11 @@
 import { NotLeaderError } from '../../base/errors.js';
 import { type Clock } from '../../base/runtime.js';
+import { callSignal } from '../../concurrency/claims/call-signal.js';
 import { defaultAbortGraceMs } from '../../concurrency/locks/hold-limit.js';
 import { type Leadership } from '../../concurrency/elections/leadership.js';
 import { LiveLeadership, performAsLeader } from '../../concurrency/elections/live-leadership.js';
 import { namesOf } from '../../base/unknown-options.js';
+import { OuterElections } from '../locks/outer-elections.js';
 import { type MarkedParameters } from '../methods/marked-parameters.js';
 import {
   type AsyncMethod,
@@ -93,6 +95,7 @@ export function LeaderOnly(election: string, options: LeaderOnlyOptions = {}): D
       );
     });
     joinElection({ election, connection }, wrapMethod('@LeaderOnly', target, key, descriptor, guarded));
+    OuterElections.add(election, target, key);
   };
 }
 
@@ -109,7 +112,7 @@ function keeping(
     const { stopping } = hold.held;
     const within = hold.held instanceof LiveLeadership ? hold.held.withinThisCall() : undefined;
     const signal = hasMark(site, 'leaderSignal', 'stopSignal')
-      ? AbortSignal.any([stopping, unsubscribed.signal])
+      ? callSignal(stopping, unsubscribed.signal)
       : stopping;
     const result = await call.proceed({ leaderSignal: signal, stopSignal: signal });
     return keep(result, { ...hold, abort, within, graceMs: defaultAbortGraceMs });

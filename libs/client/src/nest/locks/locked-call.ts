@@ -1,5 +1,6 @@
 import { isConclaveError } from '../../base/errors.js';
 import { type Clock } from '../../base/runtime.js';
+import { callSignal } from '../../concurrency/claims/call-signal.js';
 import { isUnanswered } from '../../concurrency/claims/local-holders.js';
 import { lazyKindOf, lazyResultWarning } from '../../concurrency/locks/lazy-results.js';
 import { LiveLockHandle } from '../../concurrency/locks/live-lock-handle.js';
@@ -7,6 +8,7 @@ import { type DistributedMutex, isHeldByClient, type LockHandle } from '../../co
 import { type KeepHold } from '../methods/held-result.js';
 import { hasMark, type MethodCall, type MethodSite } from '../methods/wrapped-method.js';
 import { logger } from '../module/logger.js';
+import { type OuterElections } from './outer-elections.js';
 import { waitOfRequest } from './request-end.js';
 import { type LockPlan } from './with-lock.js';
 
@@ -15,6 +17,7 @@ interface CallContext {
   readonly clock: Clock;
   readonly site: MethodSite;
   readonly keep: KeepHold;
+  readonly elections: OuterElections;
   /** Called when the work has succeeded, before the release. */
   readonly onResult: () => void;
 }
@@ -79,11 +82,11 @@ export class LockedCall {
   }
 
   private proceed(handle: LockHandle | undefined): Promise<unknown> {
+    const { stopping, site, elections } = this.context;
+    elections.assertHeld();
     this.hasBegun = true;
-    const { stopping, site } = this.context;
-    // In Node.js 20, `stopping` keeps a reference for each combined signal, for as long as the application runs.
     const isCombined = handle !== undefined && hasMark(site, 'stopSignal');
-    const stopSignal = isCombined ? AbortSignal.any([stopping, handle.signal]) : stopping;
+    const stopSignal = isCombined ? callSignal(stopping, handle.signal) : stopping;
     return this.call.proceed({ heldLock: handle, stopSignal });
   }
 
