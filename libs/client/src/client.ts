@@ -1,5 +1,6 @@
 import { type Observable } from 'rxjs';
 import { withoutContext } from './base/async-context.js';
+import { callSignal } from './base/call-signal.js';
 import { ChurnSet } from './base/churn-map.js';
 import {
   attachOptionWarnings,
@@ -433,7 +434,7 @@ export class StoreClient implements ConclaveClient {
       late.abort(this.outage.error() ?? new UnavailableError(`no member responded within ${timeoutMs} ms`));
     });
     try {
-      await this.network.ready(signal === undefined ? late.signal : AbortSignal.any([signal, late.signal]));
+      await this.network.ready(signal === undefined ? late.signal : callSignal(signal, late.signal));
     } finally {
       timer.cancel();
     }

@@ -1,6 +1,6 @@
 import { NotLeaderError } from '../../base/errors.js';
 import { type Clock } from '../../base/runtime.js';
-import { callSignal } from '../../concurrency/claims/call-signal.js';
+import { callSignal } from '../../base/call-signal.js';
 import { defaultAbortGraceMs } from '../../concurrency/locks/hold-limit.js';
 import { type Leadership } from '../../concurrency/elections/leadership.js';
 import { LiveLeadership, performAsLeader } from '../../concurrency/elections/live-leadership.js';

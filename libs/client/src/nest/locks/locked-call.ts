@@ -1,6 +1,6 @@
 import { isConclaveError } from '../../base/errors.js';
 import { type Clock } from '../../base/runtime.js';
-import { callSignal } from '../../concurrency/claims/call-signal.js';
+import { callSignal } from '../../base/call-signal.js';
 import { isUnanswered } from '../../concurrency/claims/local-holders.js';
 import { lazyKindOf, lazyResultWarning } from '../../concurrency/locks/lazy-results.js';
 import { LiveLockHandle } from '../../concurrency/locks/live-lock-handle.js';

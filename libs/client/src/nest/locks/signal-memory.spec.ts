@@ -49,6 +49,21 @@ describe('a lasting signal keeps no reference for each call', () => {
     expect(signals.map((signal) => signal?.aborted)).toEqual([true, true]);
   });
 
+  it("with a caller's own signal, which still aborts the method's", async () => {
+    const worker = (await world.start({ providers: [Worker] })).get(Worker);
+    const own = new AbortController();
+    const signal = await worker.locked(own.signal);
+    expect(derivedSignalCount(own.signal)).toBe(0);
+    own.abort();
+    expect(signal?.aborted).toBe(true);
+  });
+
+  it('with ready()', async () => {
+    const { signal } = new AbortController();
+    await new FakeWorld().client().ready({ signal, timeout: '1s' });
+    expect(derivedSignalCount(signal)).toBe(0);
+  });
+
   it('with hold$', async () => {
     const { signal } = new AbortController();
     const sdk = new FakeWorld();

@@ -1,3 +1,4 @@
+import { callSignal } from '../../base/call-signal.js';
 import { InvalidArgumentError } from '../../base/errors.js';
 import { isEventStream } from './event-stream.js';
 import { type MarkedParameters, markedParameters } from './marked-parameters.js';
@@ -111,7 +112,7 @@ function filled(args: readonly unknown[], site: MethodSite, values: MarkedParame
 /** A signal from the caller, or from another decorator, is combined with the new one. */
 function merged(given: unknown, value: unknown): unknown {
   if (!(given instanceof AbortSignal) || !(value instanceof AbortSignal)) return value;
-  return AbortSignal.any([given, value]);
+  return callSignal(given, value);
 }
 
 function copyIdentity(from: AnyMethod, to: object, { parameters }: MethodSite): void {

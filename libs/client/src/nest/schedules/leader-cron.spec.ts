@@ -6,6 +6,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { UnauthorizedError } from '../../base/errors.js';
 import { nodeRuntime } from '../../base/runtime.js';
 import { type RunOutcome } from '../../services/jobs/job-runner.js';
+import { WithLock } from '../locks/with-lock.js';
 import { LeaderSignal } from '../methods/marked-parameters.js';
 import { NestWorld } from '../methods/testing/nest-world.js';
 import { Connections } from '../module/connections.js';
@@ -62,6 +63,31 @@ function outcomes(application: TestingModule): Partial<Record<RunOutcome, number
 const day = 24 * 3_600_000;
 
 describe('@LeaderCron', () => {
+  it.each([
+    { isLost: false, runs: 1 },
+    { isLost: true, runs: 0 },
+  ])('above @WithLock runs after a wait only if the instance still leads: %o', async ({ isLost, runs }) => {
+    @Injectable()
+    class Locked {
+      runs = 0;
+
+      @LeaderCron('0 3 * * *', { election: 'nightly', timeZone: 'Asia/Tokyo' })
+      @WithLock('index')
+      async nightly(): Promise<number | undefined> {
+        return Promise.resolve((this.runs += 1));
+      }
+    }
+    const application = await world.start({ imports: [ScheduleModule.forRoot()], providers: [Locked] });
+    const { locks, elections } = world.client();
+    const held = await locks.mutex('index').acquire();
+    await pass(60_000);
+    if (isLost) world.store.deleteKey((await elections.election('nightly').leader())!.key);
+    await world.clock.advance(100);
+    await held.release();
+    await world.clock.advance(100);
+    expect(application.get(Locked).runs).toBe(runs);
+  });
+
   it('runs in the leader only, and in the next one after it', async () => {
     const [a, b] = [await start(), await start()];
     await pass(60_000);

@@ -1,4 +1,5 @@
 import { namesOf } from '../../base/unknown-options.js';
+import { OuterElections } from '../locks/outer-elections.js';
 import {
   type AsyncMethod,
   setOnMethod,
@@ -79,6 +80,7 @@ export function LeaderCron(expression: string, options: LeaderCronOptions) {
       return ticks.get(connections)?.once(call.instance, clock, run) ?? run();
     });
     const method = wrapMethod('@LeaderCron', target, key, descriptor, guarded);
+    OuterElections.add(election, target, key);
     setOnMethod(ticksKey, ticks, method);
     addJob(method, {
       name,

@@ -1,4 +1,4 @@
-import { type Forget, whenAborted } from '../../base/stop.js';
+import { type Forget, whenAborted } from './stop.js';
 
 const links = new FinalizationRegistry<Forget>((forget) => forget());
 

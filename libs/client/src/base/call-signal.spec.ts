@@ -1,7 +1,7 @@
 import { getEventListeners } from 'node:events';
 import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
-import { derivedSignalCount } from '../../testing/signal-memory.js';
+import { derivedSignalCount } from '../testing/signal-memory.js';
 import { callSignal } from './call-signal.js';
 
 /** Collects unreachable objects, and lets their finalizers run. Each finalizer can free further objects. */
