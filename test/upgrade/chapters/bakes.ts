@@ -1,6 +1,9 @@
 import { type CenterClient } from '@conclave/center-api';
 import * as currentSdk from '@conclave/client';
-import { expect, it } from 'vitest';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { type AddressInfo } from 'node:net';
+import { expect, it, onTestFinished } from 'vitest';
 import { servingRequests } from '../../e2e/center/served-requests.js';
 import {
   billing,
@@ -219,6 +222,33 @@ export function unknownEvidence(commit: string): void {
         rollback: { documents: [{ release: '3' }] },
       });
   });
+
+  it.each(['first', 'second'])(
+    'rolls back failing requests if its SDK loads %s in a process',
+    async (position) => {
+      const { member, center } = await startWithFirstRelease();
+      const copies = [loadReleasedSdk(commit), currentSdk];
+      let status = 200;
+      for (const sdk of position === 'first' ? copies : copies.reverse()) {
+        const { config } = await startInstance(member, {
+          sdk,
+          config: { instanceId: sdk === currentSdk ? 'new' : 'old' },
+        });
+        config.document$('billing').subscribe(({ tree }) => (status = tree['hosts'] === 0 ? 500 : 200));
+      }
+      const server = createServer((_, response) => response.writeHead(status).end());
+      await once(server.listen(0, '127.0.0.1'), 'listening');
+      onTestFinished(() => void server.close().closeAllConnections());
+      const request = () => fetch(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
+      for (let count = 0; count < 100; count++) await request();
+      await expect.poll(() => center.progress(billing), patience).toMatchObject({ applied: 2 });
+      await center.editDraft(billing, { set: { hosts: 0 } });
+      await center.release({ env, documents, policy: { rollBack: true } });
+      await expect
+        .poll(() => request().then(() => center.verdict(billing, '2')), patience)
+        .toMatchObject({ state: 'failed', rollback: { documents: [{ release: '3' }] } });
+    },
+  );
 
   it('keeps the watch of a restart-only value across a downgrade and an upgrade', async () => {
     const { member, center } = await startWithFirstRelease();
