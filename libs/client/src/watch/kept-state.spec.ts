@@ -86,6 +86,23 @@ describe('a state with a cache', () => {
     expect(world.warnings).toMatchObject([{ code: 'cache-unusable' }]);
   });
 
+  it("P26 keeps no value of another cluster's cache for a key whose live value is invalid", async () => {
+    const { world, cache } = await savedWorld();
+    world.store.replaceStore();
+    world.store.putKey('p/s/a', 'invalid');
+    world.store.putKey('p/s/b', '2');
+    world.store.partition();
+    const codec = { decode: (bytes: Uint8Array): string => String(JSON.parse(text.decode(bytes))) };
+    const seen: string[] = [];
+    const state$ = world.client('p/').watch.state('s/', { codec, cache });
+    state$.subscribe((view) => seen.push(show(view)));
+    await world.clock.settle();
+    world.store.heal();
+    await world.clock.advance(10_000);
+    expect(seen).toEqual(['initial cached s/a=1 s/b=1 (s/a s/b)', 'store-replaced live s/b=2 (s/a s/b)']);
+    expect(cache.states.get('state/p/s/*')?.entries.map(({ key }) => key)).toEqual(['s/b']);
+  });
+
   it('saves soon at first and every five seconds at most, and what is due at the end', async () => {
     const world = new FakeWorld();
     const cache = new MemoryCache();

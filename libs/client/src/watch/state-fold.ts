@@ -103,8 +103,8 @@ export class StateFold<T> {
   private *fold(batch: RevisionBatch, clusterId: bigint): Steps {
     // The cached state may come from another store, or from a revision after the one to which this store was
     // restored.
-    const isForeign =
-      this.isSeeded && (clusterId !== this.clusterId || batch.revision < (this.view?.revision ?? 0n));
+    const isOtherCluster = this.isSeeded && clusterId !== this.clusterId;
+    const isForeign = isOtherCluster || (this.isSeeded && batch.revision < (this.view?.revision ?? 0n));
     const cause = isForeign ? 'store-replaced' : batch.cause;
     const changed = new Set<string>();
     if (batch.complete) yield* this.removeUnnamed(batch.changes, changed);
@@ -112,6 +112,8 @@ export class StateFold<T> {
     if (this.entries.size === 0 && batch.complete) yield* this.fill(batch.changes, changed);
     else
       yield* forEachInSteps(batch.changes, (change) => {
+        // Another cluster's value must not stay because the codec rejects the new one, or `equals` matches it.
+        if (isOtherCluster) this.remove(change.key, changed);
         if (this.apply(change, isSameStore)) changed.add(change.key);
       });
     const freshness = cause === 'change' ? (this.view?.freshness ?? live) : live;
