@@ -133,6 +133,18 @@ describe('discovery', () => {
     ]);
   });
 
+  it('keeps the members when the application emits the same endpoints again', async () => {
+    const given = new BehaviorSubject<readonly string[]>(['seed']);
+    const { clock, network, client, states } = world(listed('a'), { endpoints: given });
+    await client.ready();
+    await clock.settle();
+    network.crash('seed');
+    await clock.advance(1_000);
+    given.next(['seed']);
+    await clock.advance(60_000);
+    expect([states, network.connections]).toEqual([['seed', 'a'], ['a']]);
+  });
+
   it('is off unless asked for', async () => {
     const { clock, client, endpoints, lists } = world(listed('a'), { discovery: undefined as never });
     await client.ready();

@@ -41,11 +41,14 @@ export class Endpoints {
     this.lists.next(this.given);
   }
 
-  /** Subscribes to a changing list. An empty list is ignored: the last known members are a better guess. */
+  /**
+   * Subscribes to a changing list. An empty list is ignored: the last known members are a better guess. An unchanged
+   * list is ignored too, because the discovered members may be the only ones that still run.
+   */
   start(): void {
     if (!isObservable(this.source) || this.subscription !== undefined) return;
     this.subscription = this.source.subscribe((list) => {
-      if (list.length === 0) return;
+      if (list.length === 0 || haveSameAddresses(list, this.given)) return;
       this.given = [...new Set(list)];
       this.discovered = undefined;
       this.changed();
@@ -119,12 +122,14 @@ export class Endpoints {
   }
 
   private changed(): void {
-    const before = this.lists.value;
     const { current } = this;
-    const isSame = before.length === current.length && before.every((endpoint) => current.includes(endpoint));
-    if (!isSame) this.lists.next([...current]);
+    if (!haveSameAddresses(this.lists.value, current)) this.lists.next([...current]);
     this.onChange();
   }
+}
+
+function haveSameAddresses(a: readonly string[], b: readonly string[]): boolean {
+  return a.every((endpoint) => b.includes(endpoint)) && b.every((endpoint) => a.includes(endpoint));
 }
 
 /** Shuffles with equal chances for each order (Fisher and Yates). */
