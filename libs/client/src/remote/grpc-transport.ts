@@ -23,7 +23,7 @@ import {
 } from '../base/transport.js';
 import { standardAuthStatus } from './auth/maintenance-errors.js';
 import { product } from './client-name.js';
-import { parseEndpoint } from './connection/endpoint.js';
+import { isEncrypted, parseEndpoint } from './connection/endpoint.js';
 
 const probeTimeoutMs = 500;
 /** Longer than a round of attempts, and no longer than the default keepalive needs to detect a dead connection. */
@@ -58,8 +58,7 @@ class GrpcTransport implements Transport {
     options: TransportOptions,
     private readonly runtime: GrpcRuntime,
   ) {
-    const { host, port, scheme } = parseEndpoint(endpoint);
-    const isEncrypted = scheme === 'https' || (scheme === undefined && options.tls !== undefined);
+    const { host, port } = parseEndpoint(endpoint);
     const { onOverdue, keepalive } = options;
     this.channel = new GrpcChannel(
       {
@@ -67,7 +66,7 @@ class GrpcTransport implements Transport {
           host,
           port,
           background: options.background ?? false,
-          ...(isEncrypted ? { tls: options.tls ?? {} } : {}),
+          ...(isEncrypted(endpoint, options.tls !== undefined) ? { tls: options.tls ?? {} } : {}),
         },
         connectTimeoutMs,
         keepaliveIntervalMs: options.keepalive.timeMs,

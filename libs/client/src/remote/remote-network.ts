@@ -120,6 +120,7 @@ export function remoteNetwork(
   const tls = tlsSource(options.tls, { clock, warn, defaultCa: options.defaultCa });
   const connection: ClusterConnection = new ClusterConnection({
     endpoints: options.endpoints,
+    hasTlsOptions: options.tls !== undefined || options.defaultCa !== undefined,
     transports: observedTransports(transport, host.telemetry, clock),
     runtime,
     backoff,

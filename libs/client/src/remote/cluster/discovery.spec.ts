@@ -145,6 +145,31 @@ describe('discovery', () => {
     expect([states, network.connections]).toEqual([['seed', 'a'], ['a']]);
   });
 
+  it.each<[readonly string[], Partial<ClientOptions>, readonly string[]]>([
+    [['https://seed'], {}, ['https://c']],
+    [['seed'], { tls: {} }, ['b', 'https://c']],
+    [['seed'], {}, ['http://a', 'b', 'https://c']],
+    [['http://seed', 'https://seed'], { tls: {} }, ['http://a', 'b', 'https://c']],
+  ])('with the endpoints %j and the options %j, uses the members %j', async (given, options, used) => {
+    const list = listed('http://a', 'b', 'https://c');
+    const { clock, network, answer, client, endpoints } = world(list, { endpoints: given, ...options });
+    for (const endpoint of given) network.add(endpoint, { answer });
+    await client.ready();
+    await clock.settle();
+    expect(endpoints.at(-1)).toEqual(used);
+  });
+
+  it('does not fail over from TLS to members without it', async () => {
+    const seed = 'https://seed';
+    const { clock, network, answer, client, states } = world(listed('http://a'), { endpoints: [seed] });
+    network.add(seed, { answer });
+    await client.ready();
+    await clock.settle();
+    network.crash(seed);
+    await clock.advance(10_000);
+    expect(states).toEqual([seed]);
+  });
+
   it('is off unless asked for', async () => {
     const { clock, client, endpoints, lists } = world(listed('a'), { discovery: undefined as never });
     await client.ready();

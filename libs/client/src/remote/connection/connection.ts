@@ -17,6 +17,8 @@ import { ThawCheck } from './thaw-check.js';
 
 export interface ClusterConnectionOptions extends DialerOptions, RoundPausesOptions {
   readonly endpoints: readonly string[] | Observable<readonly string[]>;
+  /** True if endpoints without a scheme use TLS. */
+  readonly hasTlsOptions: boolean;
 }
 
 /** A link that stayed in use for this long was a success, even if its member had no leader at first. */
@@ -63,7 +65,9 @@ export class ClusterConnection {
     this.identity = new StoreIdentity(options.warn);
     this.dialer = new Dialer(options);
     this.pauses = new RoundPauses(options);
-    this.endpoints = new Endpoints(options.endpoints, options.runtime.random, () => this.onListChanged());
+    this.endpoints = new Endpoints(options.endpoints, options.hasTlsOptions, options.runtime.random, () =>
+      this.onListChanged(),
+    );
   }
 
   /** Emits the endpoints in use now, then after each change. */

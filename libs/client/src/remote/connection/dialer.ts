@@ -8,7 +8,7 @@ import { TransportError, type TransportFactory, type TransportOptions } from '..
 import { type Tokens } from '../auth/tokens.js';
 import { tlsFailure } from '../tls/tls-failure.js';
 import { type TlsSource } from '../tls/tls-source.js';
-import { parseEndpoint } from './endpoint.js';
+import { isEncrypted, parseEndpoint } from './endpoint.js';
 import { Link } from './link.js';
 import { type StoreIdentity } from './store-identity.js';
 
@@ -195,7 +195,7 @@ export class Dialer {
     const { host, scheme } = parseEndpoint(endpoint);
     const options = scheme === 'http' ? undefined : await tls.next();
     throwIfCancelled(this.closed);
-    const isClear = scheme === 'http' || (scheme === undefined && options === undefined);
+    const isClear = !isEncrypted(endpoint, options !== undefined);
     if (isClear && tokens.areUsed && !ownMachine.test(host)) {
       const message = `auth: the connection to ${endpoint} is not encrypted, so others can read the credentials; use https://`;
       this.warnOnce({ code: 'credentials-in-clear', message });

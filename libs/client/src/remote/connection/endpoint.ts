@@ -33,3 +33,9 @@ export function parseEndpoint(endpoint: string): EndpointAddress {
   const scheme = match?.[1] as 'http' | 'https' | undefined;
   return { host: host.replace(/^\[|\]$/g, ''), port, scheme };
 }
+
+/** True if a connection to the endpoint uses TLS. @throws as {@link parseEndpoint} */
+export function isEncrypted(endpoint: string, hasTlsOptions: boolean): boolean {
+  const { scheme } = parseEndpoint(endpoint);
+  return scheme === undefined ? hasTlsOptions : scheme === 'https';
+}

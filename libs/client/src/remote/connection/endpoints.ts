@@ -1,6 +1,6 @@
 import { BehaviorSubject, isObservable, type Observable, type Subscription } from 'rxjs';
 import { InvalidArgumentError } from '../../base/errors.js';
-import { parseEndpoint } from './endpoint.js';
+import { isEncrypted, parseEndpoint } from './endpoint.js';
 import { FallbackMembers } from './fallback-members.js';
 
 /** The member list of the cluster. */
@@ -32,6 +32,7 @@ export class Endpoints {
   /** @throws InvalidArgumentError when a fixed list is empty or has an entry that is not an address. */
   constructor(
     private readonly source: readonly string[] | Observable<readonly string[]>,
+    private readonly hasTlsOptions: boolean,
     private readonly random: () => number,
     private readonly onChange: () => void,
   ) {
@@ -57,10 +58,10 @@ export class Endpoints {
 
   /**
    * Sets the discovered members. Members that are missing from the list are no longer used. A list without
-   * any address is ignored.
+   * any usable address is ignored.
    */
   discover(members: DiscoveredMembers): void {
-    const urls = [...new Set(members.urls.filter(isAddress))];
+    const urls = this.usable(members.urls);
     if (urls.length === 0) return;
     this.discovered = { ids: members.ids, urls };
     this.changed();
@@ -68,7 +69,7 @@ export class Endpoints {
 
   /** Sets the members to try after the given addresses. */
   fallBackTo(urls: readonly string[]): void {
-    this.fallback.replace([...new Set(urls.filter(isAddress))], this.given);
+    this.fallback.replace(this.usable(urls), this.given);
     this.changed();
   }
 
@@ -119,6 +120,13 @@ export class Endpoints {
 
   private get current(): readonly string[] {
     return this.discovered?.urls ?? this.given;
+  }
+
+  /** If all given addresses use TLS, a member must too, or a failover would send credentials and values unencrypted. */
+  private usable(advertised: readonly string[]): readonly string[] {
+    const usesTls = (endpoint: string): boolean => isEncrypted(endpoint, this.hasTlsOptions);
+    const addresses = [...new Set(advertised.filter(isAddress))];
+    return this.given.filter(isAddress).every(usesTls) ? addresses.filter(usesTls) : addresses;
   }
 
   private changed(): void {

@@ -24,15 +24,14 @@ export class FallbackMembers {
     return this.urls.length;
   }
 
-  /** Keeps the advertised URLs that are as well protected as the given ones, and do not lead to this machine by accident. */
+  /** Keeps the advertised URLs that differ from the given ones, and do not lead to this machine by accident. */
   replace(advertised: readonly string[], given: readonly string[]): void {
     const known = given.map(parseEndpoint);
-    const needsTls = known.some(({ scheme }) => scheme !== 'http');
     const isLocal = known.some(({ host }) => ownMachine.test(host));
     this.urls = advertised.filter((url) => {
-      const { scheme, host, port } = parseEndpoint(url);
+      const { host, port } = parseEndpoint(url);
       if (known.some((each) => each.host === host && each.port === port)) return false;
-      return (scheme === 'https' || !needsTls) && (isLocal || !ownMachine.test(host));
+      return isLocal || !ownMachine.test(host);
     });
   }
 
