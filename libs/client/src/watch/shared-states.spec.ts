@@ -1,4 +1,4 @@
-import { config, map, Subject } from 'rxjs';
+import { config, map, retry, Subject } from 'rxjs';
 import { afterEach, describe, expect, it } from 'vitest';
 import { UnauthorizedError } from '../base/errors.js';
 import { FakeWorld } from '../testing/fake-client.js';
@@ -115,6 +115,19 @@ describe('shared states', () => {
     world.store.putKey('k', '2');
     await world.clock.settle();
     expect(inside).toEqual([false, false]);
+  });
+
+  it('still shares a state after a subscriber has retried at once', async () => {
+    const world = new FakeWorld();
+    const state$ = world.client().watch.state('s/');
+    state$.pipe(retry(1)).subscribe();
+    await world.clock.settle();
+    world.store.cutStreams(new UnauthorizedError('no permission'));
+    await world.clock.settle();
+    expect(world.store.watchers).toHaveLength(1);
+    state$.subscribe();
+    await world.clock.settle();
+    expect(world.store.watchers).toHaveLength(1);
   });
 
   it('shares by prefix and options, begins nothing before a subscription, and begins anew after an error', () => {

@@ -38,7 +38,8 @@ export class SharedStates {
       else this.inUse.set(prefix, others);
     };
     const view$ = source$.pipe(
-      tap({ finalize: forget }),
+      // A subscriber may subscribe again while it is notified of the end, and must not find this state then.
+      tap({ error: forget, complete: forget, unsubscribe: forget }),
       share({ connector: () => new ReplaySubject<V>(1), resetOnRefCountZero: () => warm$ }),
     );
     const shared: SharedState = { options, view$ };
