@@ -4,6 +4,8 @@ import {
   type KvStore,
   type OpenWatch,
   type RequestStream,
+  type ServerInfo,
+  serverInfo,
   type StreamObserver,
 } from './kv-store.js';
 import {
@@ -90,6 +92,10 @@ export class HeldCalls implements KvStore {
 
   get replaced$(): KvStore['replaced$'] {
     return this.store.replaced$;
+  }
+
+  get [serverInfo](): ServerInfo | undefined {
+    return this.store[serverInfo];
   }
 
   protected openRange(observer: WatchObserver, open: (observer: WatchObserver) => OpenWatch): OpenWatch {

@@ -22,6 +22,14 @@ export interface InternalCallOptions extends CallOptions {
   readonly [extraMetadata]?: Readonly<Record<string, string>>;
 }
 
+/** The key under which a store shows the SDK what its connection has learned about the server. */
+export const serverInfo: unique symbol = Symbol.for('conclave.serverInfo');
+
+export interface ServerInfo {
+  /** 0n before the first response. */
+  readonly clusterId: bigint;
+}
+
 /** Receives the messages of a stream. `error` is the last call. After `cancel`, nothing is delivered. */
 export interface StreamObserver<T> {
   next(message: T): void;
@@ -132,6 +140,9 @@ export interface KvStore {
    * leadership depends on the connection. It can be absent.
    */
   expediteReconnection?(): () => void;
+
+  /** For the SDK only. Absent if the store has no connection. */
+  readonly [serverInfo]?: ServerInfo | undefined;
 
   /** Hot. Emits each time the store was replaced. */
   readonly replaced$: Observable<StoreReplacement>;

@@ -6,6 +6,8 @@ import {
   type KvStore,
   type OpenWatch,
   type RequestStream,
+  type ServerInfo,
+  serverInfo,
   type StoreReplacement,
   type StreamObserver,
 } from '../base/kv-store.js';
@@ -198,6 +200,10 @@ export class RemoteKvStore implements KvStore {
 
   expediteReconnection(): () => void {
     return this.connection.pauses.expedite();
+  }
+
+  get [serverInfo](): ServerInfo {
+    return { clusterId: this.connection.identity.clusterId };
   }
 
   private examined(observer: StreamObserver<pb.WatchResponse>): DeniedWatch {

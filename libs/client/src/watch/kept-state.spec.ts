@@ -2,6 +2,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { nextTurn } from '../base/runtime.js';
 import { MemoryCache } from '../config/testing/fake-center.js';
 import { op } from '../kv/operations.js';
+import { world as connectedWorld } from '../testing/connection-world.js';
 import { FakeWorld } from '../testing/fake-client.js';
 import { keptStateOf } from './kept-state.js';
 import { type StateView } from './state.js';
@@ -102,6 +103,27 @@ describe('a state with a cache', () => {
     expect(seen).toEqual(['initial cached s/a=1 s/b=1 (s/a s/b)', 'store-replaced live s/b=2 (s/a s/b)']);
     expect(cache.states.get('state/p/s/*')?.entries.map(({ key }) => key)).toEqual(['s/b']);
   });
+
+  it.each([
+    [1n, ['cached'], []],
+    [2n, [], ['cache-unusable']],
+  ])(
+    'P26 checks a cache of cluster %i against the cluster that a put has reached',
+    async (clusterId, views, codes) => {
+      const warnings: string[] = [];
+      const { client, network, clock } = connectedWorld({ onWarning: ({ code }) => warnings.push(code) }, [
+        'a',
+      ]);
+      const cache = new MemoryCache();
+      cache.states.set('state/s/*', { clusterId, revision: 5n, savedAt: 1, entries: [] });
+      await client.kv.put('key', 'value');
+      network.crash('a');
+      const seen: string[] = [];
+      client.watch.state('s/', { cache }).subscribe(({ freshness }) => seen.push(freshness.kind));
+      await clock.settle();
+      expect([seen, warnings]).toEqual([views, codes]);
+    },
+  );
 
   it('saves soon at first and every five seconds at most, and what is due at the end', async () => {
     const world = new FakeWorld();

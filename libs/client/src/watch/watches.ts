@@ -4,7 +4,7 @@ import { type Duration, durationMs } from '../base/duration.js';
 import { type Entry, type Revision } from '../base/entry.js';
 import { type ClientWarning, nodeHost } from '../base/host.js';
 import { bytesOf, type Key, type KeyNamespace, type RangeSelection } from '../base/key-range.js';
-import { type KvStore } from '../base/kv-store.js';
+import { type KvStore, serverInfo } from '../base/kv-store.js';
 import { type CacheStore } from '../cache/cache-store.js';
 
 import { type Runtime } from '../base/runtime.js';
@@ -93,7 +93,7 @@ export interface WatchSurroundings extends Holder {
 export class Watches {
   private readonly states: SharedStates;
   private readonly monitorOf: MonitorOf;
-  /** The id of the cluster that last answered a watch; 0n if none has. */
+  /** The id of the cluster that last answered a watch, for a store without `serverInfo`; 0n if none has. */
   private clusterIdSeen = 0n;
 
   constructor(
@@ -197,7 +197,10 @@ export class Watches {
       id: ['state', `${this.names.range(prefix, { prefix: true }).start.toString('utf8')}*`],
       clock,
       warn: this.surroundings.warn,
-      owner: () => ({ clusterId: this.clusterIdSeen, endpoints: this.surroundings.endpoints }),
+      owner: () => ({
+        clusterId: this.store[serverInfo]?.clusterId ?? this.clusterIdSeen,
+        endpoints: this.surroundings.endpoints,
+      }),
     };
     return shared$(keptStateOf(signals$, options, keeping));
   }
