@@ -28,6 +28,8 @@ export const serverInfo: unique symbol = Symbol.for('conclave.serverInfo');
 export interface ServerInfo {
   /** 0n before the first response. */
   readonly clusterId: bigint;
+  /** True if a compaction can remove the deletes of the compacted revision, although a watch may still start there. */
+  readonly compactionLosesDeletes: boolean;
 }
 
 /** Receives the messages of a stream. `error` is the last call. After `cancel`, nothing is delivered. */

@@ -81,6 +81,9 @@ const methods = {
   ),
 } as const;
 
+/** Conclave reports 3.6 or later. */
+const etcdBefore36 = /^3\.[0-5]\./;
+
 /** The store that the members of a cluster serve. */
 export class RemoteKvStore implements KvStore {
   readonly replaced$: Observable<StoreReplacement>;
@@ -203,7 +206,8 @@ export class RemoteKvStore implements KvStore {
   }
 
   get [serverInfo](): ServerInfo {
-    return { clusterId: this.connection.identity.clusterId };
+    const { identity, version } = this.connection;
+    return { clusterId: identity.clusterId, compactionLosesDeletes: etcdBefore36.test(version) };
   }
 
   private examined(observer: StreamObserver<pb.WatchResponse>): DeniedWatch {

@@ -197,13 +197,13 @@ class ResumingWatch {
     );
   }
 
-  private open(): void {
+  private open(isResuming = false): void {
     if (this.subscriber.closed) return;
     this.grouper.reset();
     this.replaceWork(
-      this.source.open(this.next),
+      this.source.open(this.next, isResuming),
       (response) => this.onResponse(response),
-      (error) => this.onFailure(error, () => this.open()),
+      (error) => this.onFailure(error, () => this.open(true)),
       hasOneEvent,
     );
   }
@@ -277,7 +277,7 @@ class ResumingWatch {
         ? new UnavailableError('the server cancelled the watch without a reason')
         : watchCancelError(response.cancel_reason);
     if (error.reason === 'Compacted') return this.resync('resync');
-    this.onFailure(error, () => this.open());
+    this.onFailure(error, () => this.open(true));
   }
 
   private live(): void {

@@ -4,7 +4,7 @@ import { inMicrotask } from '../base/runtime.js';
 import { withoutContext } from '../base/async-context.js';
 import { asConclaveError } from '../base/error-mapping.js';
 import { type KeyRange } from '../base/key-range.js';
-import { type KvStore, type OpenWatch, type StreamObserver } from '../base/kv-store.js';
+import { type KvStore, type OpenWatch, serverInfo, type StreamObserver } from '../base/kv-store.js';
 import { RangeReader } from '../kv/range-reader.js';
 
 /** The keys of a range at one revision. */
@@ -29,8 +29,11 @@ export interface ListOptions {
 
 /** The requests that a watch of one range makes. The observables are cold, and fail with a ConclaveError. */
 export interface WatchSource {
-  /** Opens one watch on one stream, beginning with the changes of revision `from`. */
-  open(from: bigint): Observable<pb.WatchResponse>;
+  /**
+   * Opens one watch on one stream, beginning with the changes of revision `from`. A watch that resumes after a failure
+   * may begin with the revision before it.
+   */
+  open(from: bigint, isResuming?: boolean): Observable<pb.WatchResponse>;
   /** Emits once and completes. */
   list(options: ListOptions): Observable<Listing>;
   /** Emits when the store was replaced, before any response of the new store. */
@@ -51,9 +54,10 @@ export class StoreWatchSource implements WatchSource {
     private readonly options: SourceOptions,
   ) {}
 
-  open(from: bigint): Observable<pb.WatchResponse> {
+  open(from: bigint, isResuming = false): Observable<pb.WatchResponse> {
     return new Observable((subscriber) => {
-      const watch = openWatch(this.store, this.requestFrom(from), {
+      const start = isResuming ? this.resumeRevision(from) : from;
+      const watch = openWatch(this.store, this.requestFrom(start), {
         // Subscribers run in a microtask, outside of the transport's call, so that their errors cannot
         // disturb the connection.
         next: (response) => deliver(() => subscriber.next(response)),
@@ -61,6 +65,14 @@ export class StoreWatchSource implements WatchSource {
       });
       return () => watch.cancel();
     });
+  }
+
+  /**
+   * etcd 3.4 accepts a watch at the compacted revision, but omits that revision's deletes. One revision earlier, it
+   * reports the compaction instead.
+   */
+  private resumeRevision(from: bigint): bigint {
+    return from > 1n && this.store[serverInfo]?.compactionLosesDeletes === true ? from - 1n : from;
   }
 
   private requestFrom(from: bigint): pb.WatchCreateRequest {

@@ -44,6 +44,7 @@ export class ClusterConnection {
   /** Aborts with a ClosedError. */
   readonly closed: StopSignal = this.stop.signal;
   private link: Link | undefined;
+  private lastVersion = '';
   private connectedAt = 0;
   private dialing: Promise<Link> | undefined;
   private checking = false;
@@ -83,6 +84,11 @@ export class ClusterConnection {
   /** Sets the members to try after the given endpoints have failed. */
   fallBackTo({ allUrls }: DiscoveredMembers): void {
     if (!this.stop.signal.aborted) this.endpoints.fallBackTo(allUrls);
+  }
+
+  /** The version of the last member in use that has reported its status; empty if none has. */
+  get version(): string {
+    return this.lastVersion;
   }
 
   /** The error of the last attempt to connect. */
@@ -375,6 +381,7 @@ export class ClusterConnection {
     const clusterId = (status?.header ?? link.header)?.cluster_id ?? 0n;
     this.setLink(link);
     this.connectedAt = this.options.runtime.clock.monotonic();
+    this.lastVersion = status?.version ?? this.lastVersion;
     this.dialing = undefined;
     // A connection to a member without a leader is not yet a success, so the pauses before the next rounds go
     // on growing.
