@@ -4,8 +4,6 @@ import {
   type KvStore,
   type OpenWatch,
   type RequestStream,
-  type ServerInfo,
-  serverInfo,
   type StreamObserver,
 } from './kv-store.js';
 import {
@@ -15,6 +13,7 @@ import {
   type Holder,
   type Release,
 } from './process-hold.js';
+import { type ServerInfo, serverInfo, serverInfoOf } from './server-info.js';
 
 type WatchObserver = StreamObserver<pb.WatchResponse>;
 
@@ -95,7 +94,7 @@ export class HeldCalls implements KvStore {
   }
 
   get [serverInfo](): ServerInfo | undefined {
-    return this.store[serverInfo];
+    return serverInfoOf(this.store);
   }
 
   protected openRange(observer: WatchObserver, open: (observer: WatchObserver) => OpenWatch): OpenWatch {

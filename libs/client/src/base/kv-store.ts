@@ -22,16 +22,6 @@ export interface InternalCallOptions extends CallOptions {
   readonly [extraMetadata]?: Readonly<Record<string, string>>;
 }
 
-/** The key under which a store shows the SDK what its connection has learned about the server. */
-export const serverInfo: unique symbol = Symbol.for('conclave.serverInfo');
-
-export interface ServerInfo {
-  /** 0n before the first response. */
-  readonly clusterId: bigint;
-  /** True if a compaction can remove the deletes of the compacted revision, although a watch may still start there. */
-  readonly compactionLosesDeletes: boolean;
-}
-
 /** Receives the messages of a stream. `error` is the last call. After `cancel`, nothing is delivered. */
 export interface StreamObserver<T> {
   next(message: T): void;
@@ -142,9 +132,6 @@ export interface KvStore {
    * leadership depends on the connection. It can be absent.
    */
   expediteReconnection?(): () => void;
-
-  /** For the SDK only. Absent if the store has no connection. */
-  readonly [serverInfo]?: ServerInfo | undefined;
 
   /** Hot. Emits each time the store was replaced. */
   readonly replaced$: Observable<StoreReplacement>;

@@ -6,12 +6,11 @@ import {
   type KvStore,
   type OpenWatch,
   type RequestStream,
-  type ServerInfo,
-  serverInfo,
   type StoreReplacement,
   type StreamObserver,
 } from '../base/kv-store.js';
 import { type Clock } from '../base/runtime.js';
+import { type ServerInfo, serverInfo } from '../base/server-info.js';
 import { type Metadata } from '../base/transport.js';
 import { DeniedWatch } from './auth/denied-watch.js';
 import { type Tokens } from './auth/tokens.js';

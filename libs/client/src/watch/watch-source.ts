@@ -4,7 +4,8 @@ import { inMicrotask } from '../base/runtime.js';
 import { withoutContext } from '../base/async-context.js';
 import { asConclaveError } from '../base/error-mapping.js';
 import { type KeyRange } from '../base/key-range.js';
-import { type KvStore, type OpenWatch, serverInfo, type StreamObserver } from '../base/kv-store.js';
+import { type KvStore, type OpenWatch, type StreamObserver } from '../base/kv-store.js';
+import { serverInfoOf } from '../base/server-info.js';
 import { RangeReader } from '../kv/range-reader.js';
 
 /** The keys of a range at one revision. */
@@ -72,7 +73,7 @@ export class StoreWatchSource implements WatchSource {
    * reports the compaction instead.
    */
   private resumeRevision(from: bigint): bigint {
-    return from > 1n && this.store[serverInfo]?.compactionLosesDeletes === true ? from - 1n : from;
+    return from > 1n && serverInfoOf(this.store)?.compactionLosesDeletes === true ? from - 1n : from;
   }
 
   private requestFrom(from: bigint): pb.WatchCreateRequest {

@@ -4,7 +4,8 @@ import { type Duration, durationMs } from '../base/duration.js';
 import { type Entry, type Revision } from '../base/entry.js';
 import { type ClientWarning, nodeHost } from '../base/host.js';
 import { bytesOf, type Key, type KeyNamespace, type RangeSelection } from '../base/key-range.js';
-import { type KvStore, serverInfo } from '../base/kv-store.js';
+import { type KvStore } from '../base/kv-store.js';
+import { serverInfoOf } from '../base/server-info.js';
 import { type CacheStore } from '../cache/cache-store.js';
 
 import { type Runtime } from '../base/runtime.js';
@@ -198,7 +199,7 @@ export class Watches {
       clock,
       warn: this.surroundings.warn,
       owner: () => ({
-        clusterId: this.store[serverInfo]?.clusterId ?? this.clusterIdSeen,
+        clusterId: serverInfoOf(this.store)?.clusterId ?? this.clusterIdSeen,
         endpoints: this.surroundings.endpoints,
       }),
     };
