@@ -13,6 +13,7 @@ import {
   type Holder,
   type Release,
 } from './process-hold.js';
+import { type ServerInfo, serverInfo, serverInfoOf } from './server-info.js';
 
 type WatchObserver = StreamObserver<pb.WatchResponse>;
 
@@ -90,6 +91,10 @@ export class HeldCalls implements KvStore {
 
   get replaced$(): KvStore['replaced$'] {
     return this.store.replaced$;
+  }
+
+  get [serverInfo](): ServerInfo | undefined {
+    return serverInfoOf(this.store);
   }
 
   protected openRange(observer: WatchObserver, open: (observer: WatchObserver) => OpenWatch): OpenWatch {

@@ -10,6 +10,7 @@ import {
   type StreamObserver,
 } from '../base/kv-store.js';
 import { type Clock } from '../base/runtime.js';
+import { type ServerInfo, serverInfo } from '../base/server-info.js';
 import { type Metadata } from '../base/transport.js';
 import { DeniedWatch } from './auth/denied-watch.js';
 import { type Tokens } from './auth/tokens.js';
@@ -78,6 +79,9 @@ const methods = {
     pb.LeaseKeepAliveResponse,
   ),
 } as const;
+
+/** Conclave reports 3.6 or later. */
+const etcdBefore36 = /^3\.[0-5]\./;
 
 /** The store that the members of a cluster serve. */
 export class RemoteKvStore implements KvStore {
@@ -198,6 +202,11 @@ export class RemoteKvStore implements KvStore {
 
   expediteReconnection(): () => void {
     return this.connection.pauses.expedite();
+  }
+
+  get [serverInfo](): ServerInfo {
+    const { identity, version } = this.connection;
+    return { clusterId: identity.clusterId, compactionLosesDeletes: etcdBefore36.test(version) };
   }
 
   private examined(observer: StreamObserver<pb.WatchResponse>): DeniedWatch {

@@ -17,6 +17,8 @@ import { ThawCheck } from './thaw-check.js';
 
 export interface ClusterConnectionOptions extends DialerOptions, RoundPausesOptions {
   readonly endpoints: readonly string[] | Observable<readonly string[]>;
+  /** True if endpoints without a scheme use TLS. */
+  readonly hasTlsOptions: boolean;
 }
 
 /** A link that stayed in use for this long was a success, even if its member had no leader at first. */
@@ -42,6 +44,7 @@ export class ClusterConnection {
   /** Aborts with a ClosedError. */
   readonly closed: StopSignal = this.stop.signal;
   private link: Link | undefined;
+  private lastVersion = '';
   private connectedAt = 0;
   private dialing: Promise<Link> | undefined;
   private checking = false;
@@ -63,7 +66,9 @@ export class ClusterConnection {
     this.identity = new StoreIdentity(options.warn);
     this.dialer = new Dialer(options);
     this.pauses = new RoundPauses(options);
-    this.endpoints = new Endpoints(options.endpoints, options.runtime.random, () => this.onListChanged());
+    this.endpoints = new Endpoints(options.endpoints, options.hasTlsOptions, options.runtime.random, () =>
+      this.onListChanged(),
+    );
   }
 
   /** Emits the endpoints in use now, then after each change. */
@@ -79,6 +84,11 @@ export class ClusterConnection {
   /** Sets the members to try after the given endpoints have failed. */
   fallBackTo({ allUrls }: DiscoveredMembers): void {
     if (!this.stop.signal.aborted) this.endpoints.fallBackTo(allUrls);
+  }
+
+  /** The version of the last member in use that has reported its status; empty if none has. */
+  get version(): string {
+    return this.lastVersion;
   }
 
   /** The error of the last attempt to connect. */
@@ -371,6 +381,7 @@ export class ClusterConnection {
     const clusterId = (status?.header ?? link.header)?.cluster_id ?? 0n;
     this.setLink(link);
     this.connectedAt = this.options.runtime.clock.monotonic();
+    this.lastVersion = status?.version ?? this.lastVersion;
     this.dialing = undefined;
     // A connection to a member without a leader is not yet a success, so the pauses before the next rounds go
     // on growing.
