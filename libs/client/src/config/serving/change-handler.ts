@@ -34,6 +34,8 @@ export interface HandlerRecord {
   readonly cause: Receiver;
   open(isInitial: boolean): Ticket;
   settle(tickets: readonly Ticket[], result: HandlerResult): void;
+  /** Lets changes wait again that were failed only because an earlier call took too long. */
+  reopen(tickets: readonly Ticket[]): void;
   /** The reason to report for an error. */
   reasonOf(error: unknown): string;
 }
@@ -134,6 +136,10 @@ export class ChangeHandler<C extends object> {
     if (this.phase === 'started') this.due();
   }
 
+  private waitingTickets(): readonly Ticket[] {
+    return this.waiting.flatMap(({ tickets }) => tickets);
+  }
+
   private dropWaiting(): readonly Ticket[] {
     return this.waiting.splice(0).flatMap(({ tickets }) => tickets);
   }
@@ -176,8 +182,7 @@ export class ChangeHandler<C extends object> {
     const reason = `${name} did not finish within ${timeoutMs} ms; if it hangs, restart the instance`;
     // It repeats, because the changes that arrive later wait for this call too.
     const expire = (): void => {
-      const blocked = [...tickets, ...this.waiting.flatMap((each) => each.tickets)];
-      record.settle(blocked, { reason });
+      record.settle([...tickets, ...this.waitingTickets()], { reason });
       timer = clock.setTimer(timeoutMs, expire);
     };
     let timer = clock.setTimer(timeoutMs, () => {
@@ -189,6 +194,8 @@ export class ChangeHandler<C extends object> {
     });
     try {
       await call(change);
+      // This success ends the failure, but says nothing about the later values.
+      record.reopen(this.waitingTickets());
       record.settle(tickets, 'succeeded');
     } catch (error) {
       record.settle(tickets, { reason: record.reasonOf(error) });

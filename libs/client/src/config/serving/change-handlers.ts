@@ -87,6 +87,9 @@ export class ChangeHandlers {
         target.settle(record, tickets, result);
         outcomes.changed();
       },
+      reopen: (tickets) => {
+        if (!outcomes.isStopping) target.reopen(tickets);
+      },
       reasonOf: (error) => `${name} threw ${errorKind(error, secrets.all)}`.slice(0, outcomeReasonMax),
     };
     return record;

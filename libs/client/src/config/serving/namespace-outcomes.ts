@@ -93,8 +93,14 @@ export class NamespaceOutcomes {
   open(isInitial: boolean, cause: Receiver): Ticket {
     const documents = isInitial || this.causes.length === 0 ? [this.name] : this.causes;
     const ticket = { changes: new Map(documents.map((each) => [each, this.of(each).health])), cause };
-    for (const document of documents) this.of(document).pending.add(ticket);
+    this.reopen([ticket]);
     return ticket;
+  }
+
+  /** Makes the documents of these tickets wait for their handler. */
+  reopen(tickets: readonly Ticket[]): void {
+    for (const ticket of tickets)
+      for (const document of ticket.changes.keys()) this.of(document).pending.add(ticket);
   }
 
   /** A ticket can be settled again, as when a call that took too long succeeds after all. */
