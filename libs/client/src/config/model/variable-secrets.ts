@@ -24,6 +24,11 @@ export function derivesFrom(value: ConfigValue | undefined, secrets: readonly Se
   );
 }
 
+/** Like {@link derivesFrom}, without the values that only contain a secret. */
+export function isPartOfAny(value: ConfigValue, secrets: readonly Secret[]): boolean {
+  return stringsIn(value).some((own) => secrets.some(({ text }) => isPartOf(own, text)));
+}
+
 /** A part must reach beyond a URL's scheme, which often equals a public value such as the database type. */
 function isPartOf(value: string, secret: string): boolean {
   return value.length >= partLength && secret.includes(value, schemeOf(secret).length - value.length + 1);

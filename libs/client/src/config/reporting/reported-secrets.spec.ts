@@ -1,4 +1,5 @@
 import { decodeInstance, instanceKey } from '@conclave/config-model';
+import { firstValueFrom } from 'rxjs';
 import { describe, expect, it } from 'vitest';
 import { configClass } from '../model/config-class.js';
 import { type HealthCheck } from './health-checks.js';
@@ -107,5 +108,24 @@ it('a default that quotes a secret is not declared to the center', async () => {
   const { entries } = await center.world.client().kv.range('/', { prefix: true });
   const stored = entries.map(({ text }) => text).join();
   expect(stored).toContain('read-only');
+  expect(stored).not.toContain('Zq7wK2pX');
+});
+
+it.each([
+  ['a default', { default: 'Zq7wK2pX' }, {}],
+  ['a value of the application', {}, { reportLocalValues: true, moduleValues: () => 'Zq7wK2pX' }],
+])('%s that is a part of a secret is not reported', async (_, login, options) => {
+  const center = new FakeCenter();
+  center.publish({ db: { content: `url: "${sealSecret('k1', key, place, url)}"` } });
+  const { config } = center.client({ secretKeys: { k1: key }, report: true, ...options });
+  await firstValueFrom(config.current$('db'));
+  const properties = { login, driver: { default: 'postgres' } };
+  await config.ref(
+    configClass({ name: 'Db', namespace: 'db', properties, validate: (value) => ({ value }) }),
+  );
+  await center.clock.advance(10_000);
+  const { entries } = await center.world.client().kv.range('/', { prefix: true });
+  const stored = entries.map(({ text }) => text).join();
+  expect(stored).toContain('postgres');
   expect(stored).not.toContain('Zq7wK2pX');
 });

@@ -14,7 +14,7 @@ import {
   sourceLimits,
 } from '@conclave/config-model';
 import { leavesOf } from './class-defaults.js';
-import { quotesAny } from '../serving/declarations.js';
+import { revealsSecret } from '../serving/declarations.js';
 import { type DocumentView } from '../model/document-view.js';
 import { inputsOf, releasedValues } from '../receiving/effective-document.js';
 import { type Secret } from '../model/redaction.js';
@@ -124,11 +124,10 @@ function redaction(
     ...encrypted.map(([path]) => path),
     ...[...declared.filter(({ secret }) => secret === true), ...secrets].map(({ path }) => path),
   ]);
-  const texts = secrets.map(({ text }) => text);
   const defaults = new Map(declared.flatMap((key) => leavesOf(plainPath(key.path), key.default)));
   return ({ kind, name, path, value }) => {
     if (value === null) return [path, null];
-    if (!isReportable(value) || secretPaths.overlaps(path) || quotesAny(value, texts)) return [path];
+    if (!isReportable(value) || secretPaths.overlaps(path) || revealsSecret(value, secrets)) return [path];
     if (looksSecret(path, value) || (kind === 'variable' && looksSecret(name, value))) return [path];
     const isDeclared = kind === 'default' && sameValue(value, (defaults.get(path) ?? null) as ConfigValue);
     return isEnabled || isDeclared ? [path, value] : [path];

@@ -169,8 +169,7 @@ export class ClassRefs {
     const reader = this.context.reader();
     const isFirstReader = !reader.requested(namespaceName(reader.settings, definition.namespace ?? ''))?.view;
     const namespace = reader.requested(reader.ask(definition.namespace ?? ''))!;
-    const known = secrets.all.map(({ text }) => text);
-    declarations.addClass(namespace.name, definition, reader.settings.environment, known);
+    declarations.addClass(namespace.name, definition, reader.settings.environment, secrets.all);
     // A ref reads until the client closes.
     const stopReading = running.open(namespace.name);
     this.starting += 1;

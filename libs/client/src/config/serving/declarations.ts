@@ -11,6 +11,8 @@ import {
   type VariableOptions,
 } from '@conclave/config-model';
 import { type ConfigClassDefinition } from '../model/config-class.js';
+import { type Secret } from '../model/redaction.js';
+import { isPartOfAny } from '../model/variable-secrets.js';
 import { restartPathsOf } from './startup-values.js';
 
 type Definition = Pick<ConfigClassDefinition<object>, 'name' | 'properties' | 'declare' | 'restartOnly'>;
@@ -76,7 +78,7 @@ export class Declarations {
     name: string,
     definition: Definition,
     environment: Environment,
-    secrets: readonly string[] = [],
+    secrets: readonly Secret[] = [],
   ): void {
     this.classes.add(`${name} ${definition.name}`);
     this.restartOnly.set(
@@ -86,9 +88,11 @@ export class Declarations {
     const all = keysOf(definition);
     const keys = (all ?? []).filter(({ path }) => path.length <= declaredLimits.path);
     // An initializer such as `url = process.env.DATABASE_URL` makes a deployment's value look like a default.
-    const variables = [...Object.values(process.env), ...Object.values(environment), ...secrets];
+    const variables = [...Object.values(process.env), ...Object.values(environment)];
     const safe = keys.map(({ default: initial, ...key }) =>
-      isReportable(initial) && !quotesAny(initial, variables) ? { ...key, default: initial } : key,
+      isReportable(initial) && !quotesAny(initial, variables) && !revealsSecret(initial, secrets)
+        ? { ...key, default: initial }
+        : key,
     );
     const isKnown = definition.properties !== undefined || definition.declare !== undefined;
     const added = { keys: safe, isOpen: !isKnown || keys.length !== all?.length };
@@ -138,7 +142,13 @@ export function keysOf({ declare, properties = {} }: Definition): readonly Decla
   );
 }
 
-export function quotesAny(value: ConfigValue, variables: readonly (string | undefined)[]): boolean {
+/** True for a value that quotes a secret, or was taken from one, such as the password of a URL. */
+export function revealsSecret(value: ConfigValue, secrets: readonly Secret[]): boolean {
+  const texts = secrets.map(({ text }) => text);
+  return quotesAny(value, texts) || isPartOfAny(value, secrets);
+}
+
+function quotesAny(value: ConfigValue, variables: readonly (string | undefined)[]): boolean {
   if (typeof value === 'object' && value !== null) {
     return (Object.values(value) as ConfigValue[]).some((member) => quotesAny(member, variables));
   }
