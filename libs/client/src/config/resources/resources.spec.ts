@@ -271,3 +271,26 @@ it.each(Array.from({ length: 40 }, (_, at) => at + 1))(
     expect(made.map(({ disposals }) => disposals)).toEqual(made.map(() => 1));
   },
 );
+
+it.each<[string, object, string]>([
+  ['invalid value for parameter "statement_timeout": "5x"', { code: '22023' }, 'rejected'],
+  ['getaddrinfo ENOTFOUND timeout.example', { code: 'ENOTFOUND' }, 'rejected'],
+  ['The "timeout" argument must be of type number', { code: 'ERR_INVALID_ARG_TYPE' }, 'rejected'],
+  ['connectTimeoutMS must be an integer', {}, 'rejected'],
+  ['Connection terminated due to connection timeout', {}, 'timeout'],
+  ['timeout expired', {}, 'timeout'],
+  ['Timeout acquiring a connection.', {}, 'timeout'],
+  ['Command timed out', {}, 'timeout'],
+  ['connect ETIMEDOUT', {}, 'timeout'],
+  ['queryA ETIMEOUT db', {}, 'timeout'],
+  ['no response', { code: 'PROTOCOL_SEQUENCE_TIMEOUT' }, 'timeout'],
+  ['no response', { name: 'ConnectionTimeoutError' }, 'timeout'],
+])('preflight counts the error %j with %j as %s', async (message, fields, state) => {
+  const verify = (password: string): void => {
+    if (password === 'two') throw Object.assign(new Error(message), fields);
+  };
+  const { client } = await start({ preflight: true, verify });
+  const view = { ...client.config.current('db')!, values: new Map([['db.password', 'two']]) };
+  const [candidate] = internalsOf(client.config)!.resources.candidates('shop/db', view);
+  expect((await candidate!.try()).state).toBe(state);
+});

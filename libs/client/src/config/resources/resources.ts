@@ -45,6 +45,8 @@ interface Entry {
 
 /** The center waits a little longer. */
 const preflightMs = 5_000;
+/** The word must stand alone, because an error about a wrong value can name an option such as `statement_timeout`. */
+const timeoutMessage = /timed ?out|timeout(error|exception)|(?<![\w"'`./-])e?timeout(?![\w"'`=-]|\.\w)/i;
 
 /** The resources of one client. */
 export class Resources {
@@ -212,7 +214,10 @@ async function tryEntry({ resource, reasonOf }: Entry, config: object): ReturnTy
 /** Drivers share no code for it, and `pg` has none at all. */
 function isTimeout(error: unknown): boolean {
   if (error instanceof VerificationError) return false;
-  return error instanceof BuildTimeoutError || /time(d ?)?out/i.test(describe(error));
+  if (error instanceof BuildTimeoutError) return true;
+  const { name, code } = (error ?? {}) as { readonly name?: unknown; readonly code?: unknown };
+  const isKind = (kind: unknown): boolean => typeof kind === 'string' && /time(d_?)?out/i.test(kind);
+  return isKind(name) || isKind(code) || timeoutMessage.test(String(error));
 }
 
 function describe(error: unknown): string {
