@@ -186,6 +186,7 @@ export class ClientConfigs implements Configs {
     const view = this.peek(namespace);
     const name = view && this.settings && namespaceName(this.settings, namespace);
     if (name === undefined) return view;
+    if (this.reading?.reader.requested(name)?.startRejection !== undefined) return undefined;
     if (this.declarations.addWholeDocument(name)) this.reporter.due();
     this.reporter.running.noteRead(name);
     return view;

@@ -48,6 +48,8 @@ export class AdmissionState {
   classRejections: readonly ClassRejection[] = [];
   /** Set when a config class rejects `view` and has nothing to fall back to. */
   failedStart: (ClassRejection & { readonly definition: object }) | undefined;
+  /** True when a config class has requested the namespace before any reader had a view of it. */
+  isGuardedByClass = false;
   /** The view of all validated readers. */
   accepted: DocumentView | undefined;
 
@@ -81,6 +83,13 @@ export class AdmissionState {
     return { message, release: head?.release ?? 0n, sha256: head?.sha256 ?? '', gray };
   }
 
+  /** The reason why the application has no valid view: a class has rejected the only one, and no other class uses it. */
+  get startRejection(): string | undefined {
+    const { failedStart, accepted, view } = this;
+    const isUnused = this.isGuardedByClass && accepted === view && this.classes().length === 0;
+    return failedStart !== undefined && isUnused ? reasonsOf([failedStart]) : undefined;
+  }
+
   /** The oldest view that is in use. */
   get running(): DocumentView | undefined {
     // A view has the revision of its newest document, which can be a base that both views share.
@@ -101,6 +110,9 @@ export class AdmissionState {
     const { view, rejection, source, watch } = this;
     const isWatched = source === 'server' || source === 'default';
     const freshness = (isWatched ? watch.freshness : undefined) ?? view?.freshness ?? unknown;
+    const { startRejection } = this;
+    if (rejection === undefined && startRejection !== undefined && view?.exists === true)
+      return { release: '', state: 'rejected', error: startRejection, freshness };
     const error = rejection?.message ?? (view === undefined ? watch.failure?.message : undefined);
     const found = view === undefined ? 'loading' : view.exists ? 'applied' : 'missing';
     const state = rejection === undefined ? found : 'rejected';

@@ -102,6 +102,11 @@ export class ReleaseAdmission {
     if (isComplete || this.context.validators.count === 0) void this.decide(all);
   }
 
+  /** Records that a class waits for the first view of a namespace. */
+  noteFirstClass(name: string): void {
+    this.states.get(name)!.isGuardedByClass = true;
+  }
+
   /** Records the result of a class's start. @param failure the reason why it got no value. */
   noteStart(name: string, definition: { readonly name: string }, failure?: string): void {
     const state = this.states.get(name)!;

@@ -169,6 +169,7 @@ export class ClassRefs {
     const reader = this.context.reader();
     const isFirstReader = !reader.requested(namespaceName(reader.settings, definition.namespace ?? ''))?.view;
     const namespace = reader.requested(reader.ask(definition.namespace ?? ''))!;
+    if (isFirstReader) reader.admission.noteFirstClass(namespace.name);
     declarations.addClass(namespace.name, definition, reader.settings.environment, secrets.all);
     // A ref reads until the client closes.
     const stopReading = running.open(namespace.name);
