@@ -1,8 +1,10 @@
 import { Buffer } from 'node:buffer';
 import { firstValueFrom } from 'rxjs';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { configClass } from './model/config-class.js';
 import { type ConfigOptions } from './model/config-options.js';
 import { type Preloaded, setPreloaded } from './model/preloaded.js';
+import { sealSecret } from './model/secret-keys.js';
 import { presumedStartMs } from './serving/outcomes.js';
 import { FakeCenter } from './testing/fake-center.js';
 
@@ -109,5 +111,52 @@ describe('an entry of the override file', () => {
     expect(center.warnings).toMatchObject([
       { message: expect.stringContaining("move its values to 'billing'") },
     ]);
+  });
+});
+
+describe('an override of one item of a released list', () => {
+  const key = Buffer.alloc(32, 7);
+
+  async function valueWith(content: string, billing: object, properties?: object): Promise<unknown> {
+    const center = new FakeCenter();
+    const overrideFile = `/override-${++fileCount}.json`;
+    center.publish({ 'base/limits': { content } });
+    center.publish({ billing: { content: 'url: a', extends: ['base/limits'] } });
+    center.overrides.set(overrideFile, JSON.stringify({ version: 1, entries: { billing } }));
+    const { config } = center.client({ overrideFile, secretKeys: { k1: key }, environment: { HOST: 'env' } });
+    const Billing = configClass({
+      name: 'Billing',
+      namespace: 'billing',
+      properties: { hosts: {}, ...properties },
+      validate: (value) => ({ value }),
+    });
+    return (await config.ref(Billing)).value;
+  }
+
+  it.each([
+    ['[a, b]', { 'hosts.0': 'x' }, ['x', 'b']],
+    ['[a, b]', { 'hosts.3': 'y', 'hosts.2': 'x' }, ['a', 'b', 'x', 'y']],
+    ['[a, b, c, d]', { 'hosts.0': null, 'hosts.1': null, 'hosts.2': 'x', 'hosts.9': null }, ['x', 'd']],
+    ['[{ name: a, port: 1 }, b]', { 'hosts.0.name': 'x' }, [{ name: 'x', port: 1 }, 'b']],
+    ['[{ name: a, port: 1 }]', { 'hosts.0': { port: 2 } }, [{ name: 'a', port: 2 }]],
+    ['[{ name: a, port: 1 }]', { 'hosts.0.port': null }, [{ name: 'a' }]],
+    ['[a, b]', { hosts: ['c', 'd'], 'hosts.0': 'x' }, ['x', 'd']],
+  ])('keeps the rest of %s with %j', async (list, override, hosts) => {
+    expect(await valueWith(`hosts: ${list}`, override)).toEqual({ hosts });
+  });
+
+  it('takes precedence over the variable of that item only', async () => {
+    const properties = { first: { path: 'hosts.0', env: 'HOST' }, second: { path: 'hosts.1', env: 'HOST' } };
+    expect(await valueWith('hosts: [a, b]', { 'hosts.0': 'x' }, properties)).toEqual({
+      hosts: ['x', 'env'],
+      first: 'x',
+      second: 'env',
+    });
+  });
+
+  it('keeps an inherited secret in another item readable', async () => {
+    const place = { id: { env: 'dev', app: 'base', namespace: 'limits' }, path: 'hosts' };
+    const content = `hosts: [a, "${sealSecret('k1', key, place, 'b')}"]`;
+    expect(await valueWith(content, { 'hosts.0': 'x' })).toEqual({ hosts: ['x', 'b'] });
   });
 });

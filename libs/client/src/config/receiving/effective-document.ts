@@ -19,6 +19,7 @@ import {
   type DocumentView,
   type ValueOrigin,
 } from '../model/document-view.js';
+import { withItemOverrides } from './item-overrides.js';
 import { openedDocument, type SecretOpening } from './opened-document.js';
 import { type LoadedRelease } from './release-content.js';
 
@@ -61,9 +62,13 @@ function effectiveDocument(parts: DocumentLayers): DocumentView {
   const layers = layersOf(parts);
   layers.push(...variableLayers(layers, parts));
   const only = layers.length === 1 && override === undefined;
-  if (override !== undefined) layers.push(overrideLayer(override, layers.at(-1)?.document.format ?? 'json'));
-  if (layers.length === 0) layers.push({ document: empty, origin: { source: parts.source } });
-  const sealed = overlay(layers);
+  if (layers.length === 0 && override === undefined)
+    layers.push({ document: empty, origin: { source: parts.source } });
+  const topFormat = layers.at(-1)?.document.format ?? 'json';
+  const sealed =
+    override === undefined
+      ? overlay(layers)
+      : withItemOverrides(override, (entries) => overlay([...layers, overrideLayer(entries, topFormat)]));
   const { format, values, origins, tree } = openedDocument(sealed, parts.secrets);
   const usesRelease = pinned === undefined && release !== undefined;
   const own = pinned?.text ?? release?.text ?? '';

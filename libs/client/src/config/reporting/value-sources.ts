@@ -5,7 +5,8 @@ import { type ConfigClassDefinition } from '../model/config-class.js';
 import { type ConfigSettings } from '../model/config-options.js';
 import { type DocumentView } from '../model/document-view.js';
 import { inputsOf, releasedValues } from '../receiving/effective-document.js';
-import { isTouched, listItemAt } from '../serving/environment-layer.js';
+import { isTouched } from '../serving/environment-layer.js';
+import { listItemAt } from '../values/list-items.js';
 import { type StartupValues } from '../serving/startup-values.js';
 
 type Definition = ConfigClassDefinition<object>;

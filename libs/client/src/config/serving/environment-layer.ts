@@ -1,6 +1,8 @@
-import { type ConfigValue, flatten, mergeTrees, overlay, plainPath, unflatten } from '@conclave/config-model';
+import { type ConfigValue, overlay, plainPath, unflatten } from '@conclave/config-model';
 import { type ConfigClassDefinition } from '../model/config-class.js';
 import { type DocumentView } from '../model/document-view.js';
+import { overriddenItemsOf } from '../receiving/item-overrides.js';
+import { withWholeLists } from '../values/list-items.js';
 
 /** The part of a document that the environment is merged into. */
 export type DocumentValues = Pick<DocumentView, 'format' | 'values' | 'tree'>;
@@ -28,54 +30,6 @@ export function withEnvironment(
   return items.length === 0 ? merged : { ...merged, values: new Map([...merged.values, ...items]) };
 }
 
-type Leaves = ReadonlyMap<string, ConfigValue>;
-
-interface ListItem {
-  /** The path of the list, as the document spells it. */
-  readonly listPath: string;
-  readonly index: number;
-  /** The rest of the path, with its leading dot. Empty for the item itself. */
-  readonly below: string;
-}
-
-/** Undefined unless the path is within an item of a list. */
-export function listItemAt(leaves: Leaves, path: string): ListItem | undefined {
-  const asked = plainPath(path);
-  for (const [listPath, value] of leaves) {
-    if (!Array.isArray(value)) continue;
-    const prefix = `${plainPath(listPath)}.`;
-    const match = asked.startsWith(prefix) ? /^(\d+)(\..*)?$/s.exec(asked.slice(prefix.length)) : null;
-    if (match !== null) return { listPath, index: Number(match[1]), below: match[2] ?? '' };
-  }
-  return undefined;
-}
-
-/** A merge replaces a list as a whole, so a value for one item becomes a copy of the list with that value. */
-function withWholeLists(released: Leaves, values: Leaves): Leaves {
-  const leaves = new Map<string, ConfigValue>();
-  for (const [path, value] of values) {
-    const item = listItemAt(released, path);
-    if (item === undefined) {
-      leaves.set(path, value);
-      continue;
-    }
-    const { listPath, index, below } = item;
-    const list = leaves.get(listPath) ?? released.get(listPath);
-    if (!Array.isArray(list) || index > list.length) continue;
-    const items = [...(list as readonly ConfigValue[])];
-    items[index] = withValueAt(items[index] ?? null, below, value);
-    leaves.set(listPath, items);
-  }
-  return leaves;
-}
-
-/** Wraps the item in a tree, so that dotted keys and further lists in it follow the rules of a document. */
-function withValueAt(item: ConfigValue, below: string, value: ConfigValue): ConfigValue {
-  if (below === '') return value;
-  const leaves = withWholeLists(flatten({ item }), new Map([[`item${below}`, value]]));
-  return mergeTrees({ item }, unflatten(leaves))['item'] ?? null;
-}
-
 /** The values of environment variables by path. */
 export function environmentValues(
   view: DocumentView,
@@ -96,7 +50,10 @@ export function environmentValues(
 
 /** The paths that the override file sets, without escape characters. */
 export function overriddenPaths(view: DocumentView): readonly string[] {
-  return [...view.origins].filter(([, { source }]) => source === 'override').map(([path]) => plainPath(path));
+  return [...view.origins]
+    .filter(([, { source }]) => source === 'override')
+    .flatMap(([path, origin]) => overriddenItemsOf(origin) ?? path)
+    .map(plainPath);
 }
 
 /** True when one of the paths is this path, contains it, or lies within it. */
