@@ -1,4 +1,4 @@
-import { defer, type Observable, Subscription } from 'rxjs';
+import { defer, type Observable, Subscription, tap } from 'rxjs';
 import { durationMs } from '../base/duration.js';
 import { ClosedError, InvalidArgumentError } from '../base/errors.js';
 import { type WorkResult, workResults } from '../base/request-source.js';
@@ -130,6 +130,7 @@ export class ClientConfigs implements Configs {
       cacheCandidate: () => this.reading?.reader.cacheCandidate(),
       lastRun: (name) => this.reading?.reader.lastRunView(name),
       peek: (name) => this.peek(name),
+      peekSnapshots: () => this.peekSnapshots(),
     });
     this.classes = new ClassRefs({
       ...context,
@@ -187,7 +188,7 @@ export class ClientConfigs implements Configs {
     const name = view && this.settings && namespaceName(this.settings, namespace);
     if (name === undefined) return view;
     if (this.reading?.reader.requested(name)?.startRejection !== undefined) return undefined;
-    if (this.declarations.addWholeDocument(name)) this.reporter.due();
+    this.declareWholeDocument(name);
     this.reporter.running.noteRead(name);
     return view;
   }
@@ -212,7 +213,21 @@ export class ClientConfigs implements Configs {
   }
 
   snapshot$(): Observable<ReadonlyMap<string, DocumentView>> {
+    return this.peekSnapshots().pipe(tap(() => this.declareSnapshot()));
+  }
+
+  private peekSnapshots(): Observable<ReadonlyMap<string, DocumentView>> {
     return this.held((streams) => streams.snapshot$());
+  }
+
+  /** A subscriber can read every key, unless it only turns the documents into variables, which it has declared. */
+  private declareSnapshot(): void {
+    if (this.settings?.wiring.variables !== undefined) return;
+    for (const { name } of this.reading?.reader.asked ?? []) this.declareWholeDocument(name);
+  }
+
+  private declareWholeDocument(name: string): void {
+    if (this.declarations.addWholeDocument(name)) this.reporter.due();
   }
 
   async whenLive({ timeout, signal }: LiveOptions = {}): Promise<void> {

@@ -1,5 +1,7 @@
+import { type Observable } from 'rxjs';
 import { type WorkRecorder } from '../base/request-source.js';
 import { type Clock } from '../base/runtime.js';
+import { type Configs } from './configs.js';
 import { type DocumentView } from './model/document-view.js';
 import { type Resources } from './resources/resources.js';
 import { type Rotations } from './resources/rotations.js';
@@ -26,6 +28,7 @@ export interface ConfigInternals {
   readonly lastRun: (name: string) => DocumentView | undefined;
   /** Like `current`, but it does not declare that the application may read every key. */
   readonly peek: (namespace: string) => DocumentView | undefined;
+  readonly peekSnapshots: Configs['snapshot$'];
 }
 
 const byClient = new WeakMap<object, ConfigInternals>();
@@ -37,4 +40,9 @@ export function attachInternals(configs: object, internals: ConfigInternals): vo
 /** Undefined for a client that another copy of the SDK has made. */
 export function internalsOf(configs: object): ConfigInternals | undefined {
   return byClient.get(configs);
+}
+
+/** Like `snapshot$`, but it does not declare that the application may read every key. */
+export function peekSnapshots(configs: Configs): Observable<ReadonlyMap<string, DocumentView>> {
+  return internalsOf(configs)?.peekSnapshots() ?? configs.snapshot$();
 }

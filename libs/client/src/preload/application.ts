@@ -2,6 +2,7 @@ import { firstValueFrom } from 'rxjs';
 import { type Duration } from '../base/duration.js';
 import { ConfigInvalidError, ConfigUnavailableError, InvalidArgumentError } from '../base/errors.js';
 import { type ConclaveClient } from '../client.js';
+import { peekSnapshots } from '../config/config-internals.js';
 import { shownName } from '../config/model/config-options.js';
 import { envFileValues, filesIn } from '../process/application-files.js';
 import { defaultVarsFile } from '../process/example-file.js';
@@ -72,7 +73,7 @@ export async function firstDocuments(
   { config, connection$ }: ConclaveClient,
   plan: ProcessPlan,
 ): Promise<Documents> {
-  const documents = await firstValueFrom(config.snapshot$());
+  const documents = await firstValueFrom(peekSnapshots(config));
   const missing = plan.namespaces.find((name) => !documents.has(shownName(plan, name)));
   if (missing === undefined) return documents;
   const { state, error } = (await firstValueFrom(config.status$)).get(shownName(plan, missing)) ?? {};

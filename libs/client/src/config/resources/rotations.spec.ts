@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { internalsOf } from '../config-internals.js';
+import { internalsOf, peekSnapshots } from '../config-internals.js';
 import { configClass } from '../model/config-class.js';
 import { type ConfigOptions } from '../model/config-options.js';
 import { sealSecret } from '../model/secret-keys.js';
@@ -121,6 +121,22 @@ describe('a replaced secret', () => {
     await pool('queue');
     await release({ dbPassword: next, queue: urlWith(old), dbOther: 'b' });
     expect(states()).toEqual(['dbPassword copied shop/env queue']);
+  });
+
+  it('is reported by a process that reads it only from snapshot$', async () => {
+    const { config, read, states } = await start({ size: 1 });
+    await read(['size']);
+    config.snapshot$().subscribe();
+    await release({ dbPassword: next, size: 1 });
+    expect(states()).toEqual(['dbPassword no-resource']);
+  });
+
+  it('is not reported because the SDK itself waits for a snapshot', async () => {
+    const { config, read, states } = await start({ size: 1 });
+    await read(['size']);
+    peekSnapshots(config).subscribe();
+    await release({ dbPassword: next, size: 1 });
+    expect(states()).toEqual([]);
   });
 
   it('keeps the user name of the same login unconfirmed too', async () => {

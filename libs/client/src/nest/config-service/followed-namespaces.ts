@@ -1,5 +1,6 @@
 import { firstValueFrom } from 'rxjs';
 import { type ConclaveClient } from '../../client.js';
+import { peekSnapshots } from '../../config/config-internals.js';
 import { type ConfigClassRef, definitionOf } from '../../config/model/config-class.js';
 import { refsOf } from '../config/load-refs.js';
 import { type ConclaveModuleOptions } from '../module/options.js';
@@ -61,7 +62,7 @@ export class FollowedNamespaces {
     // The client keeps reading them. A subscription would also keep the process running.
     for (const namespace of namespaces) readDocuments(client, namespace).unsubscribe();
     await refsOf(client, classes);
-    await firstValueFrom(client.config.snapshot$(), { defaultValue: undefined });
+    await firstValueFrom(peekSnapshots(client.config), { defaultValue: undefined });
   }
 
   private namespacesOf(classes: Classes): readonly string[] {

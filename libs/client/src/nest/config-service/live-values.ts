@@ -12,7 +12,7 @@ import { firstValueFrom, type Observable, Subject, Subscription } from 'rxjs';
 import { type ConclaveClient } from '../../client.js';
 import { type ConfigClassDefinition } from '../../config/model/config-class.js';
 import { namespaceName } from '../../config/model/config-options.js';
-import { internalsOf } from '../../config/config-internals.js';
+import { internalsOf, peekSnapshots } from '../../config/config-internals.js';
 import { type ConclaveModuleOptions } from '../module/options.js';
 import { LiveLayer, readDocuments } from './live-layer.js';
 import { LiveVariables } from './live-variables.js';
@@ -141,7 +141,7 @@ export class LiveValues {
   /** Resolves when the client's namespaces have their first documents, or the start's time limit is over. */
   async arrived(client: ConclaveClient): Promise<void> {
     if (!this.arrivals.has(client)) {
-      const snapshots$ = client.config.snapshot$();
+      const snapshots$ = peekSnapshots(client.config);
       // This subscription keeps the process running, as a server would.
       this.subscriptions.add(snapshots$.subscribe());
       this.arrivals.set(client, firstValueFrom(snapshots$, { defaultValue: undefined }));
