@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { op, type Operation } from '@conclave/client';
+import { compare, op, type Operation } from '@conclave/client';
 import {
   type Actor,
   bytesOf,
@@ -62,13 +62,14 @@ interface TriedRows {
  * Returns the operations that start the trial in one transaction. Documents that are too large for that are
  * written beforehand. They have the same lease, so they are deleted with the trial.
  *
+ * @returns undefined (resolves) when a release or another trial has taken one of the release numbers.
  * @throws ReleaseRefusedError (rejects) for a document that no store would accept.
  */
 export async function writeTried(
   writer: StoreWriter,
   tried: TrialDocuments,
   lease: bigint,
-): Promise<readonly Operation[]> {
+): Promise<readonly Operation[] | undefined> {
   const rows = tried.documents.map((document, at) => triedRows(tried, document, tried.inForce[at]!));
   const complete = rows.map(({ key, complete: value }) => ({ key, value }));
   // The rest of the request is for the audit entry and the row of the trial.
@@ -79,7 +80,11 @@ export async function writeTried(
     if (bytesOf([release]) > requestBytesMax) {
       throw new ReleaseRefusedError(`${release.key} is too large for the store; split the document`);
     }
-    await writer.write(op.put(release.key, release.value, { lease }));
+    const written = await writer.commit(
+      [compare.missing(release.key)],
+      [op.put(release.key, release.value, { lease })],
+    );
+    if (written === undefined) return undefined;
   }
   return rows.map(({ key, reference }) => op.put(key, reference, { lease }));
 }

@@ -78,6 +78,7 @@ export class TrialStarts {
     const trial = this.random.bytes(8).toString('hex');
     const inForce = await readInForce(this.client, ids);
     const puts = await writeTried(this.writer, { trial, row, documents, inForce }, lease);
+    if (puts === undefined) return undefined;
     const gone = endings.flatMap((ending) => ending.keys).filter((key) => !keys.includes(key));
     const revision = await this.writer.commit(
       [

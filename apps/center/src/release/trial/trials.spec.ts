@@ -2,6 +2,7 @@ import { CenterError, type NamespaceName } from '@conclave/center-api';
 import { configClass, type ConclaveClient, type ConfigRef } from '@conclave/client';
 import { type FakeConclave, fakeConclave } from '@conclave/client/testing';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { interceptWrites } from '../../testing/intercepted-writes.js';
 import { openTestCenter, person, type TestCenter } from '../../testing/test-center.js';
 
 const ann = person('Ann');
@@ -179,6 +180,29 @@ describe('a trial', () => {
     await conclave.advance('1s');
     expect(running()).toEqual([3, 3]);
     expect((await client.kv.range('/conclave/releases/', { prefix: true })).entries).toHaveLength(2);
+  });
+
+  it('of large documents leaves a concurrent release with the same number intact', async () => {
+    const large = `max: 4\ntext: "${'\\"'.repeat(250_000)}"\n`;
+    for (const name of [billing, limits]) await center.drafts.save(ann, name, { content: large, seen: '0' });
+    const other = await newCenter();
+    await conclave.settle();
+    let releasing: Promise<unknown> | undefined;
+    interceptWrites(client, async (send) => {
+      await (releasing ??= other.center.releases.release(li, { env: 'prod', documents: [billing] }));
+      return send();
+    });
+    const starting = center.trials.start(ann, { ...pod, documents: [billing, limits] });
+    const rejected = expect(starting).rejects.toThrow(/no changes to try/);
+    await conclave.advance('5s');
+    await rejected;
+    await other.center.close();
+    expect(await center.history.releases(ann, billing)).toMatchObject([
+      { release: '2', releasedBy: li.actor },
+      { release: '1' },
+    ]);
+    const started = await instance('pod-3');
+    expect(started.value.max).toBe(4);
   });
 
   it('is refused for drafts that the instance does not use', async () => {
