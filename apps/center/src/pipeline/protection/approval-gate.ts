@@ -30,6 +30,7 @@ import {
   Protections,
 } from './protections.js';
 import {
+  completedPolicy,
   decodeRequest,
   encodeRequest,
   isOpen,
@@ -117,8 +118,7 @@ export class ApprovalGate {
       expectErrors: proposal.expectErrors,
     });
     const { id, row, revision } = await this.find(candidate, terms);
-    if (row?.state === 'approved') {
-      if (!ids.every((each) => caller.may('releaser', each))) throw releaserRequired(row);
+    if (row?.state === 'approved' && ids.every((each) => caller.may('releaser', each))) {
       return {
         operations: [op.put(requestKey(row), encodeRequest({ ...row, state: 'used' }))],
         approval: { request: id, by: row.decided?.by.name, requestedBy: row.requested.by.name },
@@ -127,8 +127,8 @@ export class ApprovalGate {
         acknowledged: terms.preflight?.acknowledge,
       };
     }
-    if (row?.state === 'pending' && proposal.policy?.rollBack === true && row.policy?.rollBack !== true)
-      await this.replacePolicy(row, revision, proposal.policy);
+    if (row !== undefined && isOpen(row)) await this.addRollback(row, revision, proposal.policy);
+    if (row?.state === 'approved') throw releaserRequired(row);
     if (row?.state === 'pending' || row?.state === 'rejected') throw approvalRequired(row);
     const created = this.rowOf(candidate, terms, id);
     await this.store(created, revision);
@@ -209,7 +209,9 @@ export class ApprovalGate {
   }
 
   /** The policy is not part of a request's ID, so a repeated request can add a rollback. It cannot remove one. */
-  private async replacePolicy(row: RequestRow, seen: Revision, policy: ReleasePolicy): Promise<void> {
+  private async addRollback(row: RequestRow, seen: Revision, own: ReleasePolicy | undefined): Promise<void> {
+    if (own?.rollBack !== true || row.policy?.rollBack === true) return;
+    const policy = completedPolicy(own, row.policy);
     const key = requestKey(row);
     await this.writer.commit(
       [compare.modRevision(key).equals(seen)],

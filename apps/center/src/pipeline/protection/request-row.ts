@@ -5,6 +5,7 @@ import {
   type ApprovalTerms,
   boundTerms,
   type Preflight,
+  type ReleasePolicy,
 } from '@conclave/center-api';
 import { currentKey, encodeSegment, formatRef, type NamespaceId } from '@conclave/config-model';
 import { type AuditEvent } from '../../platform/audit-log/audit-events.js';
@@ -45,6 +46,24 @@ export function isOpen({ state }: RequestRow): boolean {
 
 export function namespacesOf({ env, documents }: RequestRow): readonly NamespaceId[] {
   return documents.map(({ app, namespace }) => ({ env, app, namespace }));
+}
+
+/**
+ * Completes a policy with that of its request, which the user who repeats or applies the request may not know. The
+ * user can add a rollback, but cannot remove one.
+ */
+export function completedPolicy(
+  own: ReleasePolicy | undefined,
+  requested: ReleasePolicy | undefined,
+): ReleasePolicy | undefined {
+  if (own === undefined || requested === undefined) return own ?? requested;
+  const {
+    percentage = requested.percentage,
+    timeoutMs = requested.timeoutMs,
+    bakeMs = requested.bakeMs,
+    rollBack = requested.rollBack,
+  } = own;
+  return { percentage, timeoutMs, bakeMs, rollBack: requested.rollBack === true || rollBack };
 }
 
 export function requestEvent(

@@ -1,4 +1,9 @@
-import { type ApprovalRequest, type CenterError, type PreflightOptions } from '@conclave/center-api';
+import {
+  type ApprovalRequest,
+  type CenterError,
+  type PreflightOptions,
+  type ReleasePolicy,
+} from '@conclave/center-api';
 import { configClass } from '@conclave/client';
 import { currentKey, draftKey } from '@conclave/config-model';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -98,6 +103,33 @@ describe('a protected environment', () => {
       expect([await content(), await unapproved()]).toEqual(['version: 1\n', []]);
     },
   );
+
+  describe("a request's policy", () => {
+    const attempt = (policy?: ReleasePolicy, by = ann) =>
+      world.whileTimePasses(center.releases.release(by, { env, documents: [billing], policy }));
+
+    it('keeps its rollback when the release that applies it declines one', async () => {
+      await edit(2);
+      await approvals.decide(bob, await requestOf(attempt({ rollBack: true })), 'approved');
+      expect((await attempt({ rollBack: false })).policy).toMatchObject({ rollBack: 'requested' });
+    });
+
+    it('keeps its other fields when a repeated request adds a rollback', async () => {
+      const policy = { percentage: 95, bakeMs: 300_000 };
+      await edit(2);
+      await requestOf(attempt(policy));
+      await approvals.decide(bob, await requestOf(attempt({ rollBack: true })), 'approved');
+      expect((await attempt()).policy).toMatchObject({ ...policy, rollBack: 'requested' });
+    });
+
+    it('gets the rollback that an editor adds after the approval', async () => {
+      const editor = userWith('eve', 'config:editor:prod/shop/*');
+      await edit(2, editor);
+      await approvals.decide(bob, await requestOf(attempt(undefined, editor)), 'approved');
+      await requestOf(attempt({ rollBack: true }, editor));
+      expect((await attempt()).policy).toMatchObject({ rollBack: 'requested' });
+    });
+  });
 
   it('holds a release until a second user approves it, and audits each step once', async () => {
     await edit(2);

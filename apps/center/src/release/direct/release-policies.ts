@@ -16,6 +16,7 @@ import {
   verdictPath,
   type VerdictRow,
 } from '../../fleet/verdict/verdict-row.js';
+import { completedPolicy } from '../../pipeline/protection/request-row.js';
 import { type Proposal } from '../../pipeline/publishing/candidate.js';
 import { type Clearance, type CommitPart, type Released } from '../../pipeline/publishing/release-request.js';
 import { audited } from '../../platform/audit-log/audit-entry.js';
@@ -54,7 +55,7 @@ export class ReleasePolicies {
       decodeEnvPolicy((await this.client.kv.get(policyKey(env)))?.text).rollbackOnFailure;
     let policy = effectivePolicy(proposal, proposal.policy, hasDefault);
     const also: PlannedPolicy['also'] = async (numbers, clearance) => {
-      policy = effectivePolicy(proposal, completed(proposal.policy, clearance.policy), hasDefault);
+      policy = effectivePolicy(proposal, completedPolicy(proposal.policy, clearance.policy), hasDefault);
       const operations: Write[] = [];
       if (policy !== undefined) {
         const row = await this.rowOf(proposal, policy, replaced, numbers);
@@ -108,21 +109,6 @@ export class ReleasePolicies {
       deadline: { endsAtMs: policy.timeoutMs ?? defaultVerdictTimeoutMs, passed: 0, advancedAtMs: 0 },
     };
   }
-}
-
-/** The user who applies an approved request may not know its policy. */
-function completed(
-  own: ReleasePolicy | undefined,
-  requested: ReleasePolicy | undefined,
-): ReleasePolicy | undefined {
-  if (own === undefined || requested === undefined) return own ?? requested;
-  const {
-    percentage = requested.percentage,
-    timeoutMs = requested.timeoutMs,
-    bakeMs = requested.bakeMs,
-    rollBack = requested.rollBack,
-  } = own;
-  return { percentage, timeoutMs, bakeMs, rollBack };
 }
 
 function effectivePolicy(
