@@ -12,7 +12,7 @@ import { type CenterRequest } from './transport.js';
 
 type Interrupted = Extract<RequestOutcome, { state: 'interrupted' }>;
 
-export type CenterReads = Pick<CenterClient, 'namespace' | 'progress' | 'releaseDetail'>;
+export type CenterReads = Pick<CenterClient, 'namespace' | 'progress' | 'releaseDetail' | 'verdict'>;
 
 /** What follows from the records of a write whose response no center has. */
 export type Conclusion =
@@ -65,11 +65,30 @@ async function concludeRelease(
       releasedDocument({ env, ...parseRef(ref) }, release, tryRead),
     ),
   );
+  const policy = await policyOf(env, documents, tryRead);
   const skipped = ('documents' in request ? request.documents : [])
     .map(({ app, namespace }) => ({ app, namespace }))
     .filter((name) => !Object.hasOwn(releases, formatRef(name)));
-  const result: ReleaseOutcome = { env, revision, documents, ...(skipped.length === 0 ? {} : { skipped }) };
+  const result: ReleaseOutcome = {
+    env,
+    revision,
+    documents,
+    ...(policy === undefined ? {} : { policy }),
+    ...(skipped.length === 0 ? {} : { skipped }),
+  };
   return { state: 'applied', result };
+}
+
+/** Only the verdict has the effective policy, which can come from the environment's default or an approved request. */
+async function policyOf(
+  env: string,
+  [first]: readonly ReleasedDocument[],
+  tryRead: TryRead,
+): Promise<ReleaseOutcome['policy']> {
+  if (first === undefined) return undefined;
+  const { app, namespace, release } = first;
+  const verdict = await tryRead((center) => center.verdict({ env, app, namespace }, release));
+  return verdict?.policy;
 }
 
 /** The release has happened, so a failure to read its details must not fail the call. */

@@ -169,6 +169,14 @@ describe('an interrupted write', () => {
     });
   });
 
+  it('is a release with the policy that the center has stored for it', async () => {
+    const policy = { percentage: 95, rollBack: 'default' };
+    const progress = json({ applied: 1, pending: 0, rejected: 0 });
+    const { center, paths } = scripted(lost, released, json({}), progress, json({ verdict: { policy } }));
+    expect((await center.release(release)).policy).toEqual(policy);
+    expect(paths.at(-1)).toBe('/api/v1/envs/prod/apps/shop/namespaces/billing/verdict?release=3');
+  });
+
   it('is a release even if its details cannot be read', async () => {
     const { center } = scripted(lost, released, hangs);
     expect(await center.release(release)).toMatchObject({ documents: [{ release: '3', changes: [] }] });
