@@ -19,7 +19,7 @@ import { Accounts } from '../../../apps/center/src/platform/member/accounts.js';
 import { MemberCalls } from '../../../apps/center/src/platform/member/member-calls.js';
 import { StoreUsers } from '../../../apps/center/src/platform/member/store-users.js';
 import { idOf, root, Teams } from '../../../apps/center/src/testing/teams.js';
-import { openTestCenter, type TestCenter } from '../../../apps/center/src/testing/test-center.js';
+import { openTestCenter, type TestCenter, userWith } from '../../../apps/center/src/testing/test-center.js';
 import { type EmbeddedMember, startEmbedded } from '../../../apps/server/src/embed.js';
 
 const place = { env: 'prod', app: 'shop' };
@@ -271,4 +271,20 @@ describe('a grant for `extends`', () => {
 it('an instance report grants a new token no private namespace', async () => {
   await report('pay/db', 'pay/pub');
   expect(await readable(await newToken())).toEqual(both);
+});
+
+it('an app admin creates a token for a private link only after its approval, even as a viewer of the base', async () => {
+  const admin = userWith('ann', 'config:admin:*/shop/*', 'config:viewer:*/*/*');
+  const create = () => center.app.get(TokenService).create(admin, { ...place, rights: [] });
+  const decide = (decision: 'approved' | 'rejected') =>
+    center.app.get(SharingService).decide(root, idOf('corp/pub'), 'shop', decision);
+  const denial = { code: 'forbidden', message: expect.stringContaining('corp/pub') as string };
+  await extend('corp/pub');
+  await teams.setPublic('corp/pub', false);
+  await conclave.settle();
+  await expect(create()).rejects.toMatchObject(denial);
+  await decide('rejected');
+  await expect(create()).rejects.toMatchObject(denial);
+  await decide('approved');
+  expect(await readable((await create()).name)).toEqual(['corp/pub']);
 });

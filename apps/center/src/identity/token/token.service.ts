@@ -87,7 +87,7 @@ export class TokenService {
     const password = this.random.bytes(passwordBytes).toString('base64url');
     const standard = await this.rights.always({ app, env }, named);
     const all = mergedRights(withCededKeys([...standard, ...rights]));
-    if (!principal.isAdministrator) await this.checkDelegated(principal, { app, env, rights });
+    if (!principal.isAdministrator) await this.checkDelegated({ app, env, rights });
     // With authentication disabled, the store lets every client read everything.
     if (principal.user !== undefined) checkReadable({ app, env }, named, all);
     for (const ref of (await this.readership.graph(env)).withBases(named).values())
@@ -133,8 +133,8 @@ export class TokenService {
     }
   }
 
-  /** A token must not raise the permissions of its creator. */
-  private async checkDelegated(principal: Principal, { app, env, rights }: CreateAppToken): Promise<void> {
+  /** An app's admin can create only a token with the permissions that the app is entitled to. */
+  private async checkDelegated({ app, env, rights }: CreateAppToken): Promise<void> {
     // Write access to a key of the caller's choice, such as a session's row, would lead to root.
     if (rights.length > 0) {
       const message =
@@ -142,12 +142,10 @@ export class TokenService {
       throw new CenterError({ code: 'forbidden', field: 'rights', message });
     }
     // Otherwise a new token would bring back the access that root has revoked from an earlier one.
-    const hidden = (await this.rights.unshared({ app, env })).find(
-      (base) => !principal.may('viewer', { ...base, env }),
-    );
-    if (hidden === undefined) return;
+    const [unshared] = await this.rights.unshared({ app, env });
+    if (unshared === undefined) return;
     const message =
-      `a token of '${app}' would read ${refText(hidden)}, which is private; nothing was changed; ` +
+      `a token of '${app}' would read ${refText(unshared)}, which is private; nothing was changed; ` +
       'ask its owner to approve the link, release without the link, or ask root for the token';
     throw new CenterError({ code: 'forbidden', message });
   }
