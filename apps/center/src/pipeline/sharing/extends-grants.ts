@@ -19,7 +19,7 @@ import { Member, StoreClient } from '../../platform/runtime/runtime.js';
 import { LiveRows, ofKind } from '../../platform/store/live-rows.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { ReadSet } from '../publishing/read-set.js';
-import { rightsOf, TokenPermissions } from './token-permissions.js';
+import { TokenPermissions } from './token-permissions.js';
 
 /** A document with the namespaces that it extends. All documents of a release are of one environment. */
 export interface ExtendingDocument {
@@ -82,7 +82,7 @@ export class ExtendsGrants {
     await this.writer.retry("an app token's permissions", async () => {
       const record = recordOf(await this.records.list(token), base);
       // Read after the record: a revocation in between changes the record, and the write below notices that.
-      const missing = missingRights(place, base, await rightsOf(this.users, token));
+      const missing = missingRights(place, base, await this.users.rights(token));
       if (isGranted(record, missing)) return true;
       const prefixes = [...new Set([...(record?.state.prefixes ?? []), ...missing.map(({ key }) => key)])];
       const event = { action: 'grant-added', ...place, subject: token, detail: refText(base) } as const;

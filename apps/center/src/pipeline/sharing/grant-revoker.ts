@@ -16,7 +16,6 @@ import { every } from '../../platform/runtime/timing.js';
 import { LiveRows } from '../../platform/store/live-rows.js';
 import { tolerate } from '../../platform/store/store-errors.js';
 import { GrantUsage } from './grant-usage.js';
-import { rightsOf } from './token-permissions.js';
 
 const intervalMs = 30_000;
 /** A release grants access before it commits. This is far longer than the time in between. */
@@ -109,7 +108,7 @@ export class GrantRevoker implements OnModuleInit {
     if (records.some(({ base }) => !needs.has(formatRef(base)))) {
       // A namespace that the token reads by a manual grant needs its bases too.
       const recorded = new Set(records.flatMap(({ state }) => state.prefixes));
-      const manual = (await rightsOf(this.users, records[0]!.token)).filter(({ key }) => !recorded.has(key));
+      const manual = (await this.users.rights(records[0]!.token)).filter(({ key }) => !recorded.has(key));
       needs = usage.needs(app, [...read, ...usage.readableWith(manual)]);
     }
     return (base) => needs.has(formatRef(base));
@@ -130,7 +129,7 @@ export class GrantRevoker implements OnModuleInit {
     const conditions = [compare.modRevision(releases, { prefix: true }).lessThan(viewed + 1n)];
     const revision = await this.records.replace(record, { ...state, isRevoking: true }, { conditions });
     if (revision === undefined) return;
-    for (const right of await rightsOf(this.users, token)) {
+    for (const right of await this.users.rights(token)) {
       // Any other access to the prefix was set by an administrator.
       if (!right.isPrefix || right.access !== 'read' || !state.prefixes.includes(right.key)) continue;
       // Another center may have been faster.
@@ -146,7 +145,7 @@ export class GrantRevoker implements OnModuleInit {
   }
 
   private async restore({ token, state }: GrantRecord): Promise<void> {
-    const present = new Set((await rightsOf(this.users, token)).map(({ key }) => key));
+    const present = new Set((await this.users.rights(token)).map(({ key }) => key));
     for (const prefix of state.prefixes) {
       if (!present.has(prefix)) await this.users.grantRight(token, readsPrefix(prefix));
     }

@@ -4,7 +4,6 @@ import { type AppPlace } from '../../identity/token/app-rights.js';
 import { placeOf } from '../../identity/token/token-names.js';
 import { Accounts } from '../../platform/member/accounts.js';
 import { StoreUsers } from '../../platform/member/store-users.js';
-import { isRejection } from '../../platform/store/store-errors.js';
 
 /** The number of roles that are read at once. */
 const batchSize = 32;
@@ -52,17 +51,9 @@ export class TokenPermissions {
     for (let at = 0; at < tokens.length; at += batchSize) {
       const batch = tokens
         .slice(at, at + batchSize)
-        .map(async (each) => ({ ...each, rights: await rightsOf(this.users, each.token) }));
+        .map(async (each) => ({ ...each, rights: await this.users.rights(each.token) }));
       found.push(...(await Promise.all(batch)));
     }
     return found;
   }
-}
-
-/** A user with a token's name may have no role, for example while the token is deleted. */
-export function rightsOf(users: StoreUsers, token: string): Promise<readonly KeyRight[]> {
-  return users.rights(token).catch((error: unknown) => {
-    if (isRejection(error, 'RoleNotFound')) return [];
-    throw error;
-  });
 }
