@@ -1,6 +1,6 @@
 import { nodeRuntime } from '@conclave/grpc';
 import { errorMonitor, once } from 'node:events';
-import { createServer, request, type RequestListener } from 'node:http';
+import { createServer, request, type RequestListener, type RequestOptions } from 'node:http';
 import {
   type AddressInfo,
   connect,
@@ -52,18 +52,20 @@ async function closedPort() {
   return port;
 }
 
+const httpCall = (url: string, options?: RequestOptions) =>
+  new Promise((resolve) =>
+    request(url, { agent: false, ...options }, (response) => response.on('error', () => undefined).resume())
+      .on('error', () => undefined)
+      .on('close', resolve)
+      .end(),
+  );
+
 const clients = {
   fetch: (url: string) =>
     fetch(url)
       .then((response) => response.text())
       .catch(() => undefined),
-  http: (url: string) =>
-    new Promise((resolve) =>
-      request(url, { agent: false }, (response) => response.on('error', () => undefined).resume())
-        .on('error', () => undefined)
-        .on('close', resolve)
-        .end(),
-    ),
+  http: httpCall,
 };
 
 const connectTo = (options: TcpNetConnectOpts) =>
@@ -112,6 +114,39 @@ describe('outgoing calls', () => {
     await once(socket, 'connect');
     await once(upload.end('file'), 'response');
     expect(counted()).toEqual({ 'call (other)': { ok: 1, failed: 0 } });
+  });
+
+  it.each<[string, RequestOptions]>([
+    ['that a reverse proxy has forwarded', { headers: { host: 'shop.example' } }],
+    ['that is absent', { setHost: false }],
+  ])('are named by their destination, and not by a Host header %s', async (_, options) => {
+    const [url, closed] = [`http://127.0.0.1:${await listen()}`, `http://127.0.0.1:${await closedPort()}`];
+    configure({ PUBLIC_URL: 'http://shop.example', ORDERS_URL: url, SEARCH_URL: closed });
+    for (const each of [`${url}/500`, closed]) await httpCall(each, options);
+    expect(counted()).toEqual({
+      'call ORDERS_URL': { ok: 0, failed: 1 },
+      'call SEARCH_URL': { ok: 0, failed: 1 },
+    });
+  });
+
+  it('are named by their target if they pass through a forward proxy', async () => {
+    const proxy = `http://127.0.0.1:${await listen((_, response) => response.end())}`;
+    configure({ HTTP_PROXY: proxy, PAYMENT_URL: 'http://pay.example' });
+    await httpCall(proxy, { path: 'http://pay.example/charges', headers: { host: 'pay.example' } });
+    expect(counted()).toEqual({ 'call PAYMENT_URL': { ok: 1, failed: 0 } });
+  });
+
+  it('include a TCP connection that opens together with an HTTPS fetch', async () => {
+    const [payment, mail] = [await closedPort(), await closedPort()];
+    configure({ PAYMENT_URL: `https://127.0.0.1:${payment}`, SMTP_HOST: '127.0.0.1', SMTP_PORT: mail });
+    await Promise.all([
+      clients.fetch(`https://127.0.0.1:${payment}`),
+      connectTo({ host: '127.0.0.1', port: mail }),
+    ]);
+    expect(counted()).toEqual({
+      'call PAYMENT_URL': { ok: 0, failed: 1 },
+      'call SMTP_HOST': { ok: 0, failed: 1 },
+    });
   });
 
   it('include other TCP connections, by the name that was looked up', async () => {
