@@ -1,8 +1,10 @@
 import { createHash } from 'node:crypto';
 import { win32 } from 'node:path';
 
-/** Enough for `npm run start`, and for `node --import tsx main.ts`. */
+/** Enough for `npm run start`, and for `node cli.js start`. */
 const wordsMax = 3;
+/** Node.js takes their values before the script. */
+const moduleFlag = /^(?:-r|--require|--import|--(?:experimental-)?loader|--env-file)$/;
 
 /**
  * Identifies what a process runs, so that the center can distinguish a server from a migration of the same app. It stays
@@ -15,9 +17,20 @@ export function scriptIdOf(script: string, args: readonly string[]): string {
   const words = args.includes('--')
     ? args.slice(args.indexOf('--') + 1)
     : [script, ...(/^[a-z:-]+$/i.test(subcommand) ? [subcommand] : [])];
-  const names = words.filter((word) => !/^(-|\d+$)/.test(word)).map((word) => win32.basename(word));
   return createHash('sha256')
-    .update(JSON.stringify(names.slice(0, wordsMax)))
+    .update(JSON.stringify(namesIn(words).slice(0, wordsMax)))
     .digest('hex')
     .slice(0, 8);
+}
+
+function namesIn(words: readonly string[]): readonly string[] {
+  const names: string[] = [];
+  for (const [at, word] of words.entries()) {
+    const previous = words[at - 1] ?? '';
+    // After the script, a flag's value with a digit is usually the address or name of one instance.
+    const isOfInstance = names.length >= 2 && previous.startsWith('-') && /\d/.test(word);
+    if (!/^(-|\d+$)/.test(word) && !moduleFlag.test(previous) && !isOfInstance)
+      names.push(win32.basename(word));
+  }
+  return names;
 }
