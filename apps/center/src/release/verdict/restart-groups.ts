@@ -27,7 +27,7 @@ const crashesMin = 2;
 /** Fewer exits can be the steps of a deployment, such as a migration with the server's script. */
 const exitsMin = 3;
 
-type Release = Pick<VerdictRow, 'documents' | 'releasedAt' | 'requests'>;
+type Release = Pick<VerdictRow, 'documents' | 'releasedAt' | 'requests' | 'restartWatch'>;
 
 /** The processes of one group, as a center sees them at one moment. */
 export interface Generations {
@@ -36,16 +36,21 @@ export interface Generations {
   readonly predecessors: readonly Process[];
   /** Those that have started with the new value. */
   readonly successors: readonly Process[];
+  /** True if processes with the earlier value were crashing before the first successor started. */
+  readonly wasCrashing: boolean;
 }
 
-/** Undefined if no running reader keeps an earlier value until its restart. */
+/**
+ * Undefined if no reader keeps an earlier value until its restart. Those that a deployment has stopped during the bake
+ * count too, because the bake compares no process with another build.
+ */
 export function restartWatchOf(
   release: Release,
   readers: readonly Process[],
 ): StoredRestartWatch | undefined {
   const names = release.documents.map(formatRef);
   const waiting = readers
-    .filter(({ state }) => isRunning(state))
+    .filter(({ state }) => isRunning(state) || state === 'stopped')
     .map(({ active }) => active)
     .filter((report) => awaitedOf(report, names).length > 0);
   if (waiting.length === 0) return undefined;
@@ -84,10 +89,11 @@ function startupReleases({ documents }: Release, waiting: readonly Report[]): re
 
 /** @param processes those of the release's environment. */
 export function generationsOf(
-  { documents, releasedAt }: Release,
+  release: Release,
   group: RestartGroup,
   processes: readonly Process[],
 ): Generations {
+  const { documents, releasedAt } = release;
   const numbers = new Map(documents.map((each) => [formatRef(each), BigInt(each.release)]));
   const own = processes.filter(
     ({ active: { id, row } }) =>
@@ -101,11 +107,35 @@ export function generationsOf(
         running.release === numbers.get(name) &&
         applied.state === 'applied',
     );
+  const successors = own.filter((each) => startOf(each) > releasedAt && hasValue(each) && !isWaiting(each));
+  // A deployment may kill the predecessors once their successors have started.
+  const firstStart = successors.reduce((first, each) => Math.min(first, startOf(each)), Infinity);
+  const earlierCrashes = own
+    .filter(({ state, since }) => state === 'crashed' && since < firstStart)
+    .filter((each) => isWaiting(each) || ranEarlierValue(release, group, each));
   return {
     group,
     predecessors: own.filter(isWaiting),
-    successors: own.filter((each) => startOf(each) > releasedAt && hasValue(each) && !isWaiting(each)),
+    successors,
+    wasCrashing: earlierCrashes.length >= crashesMin,
   };
+}
+
+/** For a process that has not received the release. The crashes of a value that the predecessors never ran excuse nothing. */
+function ranEarlierValue(
+  { documents, restartWatch }: Release,
+  group: RestartGroup,
+  { active }: Process,
+): boolean {
+  const earlier = new Map([
+    ...documents.map((each) => [formatRef(each), each.previous] as const),
+    ...(restartWatch?.startedWith ?? []).map((each) => [formatRef(each), each.release] as const),
+  ]);
+  const reported = reportedDocuments(active.row).filter(({ name }) => group.namespaces.includes(name));
+  return (
+    reported.length > 0 &&
+    reported.every(({ name, running }) => String(running.release) === earlier.get(name))
+  );
 }
 
 /**
@@ -124,13 +154,10 @@ export function failedEnds(
   return exits.length >= exitsMin ? exits.map((each) => findingOf(each, 'exited', now)) : [];
 }
 
-/** Empty if predecessors were crashing before the first successor started. A deployment may kill them after that. */
-function crashesOf({ predecessors, successors }: Generations, now: number): readonly Process[] {
+function crashesOf({ successors, wasCrashing }: Generations, now: number): readonly Process[] {
+  if (wasCrashing) return [];
   const hasCrashed = (process: Process): boolean =>
     process.state === 'crashed' || (process.state === 'silent' && !mayReturn(process, now));
-  const firstStart = successors.reduce((first, each) => Math.min(first, startOf(each)), Infinity);
-  const earlier = predecessors.filter((each) => each.state === 'crashed' && each.since < firstStart);
-  if (earlier.length >= crashesMin) return [];
   return successors.filter((each) => hasCrashed(each) && each.active.row.starting !== true);
 }
 

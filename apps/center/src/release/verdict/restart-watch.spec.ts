@@ -58,6 +58,17 @@ describe('the work of the first processes with a restart-only value', () => {
     expect([await world.history(), await isWatched()]).toEqual([['2 untested', '1'], false]);
   });
 
+  it('is compared across builds if the deployment has ended during the bake', async () => {
+    await start('live', { isRestartOnly: false, script: 'worker', work: jobs });
+    const old = [await start('old-1'), await start('old-2')];
+    await world.verdictAfter(40);
+    await world.release('broken');
+    await world.verdictAfter(10);
+    await deploy('new-1');
+    await stop(old);
+    expect(await failureAfter(110)).toMatchObject({ findings: [{ effect: 'fails' }], firstRun: {} });
+  });
+
   it('is watched for a minute, by a center that has taken over', async () => {
     const old = await released('good');
     for (const { clock } of world.base.centers) clock.suspend();
@@ -151,6 +162,32 @@ describe('the end of the first processes with a restart-only value', () => {
     await world.verdictAfter(2);
     await runBriefly(names, crash);
     expect(await failureAfter(2)).toBeUndefined();
+  });
+
+  it('is not blamed for that crash loop once the center has forgotten its first crashes', async () => {
+    for (const pod of await released('good')) await crash(pod);
+    await world.verdictAfter(2);
+    for (let minute = 0; minute < 11; minute++) {
+      await runBriefly([`new-${minute}`], crash);
+      await world.verdictAfter(60);
+    }
+    expect(await failureAfter(2)).toBeUndefined();
+  });
+
+  it('is not blamed for a crash loop that had begun before the release', async () => {
+    await runBriefly(['early-1', 'early-2'], crash, { build: 'old' });
+    await released('good');
+    await runBriefly(names, crash);
+    expect(await failureAfter(2)).toBeUndefined();
+  });
+
+  it('is reported for a second attempt, although the first attempt has crashed too', async () => {
+    await released('first-attempt');
+    await runBriefly(['early-1', 'early-2'], crash);
+    await world.release('second-attempt');
+    await world.verdictAfter(10);
+    await runBriefly(['new-1', 'new-2'], crash);
+    expect(await failureAfter(2)).toMatchObject({ evidence: [{ cause: 'crashed', count: 2 }] });
   });
 
   it.each([{ isStarting: true }, { isPreload: true as const }])(

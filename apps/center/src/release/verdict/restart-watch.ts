@@ -43,6 +43,8 @@ export class RestartWatch {
   private requests: StoredRequests;
   /** By the build under which a group's work is compared. */
   private readonly runs = new Map<string, FirstRun>();
+  /** The groups whose successors have continued a crash loop. The history forgets its first crashes within minutes. */
+  private readonly crashLoops = new Set<string>();
   private baselineAt: number;
   private decidedAt = -Infinity;
   private isClosed = false;
@@ -77,7 +79,7 @@ export class RestartWatch {
     const watch = row.restartWatch!;
     const groups = now - row.releasedAt > waitMaxMs ? [] : await this.currentGroups(stored);
     const processes = this.fleet.sources.history.allIn(row.env);
-    const all = groups.map((group) => generationsOf(row, group, processes));
+    const all = groups.map((group) => this.withCrashLoop(generationsOf(row, group, processes)));
     await this.renewBaseline(row, all, now);
     this.requests = this.work.evidence(this.requests)!;
     const laterFailure = all.map((each) => this.failureOf(row, each, now)).find(Boolean);
@@ -89,6 +91,12 @@ export class RestartWatch {
     }
     this.work.follow(this.changeOf(row, open));
     return undefined;
+  }
+
+  private withCrashLoop(generations: Generations): Generations {
+    const { group, successors, wasCrashing } = generations;
+    if (wasCrashing && successors.length > 0) this.crashLoops.add(keyOf(group));
+    return { ...generations, wasCrashing: this.crashLoops.has(keyOf(group)) };
   }
 
   /** A newer release takes over: its own verdict finds the processes that still wait. */
