@@ -1,6 +1,6 @@
 import { nodeRuntime } from '@conclave/grpc';
 import { errorMonitor, once } from 'node:events';
-import { createServer, request, type RequestListener, type RequestOptions } from 'node:http';
+import { Agent, createServer, request, type RequestListener, type RequestOptions } from 'node:http';
 import {
   type AddressInfo,
   connect,
@@ -127,6 +127,17 @@ describe('outgoing calls', () => {
       'call ORDERS_URL': { ok: 0, failed: 1 },
       'call SEARCH_URL': { ok: 0, failed: 1 },
     });
+  });
+
+  it('count a request once if it is aborted before it has its connection', async () => {
+    const port = await listen();
+    const agent = new Agent({ keepAlive: true });
+    onTestFinished(() => agent.destroy());
+    const aborted = request({ host: '127.0.0.1', port, agent });
+    const [socket] = Object.values(agent.sockets).flat();
+    const settled = new Promise((resolve) => socket!.on('connect', resolve).on('close', resolve));
+    await Promise.all([once(aborted.destroy(), 'error'), settled]);
+    expect(counted()).toEqual({ 'call (other)': { ok: 0, failed: 1 } });
   });
 
   it('are named by their target if they pass through a forward proxy', async () => {

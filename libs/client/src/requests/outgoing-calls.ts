@@ -88,7 +88,7 @@ export class OutgoingCalls {
     const end = (hasFailed: boolean): void => {
       for (const [event, listener] of listeners) socket.off(event, listener);
       // A Unix domain socket has no host.
-      if (host === undefined || socket._httpMessage || isOwnSocket(socket)) return;
+      if (host === undefined || isHttpSocket(socket) || isOwnSocket(socket)) return;
       this.count({ host: host.toLowerCase(), port }, hasFailed);
     };
     const listeners = Object.entries({
@@ -111,4 +111,9 @@ function addressOf({ request, error }: HttpMessage): Address {
   const isForProxy = /^https?:/i.test(request.path);
   if (named !== undefined && (named.host === host || isForProxy)) return named;
   return { host, port: request.socket?.remotePort ?? (error?.errors?.[0] ?? error)?.port };
+}
+
+/** An agent's socket has no request if that was aborted at once. */
+function isHttpSocket(socket: ClientSocket): boolean {
+  return Boolean(socket._httpMessage) || socket.listenerCount('agentRemove') > 0;
 }
