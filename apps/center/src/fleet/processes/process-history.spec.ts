@@ -59,6 +59,16 @@ it('counts no crash for a restart between two watches', () => {
   expect(statesOf(history)).toEqual(['a stopped', 'a up']);
 });
 
+it.each(['resync', 'store-replaced'] as const)(
+  'counts no crash for a deployment that a %s has hidden',
+  (cause) => {
+    const { history, change } = open();
+    change({ a: {}, b: {} });
+    change({ a: undefined, b: { startedAt: 1_500 } }, cause);
+    expect(statesOf(history)).toEqual(['a stopped', 'b stopped', 'b up']);
+  },
+);
+
 it('keeps a process whose stop report also moves it back from its alias', () => {
   const { history, change } = open();
   const shared = { sharedId: { instanceId: 'a', alias: 'a.1' } };

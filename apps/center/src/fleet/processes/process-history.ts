@@ -65,12 +65,12 @@ export class ProcessHistory {
     this.entries = entries;
     const wall = this.clock.wall();
     const now = { at: wall, wall };
-    // Before the first view of a watch, stops may have been missed.
-    const isFirst = cause === 'initial';
-    for (const key of isFirst ? new Set([...this.log.keys, ...changed]) : changed) {
+    // Only a change continues the previous view. Before any other view, stops may have been missed.
+    const hasGap = cause !== 'change';
+    for (const key of hasGap ? new Set([...this.log.keys, ...changed]) : changed) {
       const [live] = ofKind([entries.get(key)?.value ?? []].flat(), 'instance');
-      if (live === undefined) this.log.delete(key, now, isFirst ? 'unseen' : 'deleted');
-      else this.log.put(key, { id: live.key.id, row: live.row }, now, isFirst ? 'adopted' : 'reported');
+      if (live === undefined) this.log.delete(key, now, hasGap ? 'unseen' : 'deleted');
+      else this.log.put(key, { id: live.key.id, row: live.row }, now, hasGap ? 'adopted' : 'reported');
     }
     if (Math.abs(wall - this.sweptAt) > timeouts.endMemoryMs) this.sweep(wall);
   }
