@@ -1,16 +1,18 @@
+import { isIP } from 'node:net';
 import { type ConfigValues, type ConfigValuesSource } from '../base/request-source.js';
 
 /** Where a call goes, or what a config value points to. The host is in lower case, and without brackets. */
 export interface Address {
   readonly host: string;
   readonly port: number | undefined;
+  /** True for a TCP connection to an IP address. Some libraries, such as Nodemailer, resolve a host name themselves. */
+  readonly mayBeResolved?: boolean;
 }
 
 interface KeyAddress {
   readonly key: string;
+  /** That of the value, or else that of a neighboring key, such as `SMTP_PORT` for `SMTP_HOST`. */
   readonly port: number | undefined;
-  /** The port of a neighboring key, such as `SMTP_PORT` for `SMTP_HOST`. */
-  readonly neighborPort: number | undefined;
 }
 
 type KeysByHost = ReadonlyMap<string, readonly KeyAddress[]>;
@@ -33,15 +35,15 @@ export class CallNames {
   }
 
   /** Among equally good keys, the alphabetically first is taken, so that all instances choose the same. */
-  keyOf({ host, port }: Address): string | undefined {
-    const documents = [...this.sources].flatMap((source) => source());
-    const known = documents.flatMap((values) => this.indexOf(values).get(host) ?? []);
-    const firstOf = (keys: readonly KeyAddress[]): string | undefined => keys.map(({ key }) => key).sort()[0];
+  keyOf({ host, port, mayBeResolved }: Address): string | undefined {
+    const indexes = [...this.sources].flatMap((source) => source()).map((values) => this.indexOf(values));
+    const known = indexes.flatMap((index) => index.get(host) ?? []);
     if (port === undefined) return firstOf(known);
     return (
-      firstOf(known.filter((each) => (each.port ?? each.neighborPort) === port)) ??
+      firstOf(known.filter((each) => each.port === port)) ??
       // A value with another port points to another service.
-      firstOf(known.filter((each) => (each.port ?? each.neighborPort) === undefined))
+      firstOf(known.filter((each) => each.port === undefined)) ??
+      (mayBeResolved === true ? keyWithPort(indexes, port) : undefined)
     );
   }
 
@@ -52,12 +54,25 @@ export class CallNames {
   }
 }
 
+function firstOf(keys: readonly KeyAddress[]): string | undefined {
+  return keys.map(({ key }) => key).sort()[0];
+}
+
+/** Undefined unless exactly one host name has that port. */
+function keyWithPort(indexes: readonly KeysByHost[], port: number): string | undefined {
+  const matches = indexes
+    .flatMap((index) => [...index])
+    .flatMap(([host, keys]) => keys.filter((each) => each.port === port).map((each) => ({ ...each, host })))
+    .filter(({ host }) => isIP(host) === 0);
+  return new Set(matches.map(({ host }) => host)).size === 1 ? firstOf(matches) : undefined;
+}
+
 function keysByHost(values: ConfigValues): KeysByHost {
   const index = new Map<string, KeyAddress[]>();
   for (const [key, value] of values) {
     for (const { host, port } of [value].flat().flatMap(addressesIn)) {
       const known = index.get(host) ?? [];
-      known.push({ key, port, neighborPort: neighborPortOf(key, values) });
+      known.push({ key, port: port ?? neighborPortOf(key, values) });
       index.set(host, known);
     }
   }

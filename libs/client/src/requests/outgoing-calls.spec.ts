@@ -178,6 +178,18 @@ describe('outgoing calls', () => {
     });
   });
 
+  it('are named by their port if a library has resolved the name itself, and only one host has that port', async () => {
+    const [port, closed] = [await listen(), await closedPort()];
+    const nodes = { A_URL: `redis://a.test:${port}`, B_URL: `redis://b.test:${port}` };
+    configure({ SMTP_HOST: 'mail.test', SMTP_PORT: closed, ...nodes });
+    for (const each of [closed, port]) await connectTo({ host: '127.0.0.1', port: each });
+    await clients.fetch(`http://127.0.0.1:${closed}`);
+    expect(counted()).toEqual({
+      'call SMTP_HOST': { ok: 0, failed: 1 },
+      'call (other)': { ok: 1, failed: 1 },
+    });
+  });
+
   it('add no error listener to a socket, and leave no listener once it has connected', async () => {
     const port = await listen();
     const listenersAfterConnecting = async () => {

@@ -1,6 +1,6 @@
 import { isOwnSocket } from '@conclave/grpc/own-sockets';
 import { type ClientRequest, type IncomingMessage } from 'node:http';
-import { type Socket } from 'node:net';
+import { isIP, type Socket } from 'node:net';
 import { type Address, addressesIn } from './call-names.js';
 
 /** What the channels of `fetch` and undici publish. */
@@ -89,7 +89,7 @@ export class OutgoingCalls {
       for (const [event, listener] of listeners) socket.off(event, listener);
       // A Unix domain socket has no host.
       if (host === undefined || isHttpSocket(socket) || isOwnSocket(socket)) return;
-      this.count({ host: host.toLowerCase(), port }, hasFailed);
+      this.count({ host: host.toLowerCase(), port, mayBeResolved: isIP(host) !== 0 }, hasFailed);
     };
     const listeners = Object.entries({
       lookup: (_error: unknown, _ip: unknown, _family: unknown, name: string) => (host = name),
