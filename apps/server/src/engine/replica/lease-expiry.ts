@@ -21,6 +21,8 @@ const revokesPerInterval = 500;
  */
 export class LeaseExpiry {
   private term: number | undefined;
+  /** The end of this member's log when its leadership last changed. */
+  private inheritedIndex = 0;
   private timer: Timer | undefined;
   private readonly expired: Counter;
 
@@ -50,6 +52,7 @@ export class LeaseExpiry {
   leadershipChanged(term: number | undefined): void {
     if (term === this.term) return;
     this.term = term;
+    this.inheritedIndex = this.parts.replica.status.lastIndex;
     this.timer?.cancel();
     const { lessor, clock, extendMs } = this.parts;
     if (term === undefined) return lessor.demote();
@@ -70,6 +73,8 @@ export class LeaseExpiry {
 
   private look(): void {
     const { lessor, clock, replica, machine } = this.parts;
+    // An entry of an earlier leader can still extend a lease, by deleting its checkpoint after a renewal.
+    if (machine.appliedIndex < this.inheritedIndex) return;
     const term = this.term;
     if (term === undefined) return;
     this.parts.renewal.tick(term);

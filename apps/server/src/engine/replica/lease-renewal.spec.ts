@@ -236,6 +236,21 @@ describe('leases in a cluster', () => {
       expect(await remaining(cluster.leader, 1n)).toBe(-1);
     });
 
+    it('keep their TTL if the next leader cannot commit until the checkpoint has run out', async () => {
+      const { leader } = cluster;
+      cluster.network.fateOf = ({ kind }) => (kind === 'committed' ? lost : delivered);
+      expect(await renew(leader, 1n)).toBe(30);
+      leader.kill();
+      // Heartbeats still arrive, so the next leader keeps its leadership.
+      cluster.network.fateOf = ({ kind }) => (kind === 'append' ? lost : delivered);
+      await cluster.run(18_000);
+      cluster.network.fateOf = undefined;
+      await cluster.run(11_000);
+      expect(await remaining(cluster.leader, 1n)).toBeGreaterThan(0);
+      await cluster.run(6_000);
+      expect(await remaining(cluster.leader, 1n)).toBe(-1);
+    });
+
     it('keep their TTL if all members crash right after the renewal', async () => {
       const members = [...cluster.members.values()];
       for (const member of members) await member.flush();
