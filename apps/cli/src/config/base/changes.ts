@@ -59,7 +59,7 @@ export function changeLines(changes: readonly ChangedValue[], linesMax = 20): re
 export function effectiveLines(change: ReviewedChange, changesMax = 20): readonly string[] {
   return [
     ...(change.reach === undefined ? [] : [reachLine(change.reach)]),
-    ...effectGroups(change).flatMap((group) => effectLines(group, changesMax, change.documents.length > 1)),
+    ...effectGroups(change).flatMap((group) => effectLines(group, changesMax, change.documents)),
   ];
 }
 
@@ -71,9 +71,9 @@ function reachLine({ apps, hiddenApps, instances }: Reach): string {
 function effectLines(
   group: EffectGroup,
   changesMax: number,
-  hasSeveralDocuments: boolean,
+  documents: ReviewedChange['documents'],
 ): readonly string[] {
-  const { kind, namespaces, changes, samePaths, unchangedPaths, isPartial } = group;
+  const { kind, namespaces, changes, unchangedPaths, isPartial } = group;
   const names = namesText(namespaces.map(refText));
   const where = namespaces.length === 1 ? names : `${counted(namespaces.length, 'namespace')} (${names})`;
   const titles = {
@@ -88,13 +88,32 @@ function effectLines(
     ...changeLines(changes.slice(0, changesMax), changesMax),
     ...(changes.length > changesMax ? [`  … ${counted(changes.length - changesMax, 'more change')}`] : []),
     ...paths('unchanged', unchangedPaths),
-    ...(kind === 'different' || hasSeveralDocuments ? paths('change inherited', samePaths) : []),
+    ...(kind === 'different' || documents.length > 1 ? originLines(group, documents) : []),
     ...(isPartial
       ? [
           '  … incomplete: you cannot view a base, an earlier release is no longer retained, or the limit is exceeded',
         ]
       : []),
   ];
+}
+
+/** Separates inherited changes from a namespace's own, which are part of its effect too. */
+function originLines(
+  { namespaces, changes, samePaths }: EffectGroup,
+  documents: ReviewedChange['documents'],
+): readonly string[] {
+  if (samePaths.length === 0) return [];
+  const isOwn = (path: string): boolean =>
+    namespaces.every((name) =>
+      documents
+        .find((document) => refText(document) === refText(name))
+        ?.changes?.some((change) => path === change.path || path.startsWith(`${change.path}.`)),
+    );
+  const listed = (paths: readonly string[]): string => namesText(paths.map(pathName)) || 'none';
+  const own = samePaths.filter(isOwn);
+  if (own.length === 0) return [`  change inherited: ${listed(samePaths)}`];
+  const inherited = [...changes.map(({ path }) => path), ...samePaths].filter((path) => !isOwn(path));
+  return [`  change inherited: ${listed(inherited)}; changed in the namespace itself: ${listed(own)}`];
 }
 
 /** Names the changes that an aborted rollout has returned to a draft. */
