@@ -1,4 +1,5 @@
-import { once } from 'node:events';
+import { type EventEmitter, once } from 'node:events';
+import { type Socket } from 'node:net';
 import { setTimeout } from 'node:timers/promises';
 import { configClass, type DatabaseLogin, liveMysqlPool, livePgPool, type Resource } from '@conclave/client';
 import { internal, internalsOf, RequestCounter, requestSourceOf } from '@conclave/client/internal';
@@ -132,12 +133,12 @@ describe.for([
     await expect.poll(() => server.connections()).toBe(0);
   });
 
-  async function plainPool(url: string) {
+  async function plainPool(url: string, options: object = {}) {
     const app = await instance('DATABASE_URL', url);
     const pool =
       type === 'postgres'
-        ? await livePgPool(app.client, Database, { driver: pg })
-        : (await liveMysqlPool(app.client, Database, { driver: mysql })).promise();
+        ? await livePgPool(app.client, Database, { driver: pg, pool: options })
+        : (await liveMysqlPool(app.client, Database, { driver: mysql, pool: options })).promise();
     onTestFinished(() => pool.end());
     return { ...app, pool, query: (text: string): Promise<unknown> => (pool as pg.Pool).query(text) };
   }
@@ -193,6 +194,90 @@ describe.for([
     const counts = new Map(requests.sample('totals').work).get('query database')!;
     expect([counts[requestOutcomes.ok], counts[requestOutcomes.serverError]]).toEqual([0, 1]);
     expect(state()).toBe('unverified');
+  });
+
+  describe.runIf(isInstalled)('with errors that only the driver sees', () => {
+    const sleep = type === 'postgres' ? 'SELECT pg_sleep(0.2)' : 'SELECT SLEEP(0.2)';
+    const slowQuery = { text: sleep, query_timeout: 20, sql: sleep, timeout: 20 };
+
+    interface Connection {
+      query(query: string | object): Promise<unknown>;
+      release(): void;
+    }
+
+    async function rotatedPool(user: string, options?: object) {
+      const app = await plainPool(newLogin(user), options);
+      const { pool, requests } = app;
+      server.execute(`ALTER USER ${user} ${type === 'postgres' ? 'PASSWORD' : 'IDENTIFIED BY'} 'changed'`);
+      expect(await app.rotate(urlOf(user, 'changed'))).toBe('closed');
+      const counts = () => {
+        const all = new Map(requests.sample('totals').work).get('query database');
+        return { ok: all?.[requestOutcomes.ok], failed: all?.[requestOutcomes.serverError] };
+      };
+      const borrow = async () =>
+        (await (pool instanceof pg.Pool ? pool.connect() : pool.getConnection())) as Connection;
+      const styles = pool instanceof pg.Pool ? pgStyles(pool) : mysqlStyles(pool);
+      return { ...app, counts, borrow, styles };
+    }
+
+    function socketOf(connection: object): Socket {
+      return (connection as { connection: { stream: Socket } }).connection.stream;
+    }
+
+    it('counts a timeout once, and its late response as no success', async () => {
+      const { borrow, counts, state } = await rotatedPool('late');
+      const connection = await borrow();
+      const error = await connection.query(slowQuery).catch(String);
+      await connection.query('SELECT 1').finally(() => connection.release());
+      expect(error).toMatch(/timeout/);
+      expect([counts(), state()]).toEqual([{ ok: 1, failed: 1 }, 'unverified']);
+    });
+
+    it('confirms a rotation with one timeout among 1,000 successes', async () => {
+      const { pool, query, counts, state } = await rotatedPool('rare');
+      for (let count = 0; count < 1_000; count += 1) await query('SELECT 1');
+      await expect((pool as Pick<Connection, 'query'>).query(slowQuery)).rejects.toThrow(/timeout/);
+      expect([counts(), state()]).toEqual([{ ok: 1_000, failed: 1 }, 'closed']);
+    });
+
+    it('counts a lost socket once in every style', async () => {
+      const { pool, styles, counts } = await rotatedPool('lost');
+      const events: EventEmitter = pool instanceof pg.Pool ? pool : pool.pool;
+      events.on('error', () => undefined);
+      events.on('acquire', (connection: EventEmitter & { stream?: Socket }) => {
+        connection.on('error', () => undefined);
+        setImmediate(() => (connection.stream ?? socketOf(connection)).destroy());
+      });
+      for (const [at, run] of styles.entries()) {
+        // `mysql2` never ends the stream of a pool's query whose connection is lost.
+        run(sleep).catch(() => undefined);
+        await expect.poll(counts).toEqual({ ok: 0, failed: at + 1 });
+      }
+    });
+
+    it('counts a query on a borrowed connection that was lost before', async () => {
+      const { borrow, counts } = await rotatedPool('broken');
+      const connection = await borrow();
+      const lost = once(connection as unknown as EventEmitter, 'error');
+      socketOf(connection).destroy();
+      await lost;
+      await expect(connection.query('SELECT 1')).rejects.toThrow(/not queryable|closed state/);
+      connection.release();
+      expect(counts()).toEqual({ ok: 0, failed: 1 });
+    });
+
+    it('counts a query that gets no connection from an exhausted pool', async () => {
+      const { borrow, query, counts } = await rotatedPool(
+        'exhausted',
+        type === 'postgres'
+          ? { max: 1, connectionTimeoutMillis: 1_000 }
+          : { connectionLimit: 1, waitForConnections: false },
+      );
+      const connection = await borrow();
+      const result = query('SELECT 1').finally(() => connection.release());
+      await expect(result).rejects.toThrow(/timeout exceeded|No connections/);
+      expect(counts()).toEqual({ ok: 0, failed: 1 });
+    });
   });
 
   if (type === 'postgres') {

@@ -2,7 +2,14 @@ import { EventEmitter } from 'node:events';
 import { abortable, cancellationOf } from '../base/cancellation.js';
 import { type DatabaseLogin } from './database-login.js';
 import { type Permissions } from './permissions.js';
-import { type DriverPool, type Loan, type OnResult, type PoolDriver, type Query } from './pool-driver.js';
+import {
+  codeOf,
+  type DriverPool,
+  type Loan,
+  type OnResult,
+  type PoolDriver,
+  type Query,
+} from './pool-driver.js';
 import { QueryResults } from './query-results.js';
 import { type RowSecurity } from './row-security.js';
 
@@ -19,8 +26,17 @@ export interface Access {
   readonly rows: RowSecurity;
 }
 
-/** A busy server or network causes these with any login. */
-const overloadErrors: readonly string[] = ['ETIMEDOUT', 'ECONNRESET', '53300', 'ER_CON_COUNT_ERROR'];
+/** For the errors without a code: an exhausted pool, and in `pg` also a timeout or a closed socket. */
+const noConnection = 'NO_CONNECTION';
+/** A busy pool, server or network causes these with any login. */
+const overloadErrors: readonly string[] = [
+  noConnection,
+  'ETIMEDOUT',
+  'ECONNRESET',
+  'PROTOCOL_CONNECTION_LOST',
+  '53300',
+  'ER_CON_COUNT_ERROR',
+];
 
 /** The real pool of one login. */
 export class LoginPool<Connection> {
@@ -56,14 +72,13 @@ export class LoginPool<Connection> {
     return this.expected !== undefined || (this.missing ?? []).length > 0;
   }
 
-  /** A failed connection counts as a failed query. The error of an exhausted pool has no code, and does not. */
+  /** A failed connection counts as a failed query. */
   async borrow(): Promise<Loan<Connection>> {
     try {
       return await this.pool.borrow();
     } catch (error) {
-      const { code } = (error ?? {}) as { readonly code?: unknown };
-      if (typeof code === 'string')
-        this.onResult?.({ code, cause: overloadErrors.includes(code) ? 'other' : 'login' });
+      const code = codeOf(error, noConnection);
+      this.onResult?.({ code, cause: overloadErrors.includes(code) ? 'other' : 'login' });
       throw error;
     }
   }

@@ -1,6 +1,8 @@
+import { errorMonitor, type EventEmitter } from 'node:events';
 import { checkPrivateParts, missingMembers } from '../base/private-parts.js';
 import {
   dataErrorStates,
+  driverFailure,
   type OnResult,
   queriesNotCounted,
   type QueryError,
@@ -18,8 +20,10 @@ interface Packet {
   asError(encoding: string): ServerError;
 }
 
-interface Command {
+interface Command extends EventEmitter {
   readonly sql?: string | undefined;
+  /** The application's callback. A stream has none. */
+  onResult?: ((error: unknown, ...rest: unknown[]) => unknown) | undefined;
   /** Handles a packet of the response, and returns true after the last one. */
   execute: (packet: Packet | undefined, ...rest: unknown[]) => boolean;
 }
@@ -37,23 +41,68 @@ const loginErrors: ReadonlySet<number> = new Set([...deniedErrors, ...missingErr
 /** Those whose SQLSTATE does not show it: a changed or locked row, an unusable or missing value, a signal and a check. */
 const otherDataErrors: readonly number[] = [1020, 1205, 3572, 1265, 1364, 1366, 1644, 3819];
 
-/** It reads the packets, because an added callback or error listener would change how the driver delivers a result. */
-export function observeCommands(connection: CommandQueue, onResult: OnResult): void {
+type OnError = (error: unknown) => void;
+
+/** It adds no callback or error listener, because that would change how the driver delivers a result. */
+export function observeCommands(connection: CommandQueue & EventEmitter, onResult: OnResult): void {
   if (!hasMembers(connection, 'addCommand')) return;
-  const { addCommand } = connection;
-  connection.addCommand = (command) => {
-    if (!hasMembers(command, 'execute')) return addCommand.call(connection, command);
-    const { execute } = command;
-    command.execute = (packet, ...rest) => {
-      if (packet && !canRead(packet)) return execute.call(command, packet, ...rest);
-      const isError = packet?.isError() === true;
-      const isDone = execute.call(command, packet, ...rest);
-      if (isError) onResult(queryErrorOf(packet.asError('utf8')));
-      else if (isDone && packet !== undefined && isWork(command)) onResult(undefined);
-      return isDone;
+  /** The unfinished queries without a callback. The driver reports a lost socket only to their connection. */
+  const streams = new Set<OnError>();
+  connection.on(errorMonitor, (error: unknown) => {
+    for (const onError of streams) onError(error);
+  });
+  const observed = new WeakSet<Command>();
+  const observing =
+    (add: CommandQueue['addCommand']): CommandQueue['addCommand'] =>
+    (command) => {
+      // Another library's wrapper passes the command through both methods.
+      if (!observed.has(command) && hasMembers(command, 'execute'))
+        observeCommand(command, streams, onResult);
+      observed.add(command);
+      return add.call(connection, command);
     };
-    return addCommand.call(connection, command);
+  let addCommand = observing(connection.addCommand);
+  // A connection that closes assigns itself another method, which fails every command.
+  Object.defineProperty(connection, 'addCommand', {
+    configurable: true,
+    get: () => addCommand,
+    set: (replacement: CommandQueue['addCommand']) => (addCommand = observing(replacement)),
+  });
+}
+
+/** Only the first result counts, because the server still responds after the driver's timeout. */
+function observeCommand(command: Command, streams: Set<OnError>, onResult: OnResult): void {
+  let isCounted = false;
+  const count: OnResult = (error) => {
+    if (!isCounted) onResult(error);
+    isCounted = true;
   };
+  const onError: OnError = (error) => {
+    streams.delete(onError);
+    // Only the server's errors have a SQLSTATE, and those are counted from their packets.
+    if (!('sqlState' in Object(error))) count(driverFailure(error));
+  };
+  const { execute, onResult: callback } = command;
+  command.execute = (packet, ...rest) => {
+    if (packet && !canRead(packet)) return execute.call(command, packet, ...rest);
+    const isError = packet?.isError() === true;
+    const isDone = execute.call(command, packet, ...rest);
+    if (isDone) streams.delete(onError);
+    if (isError) count(queryErrorOf(packet.asError('utf8')));
+    else if (isDone && packet !== undefined && isWork(command)) count(undefined);
+    return isDone;
+  };
+  // If a statement cannot be prepared, its execution gets the same error.
+  if (!('sql' in command)) return;
+  if (callback) {
+    command.onResult = (error, ...rest) => {
+      if (error) onError(error);
+      return callback.call(command, error, ...rest);
+    };
+  } else {
+    streams.add(onError);
+    command.on(errorMonitor, onError);
+  }
 }
 
 function queryErrorOf({ errno, code = String(errno), sqlState = '' }: ServerError): QueryError {

@@ -13,6 +13,17 @@ export interface QueryError {
 /** Gets undefined for a success. */
 export type OnResult = (error: QueryError | undefined) => void;
 
+/** Many errors that a driver creates itself have no code. */
+export function codeOf(error: unknown, fallback: string): string {
+  const { code } = (error ?? {}) as { readonly code?: unknown };
+  return typeof code === 'string' ? code : fallback;
+}
+
+/** An error that the server has not sent, such as a timeout or a lost connection. It can happen with any login. */
+export function driverFailure(error: unknown, fallback = 'DRIVER_ERROR'): QueryError {
+  return { code: codeOf(error, fallback), cause: 'other' };
+}
+
 /** The SQLSTATE classes of invalid data, of violated constraints and of conflicts between transactions. */
 export const dataErrorStates = /^(?:21|22|23|40|44)/;
 
@@ -58,7 +69,7 @@ export interface PoolDriver<Connection> {
   readonly rowSecurity?: (query: Query) => Promise<ReadonlyMap<string, string | null>>;
   /** Where the driver has connected, and as whom. */
   addressOf(connection: Connection): readonly unknown[];
-  /** Follows the server's responses on a new connection. It changes no result. */
+  /** Follows the server's responses and the driver's own errors on a new connection. It changes no result. */
   observe(connection: Connection, onResult: OnResult): void;
   createPool(login: DatabaseLogin): DriverPool<Connection>;
   /** A pool with time limits. In the application's pool, they would also end the wait for a free connection. */
