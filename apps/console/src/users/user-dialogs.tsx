@@ -171,8 +171,13 @@ export function ChangeOwnPassword({
   const [password, setPassword] = useState('');
   const change = async (): Promise<void> => {
     await center().users.changeOwnPassword({ oldPassword, password });
+    // The browser sends the cookie of that response only to `/session`. A login gets one for the whole API.
+    await center()
+      .logIn({ name, password })
+      // The password has changed, so the user continues on the login page.
+      .catch(() => center().logOut());
     // A request between the change and the new cookie may have found the session ended.
-    await queries.invalidateQueries({ queryKey: ['session'] });
+    await queries.invalidateQueries();
     onChanged?.();
   };
   return (

@@ -100,8 +100,6 @@ export function administrationStories(ui: ProductionConsole): void {
 
     it('helps a user without roles, who can change their password and stays logged in', async () => {
       const { root } = ui.fixture;
-      // Requests that are under way during the change carry the cookie of the ended session.
-      ui.expectErrors(/status of 401|WebSocket/);
       await root.users.create({ name: 'newcomer', password });
       await ui.openAs('newcomer', '/prod');
       await ui.role('heading', 'You have no roles yet').waitFor();
@@ -110,11 +108,14 @@ export function administrationStories(ui: ProductionConsole): void {
       await ui.dialog.getByLabel('Current password').fill(password);
       await ui.dialog.getByLabel('New password').fill('second password');
       await submitButton().click();
+      await ui.dialog.getByLabel('New password').waitFor({ state: 'detached' });
       await expect
         .poll(async () => (await root.audit({ action: 'password-changed' })).entries)
         .toMatchObject([{ subject: 'newcomer' }]);
       await root.users.grantRole('newcomer', 'config:viewer:*/cart/*');
       await ui.text('Recent changes').waitFor();
+      await ui.open('/prod/cart/billing');
+      await ui.role('row').filter({ hasText: 'max' }).first().waitFor();
     });
 
     it('logs out, which ends the session on the server', async () => {
