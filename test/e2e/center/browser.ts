@@ -72,6 +72,22 @@ export async function submitLogin(page: Page, user: string, password: string): P
   await page.keyboard.press('Enter');
 }
 
+/** The elements of the main area that have the color of success. */
+export function greenElements(page: Page): Promise<readonly string[]> {
+  return page.evaluate<string[]>(`{
+    const sample = document.body.appendChild(document.createElement('i'));
+    sample.style.color = 'var(--good)';
+    const green = getComputedStyle(sample).color;
+    sample.remove();
+    [...document.querySelectorAll('main *')]
+      .filter((element) => {
+        const { color, backgroundColor, borderLeftColor } = getComputedStyle(element);
+        return [color, backgroundColor, borderLeftColor].includes(green);
+      })
+      .map((element) => element.outerHTML);
+  }`);
+}
+
 /** Loads axe without the rules whose violations are never serious. */
 const loadAxe = `${readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8')};
   axe.configure({

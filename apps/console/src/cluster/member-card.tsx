@@ -17,7 +17,7 @@ export function MemberCard({
   return (
     <section className="panel member" aria-label={name}>
       <div className="head row">
-        <span className={`dot ${isServing && report?.isDamaged !== true ? '' : 'bad'}`} />
+        <span className={`dot ${isServing && report?.isDamaged !== true ? 'good' : 'bad'}`} />
         <h2 className="cut" title={name}>
           {name}
         </h2>

@@ -197,7 +197,7 @@ function Heading({ env, app, namespace, state }: Name & { readonly state: Namesp
             <Link
               to="/$env/$app/$namespace/released"
               params={{ env, app, namespace }}
-              className={`chip ${running.rejected > 0 ? 'bad' : running.pending > 0 ? '' : running.restartNeeded ? 'warn' : 'good'}`}
+              className={`chip ${running.rejected > 0 ? 'bad' : running.pending === 0 && running.restartNeeded ? 'warn' : ''}`}
             >
               {running.failed
                 ? say('failedOf', { failed: running.failed, all })

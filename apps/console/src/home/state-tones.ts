@@ -7,5 +7,5 @@ export const stateTones: Readonly<Record<InstanceState, string>> = {
   'from-cache': 'warn',
   pending: 'wait',
   'restart-needed': 'warn',
-  'up-to-date': 'good',
+  'up-to-date': '',
 };

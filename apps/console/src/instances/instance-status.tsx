@@ -6,7 +6,7 @@ import { clock } from '../texts/time.js';
 import { stateOf } from './instances-search.js';
 
 const tones: Readonly<Record<InstanceState, string>> = {
-  'up-to-date': 'good',
+  'up-to-date': '',
   pending: '',
   'restart-needed': 'warn',
   'from-cache': 'warn',

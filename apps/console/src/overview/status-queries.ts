@@ -46,6 +46,6 @@ export function useStatus(): UseQueryResult<Status> {
 }
 
 export function toneOfIssues(issues: readonly Pick<StatusIssue, 'severity'>[]): string {
-  if (issues.length === 0) return 'good';
+  if (issues.length === 0) return '';
   return issues.some(({ severity }) => severity === 'error') ? 'bad' : 'warn';
 }

@@ -76,10 +76,7 @@ function Result({ rollout }: { readonly rollout: Rollout }): ReactElement {
   const { say } = useTexts();
   const { state, reason, plan, remaining } = rollout;
   return (
-    <ResultPanel
-      tone={state === 'promoted' ? 'good' : tones[state]}
-      sentence={<RolloutState rollout={rollout} />}
-    >
+    <ResultPanel tone={tones[state]} sentence={<RolloutState rollout={rollout} />}>
       {state === 'aborted' && <p className="dim">{abortedText(rollout, say)}</p>}
       {remaining !== undefined && <p>{remainingText(remaining, say)}</p>}
       {isActive(rollout) && <p className="dim">{say('rolloutNotReleased')}</p>}

@@ -16,7 +16,7 @@ import { ago, exact } from '../texts/time.js';
 import { AddWebhook, RemoveWebhook, SigningSecret } from './webhook-dialogs.js';
 import { useWebhooks } from './webhook-links.js';
 
-const dots = { idle: 'wait', ok: '', retrying: 'warn', failed: 'bad' } as const;
+const dots = { idle: 'wait', ok: 'good', retrying: 'warn', failed: 'bad' } as const;
 const explainedErrors = ['no-master-key', 'unreadable-credentials', 'unexpected-response'] as const;
 
 export function WebhooksPage(): ReactElement {

@@ -1,5 +1,6 @@
 import { type ConfigRef } from '@conclave/client';
 import { beforeAll, describe, expect, it, vi } from 'vitest';
+import { greenElements } from '../browser.js';
 import { intercept } from '../intercept.js';
 import { Retries } from '../retries.js';
 import { approvalStories } from './approval-stories.js';
@@ -138,6 +139,18 @@ export function releasingStories(ui: ProductionConsole): void {
       await ui.button('Release to all 2 instances').click();
       await ui.text('2 of 2 applied').waitFor();
       expect(running()).toEqual([5, 5]);
+      // An applied release can still be wrong, so no page shows it in green.
+      const green = [await greenElements(ui.page)];
+      for (const [path, text] of [
+        ['/dev/inbox/billing', '2 of 2 applied'],
+        ['/dev/inbox', '2 up to date'],
+        ['/dev/inbox/-/instances', 'pod-2'],
+      ] as const) {
+        await ui.open(path);
+        await ui.text(text).waitFor();
+        green.push(await greenElements(ui.page));
+      }
+      expect(green).toEqual([[], [], [], []]);
       await ui.open('/dev');
       await ui.text(/Trial of inbox \/ billing on pod-2 ended: released/).waitFor();
     });
