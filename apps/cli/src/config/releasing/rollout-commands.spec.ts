@@ -49,6 +49,15 @@ it('prints a line for each step, and otherwise one every five minutes', async ()
   ]);
 });
 
+it('prints a line when the first canary has become healthy', async () => {
+  const starting: Rollout = { ...aborted(), state: 'running', selected: 1 };
+  const { progress } = await run(follow, starting, starting, { ...starting, healthy: 1 }, aborted());
+  expect(progress.map((line) => /\d of 1 instance healthy/.exec(line)?.[0])).toEqual([
+    '0 of 1 instance healthy',
+    '1 of 1 instance healthy',
+  ]);
+});
+
 it('counts the instances that a step is about to add, and prints a line when it grows further', async () => {
   const plan = { ...aborted().plan, steps: ['100%'] };
   const begun: Rollout = { ...aborted(), state: 'running', plan, selected: 1, healthy: 1, joining: 2 };

@@ -52,12 +52,15 @@ export function stateLine(rollout: Rollout): string {
 }
 
 /**
- * Equal for state lines that differ only in their counts and times.
+ * Equal for state lines that differ only in their counts and times. The first healthy canary is a new state.
  *
  * @param largestSize the most instances that the rollout has had. Its current size changes with every short-lived process.
  */
-export function stateKey({ state, step, hold, reason, selected }: Rollout, largestSize: number): string {
-  return JSON.stringify([state, step, hold, reason?.code, selected === 0, largestSize]);
+export function stateKey(
+  { state, step, hold, reason, selected, healthy }: Rollout,
+  largestSize: number,
+): string {
+  return JSON.stringify([state, step, hold, reason?.code, selected === 0, healthy === 0, largestSize]);
 }
 
 export function summaryLine(rollout: Rollout): string {
@@ -90,7 +93,7 @@ export function remainingLines({ id, env, remaining }: Rollout): readonly string
   const which = names.length === 0 ? 'of apps that you cannot view' : `(${namesText(names, count)})`;
   return [
     `the aborted change still runs on ${counted(count, 'instance')} ${which}`,
-    `  restart those that do not restart by themselves; to check again: conclave config rollout status ${id} --env ${env}`,
+    `  restart those that do not restart by themselves; \`conclave run --restart\` is listed until its new process is up; to check again: conclave config rollout status ${id} --env ${env}`,
   ];
 }
 
