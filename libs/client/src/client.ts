@@ -1,6 +1,5 @@
 import { type Observable } from 'rxjs';
 import { withoutContext } from './base/async-context.js';
-import { callSignal } from './base/call-signal.js';
 import { ChurnSet } from './base/churn-map.js';
 import {
   attachOptionWarnings,
@@ -19,7 +18,7 @@ import { type ClientWarning, type Host, nodeHost } from './base/host.js';
 import { type KvStore } from './base/kv-store.js';
 import { CountedHold, heldUntil, heldWhileSubscribed } from './base/process-hold.js';
 import { type Clock, nodeRuntime, type Runtime } from './base/runtime.js';
-import { Stop } from './base/stop.js';
+import { Stop, whenAborted } from './base/stop.js';
 import { StoreOutage } from './base/store-outage.js';
 import { attachStoreTime, StoreTime } from './base/store-time.js';
 import { type TelemetryOptions } from './base/telemetry-options.js';
@@ -433,9 +432,14 @@ export class StoreClient implements ConclaveClient {
     const timer = this.runtime.clock.setTimer(timeoutMs, () => {
       late.abort(this.outage.error() ?? new UnavailableError(`no member responded within ${timeoutMs} ms`));
     });
+    // In Node.js 20, `AbortSignal.any` would leave a reference in the caller's signal for each call.
+    const cancel = (): void => late.abort(signal?.reason);
+    if (signal?.aborted === true) cancel();
+    const forget = whenAborted(signal, cancel);
     try {
-      await this.network.ready(signal === undefined ? late.signal : callSignal(signal, late.signal));
+      await this.network.ready(late.signal);
     } finally {
+      forget();
       timer.cancel();
     }
   }

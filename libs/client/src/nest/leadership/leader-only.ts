@@ -1,6 +1,5 @@
 import { NotLeaderError } from '../../base/errors.js';
 import { type Clock } from '../../base/runtime.js';
-import { callSignal } from '../../base/call-signal.js';
 import { defaultAbortGraceMs } from '../../concurrency/locks/hold-limit.js';
 import { type Leadership } from '../../concurrency/elections/leadership.js';
 import { LiveLeadership, performAsLeader } from '../../concurrency/elections/live-leadership.js';
@@ -112,7 +111,7 @@ function keeping(
     const { stopping } = hold.held;
     const within = hold.held instanceof LiveLeadership ? hold.held.withinThisCall() : undefined;
     const signal = hasMark(site, 'leaderSignal', 'stopSignal')
-      ? callSignal(stopping, unsubscribed.signal)
+      ? AbortSignal.any([stopping, unsubscribed.signal])
       : stopping;
     const result = await call.proceed({ leaderSignal: signal, stopSignal: signal });
     return keep(result, { ...hold, abort, within, graceMs: defaultAbortGraceMs });

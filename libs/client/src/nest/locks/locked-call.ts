@@ -1,6 +1,5 @@
 import { isConclaveError } from '../../base/errors.js';
 import { type Clock } from '../../base/runtime.js';
-import { callSignal } from '../../base/call-signal.js';
 import { isUnanswered } from '../../concurrency/claims/local-holders.js';
 import { lazyKindOf, lazyResultWarning } from '../../concurrency/locks/lazy-results.js';
 import { LiveLockHandle } from '../../concurrency/locks/live-lock-handle.js';
@@ -85,8 +84,9 @@ export class LockedCall {
     const { stopping, site, elections } = this.context;
     elections.assertHeld();
     this.hasBegun = true;
+    // In Node.js 20, `stopping` keeps a reference for each combined signal, for as long as the application runs.
     const isCombined = handle !== undefined && hasMark(site, 'stopSignal');
-    const stopSignal = isCombined ? callSignal(stopping, handle.signal) : stopping;
+    const stopSignal = isCombined ? AbortSignal.any([stopping, handle.signal]) : stopping;
     return this.call.proceed({ heldLock: handle, stopSignal });
   }
 

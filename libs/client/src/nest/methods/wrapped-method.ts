@@ -1,4 +1,3 @@
-import { callSignal } from '../../base/call-signal.js';
 import { InvalidArgumentError } from '../../base/errors.js';
 import { isEventStream } from './event-stream.js';
 import { type MarkedParameters, markedParameters } from './marked-parameters.js';
@@ -112,7 +111,7 @@ function filled(args: readonly unknown[], site: MethodSite, values: MarkedParame
 /** A signal from the caller, or from another decorator, is combined with the new one. */
 function merged(given: unknown, value: unknown): unknown {
   if (!(given instanceof AbortSignal) || !(value instanceof AbortSignal)) return value;
-  return callSignal(given, value);
+  return AbortSignal.any([given, value]);
 }
 
 function copyIdentity(from: AnyMethod, to: object, { parameters }: MethodSite): void {

@@ -1,4 +1,3 @@
-import { callSignal } from '../../base/call-signal.js';
 import { type Clock, dateAt } from '../../base/runtime.js';
 import { type Lease } from '../../lease/lease.js';
 import { type JobLog } from './job-context.js';
@@ -100,7 +99,7 @@ export class JobRunner {
     marker.signal.addEventListener('abort', onLoss);
     this.isRunning = true;
     try {
-      return await call(callSignal(this.parts.stopping, loss.signal));
+      return await call(AbortSignal.any([this.parts.stopping, loss.signal]));
     } finally {
       this.isRunning = false;
       marker.signal.removeEventListener('abort', onLoss);
