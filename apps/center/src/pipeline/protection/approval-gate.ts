@@ -211,7 +211,8 @@ export class ApprovalGate {
   /** The policy is not part of a request's ID, so a repeated request can add a rollback. It cannot remove one. */
   private async addRollback(row: RequestRow, seen: Revision, own: ReleasePolicy | undefined): Promise<void> {
     if (own?.rollBack !== true || row.policy?.rollBack === true) return;
-    const policy = completedPolicy(own, row.policy);
+    // The other fields of an approved request are what its approver has seen.
+    const policy = completedPolicy(row.state === 'approved' ? { rollBack: true } : own, row.policy);
     const key = requestKey(row);
     await this.writer.commit(
       [compare.modRevision(key).equals(seen)],
@@ -274,7 +275,7 @@ function emergencyClearance({ env, caller, documents, restore }: Proposal, prote
 }
 
 function releaserRequired({ id, decided }: RequestRow): CenterError {
-  const message = `request ${id} is approved, but only a releaser can apply it; nothing was changed; ask ${decided?.by.name} to apply it`;
+  const message = `request ${id} is approved, but only a releaser can apply it; nothing was released; ask ${decided?.by.name} to apply it`;
   return new CenterError({ code: 'forbidden', reason: 'approval-required', approval: id, message });
 }
 

@@ -122,12 +122,12 @@ describe('a protected environment', () => {
       expect((await attempt()).policy).toMatchObject({ ...policy, rollBack: 'requested' });
     });
 
-    it('gets the rollback that an editor adds after the approval', async () => {
+    it('gets the rollback that an editor adds after the approval, but no other field of that policy', async () => {
       const editor = userWith('eve', 'config:editor:prod/shop/*');
       await edit(2, editor);
       await approvals.decide(bob, await requestOf(attempt(undefined, editor)), 'approved');
-      await requestOf(attempt({ rollBack: true }, editor));
-      expect((await attempt()).policy).toMatchObject({ rollBack: 'requested' });
+      await requestOf(attempt({ rollBack: true, percentage: 1, bakeMs: 1 }, editor));
+      expect((await attempt()).policy).toEqual({ rollBack: 'requested' });
     });
   });
 
