@@ -131,7 +131,7 @@ export interface VerdictWork {
   readonly findings: readonly WorkFinding[];
 }
 
-/** Harm in the first minute of a release whose verdict came earlier, or of the processes that first run it. It rolls nothing back. */
+/** Failures in the first minute of a release whose verdict came earlier, or of the processes that first run it. They roll nothing back. */
 export interface LaterFailure {
   /** Milliseconds since the Unix epoch. */
   readonly at: number;

@@ -20,6 +20,7 @@ it.each([
 
 it.each([
   ['main.js', 'seed.js'],
+  ['conclave run -- yarn workspace api start', 'conclave run -- yarn workspace api migrate'],
   ['cli.js start', 'cli.js db:migrate'],
   ['conclave run -- npm run start', 'conclave run -- npm run migrate'],
   [

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import { win32 } from 'node:path';
 
-/** Enough for `npm run start`, and for `node cli.js start`. */
-const wordsMax = 3;
+/** Enough for `yarn workspace api run start`. */
+const wordsMax = 5;
 /** Node.js takes their values before the script. */
 const moduleFlag = /^(?:-r|--require|--import|--(?:experimental-)?loader|--env-file)$/;
 

@@ -72,6 +72,8 @@ export interface RestartGroup {
   readonly app: string;
   /** Absent for SDKs up to 0.5.0. Any new process of the app is then their successor. */
   readonly script?: string | undefined;
+  /** Set when short-lived processes had this script too, as a cron job that only adds a flag does. */
+  readonly runsTasks?: true | undefined;
   /** Those that have such a value, as `app/namespace`. */
   readonly namespaces: readonly string[];
 }

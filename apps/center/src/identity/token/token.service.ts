@@ -23,7 +23,7 @@ import { checkAppAdmin, isAppAdmin } from '../users/delegation.js';
 import { type AppPlace, AppRightsFinder, appScopeRight, readsPrefix } from './app-rights.js';
 import { StoreAddresses } from './store-addresses.js';
 import { placeOf } from './token-names.js';
-import { includesRight, mergedRights, withCededKeys } from './used-rights.js';
+import { includesRight, mergedPermissions, withCededKeys } from './used-rights.js';
 
 /** Without letters and digits that look alike. */
 const letters = 'abcdefghjkmnpqrstuvwxyz23456789';
@@ -86,7 +86,7 @@ export class TokenService {
     const name = tokenPrefix({ env, app }) + suffix;
     const password = this.random.bytes(passwordBytes).toString('base64url');
     const standard = await this.rights.always({ app, env }, named);
-    const all = mergedRights(withCededKeys([...standard, ...rights]));
+    const all = mergedPermissions(withCededKeys([...standard, ...rights]));
     if (!principal.isAdministrator) await this.checkDelegated({ app, env, rights });
     // With authentication disabled, the store lets every client read everything.
     if (principal.user !== undefined) checkReadable({ app, env }, named, all);

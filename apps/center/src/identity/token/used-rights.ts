@@ -31,7 +31,7 @@ export function usedRights(rights: readonly KeyRight[], env?: string): readonly 
     const isCenter = key.startsWith(centerKeys) || (isPrefix && centerKeys.startsWith(key));
     return (!isCenter || (scope?.kind === 'env' && scope.env === env)) && !cededKey.test(key);
   };
-  const merged = mergedRights(rights.filter(isProposable));
+  const merged = mergedPermissions(rights.filter(isProposable));
   return merged
     .filter((right) => !merged.some((other) => other !== right && includesRight(other, right)))
     .map((right) => ({ ...right, ...useOf(right) }))
@@ -39,7 +39,7 @@ export function usedRights(rights: readonly KeyRight[], env?: string): readonly 
 }
 
 /** Combines the accesses to the same keys. A role has one permission for each range, and a later grant replaces it. */
-export function mergedRights(rights: readonly KeyRight[]): readonly KeyRight[] {
+export function mergedPermissions(rights: readonly KeyRight[]): readonly KeyRight[] {
   const byKeys = new Map<string, KeyRight>();
   for (const right of rights) {
     const place = `${right.isPrefix ? 'prefix' : 'key'} ${right.key}`;

@@ -77,10 +77,19 @@ export class ObservedRelease {
     if (row.state === 'pending') probe.reset();
     const isProbing = row.state !== 'pending' && !isConfirmed && this.keepProbing(row, seen);
     const awaitsCounts = !isOverdue(row) && observer.work.outstanding(change) !== undefined;
-    if (row.state !== 'pending' && !isProbing && !awaitsCounts) return withRestartWatch(decision, seen);
+    if (row.state !== 'pending' && !isProbing && !awaitsCounts) return this.withRestartWatch(decision, seen);
     this.isConfirming = row.state !== 'pending';
     observer.work.follow(change);
     return undefined;
+  }
+
+  /** A release that has passed is watched further if processes will first run some of its values after a restart. */
+  private withRestartWatch(decision: Decision, { results }: Seen): Decision {
+    const { row } = decision;
+    if (isFailedVerdict(row.state)) return decision;
+    const readers = new Set(results.map(({ process }) => process));
+    const tasks = this.fleet.sources.history.taskRunsIn(row.env);
+    return { ...decision, row: { ...row, restartWatch: restartWatchOf(row, [...readers], tasks) } };
   }
 
   /** @returns false if no instance can be probed. */
@@ -101,12 +110,4 @@ export class ObservedRelease {
       );
     return (await Promise.all(successors)).some((head) => head === undefined || head.restores !== undefined);
   }
-}
-
-/** A release that has passed is watched further if processes will first run some of its values after a restart. */
-function withRestartWatch(decision: Decision, { results }: Seen): Decision {
-  const { row } = decision;
-  if (isFailedVerdict(row.state)) return decision;
-  const readers = new Set(results.map(({ process }) => process));
-  return { ...decision, row: { ...row, restartWatch: restartWatchOf(row, [...readers]) } };
 }

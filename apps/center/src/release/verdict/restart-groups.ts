@@ -43,10 +43,13 @@ export interface Generations {
 /**
  * Undefined if no reader keeps an earlier value until its restart. Those that a deployment has stopped during the bake
  * count too, because the bake compares no process with another build.
+ *
+ * @param tasks the short-lived processes that have finished lately.
  */
 export function restartWatchOf(
   release: Release,
   readers: readonly Process[],
+  tasks: readonly Process[],
 ): StoredRestartWatch | undefined {
   const names = release.documents.map(formatRef);
   const waiting = readers
@@ -54,12 +57,16 @@ export function restartWatchOf(
     .map(({ active }) => active)
     .filter((report) => awaitedOf(report, names).length > 0);
   if (waiting.length === 0) return undefined;
-  const byScript = groupedBy(waiting, ({ id, row }) => JSON.stringify([id.app, row.script]));
+  const scriptOf = ({ id, row }: Report): string => JSON.stringify([id.app, row.script]);
+  const byScript = groupedBy(waiting, scriptOf);
+  const earlierTasks = tasks.filter((each) => startOf(each) <= release.releasedAt);
+  const taskScripts = new Set(earlierTasks.map(({ last }) => scriptOf(last)));
   const scripts = new Map(waiting.map(({ id, row }) => [nameOf(id), row.script]));
   return {
     groups: [...byScript.values()].slice(0, groupsMax).map((reports) => ({
       app: reports[0]!.id.app,
       script: reports[0]!.row.script,
+      runsTasks: taskScripts.has(scriptOf(reports[0]!)) || undefined,
       namespaces: [...new Set(reports.flatMap((each) => awaitedOf(each, names).map(({ name }) => name)))],
     })),
     pasts: (release.requests?.pasts ?? [])
@@ -161,14 +168,14 @@ function crashesOf({ successors, wasCrashing }: Generations, now: number): reado
   return successors.filter((each) => hasCrashed(each) && each.active.row.starting !== true);
 }
 
-/** Exits with 0 before being up, one after another as a supervisor repeats them. Only the script shows that they are no tasks. */
+/** Exits with 0 before being up, one after another as a supervisor repeats them. Only the script shows that they are not short-lived processes. */
 function earlyExitsOf({ group, successors }: Generations, now: number): readonly Process[] {
   const wasUp = (process: Process): boolean => {
     const { row } = process.active;
     const lifetimeMs = isRunning(process.state) ? now - startOf(process) : lifetimeMsOf(process);
     return !hasStartupValues(row) || (row.starting !== true && lifetimeMs >= timeouts.presumedStartMs);
   };
-  if (group.script === undefined || successors.some(wasUp)) return [];
+  if (group.script === undefined || group.runsTasks === true || successors.some(wasUp)) return [];
   const exits = successors
     .filter(({ state }) => state === 'finished')
     .sort((a, b) => startOf(a) - startOf(b));

@@ -211,6 +211,13 @@ describe('the end of the first processes with a restart-only value', () => {
     expect(await failureAfter(2)).toBeUndefined();
   });
 
+  it("is no failure for a cron job with the server's script, which also ran before the release", async () => {
+    await runBriefly(['cron-0'], exit, { isPreload: true });
+    await released('good');
+    await runBriefly(names, exit, { isPreload: true });
+    expect([await failureAfter(2), await isWatched()]).toEqual([undefined, true]);
+  });
+
   it("is no failure for migrations that run at the same time, with the server's script", async () => {
     await released('good');
     const pods: Pod[] = [];

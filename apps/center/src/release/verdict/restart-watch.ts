@@ -18,6 +18,8 @@ import { type VerdictWrites } from './verdict-writes.js';
 
 /** A decision reads every process, and nothing here is more urgent than a round of counts. */
 const decisionMs = 900;
+/** Many watches can wait for weeks, so in a large fleet they look for their first successor less often. */
+const waitingMsPerProcess = 2;
 /** A baseline covers five minutes. It is renewed, because a deployment may stop all predecessors before it starts a process. */
 const baselineMs = 5 * 60_000;
 /** How long work that looks worse can extend the first minute. */
@@ -47,6 +49,7 @@ export class RestartWatch {
   private readonly crashLoops = new Set<string>();
   private baselineAt: number;
   private decidedAt = -Infinity;
+  private pauseMs = decisionMs;
   private isClosed = false;
 
   constructor(
@@ -67,7 +70,7 @@ export class RestartWatch {
   async advance(stored: StoredVerdict): Promise<void> {
     const { fleet } = this;
     const now = fleet.sources.clock.wall();
-    if (this.isClosed || !fleet.isLive || Math.abs(now - this.decidedAt) < decisionMs) return;
+    if (this.isClosed || !fleet.isLive || Math.abs(now - this.decidedAt) < this.pauseMs) return;
     this.decidedAt = now;
     const addition = await this.decide(stored, now);
     if (addition !== undefined) await this.writes.endFollowUp(stored, addition, fleet.term.fence);
@@ -81,6 +84,7 @@ export class RestartWatch {
     const processes = this.fleet.sources.history.allIn(row.env);
     const all = groups.map((group) => this.withCrashLoop(generationsOf(row, group, processes)));
     await this.renewBaseline(row, all, now);
+    this.pauseMs = Math.max(decisionMs, this.runs.size === 0 ? waitingMsPerProcess * processes.length : 0);
     this.requests = this.work.evidence(this.requests)!;
     const laterFailure = all.map((each) => this.failureOf(row, each, now)).find(Boolean);
     if (laterFailure !== undefined) return { laterFailure };
@@ -103,9 +107,9 @@ export class RestartWatch {
   private async currentGroups({ row, createRevision }: StoredVerdict): Promise<readonly RestartGroup[]> {
     const { rows, instances } = this.fleet.sources;
     await rows.view('config', createRevision);
-    const inForce = await instances.inForce(row.env);
+    const releases = await instances.inForce(row.env);
     const current = row.documents
-      .filter((each) => String(inForce.get(formatRef(each))?.current?.release) === each.release)
+      .filter((each) => String(releases.get(formatRef(each))?.current?.release) === each.release)
       .map(formatRef);
     return row
       .restartWatch!.groups.map((group) => ({
@@ -121,10 +125,10 @@ export class RestartWatch {
     const begun = waiting.filter(({ successors }) => successors.some(isUp));
     const isDue = Math.abs(now - this.baselineAt) >= baselineMs;
     if (isDue) this.baselineAt = now;
-    const asked = (isDue ? waiting : begun).flatMap(({ group, predecessors }) =>
+    const sampled = (isDue ? waiting : begun).flatMap(({ group, predecessors }) =>
       countedIn(group, predecessors),
     );
-    const taken = await this.fleet.sources.probes.pasts(env, acrossBuilds(asked));
+    const taken = await this.fleet.sources.probes.pasts(env, acrossBuilds(sampled));
     const renewed = new Set(taken.filter((past) => workIn(past) > 0).map(buildOf));
     const isRenewed = (past: StoredPast): boolean => renewed.has(buildOf(past));
     const kept = (this.requests.pasts ?? []).filter((past) => !isRenewed(past));

@@ -12,11 +12,13 @@ interface ListItem {
 
 /** Undefined unless the path is within an item of a list. */
 export function listItemAt(leaves: Leaves, path: string): ListItem | undefined {
-  const asked = plainPath(path);
+  const requested = plainPath(path);
   for (const [listPath, value] of leaves) {
     if (!Array.isArray(value)) continue;
     const prefix = `${plainPath(listPath)}.`;
-    const match = asked.startsWith(prefix) ? /^(\d+)(\..*)?$/s.exec(asked.slice(prefix.length)) : null;
+    const match = requested.startsWith(prefix)
+      ? /^(\d+)(\..*)?$/s.exec(requested.slice(prefix.length))
+      : null;
     if (match !== null) return { listPath, index: Number(match[1]), below: match[2] ?? '' };
   }
   return undefined;
