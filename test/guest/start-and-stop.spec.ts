@@ -52,7 +52,8 @@ describe.skipIf(!hasProgram('redis-server'))('an application behaves as without 
     ]);
     expectPlannedEnding(baseline, ending);
 
-    expect.soft(behaviorOf(run), run.output).toEqual(behaviorOf(baseline));
+    const outputs = `${run.output}\nWithout Conclave:\n${baseline.output}`;
+    expect.soft(behaviorOf(run), outputs).toEqual(behaviorOf(baseline));
     expect.soft(entries(run, 'disposed'), 'closes the resource once').toEqual(['pool']);
     if (!ending.hasBusyLock) expect.soft(entries(run, 'drained'), 'drains work').toEqual(['background work']);
     if (ending.stop) expect.soft(entries(run, 'deposed'), 'resigns once').toEqual(['resigned']);

@@ -20,7 +20,8 @@ class MailProcessor implements JobQueue {
   ) {
     // A queue has no event for the beginning of its close.
     const close = queue.close.bind(queue);
-    cleanups.push(() => queue.isReady().then(() => close()));
+    // Bull has an unhandled rejection if it is closed before it has connected.
+    cleanups.push(() => queue.client.ping().then(() => close()));
     queue.close = () => {
       reach('queue closing');
       return close();

@@ -1,7 +1,7 @@
 import { type INestApplication, type INestApplicationContext, type LogLevel } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import { type MicroserviceOptions, ServerTCP } from '@nestjs/microservices';
-import { type Server } from 'node:http';
+import { type IncomingMessage, type Server } from 'node:http';
 import { AppModule } from './app.module.js';
 import { plannedError } from './hooks.js';
 import { record } from './journal.js';
@@ -32,7 +32,9 @@ function observeClose(server: Server): void {
 async function createHttpApplication(): Promise<INestApplication> {
   if (shape.platform === 'express') return NestFactory.create(AppModule, { logger });
   const { FastifyAdapter } = await import('@nestjs/platform-fastify');
-  return NestFactory.create(AppModule, new FastifyAdapter(), { logger });
+  // nestjs-pino keeps the ID that Fastify has given to a request, and the request context expects its URL.
+  const adapter = new FastifyAdapter({ genReqId: (request: IncomingMessage) => request.url ?? '' });
+  return NestFactory.create(AppModule, adapter, { logger });
 }
 
 async function start(): Promise<INestApplicationContext> {
