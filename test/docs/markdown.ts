@@ -46,6 +46,14 @@ export async function codeWith(path: string, text: string): Promise<string> {
   return code;
 }
 
+/** Replaces parts of a sample. A missing part is an error, because the sample would use the page's own addresses. */
+export function adapted(sample: string, replacements: Readonly<Record<string, string>>): string {
+  return Object.entries(replacements).reduce((text, [from, to]) => {
+    if (!text.includes(from)) throw new Error(`the sample has no "${from}":\n${sample}`);
+    return text.replaceAll(from, () => to);
+  }, sample);
+}
+
 function flatten(node: MarkdownNode): MarkdownNode[] {
   return [node, ...(node.children ?? []).flatMap(flatten)];
 }

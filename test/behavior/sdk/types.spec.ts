@@ -7,6 +7,8 @@ import { ConfigModule, ConfigService } from '@nestjs/config';
 import { NestFactory } from '@nestjs/core';
 import { beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { z } from 'zod';
+import { codeWith } from '../../docs/markdown.js';
+import { loadSample } from '../../e2e/sdk/page-files.js';
 import { conclaveProgram } from '../../members/member-process.js';
 import { useFixture } from '../behavior-fixture.js';
 import { jsonOfNode, preloadModule } from './child-process.js';
@@ -125,6 +127,19 @@ it('a config class gets the declared type', async () => {
   ConfigClass({ namespace: 'env' })(Settings);
   const ref = await fixture.instance({ app: 'shop', overrideFile, environment }).config.ref(Settings);
   expect({ ...ref.value }).toEqual(byName(cells, ({ value }) => value));
+});
+
+it('the class of docs/reference/types.md gets the values in its comments', async () => {
+  const sample = await codeWith('docs/reference/types.md', 'class Settings');
+  const { Settings } = await loadSample<{ Settings: new () => object }>(sample);
+  const till = { ...id, app: 'till' };
+  // The defaults equal two of the results, so the first release shows that the class reads each key.
+  await fixture.publish(till, 'CHARGE_CARDS=on', 'POOL_SIZE="20"', 'BRANCH=next');
+  const ref = await fixture.instance({ app: 'till' }).config.ref(Settings);
+  expect({ ...ref.value }).toEqual({ chargeCards: true, poolSize: 20, branch: 'next' });
+  await fixture.api.editDraft(till, { set: { CHARGE_CARDS: 'off', POOL_SIZE: '', BRANCH: 2027 } });
+  await fixture.run('config release till/env');
+  await expect.poll(() => ({ ...ref.value })).toEqual({ chargeCards: false, poolSize: 10, branch: '2027' });
 });
 
 it('a schema gets the stored value', async () => {

@@ -13,6 +13,7 @@ const nestPages = [
   'docs/guides/jobs.md',
   'docs/guides/fencing.md',
   'docs/guides/config-center.md',
+  'docs/reference/types.md',
 ];
 
 /** The programs of these pages are ES modules. */
@@ -22,6 +23,7 @@ const modulePages = [
   'docs/guides/locks.md',
   'docs/guides/elections.md',
   'docs/reference/locks.md',
+  'docs/reference/namespaces.md',
 ];
 
 /** Pages with further files of the same program. */

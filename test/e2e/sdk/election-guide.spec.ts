@@ -1,6 +1,8 @@
+import { type Election } from '@conclave/client';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { codeWith } from '../../docs/markdown.js';
+import { codeBlocks, codeWith, textOf } from '../../docs/markdown.js';
 import { Fixture } from '../../members/member-fixture.js';
+import { loadSample } from './page-files.js';
 import { PageProgram } from './page-program.js';
 
 const page = 'docs/guides/elections.md';
@@ -53,4 +55,15 @@ it('stops a follower and two leaders, and shows the observer each change', async
   await expect.poll(() => observer.lines, { timeout: 30_000 }).toEqual(shown.split('\n'));
   observer.child.kill('SIGTERM');
   expect(await observer.exitCode).toBe(0);
+});
+
+it('attaches the leadership to a lease with the chosen TTL', async () => {
+  const client = fixture.client();
+  const [sample] = (await codeBlocks(page, 'Choose a TTL')).map(textOf);
+  const { election } = await loadSample<{ election: Election }>(`${sample}\nexport { election };`, {
+    client,
+  });
+  const leadership = await election.campaign();
+  const { lease } = (await client.kv.get(leadership.key))!;
+  expect((await client.leases.timeToLive(lease!)).grantedSeconds).toBe(30n);
 });

@@ -2,14 +2,18 @@ import { setTimeout } from 'node:timers/promises';
 import { type ConclaveClient } from '@conclave/client';
 import { ConclaveModule } from '@conclave/client/nest';
 import { Test } from '@nestjs/testing';
+import { DataSource } from 'typeorm';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { RedisServers } from '../../benchmark/latency/redis-servers.js';
 import { hasProgram } from '../../members/member-process.js';
 import { Fixture } from '../../members/member-fixture.js';
 import { PageFiles } from './page-files.js';
+import { postgresPrograms, PostgresServer } from './postgres-server.js';
 import { stubService } from './stub-service.js';
 
 type Locked = <T>(names: string[], work: () => Promise<T>) => Promise<T>;
+
+type Reserve = (client: ConclaveClient, database: DataSource, id: string) => Promise<void>;
 
 interface Accounts {
   merge(from: string, to: string): Promise<void>;
@@ -45,6 +49,36 @@ describe('docs/guides/locks.md', () => {
       'imported',
     ]);
   });
+
+  it.skipIf(postgresPrograms === undefined)(
+    'commits inside the lock, and loses no update (install postgresql)',
+    async () => {
+      const server = await PostgresServer.start();
+      onTestFinished(() => server.end());
+      server.execute(
+        'CREATE TABLE product (id text, stock int)',
+        "INSERT INTO product VALUES ('7', 10), ('8', 10)",
+      );
+      const database = new DataSource({ type: 'postgres', host: server.folder, username: 'postgres' });
+      await database.initialize();
+      onTestFinished(() => database.destroy());
+      const { reserve } = await files.load<{ reserve: Reserve }>('stock.ts');
+      const clients = [fixture.client(), fixture.client()];
+
+      await Promise.all([...clients, ...clients, ...clients].map((client) => reserve(client, database, '7')));
+      expect(await database.query('SELECT stock FROM product ORDER BY id')).toEqual([
+        { stock: 4 },
+        { stock: 10 },
+      ]);
+
+      // The other order loses an update only in a race, so check the order itself too.
+      const holders: number[] = [];
+      const count = async () => void holders.push((await clients[1].locks.mutex('product/8').queue()).length);
+      database.subscribers.push({ beforeTransactionStart: count, afterTransactionCommit: count });
+      await reserve(clients[0], database, '8');
+      expect(holders).toEqual([1, 1]);
+    },
+  );
 
   it('runs three exports at a time', async () => {
     const responses: ((response: Response) => void)[] = [];

@@ -5,7 +5,16 @@ import ts from 'typescript';
 import { expect, onTestFinished } from 'vitest';
 import { repositoryRoot } from '../../members/member-process.js';
 
-const compilerOptions = { module: ts.ModuleKind.ESNext, target: ts.ScriptTarget.ES2022 };
+const compilerOptions = {
+  module: ts.ModuleKind.ESNext,
+  target: ts.ScriptTarget.ES2022,
+  experimentalDecorators: true,
+  emitDecoratorMetadata: true,
+};
+
+export function javaScriptOf(code: string): string {
+  return ts.transpileModule(code, { compilerOptions }).outputText;
+}
 
 /** A whole program from a page of the manual, which runs in its own process until the test ends. */
 export class PageProgram {
@@ -15,12 +24,17 @@ export class PageProgram {
   readonly exitCode: Promise<number | null>;
   readonly child: ChildProcess;
 
-  /** @param name the program's first argument. */
-  constructor(code: string, address: string, name: string) {
+  /**
+   * @param name the program's first argument.
+   * @param variables added to those of this process.
+   */
+  constructor(code: string, address: string, name = '', variables: NodeJS.ProcessEnv = {}) {
     const local = code.replace('127.0.0.1:2379', address).replace("env: 'dev'", "env: 'dev', cache: false");
-    const { outputText } = ts.transpileModule(local, { compilerOptions });
-    const args = ['--input-type=module', '--eval', outputText, 'program', name];
-    const child = spawn(process.execPath, args, { cwd: repositoryRoot });
+    const args = ['--input-type=module', '--eval', javaScriptOf(local), 'program', name];
+    const child = spawn(process.execPath, args, {
+      cwd: repositoryRoot,
+      env: { ...process.env, ...variables },
+    });
     onTestFinished(() => void child.kill('SIGKILL'));
     for (const input of [child.stdout, child.stderr])
       createInterface({ input }).on('line', (line) => this.lines.push(line));

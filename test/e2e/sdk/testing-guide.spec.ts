@@ -1,7 +1,16 @@
+import { once } from 'node:events';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { ConclaveModule } from '@conclave/client/nest';
+import { TestConclaveModule } from '@conclave/client/testing/nest';
+import { Module, type ModuleMetadata } from '@nestjs/common';
+import { ConfigModule, ConfigService } from '@nestjs/config';
+import { Test } from '@nestjs/testing';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { codeWith } from '../../docs/markdown.js';
 import { repositoryRoot } from '../../members/member-process.js';
+import { loadSample } from './page-files.js';
 
 const guide = readFileSync(join(repositoryRoot, 'docs/guides/testing.md'), 'utf8');
 const examples = [...guide.matchAll(/```ts\n([\s\S]*?)```/g)].map(([, code = '']) => code);
@@ -25,4 +34,33 @@ describe('docs/guides/testing.md', async () => {
     expect(examples).toHaveLength(3);
     expect(task.suite?.tasks.filter((other) => other !== task)).toHaveLength(3);
   });
+});
+
+it('replaces the connection of an unchanged AppModule, as docs/guides/testing.md shows', async () => {
+  const connected = vi.fn();
+  const store = createServer((socket) => socket.destroy()).on('connection', connected);
+  await once(store.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void store.close());
+  const endpoints = [`127.0.0.1:${(store.address() as AddressInfo).port}`];
+  @Module({
+    imports: [
+      ConfigModule.forRoot({ ignoreEnvFile: true }),
+      ConclaveModule.forRoot({ endpoints, app: 'shop', cache: false, liveVariables: ['MAINTENANCE'] }),
+    ],
+  })
+  class AppModule {}
+
+  const sample = await codeWith('docs/guides/testing.md', 'imports: [AppModule');
+  const { metadata } = await loadSample<{ metadata: ModuleMetadata }>(
+    `export const metadata = { ${sample} };`,
+    {
+      AppModule,
+      TestConclaveModule,
+    },
+  );
+  const module = await Test.createTestingModule(metadata).compile();
+  onTestFinished(() => module.close());
+  await module.init();
+  expect(module.get(ConfigService).get('MAINTENANCE')).toBe('true');
+  expect(connected).not.toHaveBeenCalled();
 });

@@ -1,4 +1,5 @@
 import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,9 +12,13 @@ import {
 } from '@conclave/client';
 import { firstValueFrom, filter } from 'rxjs';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { runCli } from '../../behavior/run-cli.js';
+import { adapted, codeWith } from '../../docs/markdown.js';
 import { freePorts, type MemberKind, MemberProcess } from '../../members/member-process.js';
+import { Relay } from '../../members/relay.js';
 import { quickTargets } from '../../members/targets.js';
 import { type KeyPair, TestAuthority } from '../grpc-interop/certificates.js';
+import { loadSample } from './page-files.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'conclave-sdk-tls-'));
 let trusted: TestAuthority;
@@ -166,6 +171,49 @@ describe.each(quickTargets)('TLS with %s', (kind) => {
 });
 
 describe('TLS', () => {
+  it('works with a password file and discovery, as docs/reference/sdk-behavior.md shows', async () => {
+    const flags = ['--client-cert-auth', `--trusted-ca-file=${trusted.certificatePath}`, '--bcrypt-cost=4'];
+    const member = await TlsMember.start('conclave', trusted.issue('server'), flags);
+    // The certificate's name is no user, so only the password grants access.
+    const files = {
+      'ca.pem': trusted.certificate,
+      'me.pem': client.cert,
+      'me.key': client.key,
+      password: 'one\n',
+    };
+    const own = mkdtempSync(join(folder, 'sample-'));
+    for (const [name, content] of Object.entries(files)) writeFileSync(join(own, name), content);
+    const connection = `--endpoints ${member.url} --cacert ${own}/ca.pem --cert ${own}/me.pem --key ${own}/me.key`;
+    for (const command of [
+      'user add root:secret',
+      'user grant-role root root',
+      'user add billing:one',
+      'user grant-role billing root',
+      'auth enable',
+    ]) {
+      const { code, stderr } = await runCli(`${command} ${connection}`.split(' '));
+      expect(code, stderr).toBe(0);
+    }
+    const relays = [await Relay.to(member.port), await Relay.to(member.port)];
+    for (const relay of relays) onTestFinished(() => relay.close());
+
+    const sample = adapted(await codeWith('docs/reference/sdk-behavior.md', 'caFile'), {
+      'store-1.example:2379': relays[0].address,
+      'store-2.example:2379': relays[1].address,
+      '/run/secrets/store': join(own, 'password'),
+      '/etc/store': own,
+    });
+    const { client: shown } = await loadSample<{ client: ConclaveClient }>(`${sample}\nexport { client };`, {
+      createClient,
+      readFile,
+    });
+    onTestFinished(() => shown.close({ drain: '1s' }));
+    await shown.kv.put('k', '1');
+    await expect.poll(() => firstValueFrom(shown.cluster.endpoints$)).toContain(member.url);
+    for (const relay of relays) relay.cut();
+    expect((await shown.kv.get('k'))?.text).toBe('1');
+  });
+
   it('says that none is spoken there', async () => {
     const server = createServer((socket) => {
       socket.on('error', () => undefined);

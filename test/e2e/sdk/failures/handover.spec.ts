@@ -2,8 +2,10 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { codeWith } from '../../../docs/markdown.js';
 import { type Fixture } from '../../../members/member-fixture.js';
 import { quickTargets } from '../../../members/targets.js';
+import { PageProgram } from '../page-program.js';
 import { sdkFolder } from '../sdk-folder.js';
 import { shareMembers } from '../test-members.js';
 
@@ -58,6 +60,28 @@ describe.each(quickTargets)("releaseOnExit: 'always' on %s", (kind) => {
     const { elections } = fixture.client();
     expect(await elections.election('e').leader()).not.toBeNull();
     expect((await elections.election('e', always).campaign()).isHeld()).toBe(true);
+  });
+
+  it('hands over between two processes that run the sample of docs/reference/locks.md', async () => {
+    const fixture = await sharedMember(kind);
+    const program = `
+      import { createClient } from '@conclave/client';
+      const client = createClient({ endpoints: ['${fixture.member.url}'] });
+      ${await codeWith('docs/reference/locks.md', "election('billing'")}
+      await election.campaign();
+      console.log('leads');`;
+    const { elections, leases } = fixture.client();
+    const leader = new PageProgram(program, fixture.address);
+    await leader.printed('leads');
+    const [lease] = await leases.list();
+    const next = new PageProgram(program, fixture.address);
+    await expect.poll(() => elections.election('billing').candidates()).toHaveLength(2);
+    // The test renews the lease, so only a handover can free the key.
+    const adopted = await leases.adopt(lease);
+    leader.child.kill('SIGKILL');
+    await next.printed('leads');
+    expect((await leases.timeToLive(adopted.id, { keys: true })).keys).toEqual([]);
+    expect(await leases.list()).toContain(lease);
   });
 
   it('does not keep a process running that holds nothing', async () => {
