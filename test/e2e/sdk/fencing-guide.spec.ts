@@ -2,10 +2,11 @@ import { FastifyAdapter, type NestFastifyApplication } from '@nestjs/platform-fa
 import { Test } from '@nestjs/testing';
 import { type Fence } from '@conclave/client';
 import { type DataSource } from 'typeorm';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Fixture } from '../../members/member-fixture.js';
 import { hasMariaDb, MariaDbServer } from './mariadb-server.js';
 import { PageFiles } from './page-files.js';
+import { PageProgram } from './page-program.js';
 import { postgresPrograms, PostgresServer } from './postgres-server.js';
 
 const files = new PageFiles('docs/guides/fencing.md', 'all', 'docs/reference/sql-fencing.md');
@@ -74,6 +75,44 @@ describe('docs/guides/fencing.md', () => {
       } finally {
         await app.close();
       }
+    });
+
+    it('rejects the write of a paused payment', async () => {
+      const own = new PageFiles('docs/guides/fencing.md', 'pay', 'docs/reference/sql-fencing.md');
+      onTestFinished(() => own.remove());
+      own.placeCompiled((code) => code.replace('127.0.0.1:2379', fixture.address));
+      server.createDatabase('pay');
+      const sql = (statement: string): string => server.execute('\\connect pay', statement).trim();
+      const pay = (amount: string) =>
+        new PageProgram(`import '${own.pathOf('pay.js')}';`, fixture.address, amount, { PGDATABASE: 'pay' });
+      // The first run applies the migrations, and finds no invoice.
+      expect(await pay('0').exitCode).toBe(0);
+      sql("INSERT INTO invoice VALUES ('7', 100)");
+      const { kv, leases, locks } = fixture.client();
+      const question = (amount: number): unknown[] => [
+        expect.stringMatching(new RegExp(`^token \\d+: 100 is open. Press Enter to pay ${amount}.$`)),
+      ];
+
+      const paused = pay('10');
+      await expect.poll(() => paused.lines).toEqual(question(10));
+      paused.child.kill('SIGSTOP');
+      // This saves the wait for the lease to expire.
+      const [holder] = await locks.mutex('invoice/7').queue();
+      await leases.revoke((await kv.get(holder.key))!.lease!);
+
+      const second = pay('30');
+      await expect.poll(() => second.lines).toEqual(question(30));
+      second.child.stdin!.write('\n');
+      await second.printed('paid; 70 is open');
+      expect(await second.exitCode).toBe(0);
+
+      paused.child.kill('SIGCONT');
+      paused.child.stdin!.write('\n');
+      expect(await paused.exitCode).toBe(0);
+      expect(paused.lines).toContainEqual(
+        expect.stringMatching(/^not paid: 'invoice\/7' has seen token \d+/),
+      );
+      expect(sql('SELECT open FROM invoice')).toBe('70');
     });
   });
 

@@ -1,9 +1,12 @@
 import { ConclaveModule } from '@conclave/client/nest';
+import { TestConclave, TestConclaveModule } from '@conclave/client/testing/nest';
 import { jobRows } from '@conclave/config-model';
+import { ConfigService } from '@nestjs/config';
 import { FastifyAdapter, type NestFastifyApplication } from '@nestjs/platform-fastify';
 import { ScheduleModule } from '@nestjs/schedule';
 import { Test } from '@nestjs/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { useFixture } from '../../behavior/behavior-fixture.js';
 import { targets } from '../../members/targets.js';
 import { PageFiles } from './page-files.js';
 import { stubService } from './stub-service.js';
@@ -83,5 +86,57 @@ describe('docs/guides/nest-locks.md', () => {
     const config = { app: 'shop', env: 'dev', cache: false } as const;
     const leader = await fixture.client({ config, scope: 'app' }).elections.election('indexer').leader();
     expect(leader?.text).toBe('http://127.0.0.1:3000');
+  });
+
+  it('shows a cron job that deletes until nothing remains', async () => {
+    const files = new PageFiles('docs/guides/nest-locks.md', 'cleanup');
+    onTestFinished(() => files.remove());
+    files.place();
+    const { Cleanup } = await files.load<{ Cleanup: Class }>('cleanup.ts');
+    const remaining = [200, 100, 0];
+    const requests = stubService(() => Response.json({ remaining: remaining.shift() ?? 0 }));
+    const imports = [ScheduleModule.forRoot(), TestConclaveModule.with({})];
+    const module = await Test.createTestingModule({ imports, providers: [Cleanup] }).compile();
+    onTestFinished(() => module.close());
+    await module.init();
+    await module.get(TestConclave).fireCron('expire-carts');
+    expect(requests.map(({ method }) => method)).toEqual(['DELETE', 'DELETE', 'DELETE']);
+  });
+});
+
+// libs/client/src/nest/nest-page.spec.ts runs the samples that need no member.
+describe('docs/guides/nest.md', () => {
+  const fixture = useFixture();
+
+  function load<T>(name: string): Promise<T> {
+    const files = new PageFiles('docs/guides/nest.md', name);
+    onTestFinished(() => files.remove());
+    files.place((code) => code.replace("['127.0.0.1:2379']", `['${fixture.member.address}'], cache: false`));
+    return files.load<T>(name);
+  }
+
+  it('shows a module whose controller follows releases', async () => {
+    const { AppModule } = await load<{ AppModule: Class }>('app.module.ts');
+    const billing = { env: 'dev', app: 'shop', namespace: 'billing' };
+    await fixture.publish(billing, 'retry.max=5');
+    const module = await Test.createTestingModule({ imports: [AppModule] }).compile();
+    const app = module.createNestApplication<NestFastifyApplication>(new FastifyAdapter(), { logger: false });
+    onTestFinished(() => app.close());
+    await app.init();
+    await app.getHttpAdapter().getInstance().ready();
+    const terms = async () => (await app.inject('/billing/terms')).body;
+    expect(await terms()).toBe('We charge in EUR, and retry up to 5 times.');
+    await fixture.publish(billing, 'retry.max=6');
+    await expect.poll(terms).toBe('We charge in EUR, and retry up to 6 times.');
+  });
+
+  it('shows a loader that makes factories wait for the released values', async () => {
+    const { EarlyConfigModule } = await load<{ EarlyConfigModule: Class }>('early-config.module.ts');
+    await fixture.publish({ env: 'prod', app: 'shop', namespace: 'mail' }, 'mail.from=shop@example.com');
+    const useFactory = (config: ConfigService) => config.get<string>('mail.from');
+    const providers = [{ provide: 'sender', inject: [ConfigService], useFactory }];
+    const module = await Test.createTestingModule({ imports: [EarlyConfigModule], providers }).compile();
+    onTestFinished(() => module.close());
+    expect(module.get('sender')).toBe('shop@example.com');
   });
 });
