@@ -2,12 +2,14 @@ import { RenderedChart, namespace } from './helm-chart.js';
 import { type Container, type LocalContainers } from './local-containers.js';
 import { LocalPlatform, type Rule } from './local-platform.js';
 
-/** The defaults of `conclave server`, spelled out so that they get the pod's local ports. */
+/**
+ * The defaults of `conclave server`, spelled out so that they get the pod's local ports. The advertised peer URL is left
+ * out, because a forced recovery registers it if it is set.
+ */
 const defaultUrls = {
   CONCLAVE_LISTEN_CLIENT_URLS: 'http://localhost:2379',
   CONCLAVE_ADVERTISE_CLIENT_URLS: 'http://localhost:2379',
   CONCLAVE_LISTEN_PEER_URLS: 'http://localhost:2380',
-  CONCLAVE_INITIAL_ADVERTISE_PEER_URLS: 'http://localhost:2380',
   CONCLAVE_RESTORE_GRACE: '0s',
 };
 
