@@ -3,7 +3,16 @@ import { root } from '../../apps/center/src/testing/secret-world.js';
 import { type State } from './edit-world.js';
 import { type EditingSession } from './editing-session.js';
 import { areRelated, followsDefaults } from './intentions.js';
-import { check, checkSame, differing, isWithin, leavesOf, namedBy, replaced } from './oracle.js';
+import {
+  check,
+  checkSame,
+  differing,
+  isWithin,
+  leavesOf,
+  namedBy,
+  replaced,
+  type Snapshot,
+} from './oracle.js';
 
 export async function rewrite(session: EditingSession): Promise<void> {
   if (session.state.conflicts.length > 0) return;
@@ -97,10 +106,17 @@ export async function resolve(session: EditingSession): Promise<void> {
     for (const each of changed) {
       const isTaken = draft.leaves.get(each) === current.leaves.get(each);
       const isNamed = covered.includes(each) || before.conflicts.includes(each);
-      check((isTaken && isNamed) || followsDefaults(each, draft.leaves), 'resolve/changes-more', each);
+      const isFollower = followsDefaults(each, draft.leaves) || followsStandby(each, path, draft);
+      check((isTaken && isNamed) || isFollower, 'resolve/changes-more', each);
     }
     session.intentions.decide(session.state, [...covered, ...changed]);
   }
+}
+
+/** True for the value that `database` takes from the anchor `standby`, at the path that a user has just resolved. */
+function followsStandby(path: string, resolved: string, { leaves, written }: Snapshot): boolean {
+  const isSameKey = resolved.startsWith('standby.') && path === resolved.replace('standby', 'database');
+  return isSameKey && !written.has(path) && leaves.get(path) === leaves.get(resolved);
 }
 
 /** Starts a rollout of the draft, and aborts it with a hotfix or a rollback. A colleague may have begun a new draft. */

@@ -15,6 +15,14 @@ it('keeps the conflict at a deleted dotted key when a user resolves the one at i
   expect(await runSeeds(42_055, 1)).toEqual([]);
 });
 
+it('keeps the conflict at a dotted key when a user takes the deletion of its prefix', async () => {
+  expect(await runSeeds(632, 1)).toEqual([]);
+});
+
+it('lets a map follow its anchor when a user takes the released value of that anchor', async () => {
+  expect(await runSeeds(114, 1)).toEqual([]);
+});
+
 it('notices a center that hides conflicts, with a fixed seed', async () => {
   const failures = await runSeeds(21, 20, ({ center: { drafts } }) => {
     const read = drafts.read.bind(drafts);

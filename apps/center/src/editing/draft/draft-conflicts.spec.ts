@@ -60,6 +60,28 @@ it('accepts the paths of dotted keys without escapes in its choices', async () =
   expect(await world.content(id)).toBe('db.a: 3\ndb.b: 2\ndb.c: 3\n');
 });
 
+it.each<[string, string, string, EditDraft]>([
+  ['takes its deletion', 'logger: mine\n', '', { takeRelease: ['logger'] }],
+  ['keeps its deletion', '', 'logger: theirs\n', { keepDraft: ['logger'] }],
+  ['removes it', 'logger: mine\n', 'logger: theirs\n', { remove: ['logger'] }],
+])(
+  'keeps the conflict at a dotted key when a user resolves its prefix and %s',
+  async (_, mine, theirs, edit) => {
+    await diverge(
+      'logger: old\nlogger.db: old\n',
+      `${mine}logger.db: mine\n`,
+      `${theirs}logger.db: theirs\n`,
+    );
+    expect(await conflicts(edit)).toEqual(['logger\\.db']);
+  },
+);
+
+it('resolves the conflict at a dotted key when a map replaces it together with its prefix', async () => {
+  const text = (value: string): string => `logger: ${value}\nlogger.db: ${value}\n`;
+  await diverge(text('old'), text('mine'), text('theirs'));
+  expect(await conflicts({ set: { logger: { db: 'new' } } })).toEqual([]);
+});
+
 it('still blocks the release without the field that older centers ignore', async () => {
   await threeConflicts();
   await conflicts({ set: { a: 4 } });

@@ -33,22 +33,33 @@ export function withOpenConflicts(basedOn: bigint, release: bigint, paths: reado
 
 /** An edit resolves the conflicts at and below the paths that it names. The others remain. */
 export function baseAfterEdit(
-  { draft, current }: StoredNamespace,
-  conflicts: readonly MergeConflict[],
+  stored: StoredNamespace,
+  before: DocumentText & { readonly conflicts?: readonly MergeConflict[] },
   next: DocumentText,
   chosenPaths: Iterable<string> = [],
 ): DraftBase {
+  const { draft, current } = stored;
+  const { conflicts = [] } = before;
   if (draft === undefined || current === undefined || conflicts.length === 0) return {};
   const chosen = new Set([...chosenPaths].map(plainPath));
-  const values = new Map([...(valuesOf(next) ?? [])].map(([path, value]) => [plainPath(path), value]));
-  // A value at `logger` says nothing about a dotted key `logger.db`, whether or not the draft still has that key.
+  const [oldValues, newValues] = [plainValuesOf(before), plainValuesOf(next)];
+  const versions = [oldValues, newValues, plainValuesOf(currentVersion(stored)!)];
+  // Choosing or deleting a value at `logger` says nothing about a dotted key `logger.db`, unless the edit changes that too.
   const isSeparate = (map: string, path: string): boolean =>
-    values.has(map) && !isTree(values.get(map)!) && (path !== plainPath(path) || values.has(path));
+    isSameOrAbsent(oldValues.get(plainPath(path)), newValues.get(plainPath(path))) &&
+    versions.some(
+      (values) =>
+        values.has(map) && !isTree(values.get(map)!) && (path !== plainPath(path) || values.has(path)),
+    );
   const isChosen = (path: string): boolean =>
     chosen.has(plainPath(path)) ||
     beginningsOf(plainPath(path)).some((map) => chosen.has(map) && !isSeparate(map, path));
   const open = conflicts.map(({ path }) => path).filter((path) => !isChosen(path));
   return withOpenConflicts(draft.row.basedOn, current.row.release, open);
+}
+
+function plainValuesOf(text: DocumentText): ReadonlyMap<string, ConfigValue> {
+  return new Map([...(valuesOf(text) ?? [])].map(([path, value]) => [plainPath(path), value]));
 }
 
 /** The base of a draft whose whole text is saved. With `seenRelease`, it resolves the conflicts whose values it changes. */

@@ -278,7 +278,7 @@ export class DraftService {
     const draft = await effectiveDraft(this.client, stored);
     const before = draft ?? inForceText(stored);
     const next = await editedVersion(before, stored, change);
-    const base = baseAfterEdit(stored, draft?.conflicts ?? [], next, intent.chosenPaths);
+    const base = baseAfterEdit(stored, before, next, intent.chosenPaths);
     return this.write(stored, { ...next, ...base, ...intent }, principal.actor);
   }
 
