@@ -17,10 +17,9 @@ async function startBalancer(ports: readonly number[]): Promise<Balancer> {
   return balancer;
 }
 
-function connect(count: number, balancers: readonly Balancer[]): readonly ConclaveClient[] {
-  const endpoints = balancers.map(({ address }) => address);
+function connect(count: number, { address }: Balancer): readonly ConclaveClient[] {
   const clients = Array.from({ length: count }, () =>
-    createClient({ endpoints, onWarning: () => undefined }),
+    createClient({ endpoints: [address], onWarning: () => undefined }),
   );
   onTestFinished(
     async () => void (await Promise.all(clients.map((client) => client.close({ drain: '100ms' })))),
@@ -31,7 +30,7 @@ function connect(count: number, balancers: readonly Balancer[]): readonly Concla
 it('behind a TCP balancer, 100 holders keep their locks while one member of three is cut off', async () => {
   const cluster = await startCluster();
   const balancer = await startBalancer(cluster.clientPorts);
-  const clients = connect(100, [balancer]);
+  const clients = connect(100, balancer);
   const locks = await Promise.all(clients.map((client, at) => client.locks.mutex(`lock-${at}`).acquire()));
   const [port] = cluster.clientPorts;
   expect(balancer.portsInUse.filter((each) => each === port).length).toBeGreaterThan(20);
@@ -42,17 +41,15 @@ it('behind a TCP balancer, 100 holders keep their locks while one member of thre
   expect(balancer.portsInUse).not.toContain(port);
 }, 120_000);
 
-interface QuorumLoss {
-  readonly connections: number;
-  readonly failedReads: number;
-}
+/** With many more, a busy machine limits the rate of connections, which would hide missing pauses. */
+const waitingClients = 30;
+/** Under half of what a client with three addresses opens in that minute on an idle machine. */
+const connectionsPerClientMax = 50;
 
-/** 200 clients with a watch and a waiting claim each, while all members run for 60 s without a leader. */
-async function withoutQuorum(addresses: 1 | 3): Promise<QuorumLoss> {
+it('without a quorum, clients of one address pause between connections, and get serializable reads', async () => {
   const cluster = await startCluster();
-  const targets = addresses === 1 ? [cluster.clientPorts] : cluster.clientPorts.map((port) => [port]);
-  const balancers = await Promise.all(targets.map(startBalancer));
-  const [holder, ...clients] = connect(201, balancers);
+  const balancer = await startBalancer(cluster.clientPorts);
+  const [holder, ...clients] = connect(waitingClients + 1, balancer);
   const mutex = holder.locks.mutex('contended');
   await mutex.acquire();
   for (const client of clients) {
@@ -62,9 +59,8 @@ async function withoutQuorum(addresses: 1 | 3): Promise<QuorumLoss> {
       .acquire({ wait: '5m' })
       .catch(() => undefined);
   }
-  await expect.poll(async () => (await mutex.queue()).length, { timeout: 30_000 }).toBe(201);
-  const accepted = (): number => balancers.reduce((sum, balancer) => sum + balancer.accepted, 0);
-  const before = accepted();
+  await expect.poll(async () => (await mutex.queue()).length, { timeout: 30_000 }).toBe(waitingClients + 1);
+  const before = balancer.accepted;
   for (const port of cluster.clientPorts) cluster.cutOff(port);
   const reads: Promise<boolean>[] = [];
   for (let round = 0; round < 12; round += 1) {
@@ -77,15 +73,6 @@ async function withoutQuorum(addresses: 1 | 3): Promise<QuorumLoss> {
         ),
       );
   }
-  const connections = accepted() - before;
-  const failedReads = (await Promise.all(reads)).filter((hasSucceeded) => !hasSucceeded).length;
-  await Promise.all([holder, ...clients].map((client) => client.close({ drain: '100ms' })));
-  return { connections, failedReads };
-}
-
-it('without a quorum, one address gets at most half the connections of three, and serves serializable reads', async () => {
-  const one = await withoutQuorum(1);
-  const three = await withoutQuorum(3);
-  expect(one.connections).toBeLessThanOrEqual(three.connections / 2);
-  expect(one.failedReads).toBe(0);
+  expect(balancer.accepted - before).toBeLessThanOrEqual(connectionsPerClientMax * waitingClients);
+  expect(await Promise.all(reads)).not.toContain(false);
 }, 300_000);
