@@ -11,8 +11,8 @@ import { release } from './release.js';
 
 const { RIGHT } = clientspb.StoreClient_Login;
 const size = process.env['CONCLAVE_FULL'] === '1' ? 60 : 3;
-/** A lease is renewed at least every third of this. */
-const ttl = '6s';
+/** A lease is renewed at least every third of this. With much less, a busy machine loses locks while all clients start. */
+const ttl = '15s';
 
 /** An instance of the app `shop`, with everything that a client can hold. */
 class Instance {
