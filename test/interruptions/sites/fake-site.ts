@@ -35,6 +35,10 @@ class FakeSite implements Site {
   /** A partition affects all clients. It is lifted while the clock stands still, so no watch can reopen. */
   async operate<T>(work: () => Promise<T>): Promise<T> {
     if (!this.isPartitioned) return this.complete(work());
+    // Healing ends all streams, and a lock's waiter then reads its queue at once. That read must meet the partition.
+    this.conclave.heal();
+    this.conclave.partition();
+    await this.conclave.settle();
     this.conclave.heal();
     const result = await work();
     this.conclave.partition();
