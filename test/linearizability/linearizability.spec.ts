@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { Draw } from '../simulator/world/fate.js';
 import { isLinearizable } from './exhaustive.js';
 import { claimedRevisions, judgeStore, type StoreCall } from './store-checker.js';
-import { StoreModel } from './store-model.js';
+import { StoreModel, type StoreOutput, type StoreStep } from './store-model.js';
 import { Facts } from './testing/facts.js';
 import { generate, type Shape } from './testing/generate.js';
 import { spoilers } from './testing/spoil.js';
@@ -56,7 +56,7 @@ describe('the search for an order', () => {
     for (let seed = 1; seed <= 5 * histories; seed++) {
       const draw = new Draw(seed * 15_485_863);
       const wide = draw.chance(0.5);
-      const shape = { ...shapeOf(draw, wide, draw.between(2, 6)), keys: 2, lost: 0.25 };
+      const shape = { ...shapeOf(draw, wide, draw.between(2, 6)), keys: 2, lost: draw.pick([0.25, 0.5]) };
       const history = garbled(generate(draw, shape), draw);
       const { verdict } = judgeStore(history);
       verdicts[verdict]++;
@@ -66,6 +66,31 @@ describe('the search for an order', () => {
     expect(verdicts.violated).toBeGreaterThan(histories / 10);
     expect(verdicts.undecided).toBe(0);
   });
+
+  it.each([
+    { deletions: 30, verdict: 'linearizable' },
+    { deletions: 31, verdict: 'violated' },
+  ])(
+    'lets 30 lost puts that nobody has read explain $deletions deletions: $verdict',
+    ({ deletions, verdict }) => {
+      const call = (at: number, step: StoreStep, output?: StoreOutput): StoreCall => ({
+        client: at,
+        input: { compares: [], success: [step], failure: [] },
+        output,
+        calledAt: at,
+        returnedAt: output === undefined ? Infinity : at + 0.5,
+      });
+      const puts = Array.from({ length: 30 }, (_, at) => call(at, { kind: 'put', key: 'a', value: `${at}` }));
+      const deletes = Array.from({ length: deletions }, (_, at) =>
+        call(
+          100 + at,
+          { kind: 'delete', key: 'a' },
+          { revision: 3 + 2 * at, succeeded: true, steps: [{ deleted: 1 }] },
+        ),
+      );
+      expect(judgeStore([...puts, ...deletes]).verdict).toBe(verdict);
+    },
+  );
 
   it('says so when it gives up', () => {
     const draw = new Draw(1);

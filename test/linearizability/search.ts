@@ -47,6 +47,18 @@ export function judge<State, Input, Output>(
   return new Search(model, history, budget).run();
 }
 
+/** Lost calls with equal inputs are interchangeable, and the earliest fits wherever a later one does. */
+function previousEqualOf(calls: readonly Call<unknown, unknown>[]): (number | undefined)[] {
+  const newest = new Map<string, number>();
+  return calls.map(({ input, output }, at) => {
+    if (output !== undefined) return undefined;
+    const name = JSON.stringify(input);
+    const previous = newest.get(name);
+    newest.set(name, at);
+    return previous;
+  });
+}
+
 class Search<State, Input, Output> {
   /** First the calls with an output, in the order of their calls, then the lost ones. */
   private readonly calls: readonly Call<Input, Output>[];
@@ -55,6 +67,8 @@ class Search<State, Input, Output> {
   private readonly ranks: readonly number[];
   private readonly byRank: readonly number[];
   private readonly places: Int32Array;
+  /** For a lost call, the previous one with an equal input. The search takes that one first. */
+  private readonly previousEqual: readonly (number | undefined)[];
   private readonly isTaken: Uint8Array;
   private readonly visited = new Set<string>();
   /** The first open call with an output. */
@@ -80,6 +94,7 @@ class Search<State, Input, Output> {
     this.byRank = known.map((_, at) => at).sort((a, b) => this.ranks[a] - this.ranks[b]);
     this.places = new Int32Array(known.length);
     this.byRank.forEach((call, place) => (this.places[call] = place));
+    this.previousEqual = previousEqualOf(this.calls);
     this.isTaken = new Uint8Array(this.calls.length);
   }
 
@@ -159,6 +174,8 @@ class Search<State, Input, Output> {
       this.stuck = candidates.map((at) => this.calls[at]);
     }
     for (let at = this.known; at < this.calls.length; at++) {
+      const previous = this.previousEqual[at];
+      if (previous !== undefined && this.isTaken[previous] === 0) continue;
       if (this.isTaken[at] === 0 && this.calls[at].calledAt <= until) candidates.push(at);
     }
     const choices = this.choices(state, candidates);

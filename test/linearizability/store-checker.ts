@@ -1,6 +1,6 @@
 import { type Call } from './history.js';
 import { judge, type Judgement } from './search.js';
-import { hasChanged, StoreModel, type StoreInput, type StoreOutput } from './store-model.js';
+import { hasChanged, StoreModel, type StoreInput, type StoreOutput, type StoreStep } from './store-model.js';
 
 export type StoreCall = Call<StoreInput, StoreOutput>;
 export type StoreJudgement = Judgement<StoreInput, StoreOutput>;
@@ -22,7 +22,28 @@ export function judgeStore(history: readonly StoreCall[], budget?: number): Stor
   const judgeAll = isLocal ? judgeByKey : judgeWhole;
   const judgement = judgeAll(likely, budget);
   const isFinal = judgement.verdict === 'linearizable' || likely.length === history.length;
-  return isFinal ? judgement : judgeAll(history, budget);
+  return isFinal ? judgement : judgeAll(withOneUnreadValue(history, seen), budget);
+}
+
+/**
+ * Gives the same value to all lost puts whose values nobody has read. No response depends on those values, and
+ * the search need not try each of several equal calls.
+ */
+function withOneUnreadValue(
+  history: readonly StoreCall[],
+  seen: ReadonlySet<string | undefined>,
+): StoreCall[] {
+  let unread: string | undefined;
+  const replace = (step: StoreStep): StoreStep => {
+    if (step.kind !== 'put' || seen.has(step.value)) return step;
+    unread ??= step.value;
+    return { ...step, value: unread };
+  };
+  return history.map((call) => {
+    if (call.output !== undefined) return call;
+    const { compares, success, failure } = call.input;
+    return { ...call, input: { compares, success: success.map(replace), failure: failure.map(replace) } };
+  });
 }
 
 function valuesRead(history: readonly StoreCall[]): Set<string | undefined> {

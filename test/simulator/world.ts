@@ -42,9 +42,6 @@ import { noFaults } from './world/storage-faults.js';
 import { Trace } from './world/trace.js';
 import { Violation } from './world/violation.js';
 
-/** The checker's default leaves about three cluster worlds in a thousand undecided. */
-const searchSteps = 2_000_000;
-
 /** The limit for a run in virtual time. A run that has not ended by then hangs. */
 const virtualLimitMs = 900_000;
 
@@ -225,7 +222,7 @@ export class World {
 
   /** Checks K1 a second time, only from the calls and answers of clients. */
   private hearWitnesses(): void {
-    const { verdict, ordered, stuck } = judgeStore(this.history, searchSteps);
+    const { verdict, ordered, stuck } = judgeStore(this.history);
     this.isUndecided = verdict === 'undecided';
     if (verdict !== 'violated') return;
     const calls = stuck.map((call) => JSON.stringify(call)).join('\n  ');
