@@ -145,6 +145,27 @@ describe('@LeaderCron', () => {
     ]);
   });
 
+  it.each([
+    { isExpired: false, runs: 1 },
+    { isExpired: true, runs: 0 },
+  ])('runs a request from before its election only while that is stored: %o', async ({ isExpired, runs }) => {
+    const former = await start();
+    const rival = world.client().elections.election('nightly').campaign();
+    await world.clock.settle();
+    world.store.deleteKey((await world.client().elections.election('nightly').leader())!.key);
+    const leadership = await rival;
+    await world.clock.advance(1_000);
+    const key = 'schedules/nightly/request';
+    world.store.putKey(key, jobRows.request.encode({ id: 'r', at: Date.now(), by: 'ann' }));
+    await world.clock.advance(15_000);
+    expect(former.get(Jobs).runs).toBe(0);
+    if (isExpired) world.store.deleteKey(key);
+    await leadership.resign();
+    await world.clock.advance(11_000);
+    expect(former.get(Jobs).runs).toBe(runs);
+    expect(await entriesOf('nightly')).toHaveLength(runs);
+  });
+
   it('runs although its record is denied, and warns once', async () => {
     const txn = world.store.txn.bind(world.store);
     const denied = new UnauthorizedError('permission denied', { reason: 'PermissionDenied' });

@@ -89,8 +89,10 @@ export class JobLedger {
   private reviewAt = Infinity;
   private reviews: Promise<void> = Promise.resolve();
   private queued: Promise<void> | undefined;
-  /** A request that could not be claimed. The watch does not deliver it again. */
-  private unclaimed: Occasion | undefined;
+  /** The stored request for a run. The watch delivers it only once. */
+  private request: Occasion | undefined;
+  /** True while this instance has yet to claim that request, because it was not active or its claim has failed. */
+  private isRequestWaiting = false;
   /** True while the newest time may have no timer left: after the start, and after a claim has failed. */
   private isBehind = false;
   /** The time of this instance's newest claim, unless that has failed. */
@@ -142,13 +144,11 @@ export class JobLedger {
   }
 
   start(): void {
-    const { source, onOccasion } = this.options;
+    const { source } = this.options;
     this.createdAt = this.parts.context.clock.wall();
     this.isBehind = this.options.kind === 'once' && this.options.startsLater !== true;
     const review = (): void => void this.review();
-    const requested = (request: JobRequest): void => {
-      if (this.isActive()) onOccasion({ ...request, trigger: 'request' });
-    };
+    const requested = (request: JobRequest | undefined): void => this.onRequest(request);
     this.subscriptions.add(this.parts.access.configuration.add(this.parts.location.name));
     this.subscriptions.add(this.reopened(this.store.requests$()).subscribe(requested));
     this.subscriptions.add(this.parts.lease.losses$.subscribe(() => this.unsaved.size > 0 && review()));
@@ -220,7 +220,7 @@ export class JobLedger {
     const run = this.runOf(occasion);
     const writing = this.writer.write(occasion.trigger === 'request' ? 'request' : run.at, run);
     const result = await explained(writing, context.scopes, location).catch((error: unknown) => {
-      if (occasion.trigger === 'request') this.unclaimed = occasion;
+      if (occasion === this.request) this.isRequestWaiting = true;
       if (!isDenied(error)) this.keepForRetry(occasion);
       this.reviewIn(this.retryMs(error));
       throw error;
@@ -327,14 +327,23 @@ export class JobLedger {
     const recent = kind === 'once' ? this.times.latest(clock.wall() - graceMs, graceMs) : undefined;
     if ((await this.writer.write(recent)) === 'none') this.warnOfNoSchedule();
     if (!(await this.catchUp())) await this.runLate();
-    this.retryRequest();
+    this.startRequest();
   }
 
-  private retryRequest(): void {
-    const { unclaimed, options } = this;
-    if (unclaimed === undefined || this.unsaved.has(unclaimed.id ?? '')) return;
-    this.unclaimed = undefined;
-    if (this.isActive() && !this.subscriptions.closed) options.onOccasion(unclaimed);
+  private onRequest(request: JobRequest | undefined): void {
+    this.request = request && { ...request, trigger: 'request' };
+    this.isRequestWaiting = request !== undefined;
+    this.startRequest();
+    // This instance may become active before the request expires, for example as the next leader.
+    if (this.isRequestWaiting && this.reviewAt > this.clock.monotonic() + pollMs) this.reviewIn(pollMs);
+  }
+
+  private startRequest(): void {
+    const { request } = this;
+    if (request === undefined || !this.isRequestWaiting || this.unsaved.has(request.id ?? '')) return;
+    if (!this.isActive() || this.subscriptions.closed) return;
+    this.isRequestWaiting = false;
+    this.options.onOccasion(request);
   }
 
   private async idle(): Promise<void> {
@@ -401,7 +410,7 @@ export class JobLedger {
     const isWaiting =
       this.isBlamed ||
       this.lateTime !== undefined ||
-      this.unclaimed !== undefined ||
+      this.isRequestWaiting ||
       [...this.unsaved.values()].some(({ state }) => state !== 'running');
     // Otherwise the ticks of a frequent job would postpone the retry for ever.
     if (isWaiting && this.reviewAt <= context.clock.monotonic() + pollMs + jitterMs) return;

@@ -7,7 +7,7 @@ import {
   lastRestoreAt,
 } from '@conclave/config-model';
 import { Buffer } from 'node:buffer';
-import { mergeMap, type Observable } from 'rxjs';
+import { filter, mergeMap, type Observable } from 'rxjs';
 import { type Entry, type LeaseId, type Revision } from '../../base/entry.js';
 import { dateAt } from '../../base/runtime.js';
 import { type Location } from '../../concurrency/claims/scopes.js';
@@ -100,19 +100,21 @@ export class JobStore {
   }
 
   records$(): Observable<JobRecord> {
-    return this.watch(jobRows.record);
+    return this.watch(jobRows.record).pipe(filter((record) => record !== undefined));
   }
 
-  requests$(): Observable<JobRequest> {
+  /** Emits undefined when the request has been claimed, or has expired. */
+  requests$(): Observable<JobRequest | undefined> {
     return this.watch(jobRows.request);
   }
 
-  private watch<T extends object>(row: Row<T> & { key(prefix: string): string }): Observable<T> {
+  /** Emits undefined for a row that is deleted or unreadable. */
+  private watch<T extends object>(row: Row<T> & { key(prefix: string): string }): Observable<T | undefined> {
     const batches$ = this.access.watches.events(row.key(this.location.prefix), { initial: true });
     return batches$.pipe(
       mergeMap(({ changes }) =>
-        changes.flatMap((change) =>
-          change.type === 'put' ? (usable(decoded(row, Buffer.from(change.value).toString())) ?? []) : [],
+        changes.map((change) =>
+          change.type === 'put' ? usable(decoded(row, Buffer.from(change.value).toString())) : undefined,
         ),
       ),
     );

@@ -1,7 +1,7 @@
 import { jobRows, withEndedRuns } from '@conclave/config-model';
 import { protocolErrors } from '@conclave/protocol';
 import { CronTime } from 'cron';
-import { beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { toConclaveError } from '../../base/error-mapping.js';
 import { TransportError } from '../../base/transport.js';
 import { FakeWorld } from '../../testing/fake-client.js';
@@ -529,6 +529,26 @@ describe('a job', () => {
     world.store.heal();
     await pass(1);
     expect(await history()).toEqual(['succeeded 00:01 request']);
+  });
+
+  it('runs for the newer of two requests, although the claim of the older one fails last', async () => {
+    await start({ schedule: { expression: '0 * * * *', timeZone: 'UTC' } });
+    const responses: (() => void)[] = [];
+    for (const id of ['older', 'newer']) {
+      responses.unshift(world.store.holdAnswer('txn', (request) => !isWrite(request)));
+      world.store.putKey(`${prefix}request`, jobRows.request.encode({ id, at: wall(), by: 'ann' }));
+      await world.clock.settle();
+    }
+    const { code, message } = protocolErrors.PermissionDenied;
+    const txn = vi.spyOn(world.store, 'txn');
+    txn.mockRejectedValue(toConclaveError(new TransportError(code, message, true)));
+    for (const respond of responses) {
+      respond();
+      await world.clock.settle();
+    }
+    txn.mockRestore();
+    await pass(1);
+    expect((await stored()).entries).toMatchObject([{ id: 'newer', state: 'succeeded' }]);
   });
 
   it('runs for a request once a missing permission is granted', async () => {
