@@ -161,9 +161,25 @@ describe('@LeaderCron', () => {
     expect(former.get(Jobs).runs).toBe(0);
     if (isExpired) world.store.deleteKey(key);
     await leadership.resign();
-    await world.clock.advance(11_000);
+    await world.clock.advance(1_100);
     expect(former.get(Jobs).runs).toBe(runs);
     expect(await entriesOf('nightly')).toHaveLength(runs);
+  });
+
+  it('runs a request whose claim was denied, once the permission is granted', async () => {
+    const leader = await start();
+    await world.clock.advance(1_000);
+    const denied = new UnauthorizedError('permission denied', { reason: 'PermissionDenied' });
+    const txn = vi.spyOn(world.store, 'txn').mockRejectedValue(denied);
+    world.store.putKey(
+      'schedules/nightly/request',
+      jobRows.request.encode({ id: 'r', at: Date.now(), by: 'ann' }),
+    );
+    await world.clock.advance(2_000);
+    expect(leader.get(Jobs).runs).toBe(0);
+    txn.mockRestore();
+    await world.clock.advance(15_000);
+    expect(leader.get(Jobs).runs).toBe(1);
   });
 
   it('runs although its record is denied, and warns once', async () => {

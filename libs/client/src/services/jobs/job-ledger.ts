@@ -63,6 +63,8 @@ export interface LedgerParts {
 const pollMs = 10_000;
 const jitterMs = 1_000;
 const lateRetryMs = 1_000;
+/** How often an instance checks whether it has become active, while a request waits. */
+const requestPollMs = 1_000;
 const deniedRetryMs = 600_000;
 const dayMs = 86_400_000;
 
@@ -335,7 +337,8 @@ export class JobLedger {
     this.isRequestWaiting = request !== undefined;
     this.startRequest();
     // This instance may become active before the request expires, for example as the next leader.
-    if (this.isRequestWaiting && this.reviewAt > this.clock.monotonic() + pollMs) this.reviewIn(pollMs);
+    if (this.isRequestWaiting && this.reviewAt > this.clock.monotonic() + requestPollMs)
+      this.reviewIn(requestPollMs);
   }
 
   private startRequest(): void {
@@ -352,7 +355,7 @@ export class JobLedger {
     if (this.record !== undefined) this.pausedUntil = Infinity;
     const { record } = this.isBlamed ? await this.store.load(undefined) : {};
     if (record !== undefined) this.onRecord(record, []);
-    this.reviewIn(pollMs);
+    this.reviewIn(this.isRequestWaiting ? requestPollMs : pollMs);
   }
 
   /** Resolves to true if it has started a run. */
@@ -456,7 +459,7 @@ export class JobLedger {
   }
 
   private retryMs(error: unknown): number {
-    if (isDenied(error) && this.options.kind === 'leader') return deniedRetryMs;
+    if (isDenied(error) && this.options.kind === 'leader' && !this.isRequestWaiting) return deniedRetryMs;
     this.failures += 1;
     // A long pause could outlast the time that is left for a late run.
     const isUrgent = this.lateTime !== undefined && !isDenied(error);
