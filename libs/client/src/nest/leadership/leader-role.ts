@@ -1,4 +1,4 @@
-import { type Subscription } from 'rxjs';
+import { type Observable, Subject, type Subscription } from 'rxjs';
 import { pause } from '../../base/cancellation.js';
 import { type Timer } from '../../base/runtime.js';
 import { type ConclaveClient } from '../../client.js';
@@ -32,6 +32,9 @@ export class LeaderRole {
   private isOver = false;
   private resigning: Promise<void> = Promise.resolve();
   private readonly listeners = new Map<object, RoleListener>();
+  private readonly elected = new Subject<void>();
+  /** Emits when a leadership of this application has begun. */
+  readonly elected$: Observable<void> = this.elected;
   private letGo: () => void = () => undefined;
   private readonly mayGo = new Promise<void>((resolve) => {
     this.letGo = resolve;
@@ -154,6 +157,7 @@ export class LeaderRole {
     if (this.surroundings.logs) this.log(leadership);
     void this.proclaim(leadership);
     for (const listener of this.listeners.values()) listener.follow(leadership);
+    this.elected.next();
   }
 
   private log(leadership: Leadership): void {

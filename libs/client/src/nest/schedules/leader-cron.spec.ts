@@ -161,9 +161,15 @@ describe('@LeaderCron', () => {
     expect(former.get(Jobs).runs).toBe(0);
     if (isExpired) world.store.deleteKey(key);
     await leadership.resign();
-    await world.clock.advance(1_100);
+    await world.clock.advance(100);
     expect(former.get(Jobs).runs).toBe(runs);
     expect(await entriesOf('nightly')).toHaveLength(runs);
+  });
+
+  it('has a record as soon as it has a leader, so that a run can be requested', async () => {
+    await start();
+    await world.clock.advance(100);
+    expect(await entriesOf('nightly')).toEqual([]);
   });
 
   it('runs a request whose claim was denied, once the permission is granted', async () => {

@@ -47,7 +47,7 @@ export class LeaderJob implements RecordedJob {
     connections: Connections,
   ) {
     const { name, election, connection, waitForCompletion } = settings;
-    const { jobs, work } = (this.application = applicationOf(connections));
+    const { jobs, roles, work } = (this.application = applicationOf(connections));
     const options = connections.options(connection);
     const { scope } = scopingOf(options, 'elections', election);
     this.clock = clockOf(options);
@@ -61,6 +61,7 @@ export class LeaderJob implements RecordedJob {
         ...{ kind: 'leader', graceMs, skipsTicks: waitForCompletion, log: toLogger },
         source: timerSource(() => timers()[0]!, settings.cron),
         isActive: () => work.takesRuns && this.leadership !== undefined && timers().some(isStarted),
+        activations$: roles.declare(election, connection).elected$,
         onOccasion: (occasion) => jobs.runFor(name, occasion),
       },
       this.clock,

@@ -42,6 +42,8 @@ export interface LedgerOptions {
   readonly log: JobLog;
   /** False while this instance would not run the job. It then records only the results of its own runs. */
   readonly isActive: () => boolean;
+  /** Emits when this instance may have become active. Otherwise only a poll notices that. */
+  readonly activations$?: Observable<void>;
   /** True for a timer that does not begin with the application. The start then runs no earlier time, except to catch up. */
   readonly startsLater?: boolean | undefined;
   /** The newest time that has passed while the job's timer was stopped. No time up to it runs late. */
@@ -63,8 +65,6 @@ export interface LedgerParts {
 const pollMs = 10_000;
 const jitterMs = 1_000;
 const lateRetryMs = 1_000;
-/** How often an instance checks whether it has become active, while a request waits. */
-const requestPollMs = 1_000;
 const deniedRetryMs = 600_000;
 const dayMs = 86_400_000;
 
@@ -153,6 +153,7 @@ export class JobLedger {
     const requested = (request: JobRequest | undefined): void => this.onRequest(request);
     this.subscriptions.add(this.parts.access.configuration.add(this.parts.location.name));
     this.subscriptions.add(this.reopened(this.store.requests$()).subscribe(requested));
+    this.subscriptions.add(this.options.activations$?.subscribe(review));
     this.subscriptions.add(this.parts.lease.losses$.subscribe(() => this.unsaved.size > 0 && review()));
     if (source.config !== undefined) {
       const next = (record: JobRecord): void => this.onRecord(record, []);
@@ -336,9 +337,6 @@ export class JobLedger {
     this.request = request && { ...request, trigger: 'request' };
     this.isRequestWaiting = request !== undefined;
     this.startRequest();
-    // This instance may become active before the request expires, for example as the next leader.
-    if (this.isRequestWaiting && this.reviewAt > this.clock.monotonic() + requestPollMs)
-      this.reviewIn(requestPollMs);
   }
 
   private startRequest(): void {
@@ -355,7 +353,7 @@ export class JobLedger {
     if (this.record !== undefined) this.pausedUntil = Infinity;
     const { record } = this.isBlamed ? await this.store.load(undefined) : {};
     if (record !== undefined) this.onRecord(record, []);
-    this.reviewIn(this.isRequestWaiting ? requestPollMs : pollMs);
+    this.reviewIn(pollMs);
   }
 
   /** Resolves to true if it has started a run. */
