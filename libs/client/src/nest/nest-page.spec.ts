@@ -36,9 +36,9 @@ beforeAll(async () => {
   mkdirSync(folder);
   const files = [...page.matchAll(/^```ts\n\/\/ (\S+)\n([^]*?)^```$/gm)];
   for (const [, name = '', code = ''] of files) writeFileSync(join(folder, name), code);
-  const modules = await Promise.all(
-    files.map(([, name = '']) => import(join(folder, name)) as Promise<object>),
-  );
+  const modules: object[] = [];
+  // In concurrent imports, Vitest can evaluate a file twice if another one imports it, which duplicates its classes.
+  for (const [, name = ''] of files) modules.push(await import(join(folder, name)));
   shown = Object.assign({}, ...modules) as Exports;
 });
 
