@@ -163,9 +163,11 @@ describe.each(targets)('a connection to %s', (kind) => {
       dialTimeout: '1s',
     });
     const changes: KeyChange[] = [];
-    client.watch.events('k').subscribe((batch) => changes.push(...batch.changes));
+    client.watch.events('k', { initial: true }).subscribe((batch) => changes.push(...batch.changes));
     const lease = await client.leases.grant({ ttl: '20s' });
     await client.kv.put('k', '1');
+    // A watch has no position to resume from until the server has responded to it.
+    await expect.poll(() => changes).toHaveLength(1);
     const used = await connectedTo(client);
     lines.find((line) => line.url === used)?.fallSilent();
     const other = lines.find((line) => line.url !== used)?.url;
