@@ -242,6 +242,15 @@ describe('wrong clocks', () => {
     expect(runs).toHaveLength(30);
   });
 
+  it('do not stop a job whose record they began, if that already has a run of the present', async () => {
+    await (await start({}, 24 * 60 * minute)).client.close();
+    const entries = [{ state: 'succeeded', at: Date.parse('2026-03-01T00:05:00Z'), id: 'r' }] as const;
+    world.store.putKey(`${prefix}record`, jobRows.record.encode({ ...(await stored()), entries }));
+    await start();
+    await pass(150);
+    expect([runs[0], runs.length]).toEqual(['00:10', 29]);
+  });
+
   it('record a miss when they jump over a time', async () => {
     await start({ schedule: { expression: '0 * * * *', timeZone: 'UTC' } });
     zero += 70 * minute;

@@ -141,8 +141,15 @@ export class RecordDraft {
   private beginEarlier(): void {
     const since = this.context.nowMs - this.context.settings.graceMs;
     const later = this.record.entries.filter((entry) => isScheduled(entry) && lastTimeOf(entry) > since);
-    const span = this.times.between(since, Math.min(this.record.since, ...later.map(({ at }) => at - 1)));
-    if (span !== undefined) this.record = withEntry(this.record, { state: 'missed', ...span }, this.times);
+    // Once the record is full, a time without an entry can no longer run. So each gap between the entries gets one.
+    for (const after of [since, ...later.map(lastTimeOf)]) {
+      const following = later.filter((entry) => lastTimeOf(entry) > after);
+      const span = this.times.between(
+        after,
+        Math.min(this.record.since, ...following.map(({ at }) => at - 1)),
+      );
+      if (span !== undefined) this.record = withEntry(this.record, { state: 'missed', ...span }, this.times);
+    }
     this.record = { ...this.record, since };
   }
 
