@@ -71,7 +71,7 @@ describe('the search for an order', () => {
     { deletions: 30, verdict: 'linearizable' },
     { deletions: 31, verdict: 'violated' },
   ])(
-    'lets 30 lost puts that nobody has read explain $deletions deletions: $verdict',
+    'lets 30 lost puts that no client has read explain $deletions deletions: $verdict',
     ({ deletions, verdict }) => {
       const call = (at: number, step: StoreStep, output?: StoreOutput): StoreCall => ({
         client: at,

@@ -26,7 +26,7 @@ export function judgeStore(history: readonly StoreCall[], budget?: number): Stor
 }
 
 /**
- * Gives the same value to all lost puts whose values nobody has read. No response depends on those values, and
+ * Gives the same value to all lost puts whose values no client has read. No response depends on those values, and
  * the search need not try each of several equal calls.
  */
 function withOneUnreadValue(

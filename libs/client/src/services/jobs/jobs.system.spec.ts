@@ -242,7 +242,7 @@ describe('wrong clocks', () => {
     expect(runs).toHaveLength(30);
   });
 
-  it('do not stop a job whose record they began, if that already has a run of the present', async () => {
+  it('do not stop a job whose record they began, if it already has a run at the correct time', async () => {
     await (await start({}, 24 * 60 * minute)).client.close();
     const entries = [{ state: 'succeeded', at: Date.parse('2026-03-01T00:05:00Z'), id: 'r' }] as const;
     world.store.putKey(`${prefix}record`, jobRows.record.encode({ ...(await stored()), entries }));

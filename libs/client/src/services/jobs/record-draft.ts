@@ -141,7 +141,7 @@ export class RecordDraft {
   private beginEarlier(): void {
     const since = this.context.nowMs - this.context.settings.graceMs;
     const later = this.record.entries.filter((entry) => isScheduled(entry) && lastTimeOf(entry) > since);
-    // Once the record is full, a time without an entry can no longer run. So each gap between the entries gets one.
+    // After `since` has moved, `isFree` rejects these times unless they have an entry. So every gap gets one.
     for (const after of [since, ...later.map(lastTimeOf)]) {
       const following = later.filter((entry) => lastTimeOf(entry) > after);
       const span = this.times.between(
