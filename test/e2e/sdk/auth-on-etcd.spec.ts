@@ -4,6 +4,7 @@ import { type ConclaveClient, createClient } from '@conclave/client';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { etcdctl } from '../../members/etcdctl.js';
 import { hasProgram, MemberProcess } from '../../members/member-process.js';
+import { NginxProcess } from '../../members/nginx-process.js';
 
 const asRoot = '--user=root:secret';
 
@@ -20,7 +21,7 @@ function enableAuth({ address }: MemberProcess): void {
   etcdctl(address, 'auth', 'enable');
 }
 
-function connect({ address }: MemberProcess): ConclaveClient {
+function connect({ address }: MemberProcess | NginxProcess): ConclaveClient {
   const auth = { username: 'root', password: 'secret' };
   const client = createClient({ endpoints: [address], auth, onWarning: () => undefined });
   onTestFinished(() => client.close());
@@ -32,6 +33,43 @@ function invalidateTokens({ address }: MemberProcess): Promise<unknown> {
   const admin = createClient({ endpoints: [address], auth: { username: 'root', password: 'secret' } });
   const request = { name: 'root', password: 'secret', hashedPassword: '' };
   return admin.cluster.call('userChangePassword', request).finally(() => admin.close());
+}
+
+/** A restore resets the Raft index, so the tokens of these tests must come from a later index than the restored member reaches. */
+async function startEtcdWithHistory(): Promise<MemberProcess> {
+  const member = await startEtcd();
+  enableAuth(member);
+  const writer = connect(member);
+  await Promise.all(Array.from({ length: 50 }, () => writer.kv.put('key', 'before')));
+  await writer.close();
+  return member;
+}
+
+async function startProxy({ address }: MemberProcess): Promise<NginxProcess> {
+  const proxy = await NginxProcess.start({ members: [address] });
+  onTestFinished(() => proxy.stop('SIGKILL'));
+  return proxy;
+}
+
+/** Resolves when the watch has delivered a change, so its stream is open. */
+async function watchedValues({ kv, watch }: ConclaveClient): Promise<string[]> {
+  const values: string[] = [];
+  watch.state('key').subscribe(({ entries }) => values.push(String(entries.get('key')?.value)));
+  await expect.poll(() => values, { timeout: 15_000 }).toContain('before');
+  await kv.put('key', 'watched');
+  await expect.poll(() => values, { timeout: 15_000 }).toContain('watched');
+  return values;
+}
+
+async function restore(member: MemberProcess): Promise<void> {
+  const { address } = member;
+  const file = join(member.directory, 'snapshot.db');
+  etcdctl(address, asRoot, 'snapshot', 'save', file);
+  await member.stop('SIGKILL');
+  rmSync(member.dataDirectory, { recursive: true });
+  etcdctl(address, 'snapshot', 'restore', file, ...member.identityFlags);
+  await member.start();
+  etcdctl(address, asRoot, 'put', 'key', 'after');
 }
 
 describe.skipIf(!hasProgram('etcd') || !hasProgram('etcdctl'))('authentication on etcd', () => {
@@ -63,25 +101,31 @@ describe.skipIf(!hasProgram('etcd') || !hasProgram('etcdctl'))('authentication o
   });
 
   it('resumes a watch after the store was restored from a snapshot', async () => {
-    const member = await startEtcd();
-    const { address } = member;
-    enableAuth(member);
-    // A restore resets the Raft index, so the token must come from a later index than the restored member reaches.
-    const writer = connect(member);
-    await Promise.all(Array.from({ length: 50 }, () => writer.kv.put('key', 'before')));
-    await writer.close();
-    const values: string[] = [];
-    connect(member)
-      .watch.state('key')
-      .subscribe(({ entries }) => values.push(String(entries.get('key')?.value)));
-    await expect.poll(() => values, { timeout: 15_000 }).toContain('before');
-    const file = join(member.directory, 'snapshot.db');
-    etcdctl(address, asRoot, 'snapshot', 'save', file);
-    await member.stop('SIGKILL');
-    rmSync(member.dataDirectory, { recursive: true });
-    etcdctl(address, 'snapshot', 'restore', file, ...member.identityFlags);
-    await member.start();
-    etcdctl(address, asRoot, 'put', 'key', 'after');
+    const member = await startEtcdWithHistory();
+    const values = await watchedValues(connect(member));
+    await restore(member);
     await expect.poll(() => values, { timeout: 15_000 }).toContain('after');
+  });
+
+  describe.skipIf(!hasProgram('nginx'))('behind a proxy that keeps the connection during a restore', () => {
+    it('resumes a watch', async () => {
+      const member = await startEtcdWithHistory();
+      const proxy = await startProxy(member);
+      const values = await watchedValues(connect(proxy));
+      // A frozen proxy cannot report the outage, which would make the client reconnect.
+      process.kill(proxy.pid, 'SIGSTOP');
+      await restore(member);
+      process.kill(proxy.pid, 'SIGCONT');
+      await expect.poll(() => values, { timeout: 15_000 }).toContain('after');
+    });
+
+    it('serves the calls of an idle client again after one has timed out', async () => {
+      const member = await startEtcdWithHistory();
+      const { kv } = connect(await startProxy(member));
+      await kv.get('key');
+      await restore(member);
+      const read = async () => (await kv.get('key', { timeoutMs: 1_000 }))?.text;
+      await expect.poll(read, { timeout: 15_000 }).toBe('after');
+    });
   });
 });

@@ -146,15 +146,20 @@ export class ClusterConnection {
 
   /**
    * Requests a sign of life from the member of the link, and drops the link if there is none. A member without a leader
-   * responds, but lets calls time out, so a client without a stream would not notice it otherwise.
+   * responds, but lets calls time out, so a client without a stream would not notice it otherwise. So does an etcd that was
+   * restored behind a proxy. Connecting again then replaces the token, and ends the streams that wait with the old one.
    */
   check(link: Link): void {
     if (link !== this.link || this.checking) return;
     this.checking = true;
+    const { tokens } = this.options;
+    const used = tokens.now();
     this.dialer
       .probe(link)
       .then(
         async (status) => {
+          if (used !== undefined && tokens.isAhead(used, status))
+            return this.drop(link, new UnavailableError(`${link.endpoint} is behind this client's login`));
           const hasLeader = status === undefined ? await this.dialer.hasLeader(link) : status.leader !== 0n;
           if (!hasLeader) this.seekOtherMember(link, new UnavailableError(`${link.endpoint} has no leader`));
         },

@@ -170,7 +170,7 @@ export class Dialer {
       if (used !== undefined) tokens.judge(used, error);
       isDenied = protocolErrorNamed(error.message) === 'PermissionDenied';
     });
-    if (used !== undefined && status !== undefined && isAheadOf(status, used.token)) tokens.discard(used);
+    if (used !== undefined && tokens.isAhead(used, status)) tokens.discard(used);
     if (isDenied) await this.identify(link, timeoutMs);
     return status;
   }
@@ -240,15 +240,6 @@ function kindOf(
   if (status === undefined) return 'usable';
   if (status.isLearner) return 'learner';
   return status.leader === 0n ? 'leaderless' : 'usable';
-}
-
-/**
- * A simple token ends with the Raft index of its login. etcd does not reject a token from an index that it has not
- * reached, but waits for that index. A restore resets the index, so every request with an earlier token would hang.
- */
-function isAheadOf({ raftIndex }: etcdserverpb.StatusResponse, token: string): boolean {
-  const loginIndex = /^[^.]+\.(\d+)$/.exec(token)?.[1];
-  return loginIndex !== undefined && raftIndex > 0n && BigInt(loginIndex) > raftIndex;
 }
 
 /** The member refuses the token, so it is alive. The next call renews the token. */

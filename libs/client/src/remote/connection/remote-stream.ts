@@ -160,7 +160,10 @@ export class RemoteStream<Q, S extends Headed> implements RequestStream<Q> {
         }),
       );
     }
-    this.connection.report(link, classify(error));
+    const failure = classify(error);
+    this.connection.report(link, failure);
+    // Behind a proxy, an interrupted stream may be the only sign of a restore, after which the token would make the next stream hang.
+    if (failure.transient && failure.member === 'fine' && this.tokens.hasPassword) this.doubt();
     this.finish(toConclaveError(error, link.endpoint));
   }
 
