@@ -18,10 +18,20 @@ class MailProcessor implements JobQueue {
     private readonly work: Work,
     @InjectQueue('mail') private readonly queue: Queue,
   ) {
-    // A queue has no event for the beginning of its close.
+    // A queue has no events for the first poll of its workers, or for the beginning of its close.
+    const getNextJob = queue.getNextJob.bind(queue);
     const close = queue.close.bind(queue);
-    // Bull has an unhandled rejection if it is closed before it has connected.
-    cleanups.push(() => queue.client.ping().then(() => close()));
+    // Bull has an unhandled rejection if it is closed before it has connected, or while its workers start.
+    cleanups.push(async () => {
+      // Nest adds the listeners below when it starts the workers, which a failed start may not have reached.
+      if (queue.listenerCount('completed') > 0) await reached('queue polled');
+      await queue.client.ping();
+      await close();
+    });
+    queue.getNextJob = () => {
+      reach('queue polled');
+      return getNextJob();
+    };
     queue.close = () => {
       reach('queue closing');
       return close();

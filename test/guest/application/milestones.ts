@@ -8,6 +8,7 @@ type Milestone =
   | 'last request received'
   | 'server closing'
   | 'last job received'
+  | 'queue polled'
   | 'queue closing'
   | 'elected'
   | `${string} job ended`;
