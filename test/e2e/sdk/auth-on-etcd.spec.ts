@@ -119,6 +119,19 @@ describe.skipIf(!hasProgram('etcd') || !hasProgram('etcdctl'))('authentication o
       await expect.poll(() => values, { timeout: 15_000 }).toContain('after');
     });
 
+    it('opens the first watch of an idle client', async () => {
+      const member = await startEtcdWithHistory();
+      const { kv, watch } = connect(await startProxy(member));
+      await kv.get('key');
+      await restore(member);
+      const values: string[] = [];
+      // With a revision and without key tracking, no read comes before the watch.
+      watch.events('key', { fromRevision: 2n, trackKeys: false }).subscribe(({ changes }) => {
+        for (const change of changes) if (change.type === 'put') values.push(String(change.value));
+      });
+      await expect.poll(() => values, { timeout: 15_000 }).toContain('after');
+    });
+
     it('serves the calls of an idle client again after one has timed out', async () => {
       const member = await startEtcdWithHistory();
       const { kv } = connect(await startProxy(member));

@@ -20,6 +20,8 @@ export interface FakeMember {
   id: bigint;
   leader: bigint;
   term: bigint;
+  /** Reported in the status. Default: 0. */
+  raftIndex?: bigint;
   /** Delays or fails any call, including Status. */
   beforeResponse?: (path: string, options: UnaryOptions) => Promise<void>;
   /** Answers calls other than Status. Default: an empty answer with the member's header. */
@@ -166,7 +168,12 @@ function answerOf(
     raft_term: member.term,
   };
   if (path.endsWith('/Status')) {
-    const status = { header, leader: member.hasLeader ? member.leader : 0n, raftTerm: member.term };
+    const status = {
+      header,
+      leader: member.hasLeader ? member.leader : 0n,
+      raftTerm: member.term,
+      raftIndex: member.raftIndex ?? 0n,
+    };
     return Promise.resolve(pb.StatusResponse.encode(pb.StatusResponse.create(status)).finish());
   }
   // The header has the same field number in all answers.

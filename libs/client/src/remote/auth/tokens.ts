@@ -127,16 +127,6 @@ export class Tokens {
     if (this.areUsed && used === this.current) this.current = undefined;
   }
 
-  /**
-   * True if this client must log in again, because the member has not reached the Raft index with which a simple token ends.
-   * etcd does not reject such a token, but waits for that index. A restore resets the index, so every request would hang.
-   */
-  isAhead({ token }: Authorization, status: pb.StatusResponse | undefined): boolean {
-    const loginIndex = /^[^.]+\.(\d+)$/.exec(token)?.[1];
-    if (!this.hasPassword || loginIndex === undefined || status === undefined) return false;
-    return status.raftIndex > 0n && BigInt(loginIndex) > status.raftIndex;
-  }
-
   /** Records that a member accepted this authorization. */
   accepted(used: Authorization): void {
     if (used === this.proven || used !== this.current) return;

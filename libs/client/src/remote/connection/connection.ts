@@ -5,6 +5,7 @@ import { type ConnectionState } from '../../base/connection-state.js';
 import { type Failure } from '../../base/error-mapping.js';
 import { ClosedError, UnavailableError } from '../../base/errors.js';
 import { Stop, type StopSignal } from '../../base/stop.js';
+import { canHang } from '../auth/hanging-token.js';
 import { dialRound } from './dial-round.js';
 import { type Dialled, Dialer, type DialerOptions, type DialLimits, type LinkEvents } from './dialer.js';
 import { type DiscoveredMembers, Endpoints } from './endpoints.js';
@@ -48,6 +49,7 @@ export class ClusterConnection {
   private connectedAt = 0;
   private dialing: Promise<Link> | undefined;
   private checking = false;
+  private tokenCheck: Promise<unknown> | undefined;
   /** The link for which a failover check is running. */
   private overdue: Link | undefined;
   /** Belongs to the link in use. */
@@ -146,20 +148,16 @@ export class ClusterConnection {
 
   /**
    * Requests a sign of life from the member of the link, and drops the link if there is none. A member without a leader
-   * responds, but lets calls time out, so a client without a stream would not notice it otherwise. So does an etcd that was
-   * restored behind a proxy. Connecting again then replaces the token, and ends the streams that wait with the old one.
+   * responds, but lets calls time out, so a client without a stream would not notice it otherwise.
    */
   check(link: Link): void {
     if (link !== this.link || this.checking) return;
     this.checking = true;
-    const { tokens } = this.options;
-    const used = tokens.now();
+    void this.checkToken(link);
     this.dialer
       .probe(link)
       .then(
         async (status) => {
-          if (used !== undefined && tokens.isAhead(used, status))
-            return this.drop(link, new UnavailableError(`${link.endpoint} is behind this client's login`));
           const hasLeader = status === undefined ? await this.dialer.hasLeader(link) : status.leader !== 0n;
           if (!hasLeader) this.seekOtherMember(link, new UnavailableError(`${link.endpoint} has no leader`));
         },
@@ -168,6 +166,19 @@ export class ClusterConnection {
       .finally(() => {
         this.checking = false;
       });
+  }
+
+  /**
+   * Discards the token if it is the reason why a request gets no response. Connecting checks that too, but a proxy keeps
+   * the connection while the store is restored. A failed probe says nothing about the token, so the link stays. Never rejects.
+   */
+  async checkToken(link: Link): Promise<void> {
+    if (link !== this.link || !canHang(this.options.tokens.now())) return;
+    this.tokenCheck ??= this.dialer
+      .probeToken(link)
+      .catch(() => undefined)
+      .finally(() => (this.tokenCheck = undefined));
+    await this.tokenCheck;
   }
 
   /**
@@ -208,6 +219,7 @@ export class ClusterConnection {
   }
 
   private async onOverdue(link: Link): Promise<void> {
+    void this.checkToken(link);
     if (link !== this.link || link === this.overdue || this.endpoints.size < 2) return;
     this.overdue = link;
     const failover = await checkFailover(link, {

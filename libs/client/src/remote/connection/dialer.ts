@@ -4,7 +4,13 @@ import { ClosedError } from '../../base/errors.js';
 import { type ClientWarning } from '../../base/host.js';
 import { type Runtime } from '../../base/runtime.js';
 import { Stop, type StopSignal } from '../../base/stop.js';
-import { TransportError, type TransportFactory, type TransportOptions } from '../../base/transport.js';
+import {
+  type Metadata,
+  TransportError,
+  type TransportFactory,
+  type TransportOptions,
+} from '../../base/transport.js';
+import { discardHangingToken } from '../auth/hanging-token.js';
 import { type Tokens } from '../auth/tokens.js';
 import { tlsFailure } from '../tls/tls-failure.js';
 import { type TlsSource } from '../tls/tls-source.js';
@@ -116,18 +122,28 @@ export class Dialer {
    * Asks the member for a sign of life. The result is undefined when the member is alive but refuses its
    * status to this user.
    */
-  async probe(
+  probe(
+    link: Link,
+    timeoutMs: number = this.options.dialTimeoutMs,
+  ): Promise<etcdserverpb.StatusResponse | undefined> {
+    return statusOf(link, timeoutMs, this.options.tokens.metadata);
+  }
+
+  /** As {@link probe}, and discards the current token if requests with it would hang at this member. */
+  probeToken(
     link: Link,
     timeoutMs: number = this.options.dialTimeoutMs,
     onRejected?: (error: TransportError) => void,
   ): Promise<etcdserverpb.StatusResponse | undefined> {
-    try {
-      return await link.probe(timeoutMs, this.options.tokens.metadata);
-    } catch (error) {
-      if (!(error instanceof TransportError) || !isRefused(error)) throw error;
-      onRejected?.(error);
-      return undefined;
-    }
+    const { tokens, runtime, dialTimeoutMs } = this.options;
+    return discardHangingToken({
+      tokens,
+      clock: runtime.clock,
+      // Both waits together leave half of the dial timeout for the network.
+      graceMs: dialTimeoutMs / 4,
+      statusWithToken: () => statusOf(link, timeoutMs, tokens.metadata, onRejected),
+      statusWithoutToken: () => statusOf(link, timeoutMs, tokens.anonymous.metadata),
+    });
   }
 
   /**
@@ -166,11 +182,10 @@ export class Dialer {
     const { tokens } = this.options;
     const used = tokens.hasPassword ? tokens.now() : undefined;
     let isDenied = false;
-    const status = await this.probe(link, timeoutMs, (error) => {
+    const status = await this.probeToken(link, timeoutMs, (error) => {
       if (used !== undefined) tokens.judge(used, error);
       isDenied = protocolErrorNamed(error.message) === 'PermissionDenied';
     });
-    if (used !== undefined && tokens.isAhead(used, status)) tokens.discard(used);
     if (isDenied) await this.identify(link, timeoutMs);
     return status;
   }
@@ -240,6 +255,21 @@ function kindOf(
   if (status === undefined) return 'usable';
   if (status.isLearner) return 'learner';
   return status.leader === 0n ? 'leaderless' : 'usable';
+}
+
+async function statusOf(
+  link: Link,
+  timeoutMs: number,
+  metadata: Metadata,
+  onRejected?: (error: TransportError) => void,
+): Promise<etcdserverpb.StatusResponse | undefined> {
+  try {
+    return await link.probe(timeoutMs, metadata);
+  } catch (error) {
+    if (!(error instanceof TransportError) || !isRefused(error)) throw error;
+    onRejected?.(error);
+    return undefined;
+  }
 }
 
 /** The member refuses the token, so it is alive. The next call renews the token. */

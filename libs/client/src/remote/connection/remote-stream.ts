@@ -4,10 +4,11 @@ import { abortable } from '../../base/cancellation.js';
 import { asConclaveError, classify, toConclaveError } from '../../base/error-mapping.js';
 import { type ConclaveError, StoreReplacedError, UnavailableError } from '../../base/errors.js';
 import { type RequestStream, type StreamObserver } from '../../base/kv-store.js';
-import { type Clock } from '../../base/runtime.js';
+import { type Clock, type Timer } from '../../base/runtime.js';
 import { SlicedWork, type Steps } from '../../base/sliced-work.js';
 import { Stop } from '../../base/stop.js';
 import { type Metadata, TransportError, type TransportStream } from '../../base/transport.js';
+import { canHang } from '../auth/hanging-token.js';
 import { type Authorization, type Tokens } from '../auth/tokens.js';
 import { type MessageCodec } from './caller.js';
 import { type ClusterConnection } from './connection.js';
@@ -20,6 +21,8 @@ interface Headed {
 
 /** A smaller message is decoded at once, unless others wait. */
 const largeBytes = 8 * 1024;
+/** A stream has no time limit, so its token is checked at this interval until the first response arrives. */
+const tokenCheckMs = 2_000;
 
 /**
  * A stream on the current link, or on the next one. Messages wait here until there is a link. The stream
@@ -32,6 +35,7 @@ export class RemoteStream<Q, S extends Headed> implements RequestStream<Q> {
   private link: Link | undefined;
   private stream: TransportStream | undefined;
   private used: Authorization | undefined;
+  private tokenTimer: Timer | undefined;
 
   constructor(
     private readonly connection: ClusterConnection,
@@ -40,7 +44,7 @@ export class RemoteStream<Q, S extends Headed> implements RequestStream<Q> {
     /** Metadata besides the token. */
     private readonly metadata: Metadata,
     private readonly observer: StreamObserver<S>,
-    clock: Clock,
+    private readonly clock: Clock,
   ) {
     this.decoding = new SlicedWork(clock);
     void this.begin();
@@ -60,8 +64,7 @@ export class RemoteStream<Q, S extends Headed> implements RequestStream<Q> {
 
   cancel(why: 'done' | 'stalled' = 'done'): void {
     if (this.stop.aborted) return;
-    this.stop.abort();
-    this.decoding.stop();
+    this.end();
     this.stream?.cancel();
     if (why === 'stalled') this.doubt();
   }
@@ -84,6 +87,7 @@ export class RemoteStream<Q, S extends Headed> implements RequestStream<Q> {
     if (this.stop.aborted) return;
     this.link = link;
     this.used = authorization;
+    if (canHang(authorization)) this.scheduleTokenCheck(link);
     const stream = link.stream(
       this.codec.path,
       { metadata: { ...authorization.metadata, ...this.metadata } },
@@ -98,8 +102,27 @@ export class RemoteStream<Q, S extends Headed> implements RequestStream<Q> {
     for (const bytes of this.waiting.splice(0)) stream.send(bytes);
   }
 
+  private scheduleTokenCheck(link: Link): void {
+    this.tokenTimer = this.clock.setTimer(tokenCheckMs, () => void this.checkToken(link));
+  }
+
+  private async checkToken(link: Link): Promise<void> {
+    await this.connection.checkToken(link);
+    if (this.tokenTimer === undefined) return;
+    if (this.used === this.tokens.now()) return this.scheduleTokenCheck(link);
+    this.stream?.cancel();
+    const message = `${this.codec.path}: no response; it reopens with a new token`;
+    this.finish(new UnavailableError(message, { endpoint: link.endpoint }));
+  }
+
+  private stopTokenChecks(): void {
+    this.tokenTimer?.cancel();
+    this.tokenTimer = undefined;
+  }
+
   private onMessage(bytes: Uint8Array, link: Link): void {
     if (this.stop.aborted) return;
+    this.stopTokenChecks();
     // The revision in the header of a stream is that of the member itself. It may lag behind what other calls
     // have seen.
     const mark = { ...this.connection.identity.mark(), revision: 0n };
@@ -160,17 +183,19 @@ export class RemoteStream<Q, S extends Headed> implements RequestStream<Q> {
         }),
       );
     }
-    const failure = classify(error);
-    this.connection.report(link, failure);
-    // Behind a proxy, an interrupted stream may be the only sign of a restore, after which the token would make the next stream hang.
-    if (failure.transient && failure.member === 'fine' && this.tokens.hasPassword) this.doubt();
+    this.connection.report(link, classify(error));
     this.finish(toConclaveError(error, link.endpoint));
   }
 
   private finish(error: ConclaveError): void {
     if (this.stop.aborted) return;
+    this.end();
+    this.observer.error(error);
+  }
+
+  private end(): void {
     this.stop.abort();
     this.decoding.stop();
-    this.observer.error(error);
+    this.stopTokenChecks();
   }
 }
