@@ -21,7 +21,13 @@ export class GrpcProxyProcess {
   static async start(member: string): Promise<GrpcProxyProcess> {
     const [port = 0] = await freePorts(1);
     const folder = mkdtempSync(join(tmpdir(), 'grpc-proxy-'));
-    const flags = [`--endpoints=${member}`, `--listen-addr=127.0.0.1:${port}`, `--data-dir=${folder}`];
+    const flags = [
+      `--endpoints=${member}`,
+      `--listen-addr=127.0.0.1:${port}`,
+      // etcd 3.5 connects to this address, which is a fixed port by default.
+      `--advertise-client-url=127.0.0.1:${port}`,
+      `--data-dir=${folder}`,
+    ];
     const child = spawn('etcd', ['grpc-proxy', 'start', ...flags], { stdio: 'ignore' });
     const proxy = new GrpcProxyProcess(child, port, folder);
     await until('the gRPC proxy', () => child.exitCode !== null || proxy.isListening());

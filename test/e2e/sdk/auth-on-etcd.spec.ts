@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { type ConclaveClient, createClient } from '@conclave/client';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { etcdctl } from '../../members/etcdctl.js';
+import { GrpcProxyProcess } from '../../members/grpc-proxy-process.js';
 import { hasProgram, MemberProcess } from '../../members/member-process.js';
 import { NginxProcess } from '../../members/nginx-process.js';
 
@@ -21,7 +22,7 @@ function enableAuth({ address }: MemberProcess): void {
   etcdctl(address, 'auth', 'enable');
 }
 
-function connect({ address }: MemberProcess | NginxProcess): ConclaveClient {
+function connect({ address }: { address: string }): ConclaveClient {
   const auth = { username: 'root', password: 'secret' };
   const client = createClient({ endpoints: [address], auth, onWarning: () => undefined });
   onTestFinished(() => client.close());
@@ -107,6 +108,16 @@ describe.skipIf(!hasProgram('etcd') || !hasProgram('etcdctl'))('authentication o
     await expect.poll(() => values, { timeout: 15_000 }).toContain('after');
   });
 
+  it('serves a read behind etcd’s gRPC proxy, which hides a restore', async () => {
+    const member = await startEtcdWithHistory();
+    const proxy = await GrpcProxyProcess.start(member.address);
+    onTestFinished(() => proxy.stop());
+    const { kv } = connect(proxy);
+    await kv.get('key');
+    await restore(member);
+    expect((await kv.get('key', { timeoutMs: 15_000 }))?.text).toBe('after');
+  });
+
   describe.skipIf(!hasProgram('nginx'))('behind a proxy that keeps the connection during a restore', () => {
     it('resumes a watch', async () => {
       const member = await startEtcdWithHistory();
@@ -132,13 +143,22 @@ describe.skipIf(!hasProgram('etcd') || !hasProgram('etcdctl'))('authentication o
       await expect.poll(() => values, { timeout: 15_000 }).toContain('after');
     });
 
-    it('serves the calls of an idle client again after one has timed out', async () => {
+    it('serves the next read of an idle client', async () => {
       const member = await startEtcdWithHistory();
       const { kv } = connect(await startProxy(member));
       await kv.get('key');
       await restore(member);
-      const read = async () => (await kv.get('key', { timeoutMs: 1_000 }))?.text;
-      await expect.poll(read, { timeout: 15_000 }).toBe('after');
+      expect((await kv.get('key', { timeoutMs: 15_000 }))?.text).toBe('after');
+    });
+
+    it('streams a snapshot to an idle client', async () => {
+      const member = await startEtcdWithHistory();
+      const { kv, cluster } = connect(await startProxy(member));
+      await kv.get('key');
+      await restore(member);
+      let size = 0;
+      for await (const { bytes } of cluster.snapshot({ timeoutMs: 15_000 })) size += bytes.length;
+      expect(size).toBeGreaterThan(0);
     });
   });
 });

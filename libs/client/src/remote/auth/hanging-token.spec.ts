@@ -1,20 +1,35 @@
 import { etcdserverpb as pb, GrpcStatus, protocolErrors } from '@conclave/protocol';
+import { BehaviorSubject } from 'rxjs';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { TransportError } from '../../base/transport.js';
+import { TransportError, type UnaryOptions } from '../../base/transport.js';
 import { type ClientOptions, createClient } from '../../client.js';
-import { FakeNetwork } from '../../testing/fake-transport.js';
+import { type FakeMember, FakeNetwork } from '../../testing/fake-transport.js';
 import { outcomeOf } from '../../testing/outcome.js';
 import { VirtualClock } from '../../testing/virtual-clock.js';
 
 const header = { cluster_id: 1n, member_id: 1n, revision: 10n, raft_term: 3n };
 const never = new Promise<never>(() => undefined);
-const { UserEmpty } = protocolErrors;
+const { AuthFailed, UserEmpty } = protocolErrors;
+const reconnected = ['connected', 'suspended', 'connected'];
 
-/** A connected client, and a member that treats simple tokens as etcd does. */
-async function world(
-  { statusNeedsToken }: { statusNeedsToken: boolean },
-  options: Partial<ClientOptions> = {},
+interface Etcd {
+  readonly statusNeedsToken: boolean;
+}
+
+/** Treats a simple token as etcd does. */
+async function checkToken(
+  etcd: Etcd,
+  member: FakeMember,
+  path: string,
+  { metadata: { token } }: UnaryOptions,
 ) {
+  if (path.endsWith('/Authenticate') || (path.endsWith('/Status') && !etcd.statusNeedsToken)) return;
+  if (token === undefined) throw new TransportError(UserEmpty.code, UserEmpty.message, true);
+  if (BigInt(token.split('.')[1]!) > member.raftIndex!) await never;
+}
+
+/** A client that has logged in at its member. */
+async function world(etcd: Etcd, options: Partial<ClientOptions> = {}) {
   const clock = new VirtualClock();
   const network = new FakeNetwork((ms, callback) => clock.setTimer(ms, callback));
   const issued: string[] = [];
@@ -24,11 +39,7 @@ async function world(
   };
   const member = network.add('localhost', {
     raftIndex: 100n,
-    beforeResponse: async (path, { metadata: { token } }) => {
-      if (path.endsWith('/Authenticate') || (path.endsWith('/Status') && !statusNeedsToken)) return;
-      if (token === undefined) throw new TransportError(UserEmpty.code, UserEmpty.message, true);
-      if (BigInt(token.split('.')[1]!) > member.raftIndex!) await never;
-    },
+    beforeResponse: (path, call) => checkToken(etcd, member, path, call),
     answer: async (path) =>
       path.endsWith('/Authenticate')
         ? pb.AuthenticateResponse.encode({ header, token: issueToken() }).finish()
@@ -54,8 +65,17 @@ async function world(
     client,
     issued,
     states,
+    /** Makes every request with this path suffix end as given. */
+    override: (suffix: string, respond: () => Promise<void>, at = member) => {
+      const { beforeResponse } = at;
+      at.beforeResponse = (path, call) => (path.endsWith(suffix) ? respond() : beforeResponse!(path, call));
+    },
     restore: () => void (member.raftIndex = 5n),
     watch: () => client.watch.events('key', { fromRevision: 5n, trackKeys: false }).subscribe(),
+    confirmWatch: () => {
+      const created = pb.WatchResponse.create({ header, watch_id: 1n, created: true });
+      network.streams[0]!.observer.message(pb.WatchResponse.encode(created).finish());
+    },
     streamTokens: () => network.streams.map(({ metadata }) => (metadata as { token?: string }).token),
   };
 }
@@ -76,13 +96,44 @@ describe.each([
       expect(issued).toEqual(['login0.100', 'login1.5']);
     });
 
-    it('is replaced for a watch that gets no response, over the same connection', async () => {
+    it('is replaced for a watch that gets no response', async () => {
       const { clock, restore, watch, streamTokens, states } = await world(etcd);
       restore();
       watch();
       await clock.advance(4_000);
       expect(streamTokens()).toEqual(['login0.100', 'login1.5']);
-      expect(states).toEqual(['connected']);
+      expect(states).toEqual(reconnected);
+    });
+
+    it('is replaced for a read that hangs, which then succeeds, and for the running watches', async () => {
+      const { clock, client, restore, watch, confirmWatch, streamTokens } = await world(etcd);
+      watch();
+      await clock.settle();
+      confirmWatch();
+      restore();
+      const read = outcomeOf(client.kv.get('key'));
+      await clock.advance(3_000);
+      expect(read).toEqual({ settled: true, value: null });
+      expect(streamTokens()).toEqual(['login0.100', 'login1.5']);
+    });
+
+    it('is replaced after a call to one member has timed out', async () => {
+      const { clock, client, restore, issued } = await world(etcd);
+      restore();
+      outcomeOf(client.cluster.call('defragment', {}, { endpoint: 'localhost', timeoutMs: 1_000 }));
+      await clock.advance(3_000);
+      expect(issued).toEqual(['login0.100', 'login1.5']);
+    });
+
+    it('gives way to the login error if the restored password is another', async () => {
+      const { clock, client, restore, override } = await world(etcd);
+      restore();
+      override('/Authenticate', () =>
+        Promise.reject(new TransportError(AuthFailed.code, AuthFailed.message, true)),
+      );
+      const read = outcomeOf(client.kv.get('key'));
+      await clock.advance(3_000);
+      expect(read).toMatchObject({ error: { name: 'UnauthorizedError', reason: 'AuthFailed' } });
     });
 
     it('is replaced even if the first check of a watch found nothing', async () => {
@@ -103,7 +154,7 @@ describe.each([
       caller.abort();
       await clock.advance(1_000);
       const read = outcomeOf(client.kv.get('key'));
-      await clock.settle();
+      await clock.advance(400);
       expect(read).toEqual({ settled: true, value: null });
     });
 
@@ -115,7 +166,8 @@ describe.each([
       const read = outcomeOf(client.kv.get('key', { timeoutMs: 50 }));
       await clock.settle();
       expect(read).toEqual({ settled: true, value: null });
-      expect(states).toEqual(['connected']);
+      await clock.advance(9_000);
+      expect(states).toEqual(reconnected);
     });
 
     it('is requested again from auth.token', async () => {
@@ -144,6 +196,45 @@ describe.each([
       expect(states).toEqual(['connected']);
     });
 
+    it('stays in use when the client tries a partitioned member, which cannot issue another', async () => {
+      const endpoints = new BehaviorSubject(['localhost']);
+      const { clock, network, member, client, override, issued } = await world(etcd, { endpoints });
+      const partitioned = network.add('127.0.0.2', {
+        raftIndex: 50n,
+        hasLeader: false,
+        beforeResponse: (path, call) => checkToken(etcd, partitioned, path, call),
+      });
+      override('/Authenticate', () => never, partitioned);
+      endpoints.next(['127.0.0.2']);
+      await clock.advance(1_900);
+      endpoints.next(['localhost']);
+      const read = outcomeOf(client.kv.get('key'));
+      await clock.advance(2_000);
+      expect(read).toEqual({ settled: true, value: null });
+      expect(issued).toEqual([`login0.${member.raftIndex}`]);
+    });
+
+    it('keeps the connection when a new login shows that the member only lags', async () => {
+      const { clock, member, watch, override, issued, states } = await world(etcd);
+      member.raftIndex = 99n;
+      override('/Authenticate', async () => void (member.raftIndex = 101n));
+      watch();
+      await clock.advance(9_000);
+      expect(issued).toEqual(['login0.100', 'login1.101']);
+      expect(states).toEqual(['connected']);
+    });
+
+    it('stays when a load balancer sends the first request to a silent member', async () => {
+      const { clock, member, watch, issued } = await world(etcd);
+      const { beforeResponse } = member;
+      let requests = 0;
+      member.beforeResponse = (path, call) => (requests++ % 3 === 0 ? never : beforeResponse!(path, call));
+      watch();
+      await clock.advance(9_000);
+      expect(requests).toBeGreaterThan(3);
+      expect(issued).toHaveLength(1);
+    });
+
     it('stays when a stalled member responds to the later request first', async () => {
       const { clock, member, watch, issued, streamTokens } = await world(etcd);
       const { beforeResponse } = member;
@@ -160,14 +251,13 @@ describe.each([
     });
 
     it('causes no probe once a stream has had a response, or has ended', async () => {
-      const { clock, network, watch } = await world(etcd);
+      const { clock, network, watch, confirmWatch } = await world(etcd);
       watch();
       const second = watch();
       await clock.settle();
       expect(network.streams).toHaveLength(2);
       second.unsubscribe();
-      const created = pb.WatchResponse.create({ header, watch_id: 1n, created: true });
-      network.streams[0]!.observer.message(pb.WatchResponse.encode(created).finish());
+      confirmWatch();
       const { length } = network.calls;
       await clock.advance(9_000);
       expect(network.calls).toHaveLength(length);

@@ -1,7 +1,9 @@
 import { type etcdserverpb } from '@conclave/protocol';
 import { pauseWithoutStalls } from '../../base/cancellation.js';
+import { UnauthorizedError } from '../../base/errors.js';
 import { type Clock } from '../../base/runtime.js';
 import { Stop } from '../../base/stop.js';
+import { type Link } from '../connection/link.js';
 import { type Authorization, type Tokens } from './tokens.js';
 
 /** Undefined when the member responds, but does not report its status. */
@@ -9,11 +11,14 @@ type Status = etcdserverpb.StatusResponse | undefined;
 
 export interface HangingTokenOptions {
   readonly tokens: Tokens;
+  readonly link: Link;
   readonly clock: Clock;
-  /** How long the request with the token may take before the one without it is sent, and after its response. */
+  /** How long a request with the token may take before it counts as hanging. */
   readonly graceMs: number;
   readonly statusWithToken: () => Promise<Status>;
   readonly statusWithoutToken: () => Promise<Status>;
+  /** Called when the token is no longer current, and the requests that were sent with it will get no response. */
+  readonly onOutdated: () => void;
 }
 
 /**
@@ -25,33 +30,60 @@ export function canHang(authorization: Authorization | undefined): boolean {
 }
 
 /**
- * Requests a member's status, and discards the current token if requests with it would hang there.
+ * Requests a member's status, and logs in again if the status suggests that requests with the current token hang.
  *
  * Older etcd versions report their Raft index without checking the token. Newer ones let this request hang too, and
- * show it by responding to a later request without the token. A silent member responds to neither, so the token stays.
+ * show it by responding to a request without the token.
  */
-export async function discardHangingToken(options: HangingTokenOptions): Promise<Status> {
-  const { tokens, clock, graceMs } = options;
-  const used = tokens.now();
+export async function replaceHangingToken(options: HangingTokenOptions): Promise<Status> {
+  const used = options.tokens.now();
   const loginIndex = loginIndexOf(used);
   if (used === undefined || loginIndex === undefined) return options.statusWithToken();
 
+  const status = await statusUnlessHanging(options);
+  if (status === 'hanging' || isBehind(status, loginIndex)) await logInAgain(used, loginIndex, options);
+  return status === 'hanging' ? options.statusWithToken() : status;
+}
+
+async function statusUnlessHanging(options: HangingTokenOptions): Promise<Status | 'hanging'> {
   const ended = new Stop();
-  const overtake = async (): Promise<Status> => {
-    await pauseWithoutStalls(clock, graceMs, ended);
-    const status = await options.statusWithoutToken();
-    // A member that resumes after a stall responds to both requests, in any order.
-    await pauseWithoutStalls(clock, graceMs, ended);
-    tokens.discard(used);
-    return status;
+  const grace = (): Promise<void> => pauseWithoutStalls(options.clock, options.graceMs, ended);
+  const overtake = async (): Promise<Status | 'hanging'> => {
+    await grace();
+    await options.statusWithoutToken();
+    // The member may have only just resumed, or a load balancer may have sent the first request to a silent one.
+    return Promise.race([grace().then(() => 'hanging' as const), options.statusWithToken()]);
   };
   try {
-    const status = await Promise.race([options.statusWithToken(), overtake()]);
-    if (status !== undefined && status.raftIndex > 0n && status.raftIndex < loginIndex) tokens.discard(used);
-    return status;
+    return await Promise.race([options.statusWithToken(), overtake()]);
   } finally {
     ended.abort();
   }
+}
+
+/**
+ * Finds out whether the token is outdated: a login passes through the cluster's log, so its index is lower only after a
+ * restore. A lagging or partitioned member shows the same signs, so the token stays in use until then. Never rejects.
+ */
+async function logInAgain(
+  used: Authorization,
+  loginIndex: bigint,
+  { tokens, link, onOutdated }: HangingTokenOptions,
+): Promise<void> {
+  if (used !== tokens.now()) return;
+  try {
+    const index = loginIndexOf(await tokens.renewed(link));
+    if (index !== undefined && index >= loginIndex) return;
+  } catch (error) {
+    if (!(error instanceof UnauthorizedError)) return;
+    // A restore also brings back earlier passwords. Without the token, calls report that instead of timing out.
+    tokens.discard(used);
+  }
+  onOutdated();
+}
+
+function isBehind(status: Status, loginIndex: bigint): boolean {
+  return status !== undefined && status.raftIndex > 0n && status.raftIndex < loginIndex;
 }
 
 function loginIndexOf(authorization: Authorization | undefined): bigint | undefined {

@@ -154,7 +154,8 @@ export class Tokens {
     return this.options.clock.monotonic() - this.issuedAt < justIssuedMs ? 'refused' : 'renewable';
   }
 
-  private renewed(link: Link): Promise<Authorization> {
+  /** Logs in over this link. Calls keep using the current token until that has succeeded. @throws as {@link on} */
+  renewed(link: Link): Promise<Authorization> {
     this.renewing ??= this.logIn(link).finally(() => {
       this.renewing = undefined;
     });

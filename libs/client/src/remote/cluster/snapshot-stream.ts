@@ -24,7 +24,7 @@ export async function* snapshotChunks(
   options: CallOptions,
 ): AsyncGenerator<SnapshotChunk, void> {
   for (let mayRetry = true; ; mayRetry = false) {
-    const { link, authorization } = await caller.prepareStream('snapshot', options);
+    const { link, authorization } = await caller.prepareUnlimitedStream('snapshot', options);
     try {
       for await (const chunk of chunksOf(link, authorization.metadata, options.signal)) {
         // Another attempt would repeat the chunks that the caller already has.

@@ -164,7 +164,9 @@ export class Caller {
         if (!(caught instanceof TransportError)) throw asConclaveError(caught);
         throwIfCancelled(attempts.signal);
         if (tokens.judge(used, caught) === 'renewable' && attempts.renewals < renewalsPerCall) continue;
-        this.throwIfEnded(codec, classify(caught), endpoint);
+        const failure = classify(caught);
+        if (failure.member === 'silent') void this.connection.checkToken();
+        this.throwIfEnded(codec, failure, endpoint);
         throw toConclaveError(caught, endpoint);
       }
     }
@@ -173,6 +175,14 @@ export class Caller {
   /** Waits for a link and a token, for a stream. @throws ConclaveError (rejects). */
   prepareStream(path: string, call: CallOptions | undefined): Promise<AuthorizedLink> {
     return this.authorized(path, this.begin(call));
+  }
+
+  /** As {@link prepareStream}, for a stream without a time limit, which would hang forever with an outdated token. */
+  async prepareUnlimitedStream(path: string, call: CallOptions | undefined): Promise<AuthorizedLink> {
+    const attempts = this.begin(call);
+    const { link } = await this.authorized(path, attempts);
+    await this.before(path, attempts, () => this.connection.checkToken(link));
+    return this.authorized(path, attempts);
   }
 
   private async authorized(path: string, attempts: Attempts): Promise<AuthorizedLink> {

@@ -62,6 +62,7 @@ export class ClusterConnection {
     lost: (link, error) => this.drop(link, error),
     overdue: (link) => void this.onOverdue(link),
     askedToMove: (link, decline, destination) => void this.onAskedToMove(link, decline, destination),
+    tokenOutdated: () => this.onTokenOutdated(),
   };
 
   constructor(private readonly options: ClusterConnectionOptions) {
@@ -169,13 +170,13 @@ export class ClusterConnection {
   }
 
   /**
-   * Discards the token if it is the reason why a request gets no response. Connecting checks that too, but a proxy keeps
+   * Replaces the token if it is the reason why a request gets no response. Connecting checks that too, but a proxy keeps
    * the connection while the store is restored. A failed probe says nothing about the token, so the link stays. Never rejects.
    */
-  async checkToken(link: Link): Promise<void> {
-    if (link !== this.link || !canHang(this.options.tokens.now())) return;
+  async checkToken(link: Link | undefined = this.link): Promise<void> {
+    if (link === undefined || link !== this.link || !canHang(this.options.tokens.now())) return;
     this.tokenCheck ??= this.dialer
-      .probeToken(link)
+      .probeToken(link, this.events)
       .catch(() => undefined)
       .finally(() => (this.tokenCheck = undefined));
     await this.tokenCheck;
@@ -216,6 +217,14 @@ export class ClusterConnection {
     this.states.next({ kind: 'closed' });
     this.states.complete();
     this.identity.close();
+  }
+
+  /** Reconnects, as after a restore without a proxy. That reopens the streams, and repeats the reads that hang. */
+  private onTokenOutdated(): void {
+    const { link } = this;
+    if (link === undefined) return;
+    this.drop(link, new UnavailableError(`${link.endpoint} no longer accepts the login token`));
+    link.abandonRepeatable();
   }
 
   private async onOverdue(link: Link): Promise<void> {

@@ -10,7 +10,7 @@ import {
   type TransportFactory,
   type TransportOptions,
 } from '../../base/transport.js';
-import { discardHangingToken } from '../auth/hanging-token.js';
+import { replaceHangingToken } from '../auth/hanging-token.js';
 import { type Tokens } from '../auth/tokens.js';
 import { tlsFailure } from '../tls/tls-failure.js';
 import { type TlsSource } from '../tls/tls-source.js';
@@ -54,6 +54,8 @@ export interface LinkEvents {
   lost(link: Link, error: Error): void;
   overdue(link: Link): void;
   askedToMove(link: Link, decline: () => void, destination?: number): void;
+  /** The requests that were sent with the previous token will get no response, on any link. */
+  tokenOutdated(): void;
 }
 
 export function isBetter(a: Dialled, b: Dialled | undefined): boolean {
@@ -92,7 +94,7 @@ export class Dialer {
           link === undefined ? decline() : events.askedToMove(link, decline, to),
       });
       throwIfCancelled(signal);
-      const status = await abortable(this.firstProbe(link, timeoutMs), signal);
+      const status = await abortable(this.firstProbe(link, events, timeoutMs), signal);
       return { kind: kindOf(link, status, identity), link, status };
     } catch (caught) {
       link?.close();
@@ -129,20 +131,23 @@ export class Dialer {
     return statusOf(link, timeoutMs, this.options.tokens.metadata);
   }
 
-  /** As {@link probe}, and discards the current token if requests with it would hang at this member. */
+  /** As {@link probe}, and logs in again if requests with the current token seem to hang at this member. */
   probeToken(
     link: Link,
+    events: LinkEvents,
     timeoutMs: number = this.options.dialTimeoutMs,
     onRejected?: (error: TransportError) => void,
   ): Promise<etcdserverpb.StatusResponse | undefined> {
     const { tokens, runtime, dialTimeoutMs } = this.options;
-    return discardHangingToken({
+    return replaceHangingToken({
       tokens,
+      link,
       clock: runtime.clock,
-      // Both waits together leave half of the dial timeout for the network.
+      // Both waits together leave half of the dial timeout for the network and the login.
       graceMs: dialTimeoutMs / 4,
       statusWithToken: () => statusOf(link, timeoutMs, tokens.metadata, onRejected),
       statusWithoutToken: () => statusOf(link, timeoutMs, tokens.anonymous.metadata),
+      onOutdated: () => events.tokenOutdated(),
     });
   }
 
@@ -178,11 +183,15 @@ export class Dialer {
   }
 
   /** A restarted member knows no token. Discarding it now spares each stream a rejection and a retry delay. */
-  private async firstProbe(link: Link, timeoutMs: number): Promise<etcdserverpb.StatusResponse | undefined> {
+  private async firstProbe(
+    link: Link,
+    events: LinkEvents,
+    timeoutMs: number,
+  ): Promise<etcdserverpb.StatusResponse | undefined> {
     const { tokens } = this.options;
     const used = tokens.hasPassword ? tokens.now() : undefined;
     let isDenied = false;
-    const status = await this.probeToken(link, timeoutMs, (error) => {
+    const status = await this.probeToken(link, events, timeoutMs, (error) => {
       if (used !== undefined) tokens.judge(used, error);
       isDenied = protocolErrorNamed(error.message) === 'PermissionDenied';
     });
