@@ -58,7 +58,9 @@ it('warns with the remedy when an idle client reconnects to a store that went ba
   const checked = await connected();
   await reconnect(checked, { revision: 4n });
   expect(checked.warnings).toMatchObject([{ code: 'store-went-back' }]);
-  expect(checked.warnings[0].message).toMatch(/from revision 10 to 4.*--recover-member/);
+  expect(checked.warnings[0].message).toMatch(
+    /from revision 10 to 4.*--recover-member.*On etcd.*--bump-revision/,
+  );
 });
 
 it('does not warn of a member that lags, or of another cluster', async () => {

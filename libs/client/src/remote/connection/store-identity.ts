@@ -90,6 +90,7 @@ function wentBackWarning(from: bigint, to: bigint): ConnectionWarning {
     message:
       `the store went back from revision ${from} to ${to}: it runs on an earlier copy of its data, or has lost its data. ` +
       'The writes since then are lost, and fencing tokens repeat. To raise the revision, stop all members and recover ' +
-      'one with --recover-member, or restore a backup with conclave snapshot restore',
+      'one with --recover-member, or restore a backup with conclave snapshot restore. On etcd, restore with ' +
+      '--bump-revision and --mark-compacted',
   };
 }
