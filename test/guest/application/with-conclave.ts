@@ -17,12 +17,28 @@ import {
   WithLock,
 } from '@conclave/client/nest';
 import { type DynamicModule } from '@nestjs/common';
+import { CronTime } from 'cron';
 import assert from 'node:assert/strict';
 import { busyLock } from '../protocol.js';
 import { type Integration, type Pool } from './integration.js';
 import { record } from './journal.js';
 import { reached } from './milestones.js';
 import { ending, setup, shape } from './setup.js';
+
+/**
+ * Makes two delays of each job negative, as when its due time passes during the computation: the one at its start, and
+ * the one at its first tick. cron 3 then stops the job.
+ */
+function startJobsLate(): void {
+  const counts = new WeakMap<CronTime, number>();
+  CronTime.prototype.getTimeout = function (this: CronTime): number {
+    const count = (counts.get(this) ?? 0) + 1;
+    counts.set(this, count);
+    return count === 1 || count === 3 ? -1 : Math.max(0, this.sendAt().toMillis() - Date.now());
+  };
+}
+
+if (shape.nest === 10) startJobsLate();
 
 const schema: StandardSchema = {
   '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) },

@@ -1,5 +1,6 @@
 import { type DynamicModule, Inject } from '@nestjs/common';
 import { Cron } from '@nestjs/schedule';
+import { CronTime } from 'cron';
 import { setImmediate } from 'node:timers/promises';
 import { releasedMode } from '../protocol.js';
 import { type Integration, type PoolResource, type Settings } from './integration.js';
@@ -7,6 +8,11 @@ import { type Integration, type PoolResource, type Settings } from './integratio
 const settings: Settings = { value: { mode: releasedMode } };
 const pool: PoolResource = { use: (operation) => operation({ isOpen: true }) };
 const noDecorator = (): MethodDecorator => () => undefined;
+
+// Prevents a rare hang: cron 3 stops a job for good if its due time passes while the delay is computed.
+CronTime.prototype.getTimeout = function (this: CronTime): number {
+  return Math.max(0, this.sendAt().toMillis() - Date.now());
+};
 
 function valueModule(provide: string, useValue: unknown): DynamicModule {
   return { module: class ValueModule {}, providers: [{ provide, useValue }], exports: [provide] };

@@ -135,7 +135,14 @@ export function leaderTimers(settings: LeaderSettings, connections: Connections)
   // The previous leader has run the times before this one's election.
   const keepsEarlyTick = (): boolean => role.leadership !== undefined;
   const clock = clockOf(connections.options(connection));
-  return { context, onTimers, keepsEarlyTick, onTimer: (timer) => dropRepeatedTicks(timer, clock) };
+  const startsAtOnce = !disabled && !isDelayed;
+  return {
+    context,
+    startsAtOnce,
+    onTimers,
+    keepsEarlyTick,
+    onTimer: (timer) => dropRepeatedTicks(timer, clock),
+  };
 }
 
 /** A bootstrap hook may be waiting for a leader. So during a long start, an election that has none is joined early. */

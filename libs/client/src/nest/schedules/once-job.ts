@@ -139,10 +139,11 @@ export class OnceJob implements RecordedJob {
 }
 
 export function onceTimers(
-  { connection, disabled = false }: OnceSettings,
+  { connection, configured, disabled = false, initialDelay = 0 }: OnceSettings,
   connections: Connections,
 ): JobTimers {
   return {
+    startsAtOnce: configured === undefined && !disabled && initialDelay <= 0,
     onTimer: (timer) => {
       // An unknown connection fails the runs of the job, not the start.
       if (!connections.has(connection ?? defaultConnection)) return;

@@ -8,7 +8,7 @@ import { type Timetable } from '../../services/jobs/timetable.js';
 import { logFailure } from '../methods/log-failure.js';
 import { logger } from '../module/logger.js';
 import { providersOf } from '../module/registrations.js';
-import { type RecordedJob } from './recorded-job.js';
+import { isStarted, type RecordedJob } from './recorded-job.js';
 import {
   isRecentScheduler,
   requireTimerParts,
@@ -17,6 +17,7 @@ import {
   type SchedulerOptions,
   schedulerOptionsToken,
 } from './scheduler-parts.js';
+import { repeatFailedStarts } from './timer-observer.js';
 
 /** The part of the package cron's CronJob that is used. Version 4 renamed `running` to `isActive`. */
 export interface CronJobLike {
@@ -54,6 +55,8 @@ export interface Job extends JobTimers {
 export interface JobTimers {
   /** The `context` option of its timers, whose names may be random. */
   readonly context?: object | undefined;
+  /** True if the scheduler starts its timer before it adds it to the registry. */
+  readonly startsAtOnce?: boolean;
   /** Whether a tick during the start runs once the application is up. Default: true. */
   readonly keepsEarlyTick?: () => boolean;
   /** Called for each of its timers, before the first tick. */
@@ -226,7 +229,11 @@ export class ScheduledJobs {
         // The registry assigns `fireOnTick`, which would hide that the timer has none.
         if (job !== undefined) requireTimerParts(timer);
         add(name, timer);
-        if (job !== undefined) this.control(job, timer);
+        if (job === undefined) return;
+        const isFromScheduler = !this.controlled.has(job.name);
+        this.control(job, timer);
+        // The scheduler's own start came before `repeatFailedStarts`, and can fail in the same way.
+        if (isFromScheduler && job.startsAtOnce === true && !isStarted(timer)) timer.start();
       };
     }
   }
@@ -237,8 +244,7 @@ export class ScheduledJobs {
     const [tick, start] = [timer.fireOnTick.bind(timer), timer.start.bind(timer)];
     timer.fireOnTick = () => {
       if (this.isOpen) return tick();
-      if (job.keepsEarlyTick?.() !== false)
-        this.hold(timer, () => (timer.isActive ?? timer.running) === true && tick());
+      if (job.keepsEarlyTick?.() !== false) this.hold(timer, () => isStarted(timer) && tick());
       return Promise.resolve();
     };
     timer.start = () => {
@@ -246,6 +252,8 @@ export class ScheduledJobs {
       if (this.isOpen) job.onTimers?.();
     };
     job.onTimer?.(timer);
+    // Last, so that the job's observers also see the repeated start.
+    repeatFailedStarts(timer);
   }
 
   /** Finds the timers that the scheduler has added in another way, and reports a job without any. */

@@ -1,6 +1,6 @@
 import { type Clock } from '../../base/runtime.js';
 import { isRepeatedHour } from '../../services/jobs/next-due.js';
-import { timerSource } from './recorded-job.js';
+import { isStarted, timerSource } from './recorded-job.js';
 import { type CronJobLike } from './scheduled-jobs.js';
 
 /** A blocked event loop can delay a tick. */
@@ -35,6 +35,18 @@ export function observeStops(timer: CronJobLike, clock: Clock, isDisabled: boole
     stoppedAt = undefined;
     pauses.set(timer, lastSkipped);
     start();
+  };
+}
+
+/**
+ * Repeats a start that has left the timer stopped. cron 3 stops it for good if a due time passes while it computes the
+ * delay, which it also does at every tick.
+ */
+export function repeatFailedStarts(timer: CronJobLike): void {
+  const start = timer.start.bind(timer);
+  timer.start = () => {
+    start();
+    if (!isStarted(timer)) start();
   };
 }
 
