@@ -26,15 +26,15 @@ import { reached } from './milestones.js';
 import { ending, setup, shape } from './setup.js';
 
 /**
- * Makes two delays of each job negative, as when its due time passes during the computation: the one at its start, and
- * the one at its first tick. cron 3 then stops the job.
+ * Makes the first two delays of each job negative, as when its due time passes during the computation. cron 3 then
+ * stops the job: once before the SDK knows its timer, and once after.
  */
 function startJobsLate(): void {
   const counts = new WeakMap<CronTime, number>();
   CronTime.prototype.getTimeout = function (this: CronTime): number {
     const count = (counts.get(this) ?? 0) + 1;
     counts.set(this, count);
-    return count === 1 || count === 3 ? -1 : Math.max(0, this.sendAt().toMillis() - Date.now());
+    return count <= 2 ? -1 : Math.max(0, this.sendAt().toMillis() - Date.now());
   };
 }
 
