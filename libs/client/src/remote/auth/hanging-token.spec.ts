@@ -66,9 +66,10 @@ async function world(etcd: Etcd, options: Partial<ClientOptions> = {}) {
     issued,
     states,
     /** Makes every request with this path suffix end as given. */
-    override: (suffix: string, respond: () => Promise<void>, at = member) => {
-      const { beforeResponse } = at;
-      at.beforeResponse = (path, call) => (path.endsWith(suffix) ? respond() : beforeResponse!(path, call));
+    override: (suffix: string, respond: () => Promise<void>) => {
+      const { beforeResponse } = member;
+      member.beforeResponse = (path, call) =>
+        path.endsWith(suffix) ? respond() : beforeResponse!(path, call);
     },
     restore: () => void (member.raftIndex = 5n),
     watch: () => client.watch.events('key', { fromRevision: 5n, trackKeys: false }).subscribe(),
@@ -92,6 +93,18 @@ describe.each([
       member.mode = 'up';
       const read = outcomeOf(client.kv.get('key'));
       await clock.advance(2_000);
+      expect(read).toEqual({ settled: true, value: null });
+      expect(issued).toEqual(['login0.100', 'login1.5']);
+    });
+
+    it('is replaced by a login that takes longer than a round of connection attempts', async () => {
+      const { clock, network, member, client, restore, override, issued } = await world(etcd);
+      network.crash('localhost');
+      restore();
+      override('/Authenticate', () => new Promise((resolve) => clock.setTimer(3_000, resolve)));
+      member.mode = 'up';
+      const read = outcomeOf(client.kv.get('key', { timeoutMs: 9_000 }));
+      await clock.advance(9_000);
       expect(read).toEqual({ settled: true, value: null });
       expect(issued).toEqual(['login0.100', 'login1.5']);
     });
@@ -196,22 +209,38 @@ describe.each([
       expect(states).toEqual(['connected']);
     });
 
-    it('stays in use when the client tries a partitioned member, which cannot issue another', async () => {
+    it('causes no login at a member of another cluster that a failover check tries', async () => {
       const endpoints = new BehaviorSubject(['localhost']);
-      const { clock, network, member, client, override, issued } = await world(etcd, { endpoints });
-      const partitioned = network.add('127.0.0.2', {
+      const { clock, network, member, client, states } = await world(etcd, { endpoints });
+      const other = network.add('127.0.0.2', {
+        clusterId: 2n,
         raftIndex: 50n,
-        hasLeader: false,
-        beforeResponse: (path, call) => checkToken(etcd, partitioned, path, call),
+        beforeResponse: (path, call) => checkToken(etcd, other, path, call),
       });
-      override('/Authenticate', () => never, partitioned);
-      endpoints.next(['127.0.0.2']);
-      await clock.advance(1_900);
-      endpoints.next(['localhost']);
+      endpoints.next(['localhost', '127.0.0.2']);
+      member.mode = 'silent';
+      outcomeOf(client.kv.get('key'));
+      await clock.advance(2_400);
+      member.mode = 'up';
       const read = outcomeOf(client.kv.get('key'));
-      await clock.advance(2_000);
+      await clock.advance(9_000);
+      const paths = network.calls.filter(({ endpoint }) => endpoint === '127.0.0.2').map(({ path }) => path);
+      expect(new Set(paths)).toEqual(new Set(['/etcdserverpb.Maintenance/Status']));
       expect(read).toEqual({ settled: true, value: null });
-      expect(issued).toEqual([`login0.${member.raftIndex}`]);
+      expect(states).toEqual(['connected']);
+    });
+
+    it('stays in use while a lagging member cannot issue another', async () => {
+      const { clock, member, client, watch, override, states } = await world(etcd);
+      member.raftIndex = 99n;
+      override('/Authenticate', () => never);
+      watch();
+      await clock.advance(4_000);
+      member.raftIndex = 100n;
+      const read = outcomeOf(client.kv.get('key'));
+      await clock.advance(9_000);
+      expect(read).toEqual({ settled: true, value: null });
+      expect(states).toEqual(['connected']);
     });
 
     it('keeps the connection when a new login shows that the member only lags', async () => {

@@ -9,16 +9,12 @@ import { type Authorization, type Tokens } from './tokens.js';
 /** Undefined when the member responds, but does not report its status. */
 type Status = etcdserverpb.StatusResponse | undefined;
 
-export interface HangingTokenOptions {
-  readonly tokens: Tokens;
-  readonly link: Link;
+export interface StatusRequests {
   readonly clock: Clock;
   /** How long a request with the token may take before it counts as hanging. */
   readonly graceMs: number;
-  readonly statusWithToken: () => Promise<Status>;
-  readonly statusWithoutToken: () => Promise<Status>;
-  /** Called when the token is no longer current, and the requests that were sent with it will get no response. */
-  readonly onOutdated: () => void;
+  readonly withToken: () => Promise<Status>;
+  readonly withoutToken: () => Promise<Status>;
 }
 
 /**
@@ -29,61 +25,48 @@ export function canHang(authorization: Authorization | undefined): boolean {
   return loginIndexOf(authorization) !== undefined;
 }
 
-/**
- * Requests a member's status, and logs in again if the status suggests that requests with the current token hang.
- *
- * Older etcd versions report their Raft index without checking the token. Newer ones let this request hang too, and
- * show it by responding to a request without the token.
- */
-export async function replaceHangingToken(options: HangingTokenOptions): Promise<Status> {
-  const used = options.tokens.now();
-  const loginIndex = loginIndexOf(used);
-  if (used === undefined || loginIndex === undefined) return options.statusWithToken();
-
-  const status = await statusUnlessHanging(options);
-  if (status === 'hanging' || isBehind(status, loginIndex)) await logInAgain(used, loginIndex, options);
-  return status === 'hanging' ? options.statusWithToken() : status;
+/** True if the member has not reached the index of the token. etcd 3.4 reports its status without checking the token. */
+export function isAheadOf(status: Status, authorization: Authorization | undefined): boolean {
+  const loginIndex = loginIndexOf(authorization);
+  if (status === undefined || loginIndex === undefined) return false;
+  return status.raftIndex > 0n && status.raftIndex < loginIndex;
 }
 
-async function statusUnlessHanging(options: HangingTokenOptions): Promise<Status | 'hanging'> {
+/** Requests a member's status. Newer etcd versions let this request hang too, but respond to one without the token. */
+export async function statusUnlessHanging(requests: StatusRequests): Promise<Status | 'hanging'> {
   const ended = new Stop();
-  const grace = (): Promise<void> => pauseWithoutStalls(options.clock, options.graceMs, ended);
+  const grace = (): Promise<void> => pauseWithoutStalls(requests.clock, requests.graceMs, ended);
   const overtake = async (): Promise<Status | 'hanging'> => {
     await grace();
-    await options.statusWithoutToken();
+    await requests.withoutToken();
     // The member may have only just resumed, or a load balancer may have sent the first request to a silent one.
-    return Promise.race([grace().then(() => 'hanging' as const), options.statusWithToken()]);
+    return Promise.race([grace().then(() => 'hanging' as const), requests.withToken()]);
   };
   try {
-    return await Promise.race([options.statusWithToken(), overtake()]);
+    return await Promise.race([requests.withToken(), overtake()]);
   } finally {
     ended.abort();
   }
 }
 
 /**
- * Finds out whether the token is outdated: a login passes through the cluster's log, so its index is lower only after a
- * restore. A lagging or partitioned member shows the same signs, so the token stays in use until then. Never rejects.
+ * Logs in again, and returns true if the previous token was outdated: a login passes through the cluster's log, so its
+ * index is lower only after a restore. A token also hangs at a lagging or partitioned member, so it stays in use until
+ * the login has a result. Never rejects.
  */
-async function logInAgain(
-  used: Authorization,
-  loginIndex: bigint,
-  { tokens, link, onOutdated }: HangingTokenOptions,
-): Promise<void> {
-  if (used !== tokens.now()) return;
+export async function replaceHangingToken(tokens: Tokens, link: Link): Promise<boolean> {
+  const used = tokens.now();
+  const loginIndex = loginIndexOf(used);
+  if (used === undefined || loginIndex === undefined) return false;
   try {
     const index = loginIndexOf(await tokens.renewed(link));
-    if (index !== undefined && index >= loginIndex) return;
+    return index === undefined || index < loginIndex;
   } catch (error) {
-    if (!(error instanceof UnauthorizedError)) return;
+    if (!(error instanceof UnauthorizedError)) return false;
     // A restore also brings back earlier passwords. Without the token, calls report that instead of timing out.
     tokens.discard(used);
+    return true;
   }
-  onOutdated();
-}
-
-function isBehind(status: Status, loginIndex: bigint): boolean {
-  return status !== undefined && status.raftIndex > 0n && status.raftIndex < loginIndex;
 }
 
 function loginIndexOf(authorization: Authorization | undefined): bigint | undefined {

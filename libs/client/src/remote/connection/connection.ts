@@ -5,7 +5,7 @@ import { type ConnectionState } from '../../base/connection-state.js';
 import { type Failure } from '../../base/error-mapping.js';
 import { ClosedError, UnavailableError } from '../../base/errors.js';
 import { Stop, type StopSignal } from '../../base/stop.js';
-import { canHang } from '../auth/hanging-token.js';
+import { canHang, isAheadOf, replaceHangingToken } from '../auth/hanging-token.js';
 import { dialRound } from './dial-round.js';
 import { type Dialled, Dialer, type DialerOptions, type DialLimits, type LinkEvents } from './dialer.js';
 import { type DiscoveredMembers, Endpoints } from './endpoints.js';
@@ -50,6 +50,8 @@ export class ClusterConnection {
   private dialing: Promise<Link> | undefined;
   private checking = false;
   private tokenCheck: Promise<unknown> | undefined;
+  /** The last endpoint of the current round that has responded only to a request without the token. */
+  private tokenHungAt: string | undefined;
   /** The link for which a failover check is running. */
   private overdue: Link | undefined;
   /** Belongs to the link in use. */
@@ -62,7 +64,9 @@ export class ClusterConnection {
     lost: (link, error) => this.drop(link, error),
     overdue: (link) => void this.onOverdue(link),
     askedToMove: (link, decline, destination) => void this.onAskedToMove(link, decline, destination),
-    tokenOutdated: () => this.onTokenOutdated(),
+    tokenHangs: ({ endpoint }) => {
+      if (!this.endpoints.isFallback(endpoint)) this.tokenHungAt = endpoint;
+    },
   };
 
   constructor(private readonly options: ClusterConnectionOptions) {
@@ -175,8 +179,7 @@ export class ClusterConnection {
    */
   async checkToken(link: Link | undefined = this.link): Promise<void> {
     if (link === undefined || link !== this.link || !canHang(this.options.tokens.now())) return;
-    this.tokenCheck ??= this.dialer
-      .probeToken(link, this.events)
+    this.tokenCheck ??= this.replaceTokenIfHanging(link)
       .catch(() => undefined)
       .finally(() => (this.tokenCheck = undefined));
     await this.tokenCheck;
@@ -219,10 +222,14 @@ export class ClusterConnection {
     this.identity.close();
   }
 
-  /** Reconnects, as after a restore without a proxy. That reopens the streams, and repeats the reads that hang. */
-  private onTokenOutdated(): void {
-    const { link } = this;
-    if (link === undefined) return;
+  /** After a restore it reconnects, as without a proxy. That reopens the streams, and repeats the reads that hang. */
+  private async replaceTokenIfHanging(link: Link): Promise<void> {
+    const { tokens } = this.options;
+    const used = tokens.now();
+    const status = await this.dialer.probeToken(link);
+    const seemsToHang = status === 'hanging' || isAheadOf(status, used);
+    if (!seemsToHang || used !== tokens.now() || link !== this.link) return;
+    if (!(await replaceHangingToken(tokens, link))) return;
     this.drop(link, new UnavailableError(`${link.endpoint} no longer accepts the login token`));
     link.abandonRepeatable();
   }
@@ -364,12 +371,22 @@ export class ClusterConnection {
    * whole round: then the store was replaced.
    */
   private async tryRound(): Promise<Dialled | undefined> {
+    this.tokenHungAt = undefined;
     const best = await this.bestOf(this.endpoints.round());
+    if (best === undefined) this.logInWhereTokenHung();
     // The list of endpoints may have changed during the round.
     if (best !== undefined && this.knownEndpoints().includes(best.link.endpoint)) return best;
     best?.link.close();
     if (this.stop.signal.aborted) throw new ClosedError();
     return undefined;
+  }
+
+  /** Gets a token for a later round. This is the last resort, because that member's cluster is unknown. */
+  private logInWhereTokenHung(): void {
+    if (this.tokenHungAt === undefined) return;
+    this.dialer
+      .withLink(this.tokenHungAt, (link) => replaceHangingToken(this.options.tokens, link))
+      .catch(() => undefined);
   }
 
   private bestOf(

@@ -1,6 +1,6 @@
 import { etcdserverpb, GrpcStatus, protocolErrorNamed } from '@conclave/protocol';
 import { abortable, throwIfCancelled } from '../../base/cancellation.js';
-import { ClosedError } from '../../base/errors.js';
+import { ClosedError, UnavailableError } from '../../base/errors.js';
 import { type ClientWarning } from '../../base/host.js';
 import { type Runtime } from '../../base/runtime.js';
 import { Stop, type StopSignal } from '../../base/stop.js';
@@ -10,7 +10,7 @@ import {
   type TransportFactory,
   type TransportOptions,
 } from '../../base/transport.js';
-import { replaceHangingToken } from '../auth/hanging-token.js';
+import { canHang, isAheadOf, statusUnlessHanging } from '../auth/hanging-token.js';
 import { type Tokens } from '../auth/tokens.js';
 import { tlsFailure } from '../tls/tls-failure.js';
 import { type TlsSource } from '../tls/tls-source.js';
@@ -54,8 +54,8 @@ export interface LinkEvents {
   lost(link: Link, error: Error): void;
   overdue(link: Link): void;
   askedToMove(link: Link, decline: () => void, destination?: number): void;
-  /** The requests that were sent with the previous token will get no response, on any link. */
-  tokenOutdated(): void;
+  /** The attempt to connect fails, because the member responds only to requests without the token. */
+  tokenHangs(link: Link): void;
 }
 
 export function isBetter(a: Dialled, b: Dialled | undefined): boolean {
@@ -78,7 +78,7 @@ export class Dialer {
     this.pingEveryMs = options.keepalive.timeMs;
   }
 
-  /** @throws TlsError, CancelledError, ClosedError, or TransportError for every other failure (rejects). */
+  /** @throws TlsError, CancelledError, ClosedError, UnavailableError if the token hangs, or else TransportError (rejects). */
   async dial(
     endpoint: string,
     identity: StoreIdentity,
@@ -94,8 +94,11 @@ export class Dialer {
           link === undefined ? decline() : events.askedToMove(link, decline, to),
       });
       throwIfCancelled(signal);
-      const status = await abortable(this.firstProbe(link, events, timeoutMs), signal);
-      return { kind: kindOf(link, status, identity), link, status };
+      const status = await abortable(this.firstProbe(link, timeoutMs), signal);
+      if (status !== 'hanging') return { kind: kindOf(link, status, identity), link, status };
+      events.tokenHangs(link);
+      const message = `${endpoint} does not respond to the login token; it lags, or was restored`;
+      throw new UnavailableError(message, { endpoint });
     } catch (caught) {
       link?.close();
       throw this.explained(caught, endpoint);
@@ -131,23 +134,22 @@ export class Dialer {
     return statusOf(link, timeoutMs, this.options.tokens.metadata);
   }
 
-  /** As {@link probe}, and logs in again if requests with the current token seem to hang at this member. */
+  /** As {@link probe}, but returns `hanging` if the member responds only to a request without the token. */
   probeToken(
     link: Link,
-    events: LinkEvents,
     timeoutMs: number = this.options.dialTimeoutMs,
     onRejected?: (error: TransportError) => void,
-  ): Promise<etcdserverpb.StatusResponse | undefined> {
+  ): Promise<etcdserverpb.StatusResponse | undefined | 'hanging'> {
     const { tokens, runtime, dialTimeoutMs } = this.options;
-    return replaceHangingToken({
-      tokens,
-      link,
+    const withToken = (): Promise<etcdserverpb.StatusResponse | undefined> =>
+      statusOf(link, timeoutMs, tokens.metadata, onRejected);
+    if (!canHang(tokens.now())) return withToken();
+    return statusUnlessHanging({
       clock: runtime.clock,
-      // Both waits together leave half of the dial timeout for the network and the login.
+      // Both waits together leave half of the dial timeout for the network.
       graceMs: dialTimeoutMs / 4,
-      statusWithToken: () => statusOf(link, timeoutMs, tokens.metadata, onRejected),
-      statusWithoutToken: () => statusOf(link, timeoutMs, tokens.anonymous.metadata),
-      onOutdated: () => events.tokenOutdated(),
+      withToken,
+      withoutToken: () => statusOf(link, timeoutMs, tokens.anonymous.metadata),
     });
   }
 
@@ -182,19 +184,22 @@ export class Dialer {
     }
   }
 
-  /** A restarted member knows no token. Discarding it now spares each stream a rejection and a retry delay. */
+  /**
+   * A restarted member knows no token, and a restored one lets it hang. Discarding it now spares each stream a rejection
+   * and a retry delay. It does not log in, because the member may lack a leader or belong to another cluster.
+   */
   private async firstProbe(
     link: Link,
-    events: LinkEvents,
     timeoutMs: number,
-  ): Promise<etcdserverpb.StatusResponse | undefined> {
+  ): Promise<etcdserverpb.StatusResponse | undefined | 'hanging'> {
     const { tokens } = this.options;
-    const used = tokens.hasPassword ? tokens.now() : undefined;
+    const used = tokens.now();
     let isDenied = false;
-    const status = await this.probeToken(link, events, timeoutMs, (error) => {
-      if (used !== undefined) tokens.judge(used, error);
+    const status = await this.probeToken(link, timeoutMs, (error) => {
+      if (used !== undefined && tokens.hasPassword) tokens.judge(used, error);
       isDenied = protocolErrorNamed(error.message) === 'PermissionDenied';
     });
+    if (used !== undefined && status !== 'hanging' && isAheadOf(status, used)) tokens.discard(used);
     if (isDenied) await this.identify(link, timeoutMs);
     return status;
   }
