@@ -135,10 +135,9 @@ export function leaderTimers(settings: LeaderSettings, connections: Connections)
   // The previous leader has run the times before this one's election.
   const keepsEarlyTick = (): boolean => role.leadership !== undefined;
   const clock = clockOf(connections.options(connection));
-  const startsAtOnce = !disabled && !isDelayed;
   return {
     context,
-    startsAtOnce,
+    isEnabled: !disabled,
     onTimers,
     keepsEarlyTick,
     onTimer: (timer) => dropRepeatedTicks(timer, clock),

@@ -139,11 +139,11 @@ export class OnceJob implements RecordedJob {
 }
 
 export function onceTimers(
-  { connection, configured, disabled = false, initialDelay = 0 }: OnceSettings,
+  { connection, configured, disabled = false }: OnceSettings,
   connections: Connections,
 ): JobTimers {
   return {
-    startsAtOnce: configured === undefined && !disabled && initialDelay <= 0,
+    isEnabled: configured === undefined && !disabled,
     onTimer: (timer) => {
       // An unknown connection fails the runs of the job, not the start.
       if (!connections.has(connection ?? defaultConnection)) return;

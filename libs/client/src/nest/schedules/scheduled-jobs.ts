@@ -55,8 +55,8 @@ export interface Job extends JobTimers {
 export interface JobTimers {
   /** The `context` option of its timers, whose names may be random. */
   readonly context?: object | undefined;
-  /** True if the scheduler starts its timer before it adds it to the registry. */
-  readonly startsAtOnce?: boolean;
+  /** True unless its timer has the option `disabled`. */
+  readonly isEnabled?: boolean;
   /** Whether a tick during the start runs once the application is up. Default: true. */
   readonly keepsEarlyTick?: () => boolean;
   /** Called for each of its timers, before the first tick. */
@@ -228,14 +228,22 @@ export class ScheduledJobs {
         const job = this.jobs.find((each) => isTimerOf(each, name, timer));
         // The registry assigns `fireOnTick`, which would hide that the timer has none.
         if (job !== undefined) requireTimerParts(timer);
+        // The application may have changed the registry so that it stops the timer, so this comes first.
+        const hasFailed = job !== undefined && this.hasFailedFirstStart(job, timer);
         add(name, timer);
-        if (job === undefined) return;
-        const isFromScheduler = !this.controlled.has(job.name);
-        this.control(job, timer);
-        // The scheduler's own start came before `repeatFailedStarts`, and can fail in the same way.
-        if (isFromScheduler && job.startsAtOnce === true && !isStarted(timer)) timer.start();
+        if (job !== undefined) this.control(job, timer);
+        if (hasFailed) timer.start();
       };
     }
+  }
+
+  /**
+   * Detects the fault of {@link repeatFailedStarts} in the scheduler's own start, which precedes `addCronJob`. The schedulers
+   * with cron 3, whose timers lack `isActive`, start every enabled timer there.
+   */
+  private hasFailedFirstStart(job: Job, timer: CronJobLike): boolean {
+    const isFromScheduler = this.hasCronJobs && !this.controlled.has(job.name);
+    return isFromScheduler && job.isEnabled === true && timer.isActive === undefined && !isStarted(timer);
   }
 
   /** The scheduler starts its timers in its own bootstrap hook. Holding their ticks here leaves direct calls alone. */
