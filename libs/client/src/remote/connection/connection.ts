@@ -372,8 +372,10 @@ export class ClusterConnection {
    */
   private async tryRound(): Promise<Dialled | undefined> {
     this.tokenHungAt = undefined;
+    const used = this.options.tokens.now();
     const best = await this.bestOf(this.endpoints.round());
-    if (best === undefined) this.logInWhereTokenHung();
+    // The login of an earlier round may have ended during this one.
+    if (best === undefined && used === this.options.tokens.now()) this.logInWhereTokenHung();
     // The list of endpoints may have changed during the round.
     if (best !== undefined && this.knownEndpoints().includes(best.link.endpoint)) return best;
     best?.link.close();
