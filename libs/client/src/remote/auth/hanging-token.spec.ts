@@ -138,7 +138,7 @@ describe.each([
       expect(issued).toEqual(['login0.100', 'login1.5']);
     });
 
-    it('gives way to the login error if the restored password is another', async () => {
+    it('is discarded if the restored store rejects the password, so calls report that', async () => {
       const { clock, client, restore, override } = await world(etcd);
       restore();
       override('/Authenticate', () =>
