@@ -1,4 +1,4 @@
-import { type ConclaveClient } from '@conclave/client';
+import { type ConclaveClient, type Entry } from '@conclave/client';
 import { BehaviorSubject } from 'rxjs';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { WebhookReceiver } from '../../../apps/center/src/testing/webhook-receiver.js';
@@ -43,11 +43,6 @@ describe.skipIf(!canInject())('a member of a secured cluster whose disk stalls',
     return `${response.status} ${await response.text()}`;
   }
 
-  async function expiredLeases(): Promise<readonly string[]> {
-    const pages = await Promise.all(fixture.cluster.members.map((member) => get(member, '/metrics')));
-    return pages.map((page) => /^etcd_debugging_server_lease_expired_total (\d+)/m.exec(page)![1]);
-  }
-
   async function expectReported(sick: MemberProcess, sound: MemberProcess): Promise<void> {
     const text = `member ${sick.name} is out of service (stalled)`;
     expect(sick.output).toContain(text);
@@ -81,11 +76,12 @@ describe.skipIf(!canInject())('a member of a secured cluster whose disk stalls',
     const held = await mutex.acquire();
     const turn = idle.locks.mutex(role).acquire({ wait: 'forever' });
     await expect.poll(() => mutex.queue(), patiently).toHaveLength(2);
-    const { kv } = fixture.client({ endpoints: [sound.url] });
-    const candidates = (): Promise<number> =>
-      kv.range('/conclave/drivers/webhooks/', { prefix: true }).then(({ count }) => Number(count));
-    await expect.poll(candidates, patiently).toBe(3);
-    const expired = await expiredLeases();
+    const { kv, leases } = fixture.client({ endpoints: [sound.url] });
+    const candidates = async (): Promise<readonly Entry[]> =>
+      (await kv.range('/conclave/drivers/webhooks/', { prefix: true })).entries;
+    await expect.poll(candidates, patiently).toHaveLength(3);
+    // The test renews the candidates' leases too, so only a revocation can remove a candidate.
+    await Promise.all((await candidates()).map(({ lease }) => leases.adopt(lease)));
 
     const resume = await injectIntoSyncs(sick.pid, 'delay_enter=600s');
     onTestFinished(resume);
@@ -95,8 +91,7 @@ describe.skipIf(!canInject())('a member of a secured cluster whose disk stalls',
     await expect.poll(() => config.value.maxRetries, patiently).toBe(maxRetries);
     await expect.poll(() => sick.output, patiently).toContain('out of service');
     // Its center gives up the job, without waiting for the lease to expire.
-    await expect.poll(candidates, patiently).toBe(2);
-    expect(await expiredLeases()).toEqual(expired);
+    await expect.poll(candidates, patiently).toHaveLength(2);
     await expectReported(sick, sound);
     expect(kept.isHeld()).toBe(true);
 
