@@ -99,3 +99,50 @@ describe('a changed scheduler', () => {
     expect(warnings).toEqual([expect.stringContaining('the options of ScheduleModule')]);
   });
 });
+
+describe('a timer with the members of cron 3', () => {
+  /** Gives the timer the property `running` instead of `isActive`. */
+  function useRunning(timer: CronJob): void {
+    Object.defineProperties(timer, {
+      isActive: { value: undefined },
+      running: { get: () => Reflect.get(CronJob.prototype, 'isActive', timer) },
+    });
+  }
+
+  it.for([
+    { options: {}, runs: 1 },
+    // The schedulers with cron 3 ignore this option.
+    { options: { initialDelay: 3_600_000 }, runs: 1 },
+    { options: { disabled: true }, runs: 0 },
+  ])('is started after a failed first start, unless it is disabled: $options', async ({ options, runs }) => {
+    class Export {
+      runs = 0;
+
+      @LeaderCron('* * * * *', { election: 'exports', timeZone: 'UTC', ...options })
+      async send(): Promise<void> {
+        this.runs += 1;
+      }
+    }
+    changeTimers((timer) => {
+      useRunning(timer);
+      void timer.stop();
+    });
+    const providers = [{ provide: Report, useClass: Export }];
+    const application = await world.start({ imports: [ScheduleModule.forRoot()], providers });
+    expect(await runsInOneMinute(application)).toBe(runs);
+  });
+
+  it("stays stopped if the application's addCronJob stops it", async () => {
+    changeTimers(useRunning);
+    const { addCronJob } = SchedulerRegistry.prototype;
+    vi.spyOn(SchedulerRegistry.prototype, 'addCronJob').mockImplementation(function (
+      this: SchedulerRegistry,
+      name,
+      timer,
+    ) {
+      void timer.stop();
+      addCronJob.call(this, name, timer);
+    });
+    expect(await runsInOneMinute(await start())).toBe(0);
+  });
+});

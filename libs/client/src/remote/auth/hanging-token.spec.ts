@@ -6,6 +6,7 @@ import { type ClientOptions, createClient } from '../../client.js';
 import { type FakeMember, FakeNetwork } from '../../testing/fake-transport.js';
 import { outcomeOf } from '../../testing/outcome.js';
 import { VirtualClock } from '../../testing/virtual-clock.js';
+import { fromUrl } from '../remote-network.js';
 
 const header = { cluster_id: 1n, member_id: 1n, revision: 10n, raft_term: 3n };
 const never = new Promise<never>(() => undefined);
@@ -29,7 +30,7 @@ async function checkToken(
 }
 
 /** A client that has logged in at its member. */
-async function world(etcd: Etcd, options: Partial<ClientOptions> = {}) {
+async function world(etcd: Etcd, options: Partial<ClientOptions> = {}, advertisedUrls: string[] = []) {
   const clock = new VirtualClock();
   const network = new FakeNetwork((ms, callback) => clock.setTimer(ms, callback));
   const issued: string[] = [];
@@ -40,10 +41,14 @@ async function world(etcd: Etcd, options: Partial<ClientOptions> = {}) {
   const member = network.add('localhost', {
     raftIndex: 100n,
     beforeResponse: (path, call) => checkToken(etcd, member, path, call),
-    answer: async (path) =>
-      path.endsWith('/Authenticate')
-        ? pb.AuthenticateResponse.encode({ header, token: issueToken() }).finish()
-        : pb.RangeResponse.encode(pb.RangeResponse.create({ header })).finish(),
+    answer: async (path) => {
+      if (path.endsWith('/Authenticate'))
+        return pb.AuthenticateResponse.encode({ header, token: issueToken() }).finish();
+      if (!path.endsWith('/MemberList'))
+        return pb.RangeResponse.encode(pb.RangeResponse.create({ header })).finish();
+      const members = [pb.Member.create({ ID: 2n, name: 'other', clientURLs: advertisedUrls })];
+      return pb.MemberListResponse.encode({ header, members }).finish();
+    },
   });
   const client = createClient({
     endpoints: ['localhost'],
@@ -228,6 +233,22 @@ describe.each([
       expect(new Set(paths)).toEqual(new Set(['/etcdserverpb.Maintenance/Status']));
       expect(read).toEqual({ settled: true, value: null });
       expect(states).toEqual(['connected']);
+    });
+
+    it('causes no login at a discovered address that now belongs to another cluster', async () => {
+      const url = 'http://127.0.0.2:2379';
+      const { clock, network, client } = await world(etcd, { [fromUrl]: true } as ClientOptions, [url]);
+      const other = network.add(url, {
+        clusterId: 2n,
+        raftIndex: 50n,
+        beforeResponse: (path, call) => checkToken(etcd, other, path, call),
+      });
+      await clock.advance(60_000);
+      network.crash('localhost');
+      outcomeOf(client.kv.get('key'));
+      await clock.advance(30_000);
+      const paths = network.calls.filter(({ endpoint }) => endpoint === url).map(({ path }) => path);
+      expect(new Set(paths)).toEqual(new Set(['/etcdserverpb.Maintenance/Status']));
     });
 
     it('stays in use while a lagging member cannot issue another', async () => {
