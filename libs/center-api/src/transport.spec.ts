@@ -93,7 +93,7 @@ describe('a write is unavailable', () => {
   });
 });
 
-describe('a POST request that a proxy redirects', () => {
+describe('a write that a proxy redirects', () => {
   /** The client of a center that has moved, and the methods that have reached that center. */
   async function redirectedWith(status: number): Promise<{ center: CenterClient; methods: unknown[] }> {
     const methods: unknown[] = [];
@@ -110,16 +110,34 @@ describe('a POST request that a proxy redirects', () => {
     };
   }
 
-  it.each([301, 302, 303])('fails after %i, which would turn it into a read', async (status) => {
+  it.each([301, 302, 303])('fails as a POST after %i, which would turn it into a read', async (status) => {
     const { center, methods } = await redirectedWith(status);
     await expect(center.createApp({ name: 'shop' })).rejects.toMatchObject({ reason: 'not-a-center' });
     await center.apps();
     expect(methods).toEqual(['GET']);
   });
 
-  it.each([307, 308])('arrives once after %i', async (status) => {
+  it.each([307, 308])('arrives once as a POST after %i', async (status) => {
     const { center, methods } = await redirectedWith(status);
     await center.createApp({ name: 'shop' });
     expect(methods).toEqual(['POST']);
+  });
+
+  describe.each([
+    { method: 'PUT', write: (center: CenterClient) => center.decideLink(billing, 'pay', 'rejected') },
+    { method: 'PATCH', write: (center: CenterClient) => center.editDraft(billing, { set: { retries: 3 } }) },
+    { method: 'DELETE', write: (center: CenterClient) => center.deleteAppToken('shop') },
+  ])('with the method $method', ({ method, write }) => {
+    it('fails after 303, which would turn it into a read', async () => {
+      const { center, methods } = await redirectedWith(303);
+      await expect(write(center)).rejects.toMatchObject({ reason: 'not-a-center' });
+      expect(methods).toEqual([]);
+    });
+
+    it.each([301, 302, 307, 308])('arrives once after %i', async (status) => {
+      const { center, methods } = await redirectedWith(status);
+      await write(center);
+      expect(methods).toEqual([method]);
+    });
   });
 });

@@ -110,12 +110,13 @@ export class Transport {
   }
 }
 
-/** After most redirects, `fetch` repeats a POST as a GET, whose response would look like that of a successful write. */
+/** After some redirects, `fetch` repeats a write as a GET, whose response would look like that of a successful write. */
 async function sendKeepingMethod(send: typeof fetch, url: string, init: RequestInit): Promise<Response> {
-  if (init.method !== 'POST' || init.redirect === 'manual') return send(url, init);
+  if (init.method === undefined || init.redirect === 'manual') return send(url, init);
   const response = await send(url, { ...init, redirect: 'manual' });
+  const keepingStatuses = init.method === 'POST' ? [307, 308] : [301, 302, 307, 308];
   // A browser hides the status of a redirect.
-  const mayKeepMethod = response.type === 'opaqueredirect' || [307, 308].includes(response.status);
+  const mayKeepMethod = response.type === 'opaqueredirect' || keepingStatuses.includes(response.status);
   if (!mayKeepMethod) return response;
   // An unread body would keep its connection busy.
   await response.text();
