@@ -43,6 +43,8 @@ export interface ConnectionWarning {
   readonly code:
     /** Credentials were given, but authentication is disabled. */
     | 'auth-not-enabled'
+    /** A member does not respond to the login token, and the credentials are rejected or their function fails. */
+    | 'login-failed'
     /** Passwords or tokens are sent over an unencrypted connection to another machine. */
     | 'credentials-in-clear'
     /** Certificate files cannot be read or do not match; the last good ones stay in use. */

@@ -1,6 +1,7 @@
 import { etcdserverpb as pb, GrpcStatus, protocolErrors } from '@conclave/protocol';
 import { BehaviorSubject } from 'rxjs';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { type ClientWarning } from '../../base/host.js';
 import { TransportError, type UnaryOptions } from '../../base/transport.js';
 import { type ClientOptions, createClient } from '../../client.js';
 import { type FakeMember, FakeNetwork } from '../../testing/fake-transport.js';
@@ -10,11 +11,13 @@ import { fromUrl } from '../remote-network.js';
 
 const header = { cluster_id: 1n, member_id: 1n, revision: 10n, raft_term: 3n };
 const never = new Promise<never>(() => undefined);
-const { AuthFailed, UserEmpty } = protocolErrors;
+const { AuthFailed, InvalidAuthToken, UserEmpty, UserNotFound } = protocolErrors;
 const reconnected = ['connected', 'suspended', 'connected'];
 
 interface Etcd {
   readonly statusNeedsToken: boolean;
+  /** The error for a request without a token. Default: `UserEmpty`. */
+  readonly withoutToken?: { readonly code: number; readonly message: string };
 }
 
 /** Treats a simple token as etcd does. */
@@ -25,7 +28,8 @@ async function checkToken(
   { metadata: { token } }: UnaryOptions,
 ) {
   if (path.endsWith('/Authenticate') || (path.endsWith('/Status') && !etcd.statusNeedsToken)) return;
-  if (token === undefined) throw new TransportError(UserEmpty.code, UserEmpty.message, true);
+  const { code, message } = etcd.withoutToken ?? UserEmpty;
+  if (token === undefined) throw new TransportError(code, message, true);
   if (BigInt(token.split('.')[1]!) > member.raftIndex!) await never;
 }
 
@@ -50,12 +54,14 @@ async function world(etcd: Etcd, options: Partial<ClientOptions> = {}, advertise
       return pb.MemberListResponse.encode({ header, members }).finish();
     },
   });
+  const warnings: ClientWarning[] = [];
   const client = createClient({
     endpoints: ['localhost'],
     clock,
     random: () => 0.25,
     transport: network.factory,
     auth: { username: 'app', password: 'secret' },
+    onWarning: (warning) => void warnings.push(warning),
     ...options,
   });
   onTestFinished(() => client.close());
@@ -70,6 +76,7 @@ async function world(etcd: Etcd, options: Partial<ClientOptions> = {}, advertise
     client,
     issued,
     states,
+    loginWarnings: () => warnings.filter(({ code }) => code === 'login-failed').map(({ message }) => message),
     /** Makes every request with this path suffix end as given. */
     override: (suffix: string, respond: () => Promise<void>) => {
       const { beforeResponse } = member;
@@ -324,4 +331,104 @@ describe.each([
       expect(states).toEqual(['connected']);
     });
   });
+});
+
+describe('the login that tests a hanging token', () => {
+  const etcd = { statusNeedsToken: true };
+  const rejection = ({ code, message }: { code: number; message: string }) =>
+    Promise.reject(new TransportError(code, message, true));
+
+  /** The client's member has crashed, and its token hangs at the only other endpoint. */
+  async function outage(login: () => Promise<void>) {
+    const endpoints = new BehaviorSubject(['localhost']);
+    const state = await world(etcd, { endpoints, requestTimeout: '30s', retry: { max: '200ms' } });
+    const other = state.network.add('127.0.0.2', {
+      raftIndex: 50n,
+      beforeResponse: (path, call) =>
+        path.endsWith('/Authenticate') ? login() : checkToken(etcd, other, path, call),
+    });
+    endpoints.next(['localhost', '127.0.0.2']);
+    state.network.crash('localhost');
+    await state.clock.advance(5_000);
+    const logins = () =>
+      state.network.calls.filter(
+        ({ endpoint, path }) => endpoint === '127.0.0.2' && path.endsWith('/Authenticate'),
+      );
+    return { ...state, logins };
+  }
+
+  it('does not delay the login at a member that has restarted', async () => {
+    const { clock, member, client, logins, issued } = await outage(() => never);
+    expect(logins()).toHaveLength(1);
+    const { beforeResponse } = member;
+    member.beforeResponse = (path, call) =>
+      call.metadata['token'] === issued[0] ? rejection(InvalidAuthToken) : beforeResponse!(path, call);
+    member.mode = 'up';
+    const read = outcomeOf(client.kv.get('key'));
+    await clock.advance(3_000);
+    expect(read).toEqual({ settled: true, value: null });
+  });
+
+  it('keeps the token if a member of an unknown cluster rejects the password', async () => {
+    const { clock, member, client, issued, loginWarnings } = await outage(() => rejection(AuthFailed));
+    expect(loginWarnings()).toEqual([expect.stringContaining("127.0.0.2 rejected the user 'app'")]);
+    member.mode = 'up';
+    const read = outcomeOf(client.kv.get('key'));
+    await clock.advance(3_000);
+    expect(read).toEqual({ settled: true, value: null });
+    expect(issued).toHaveLength(1);
+  });
+
+  it('offers a rejected password again only after a growing pause', async () => {
+    const { clock, logins } = await outage(() => rejection(AuthFailed));
+    await clock.advance(60_000);
+    expect(logins().length).toBeLessThan(8);
+  });
+
+  describe.each([{ keepsConnection: true }, { keepsConnection: false }])(
+    'after a restore (%o)',
+    ({ keepsConnection }) => {
+      /** The password function behaves as given from the restore on, until `repair` is called. */
+      async function restoredWith(fault: () => Promise<string>) {
+        const secret = { calls: 0, get: async () => 'secret' };
+        const password = () => {
+          secret.calls += 1;
+          return secret.get();
+        };
+        const state = await world(etcd, { auth: { username: 'app', password } });
+        const { get } = secret;
+        secret.get = fault;
+        if (!keepsConnection) state.network.crash('localhost');
+        state.restore();
+        state.member.mode = 'up';
+        state.watch();
+        await state.clock.advance(20_000);
+        return { ...state, secret, repair: () => void (secret.get = get) };
+      }
+
+      it.each([
+        { problem: 'auth.password failed: sealed', fault: () => Promise.reject(new Error('sealed')) },
+        { problem: 'the function auth.password has not returned', fault: () => never },
+      ])('warns once, and recovers: $problem', async ({ problem, fault }) => {
+        const { clock, loginWarnings, repair, streamTokens } = await restoredWith(fault);
+        expect(loginWarnings()).toEqual([expect.stringContaining(problem)]);
+        repair();
+        await clock.advance(60_000);
+        expect(streamTokens().at(-1)).toBe('login1.5');
+      });
+
+      it('stops calling a password function that hangs when the client is closed', async () => {
+        const { clock, client, secret } = await restoredWith(() => never);
+        await client.close();
+        const { calls } = secret;
+        await clock.advance(120_000);
+        expect(secret.calls).toBe(calls);
+      });
+    },
+  );
+});
+
+it('connects to a member that does not know the user in the client certificate', async () => {
+  const { client } = await world({ statusNeedsToken: true, withoutToken: UserNotFound });
+  expect(await client.kv.get('key')).toBeNull();
 });

@@ -1,10 +1,8 @@
 import { type etcdserverpb } from '@conclave/protocol';
 import { pauseWithoutStalls } from '../../base/cancellation.js';
-import { UnauthorizedError } from '../../base/errors.js';
 import { type Clock } from '../../base/runtime.js';
 import { Stop } from '../../base/stop.js';
-import { type Link } from '../connection/link.js';
-import { type Authorization, type Tokens } from './tokens.js';
+import { type Authorization } from './tokens.js';
 
 /** Undefined when the member responds, but does not report its status. */
 type Status = etcdserverpb.StatusResponse | undefined;
@@ -49,24 +47,9 @@ export async function statusUnlessHanging(requests: StatusRequests): Promise<Sta
   }
 }
 
-/**
- * Logs in again, and returns true if the previous token was outdated: a login passes through the cluster's log, so its
- * index is lower only after a restore. A token also hangs at a lagging or partitioned member, so it stays in use until
- * the login has a result. Never rejects.
- */
-export async function replaceHangingToken(tokens: Tokens, link: Link): Promise<boolean> {
-  const used = tokens.now();
-  const loginIndex = loginIndexOf(used);
-  if (used === undefined || loginIndex === undefined) return false;
-  try {
-    const index = loginIndexOf(await tokens.renewed(link));
-    return index === undefined || index < loginIndex;
-  } catch (error) {
-    if (!(error instanceof UnauthorizedError)) return false;
-    // A restore also brings back earlier passwords. Without the token, calls report that instead of timing out.
-    tokens.discard(used);
-    return true;
-  }
+/** True if a restore lies between the two logins. A login passes through the cluster's log, so only a restore lowers its index. */
+export function isOutdatedBy(earlier: Authorization, later: Authorization): boolean {
+  return (loginIndexOf(later) ?? -1n) < (loginIndexOf(earlier) ?? 0n);
 }
 
 function loginIndexOf(authorization: Authorization | undefined): bigint | undefined {

@@ -127,6 +127,19 @@ export class Tokens {
     if (this.areUsed && used === this.current) this.current = undefined;
   }
 
+  /** Has the same credentials, but its logins and their rejections do not affect this client's calls. */
+  separate(): Tokens {
+    return new Tokens(this.options);
+  }
+
+  /** Uses the token of a {@link separate} login, unless `used` was already replaced or discarded. */
+  takeOver(used: Authorization, separate: Tokens): void {
+    if (used !== this.current) return;
+    this.current = separate.current;
+    this.issuedAt = separate.issuedAt;
+    this.loginRequest = separate.loginRequest;
+  }
+
   /** Records that a member accepted this authorization. */
   accepted(used: Authorization): void {
     if (used === this.proven || used !== this.current) return;

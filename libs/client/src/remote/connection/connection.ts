@@ -5,7 +5,9 @@ import { type ConnectionState } from '../../base/connection-state.js';
 import { type Failure } from '../../base/error-mapping.js';
 import { ClosedError, UnavailableError } from '../../base/errors.js';
 import { Stop, type StopSignal } from '../../base/stop.js';
-import { canHang, isAheadOf, replaceHangingToken } from '../auth/hanging-token.js';
+import { canHang, isAheadOf } from '../auth/hanging-token.js';
+import { TokenReplacement } from '../auth/token-replacement.js';
+import { type Authorization } from '../auth/tokens.js';
 import { dialRound } from './dial-round.js';
 import { type Dialled, Dialer, type DialerOptions, type DialLimits, type LinkEvents } from './dialer.js';
 import { type DiscoveredMembers, Endpoints } from './endpoints.js';
@@ -50,6 +52,8 @@ export class ClusterConnection {
   private dialing: Promise<Link> | undefined;
   private checking = false;
   private tokenCheck: Promise<unknown> | undefined;
+  /** Lasts until the next link is in use, so that losing a link does not waste a slow login. */
+  private replacement: TokenReplacement | undefined;
   /** The last endpoint of the current round that has responded only to a request without the token. */
   private tokenHungAt: string | undefined;
   /** The link for which a failover check is running. */
@@ -216,6 +220,7 @@ export class ClusterConnection {
     this.options.tls.stop();
     this.listChanged?.();
     this.setLink(undefined);
+    this.replacement?.stop();
     this.dialer.close();
     this.states.next({ kind: 'closed' });
     this.states.complete();
@@ -228,10 +233,18 @@ export class ClusterConnection {
     const used = tokens.now();
     const status = await this.dialer.probeToken(link);
     const seemsToHang = status === 'hanging' || isAheadOf(status, used);
-    if (!seemsToHang || used !== tokens.now() || link !== this.link) return;
-    if (!(await replaceHangingToken(tokens, link))) return;
+    if (!seemsToHang || used === undefined || used !== tokens.now() || link !== this.link) return;
+    const result = await this.tokenReplacement().replace(used, link);
+    if (result === 'unproven') return;
+    // A restore also brings back earlier passwords. Without the token, calls report that instead of timing out.
+    if (result === 'rejected') tokens.discard(used);
     this.drop(link, new UnavailableError(`${link.endpoint} no longer accepts the login token`));
     link.abandonRepeatable();
+  }
+
+  private tokenReplacement(): TokenReplacement {
+    const { tokens, runtime, dialTimeoutMs: patienceMs, warn } = this.options;
+    return (this.replacement ??= new TokenReplacement({ tokens, clock: runtime.clock, patienceMs, warn }));
   }
 
   private async onOverdue(link: Link): Promise<void> {
@@ -375,7 +388,8 @@ export class ClusterConnection {
     const used = this.options.tokens.now();
     const best = await this.bestOf(this.endpoints.round());
     // The login of an earlier round may have ended during this one.
-    if (best === undefined && used === this.options.tokens.now()) this.logInWhereTokenHung();
+    if (best === undefined && used !== undefined && used === this.options.tokens.now())
+      this.logInWhereTokenHung(used);
     // The list of endpoints may have changed during the round.
     if (best !== undefined && this.knownEndpoints().includes(best.link.endpoint)) return best;
     best?.link.close();
@@ -383,12 +397,15 @@ export class ClusterConnection {
     return undefined;
   }
 
-  /** Gets a token for a later round. This is the last resort, because that member's cluster is unknown. */
-  private logInWhereTokenHung(): void {
-    if (this.tokenHungAt === undefined) return;
-    this.dialer
-      .withLink(this.tokenHungAt, (link) => replaceHangingToken(this.options.tokens, link))
-      .catch(() => undefined);
+  /**
+   * Gets a token for a later round. This is the last resort, because that member's cluster is unknown. For the same
+   * reason, the client keeps its token if the member rejects the password.
+   */
+  private logInWhereTokenHung(used: Authorization): void {
+    if (this.tokenHungAt === undefined || this.stop.signal.aborted) return;
+    const replacement = this.tokenReplacement();
+    if (replacement.isRunning) return;
+    this.dialer.withLink(this.tokenHungAt, (link) => replacement.replace(used, link)).catch(() => undefined);
   }
 
   private bestOf(
@@ -425,6 +442,8 @@ export class ClusterConnection {
     const { link, status, kind } = dialled;
     const clusterId = (status?.header ?? link.header)?.cluster_id ?? 0n;
     this.setLink(link);
+    this.replacement?.stop();
+    this.replacement = undefined;
     this.connectedAt = this.options.runtime.clock.monotonic();
     this.lastVersion = status?.version ?? this.lastVersion;
     this.dialing = undefined;

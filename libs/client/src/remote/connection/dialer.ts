@@ -286,13 +286,17 @@ async function statusOf(
   }
 }
 
-/** The member refuses the token, so it is alive. The next call renews the token. */
+/**
+ * The member rejects the token, so it is alive. The next call renews the token. Without a token, etcd takes the name in
+ * a client certificate for the user, who need not exist.
+ */
 function isRefused(error: TransportError): boolean {
   const reason = protocolErrorNamed(error.message);
   return (
     reason === 'InvalidAuthToken' ||
     reason === 'AuthOldRevision' ||
     reason === 'UserEmpty' ||
+    reason === 'UserNotFound' ||
     reason === 'PermissionDenied'
   );
 }
