@@ -44,6 +44,12 @@ export interface Dialled {
   readonly status: etcdserverpb.StatusResponse | undefined;
 }
 
+/** What a member knows about the cluster. */
+export interface MemberView extends Pick<etcdserverpb.StatusResponse, 'header' | 'raftTerm'> {
+  /** 0n if the member has no leader. Undefined if it has one, but does not name it to this user. */
+  readonly leader: bigint | undefined;
+}
+
 export interface DialLimits {
   readonly timeoutMs: number;
   readonly signal: StopSignal;
@@ -154,17 +160,20 @@ export class Dialer {
   }
 
   /**
-   * As {@link probe}, but a client with a password logs in over this link if necessary, because the token of an
-   * idle client may have expired. The result is undefined when the token was rejected; the next call renews it.
+   * Requests the member's view of the cluster. A client with a password logs in over this link if necessary, because the
+   * token of an idle client may have expired. The result is undefined when the token was rejected; the next call renews it.
    */
-  async authorizedStatus(link: Link): Promise<etcdserverpb.StatusResponse | undefined> {
+  async viewOf(link: Link): Promise<MemberView | undefined> {
     const { dialTimeoutMs, tokens } = this.options;
-    if (!tokens.hasPassword) return this.probe(link);
-    const used = await tokens.on(link);
+    const used = tokens.hasPassword ? await tokens.on(link) : undefined;
+    const { metadata } = used ?? tokens;
     try {
-      return await link.probe(dialTimeoutMs, used.metadata);
+      return await link.probe(dialTimeoutMs, metadata);
     } catch (error) {
-      if (error instanceof TransportError && tokens.judge(used, error) === 'renewable') return undefined;
+      if (!(error instanceof TransportError)) throw error;
+      if (protocolErrorNamed(error.message) === 'PermissionDenied')
+        return this.viewWithoutStatus(link, metadata);
+      if (used === undefined ? isRefused(error) : tokens.judge(used, error) === 'renewable') return undefined;
       throw error;
     }
   }
@@ -202,6 +211,21 @@ export class Dialer {
     if (used !== undefined && status !== 'hanging' && isAheadOf(status, used)) tokens.discard(used);
     if (isDenied) await this.identify(link, timeoutMs);
     return status;
+  }
+
+  /** For a member that reports its status only to root. The result is undefined while it has no leader. */
+  private async viewWithoutStatus(link: Link, metadata: Metadata): Promise<MemberView | undefined> {
+    const options = { metadata: { ...metadata, hasleader: 'true' }, timeoutMs: this.options.dialTimeoutMs };
+    try {
+      const { header } = etcdserverpb.TxnResponse.decode(
+        await link.unary(txnPath, new Uint8Array(), options),
+      );
+      return { header, leader: undefined, raftTerm: header?.raft_term ?? 0n };
+    } catch (error) {
+      if (error instanceof TransportError && protocolErrorNamed(error.message) === 'NoLeader')
+        return undefined;
+      throw error;
+    }
   }
 
   /** Finds the cluster of a member that reports its status only to root. An empty transaction needs no permission. */

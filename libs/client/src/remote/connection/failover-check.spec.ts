@@ -372,3 +372,48 @@ it.each<[Partial<ClientOptions>, number | undefined]>([
 ])('with the options %j, the probe interval is %s', async (options, probeMs) => {
   expect((await world(options)).dialled[0]?.keepalive.probeMs).toBe(probeMs);
 });
+
+describe.each([
+  ['a password', { username: 'u', password: 'p' }],
+  ['a token', { token: () => Promise.resolve('issued') }],
+])('a client with %s, whose members report their status only to root', (_name, auth) => {
+  const { NoLeader, PermissionDenied } = protocolErrors;
+  const restricted: Partial<FakeMember> = {
+    async beforeResponse(this: FakeMember, path, { metadata }) {
+      if (path.endsWith('/Status'))
+        throw new TransportError(PermissionDenied.code, PermissionDenied.message, true);
+      if (metadata['hasleader'] === 'true' && !this.hasLeader)
+        throw new TransportError(NoLeader.code, NoLeader.message, true);
+    },
+    answer(this: FakeMember, path) {
+      const header = { cluster_id: this.clusterId, member_id: this.id, revision: 10n, raft_term: this.term };
+      const token = path.endsWith('/Authenticate') ? 'issued' : '';
+      return Promise.resolve(pb.AuthenticateResponse.encode({ header, token }).finish());
+    },
+  };
+
+  it.each([
+    ['leader', 4n],
+    ['follower', 3n],
+  ])('leaves a frozen %s, where a write can still succeed', async (_role, term) => {
+    const { clock, a, states, elect, put, read } = await world({ auth }, restricted);
+    elect({ term });
+    a.mode = 'silent';
+    const [write, range] = [put(), read()];
+    await clock.advance(3_000);
+    expect(states).toEqual(['a', 'suspended', 'b']);
+    expect([range.value !== undefined, write.settled]).toEqual([true, false]);
+  });
+
+  it.each<Partial<FakeMember>>([{ hasLeader: false }, { clusterId: 2n }])(
+    'stays while the other members have %o',
+    async (view) => {
+      const { clock, a, states, elect, read } = await world({ auth }, restricted);
+      elect(view);
+      a.mode = 'silent';
+      read();
+      await clock.advance(4_500);
+      expect(states).toEqual(['a']);
+    },
+  );
+});

@@ -2,7 +2,7 @@ import { type etcdserverpb } from '@conclave/protocol';
 import { abortable, pause, pauseWithoutStalls } from '../../base/cancellation.js';
 import { type Clock } from '../../base/runtime.js';
 import { type StopSignal } from '../../base/stop.js';
-import { type Dialled, type Dialer } from './dialer.js';
+import { type Dialled, type Dialer, type MemberView } from './dialer.js';
 import { type Link } from './link.js';
 
 /** A member that responds within this time causes no connection to another member. */
@@ -36,7 +36,7 @@ export interface Failover {
   readonly witness: Dialled;
 }
 
-type Judge = (status: etcdserverpb.StatusResponse | undefined) => Failover['verdict'] | undefined;
+type Judge = (status: MemberView | undefined) => Failover['verdict'] | undefined;
 
 /**
  * Decides whether to leave a member whose response is overdue. Silence alone proves nothing, because the network or
@@ -86,7 +86,7 @@ async function poll(
   if (kind === 'learner' || kind === 'foreign') return undefined;
   for (let polls = 0; polls < pollsPerMember; polls += 1) {
     const known = polls === 0 ? first : undefined;
-    const verdict = judge(known ?? (await abortable(dialer.authorizedStatus(link), signal)));
+    const verdict = judge(known ?? (await abortable(dialer.viewOf(link), signal)));
     if (verdict !== undefined) return verdict;
     await pause(clock, pollMs, signal);
   }
@@ -112,11 +112,12 @@ function silence(link: Link, clock: Clock, signal: AbortSignal): () => boolean {
  * An idle client can have missed an election that its member survived. It then abandons calls only for an election
  * that it observes during the check.
  */
-function supersession(link: Link): (status: etcdserverpb.StatusResponse | undefined) => boolean {
+function supersession(link: Link): (status: MemberView | undefined) => boolean {
   let isRecent = link.headerAgeMs <= termValidMs;
   let firstTerm: bigint | undefined;
   return (status) => {
-    if (status === undefined) return false;
+    // A leader that is not named may be the same member, which can still complete the calls.
+    if (status?.leader === undefined) return false;
     firstTerm ??= status.raftTerm;
     isRecent ||= status.raftTerm > firstTerm || status.leader === 0n;
     const isNewer = status.raftTerm > (link.header?.raft_term ?? 0n);
@@ -124,9 +125,9 @@ function supersession(link: Link): (status: etcdserverpb.StatusResponse | undefi
   };
 }
 
-/** True when the status is from another member of the same cluster, whose leader is not the known member either. */
+/** True when the status is from another member of the same cluster, which has a leader, and does not name the known member as that. */
 function worksWithout(
-  status: etcdserverpb.StatusResponse | undefined,
+  status: MemberView | undefined,
   known: etcdserverpb.ResponseHeader | undefined,
 ): boolean {
   if (known === undefined || status?.header?.cluster_id !== known.cluster_id) return false;
