@@ -9,7 +9,8 @@ import { InvalidArgumentError } from '../../base/errors.js';
  * effect. If a call has not settled after `requestTimeout`, the function is called again, and the first result is used.
  *
  * If the server rejects the credentials, every call fails with UnauthorizedError. The client retries the same
- * credentials after a delay (1 s, doubling up to 30 s), and changed ones immediately.
+ * credentials after a delay (1 s, doubling up to 30 s), and changed ones immediately. After a restore of etcd,
+ * calls can time out instead, and the warning `login-failed` reports the rejection.
  */
 export type Credentials =
   | { readonly username: string; readonly password: string | (() => Promise<string>) }

@@ -379,6 +379,35 @@ describe('the login that tests a hanging token', () => {
     expect(issued).toHaveLength(1);
   });
 
+  it.each([
+    { problem: 'is partitioned', login: () => never, faulty: 'localhost' },
+    { problem: 'is partitioned', login: () => never, faulty: '127.0.0.2' },
+    { problem: 'rejects the password', login: () => rejection(AuthFailed), faulty: 'localhost' },
+    { problem: 'rejects the password', login: () => rejection(AuthFailed), faulty: '127.0.0.2' },
+  ])('succeeds after a long outage and a restore although $faulty $problem', async ({ login, faulty }) => {
+    const endpoints = new BehaviorSubject(['localhost']);
+    const state = await world(etcd, { endpoints, retry: { max: '200ms' } });
+    const { clock, network, member, client, restore, issued } = state;
+    restore();
+    const restored = network.add(faulty === 'localhost' ? '127.0.0.2' : 'localhost', {
+      ...member,
+      mode: 'down',
+    });
+    network.crash('localhost');
+    network.add(faulty, {
+      raftIndex: 5n,
+      beforeResponse: (path, call) =>
+        path.endsWith('/Authenticate') ? login() : checkToken(etcd, member, path, call),
+    });
+    endpoints.next(['localhost', '127.0.0.2']);
+    await clock.advance(70_000);
+    restored.mode = 'up';
+    const read = outcomeOf(client.kv.get('key', { timeoutMs: 20_000 }));
+    await clock.advance(20_000);
+    expect(read).toEqual({ settled: true, value: null });
+    expect(issued).toEqual(['login0.100', 'login1.5']);
+  });
+
   it('offers a rejected password again only after a growing pause', async () => {
     const { clock, logins } = await outage(() => rejection(AuthFailed));
     await clock.advance(60_000);
@@ -389,7 +418,7 @@ describe('the login that tests a hanging token', () => {
     'after a restore (%o)',
     ({ keepsConnection }) => {
       /** The password function behaves as given from the restore on, until `repair` is called. */
-      async function restoredWith(fault: () => Promise<string>) {
+      async function restoredWith(fault: (clock: VirtualClock) => Promise<string>) {
         const secret = { calls: 0, get: async () => 'secret' };
         const password = () => {
           secret.calls += 1;
@@ -397,7 +426,7 @@ describe('the login that tests a hanging token', () => {
         };
         const state = await world(etcd, { auth: { username: 'app', password } });
         const { get } = secret;
-        secret.get = fault;
+        secret.get = () => fault(state.clock);
         if (!keepsConnection) state.network.crash('localhost');
         state.restore();
         state.member.mode = 'up';
@@ -415,6 +444,13 @@ describe('the login that tests a hanging token', () => {
         repair();
         await clock.advance(60_000);
         expect(streamTokens().at(-1)).toBe('login1.5');
+      });
+
+      it('does not warn of a slow password function that returns within requestTimeout', async () => {
+        const { loginWarnings, streamTokens } = await restoredWith(
+          (clock) => new Promise((resolve) => clock.setTimer(4_000, () => resolve('secret'))),
+        );
+        expect([loginWarnings(), streamTokens().at(-1)]).toEqual([[], 'login1.5']);
       });
 
       it('stops calling a password function that hangs when the client is closed', async () => {

@@ -8,8 +8,6 @@ import { type Authorization, type Tokens } from './tokens.js';
 export interface TokenReplacementOptions {
   readonly tokens: Tokens;
   readonly clock: Clock;
-  /** How long the credential function may take before a warning names it. */
-  readonly patienceMs: number;
   readonly warn: (warning: ClientWarning) => void;
 }
 
@@ -24,26 +22,27 @@ export type ReplacementResult = 'outdated' | 'rejected' | 'unproven';
  * cluster. So this login is separate: no call waits for it, and only its success changes the client's token.
  */
 export class TokenReplacement {
-  private readonly separate: Tokens;
+  /** By endpoint, so that a rejection by another cluster does not delay a login at the client's own. */
+  private readonly logins = new Map<string, Tokens>();
   private readonly warned = new Set<string>();
   private isStopped = false;
   /** True while a login has no result yet. */
   isRunning = false;
 
-  constructor(private readonly options: TokenReplacementOptions) {
-    this.separate = options.tokens.separate();
-  }
+  constructor(private readonly options: TokenReplacementOptions) {}
 
   /** Never rejects. */
   async replace(used: Authorization, link: Link): Promise<ReplacementResult> {
     if (this.isStopped) return 'unproven';
-    const { tokens, clock, patienceMs } = this.options;
-    const timer = clock.setTimer(patienceMs, () => this.warnOnce('waiting', this.separate.secretProblem));
+    const { tokens, clock } = this.options;
+    const separate = this.logins.get(link.endpoint) ?? tokens.separate();
+    this.logins.set(link.endpoint, separate);
+    const timer = clock.setTimer(tokens.timeoutMs, () => this.warnOnce('waiting', separate.secretProblem));
     this.isRunning = true;
     try {
-      const issued = await this.separate.renewed(link);
+      const issued = await separate.renewed(link);
       if (this.isStopped) return 'unproven';
-      tokens.takeOver(used, this.separate);
+      tokens.takeOver(used, separate);
       return isOutdatedBy(used, issued) ? 'outdated' : 'unproven';
     } catch (error) {
       // A member that does not respond is reported by the calls that wait for it.
@@ -59,7 +58,7 @@ export class TokenReplacement {
   /** Ignores the result of a running login, and stops calling the credential function. */
   stop(): void {
     this.isStopped = true;
-    this.separate.close();
+    for (const separate of this.logins.values()) separate.close();
   }
 
   private warnOnce(kind: string, problem: string | undefined): void {

@@ -77,6 +77,11 @@ export class Tokens {
     return credentials !== undefined && 'username' in credentials;
   }
 
+  /** The time limit of one login, and of the first call of a credential function. */
+  get timeoutMs(): number {
+    return this.options.timeoutMs;
+  }
+
   /** The request of the last successful login, for an exit that cannot await the password. */
   get lastLogin(): Uint8Array | undefined {
     return this.loginRequest;
@@ -127,9 +132,9 @@ export class Tokens {
     if (this.areUsed && used === this.current) this.current = undefined;
   }
 
-  /** Has the same credentials, but its logins and their rejections do not affect this client's calls. */
+  /** Has the same credentials, but its logins and their failures do not affect this client's calls. */
   separate(): Tokens {
-    return new Tokens(this.options);
+    return new Tokens({ ...this.options, unanswered: () => undefined });
   }
 
   /** Uses the token of a {@link separate} login, unless `used` was already replaced or discarded. */

@@ -54,8 +54,10 @@ export class ClusterConnection {
   private tokenCheck: Promise<unknown> | undefined;
   /** Lasts until the next link is in use, so that losing a link does not waste a slow login. */
   private replacement: TokenReplacement | undefined;
-  /** The last endpoint of the current round that has responded only to a request without the token. */
-  private tokenHungAt: string | undefined;
+  /** The endpoints of the current round that have responded only to a request without the token. */
+  private tokenHungAt: string[] = [];
+  /** Counts the logins at such endpoints. They take turns, because one may be partitioned, or belong to another cluster. */
+  private loginTurn = 0;
   /** The link for which a failover check is running. */
   private overdue: Link | undefined;
   /** Belongs to the link in use. */
@@ -69,7 +71,7 @@ export class ClusterConnection {
     overdue: (link) => void this.onOverdue(link),
     askedToMove: (link, decline, destination) => void this.onAskedToMove(link, decline, destination),
     tokenHangs: ({ endpoint }) => {
-      if (!this.endpoints.isFallback(endpoint)) this.tokenHungAt = endpoint;
+      if (!this.endpoints.isFallback(endpoint)) this.tokenHungAt.push(endpoint);
     },
   };
 
@@ -243,8 +245,8 @@ export class ClusterConnection {
   }
 
   private tokenReplacement(): TokenReplacement {
-    const { tokens, runtime, dialTimeoutMs: patienceMs, warn } = this.options;
-    return (this.replacement ??= new TokenReplacement({ tokens, clock: runtime.clock, patienceMs, warn }));
+    const { tokens, runtime, warn } = this.options;
+    return (this.replacement ??= new TokenReplacement({ tokens, clock: runtime.clock, warn }));
   }
 
   private async onOverdue(link: Link): Promise<void> {
@@ -384,7 +386,7 @@ export class ClusterConnection {
    * whole round: then the store was replaced.
    */
   private async tryRound(): Promise<Dialled | undefined> {
-    this.tokenHungAt = undefined;
+    this.tokenHungAt = [];
     const used = this.options.tokens.now();
     const best = await this.bestOf(this.endpoints.round());
     // The login of an earlier round may have ended during this one.
@@ -402,10 +404,12 @@ export class ClusterConnection {
    * reason, the client keeps its token if the member rejects the password.
    */
   private logInWhereTokenHung(used: Authorization): void {
-    if (this.tokenHungAt === undefined || this.stop.signal.aborted) return;
+    if (this.tokenHungAt.length === 0 || this.stop.signal.aborted) return;
     const replacement = this.tokenReplacement();
     if (replacement.isRunning) return;
-    this.dialer.withLink(this.tokenHungAt, (link) => replacement.replace(used, link)).catch(() => undefined);
+    const endpoint = this.tokenHungAt[this.loginTurn % this.tokenHungAt.length]!;
+    this.loginTurn += 1;
+    this.dialer.withLink(endpoint, (link) => replacement.replace(used, link)).catch(() => undefined);
   }
 
   private bestOf(
