@@ -409,6 +409,7 @@ export class ClusterConnection {
     if (replacement.isRunning) return;
     const endpoint = this.tokenHungAt[this.loginTurn % this.tokenHungAt.length]!;
     this.loginTurn += 1;
+    // Only opening the link can fail here. The next round then fails in the same way, and reports that.
     this.dialer.withLink(endpoint, (link) => replacement.replace(used, link)).catch(() => undefined);
   }
 

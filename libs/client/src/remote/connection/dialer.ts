@@ -185,8 +185,7 @@ export class Dialer {
       const status = await this.probe(link);
       if (status !== undefined) return status.leader !== 0n && !status.isLearner;
       // A login needs a leader, so it cannot come first. Members check `hasleader` before the token.
-      const metadata = { ...tokens.metadata, hasleader: 'true' };
-      await link.unary(txnPath, new Uint8Array(), { metadata, timeoutMs });
+      await headerOf(link, timeoutMs, { ...tokens.metadata, hasleader: 'true' });
       return true;
     } catch (error) {
       return error instanceof TransportError && isRefused(error);
@@ -215,11 +214,8 @@ export class Dialer {
 
   /** For a member that reports its status only to root. The result is undefined while it has no leader. */
   private async viewWithoutStatus(link: Link, metadata: Metadata): Promise<MemberView | undefined> {
-    const options = { metadata: { ...metadata, hasleader: 'true' }, timeoutMs: this.options.dialTimeoutMs };
     try {
-      const { header } = etcdserverpb.TxnResponse.decode(
-        await link.unary(txnPath, new Uint8Array(), options),
-      );
+      const header = await headerOf(link, this.options.dialTimeoutMs, { ...metadata, hasleader: 'true' });
       return { header, leader: undefined, raftTerm: header?.raft_term ?? 0n };
     } catch (error) {
       if (error instanceof TransportError && protocolErrorNamed(error.message) === 'NoLeader')
@@ -228,12 +224,11 @@ export class Dialer {
     }
   }
 
-  /** Finds the cluster of a member that reports its status only to root. An empty transaction needs no permission. */
+  /** Finds the cluster of a member that reports its status only to root. */
   private async identify(link: Link, timeoutMs: number): Promise<void> {
     const { metadata } = this.options.tokens;
     try {
-      const bytes = await link.unary(txnPath, new Uint8Array(), { metadata, timeoutMs });
-      link.noteHeader(etcdserverpb.TxnResponse.decode(bytes).header);
+      link.noteHeader(await headerOf(link, timeoutMs, metadata));
     } catch (error) {
       // A member that rejects the request is still alive.
       if (!(error instanceof TransportError) || protocolErrorNamed(error.message) === undefined) throw error;
@@ -293,6 +288,16 @@ function kindOf(
   if (status === undefined) return 'usable';
   if (status.isLearner) return 'learner';
   return status.leader === 0n ? 'leaderless' : 'usable';
+}
+
+/** Requests a response header with an empty transaction, which needs no permission. */
+async function headerOf(
+  link: Link,
+  timeoutMs: number,
+  metadata: Metadata,
+): Promise<etcdserverpb.ResponseHeader | undefined> {
+  const bytes = await link.unary(txnPath, new Uint8Array(), { metadata, timeoutMs });
+  return etcdserverpb.TxnResponse.decode(bytes).header;
 }
 
 async function statusOf(
