@@ -369,6 +369,49 @@ describe('the login that tests a hanging token', () => {
     expect(read).toEqual({ settled: true, value: null });
   });
 
+  it('opens no further connections while it waits', async () => {
+    const { clock, network } = await outage(() => never);
+    await clock.advance(20_000);
+    // One is for the login, and one for the current round.
+    expect(network.connections.length).toBeLessThanOrEqual(2);
+  });
+
+  it('does not replace a token that a call has obtained meanwhile', async () => {
+    const { clock, network, member, client, watch, issued } = await world({ statusNeedsToken: false });
+    const pending: (() => void)[] = [];
+    member.raftIndex = 99n;
+    member.beforeResponse = async (path, { metadata }) => {
+      if (path.endsWith('/Range') && metadata['token'] === issued[0]) return rejection(InvalidAuthToken);
+      if (path.endsWith('/Authenticate') && pending.length === 0)
+        await new Promise<void>((resolve) => pending.push(resolve));
+    };
+    watch();
+    await clock.advance(3_000);
+    expect(pending).toHaveLength(1);
+    member.raftIndex = 101n;
+    await client.kv.get('key');
+    pending[0]!();
+    await clock.settle();
+    await client.kv.get('key');
+    expect(issued).toHaveLength(3);
+    expect(network.calls.at(-1)?.metadata).toMatchObject({ token: issued[1] });
+  });
+
+  it('keeps the token if the login succeeds after the client has reconnected', async () => {
+    let complete = (): void => undefined;
+    const { clock, network, member, client, issued } = await outage(
+      () => new Promise((resolve) => (complete = resolve)),
+    );
+    network.members.get('127.0.0.2')!.answer = async () =>
+      pb.AuthenticateResponse.encode({ header, token: 'other.50' }).finish();
+    member.mode = 'up';
+    await clock.advance(3_000);
+    complete();
+    await clock.settle();
+    await client.kv.get('key');
+    expect(network.calls.at(-1)).toMatchObject({ endpoint: 'localhost', metadata: { token: issued[0] } });
+  });
+
   it('keeps the token if a member of an unknown cluster rejects the password', async () => {
     const { clock, member, client, issued, loginWarnings } = await outage(() => rejection(AuthFailed));
     expect(loginWarnings()).toEqual([expect.stringContaining("127.0.0.2 rejected the user 'app'")]);
@@ -411,6 +454,7 @@ describe('the login that tests a hanging token', () => {
   it('offers a rejected password again only after a growing pause', async () => {
     const { clock, logins } = await outage(() => rejection(AuthFailed));
     await clock.advance(60_000);
+    expect(logins().length).toBeGreaterThan(4);
     expect(logins().length).toBeLessThan(8);
   });
 
@@ -457,6 +501,7 @@ describe('the login that tests a hanging token', () => {
         const { clock, client, secret } = await restoredWith(() => never);
         await client.close();
         const { calls } = secret;
+        expect(calls).toBeGreaterThan(2);
         await clock.advance(120_000);
         expect(secret.calls).toBe(calls);
       });
