@@ -76,6 +76,8 @@ export class World {
       providers: new TokenIssuer(() => clock.wall()),
       onDefect,
     };
+    // Loading the index's libraries blocks the event loop, and the catalogue's status probe has a real time limit.
+    if (hasIndex) await import('../../apps/center/src/activity/index/open-index.js');
     const center = await openTestCenter(client, { ...options, hasRoutes: true });
     await center.app.listen(0, '127.0.0.1');
     await createCatalogue(center, fake);
