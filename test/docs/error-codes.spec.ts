@@ -78,7 +78,10 @@ it('documents the HTTP status of each config center error', () => {
 
 it('documents the codes that the config center sends with each reason', () => {
   const thrown = thrownErrors();
-  for (const reason of declaredCodes(failure, 'FailureReason').filter((each) => each !== 'not-a-center')) {
+  const setByClient = ['unsupported', 'not-a-center'];
+  for (const reason of declaredCodes(failure, 'FailureReason').filter(
+    (each) => !setByClient.includes(each),
+  )) {
     const codes = new Set(thrown.flatMap((each) => (each.reasons.includes(reason) ? each.codes : [])));
     expect(page).toContain(`| \`${reason}\` | \`${[...codes].sort().join('`, `')}\` |`);
   }

@@ -5,7 +5,7 @@ import ts from 'typescript';
 import { expect, it, onTestFinished } from 'vitest';
 import { valueRows } from './export-tables.js';
 
-it('rejects an exported value that is neither documented nor deprecated', () => {
+it('rejects an exported value that is not documented', () => {
   const folder = mkdtempSync(join(tmpdir(), 'conclave-exports-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const file = join(folder, 'entry.ts');
@@ -13,8 +13,6 @@ it('rejects an exported value that is neither documented nor deprecated', () => 
     file,
     `/** Opens it. Never throws. */
      export function open() {}
-     /** @deprecated Use open. */
-     export function start() {}
      export interface Shape {}
      export const bare = 1;`,
   );

@@ -1,6 +1,6 @@
 import ts from 'typescript';
 import { anchorOf, code, table } from './markdown.js';
-import { deprecationOf, sdkEntries } from './sdk-entries.js';
+import { sdkEntries } from './sdk-entries.js';
 
 /** The exported option types by section, each with the place where an application passes it. */
 const sections: Readonly<Record<string, Readonly<Record<string, string>>>> = {
@@ -75,7 +75,7 @@ export function optionTables(): string {
     const isDirect = (each: ts.Symbol): number =>
       Number(checker.getTypeAtLocation(declarationOf(each).parent) === type);
     const own = options
-      .filter((each) => !inherited.includes(declarationOf(each)) && deprecationOf(each) === undefined)
+      .filter((each) => !inherited.includes(declarationOf(each)))
       .sort((a, b) => isDirect(a) - isDirect(b));
     const links = bases.map((base) => baseLink(base, typeOf(base).getProperties(), options));
     return [

@@ -85,9 +85,7 @@ it('shows each example without decorators intact in an editor', () => {
 
 it('uses standard terms, and reports a planted phrase', () => {
   const planted = { location: 'planted', text: 'With `refuse`, the release in\nforce stays.' };
-  // Only the deprecated `grpcTransportOver` leads to the socket types of libs/grpc.
-  const checked = comments.filter(({ location }) => !/^libs.grpc\b/.test(location));
-  expect([...checked, planted].flatMap(wordingErrors)).toEqual([
+  expect([...comments, planted].flatMap(wordingErrors)).toEqual([
     'planted: instead of "in force", write: current',
   ]);
 });

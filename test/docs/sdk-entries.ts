@@ -24,9 +24,3 @@ export function sdkEntries(): SdkEntries {
   const exports = new Map(Object.entries(files).map(([name, file]) => [name, exportsOf(file)]));
   return (entries = { checker, exports });
 }
-
-/** The text of the `@deprecated` tag on a declaration or an export specifier. */
-export function deprecationOf(symbol: ts.Symbol): string | undefined {
-  const tag = symbol.declarations?.map(ts.getJSDocDeprecatedTag).find((each) => each !== undefined);
-  return tag && (ts.getTextOfJSDocComment(tag.comment) ?? '');
-}

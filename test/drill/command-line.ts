@@ -1,9 +1,9 @@
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { repositoryRoot } from '../members/member-process.js';
-import { hasRelease, packedRelease } from '../members/released-program.js';
+import { hasRelease, latestRelease, latestVersion, packedRelease } from '../members/released-program.js';
 import { type StepKind, stepKinds } from './plan.js';
 import { directKinds, rolloutKinds } from './rollout-values.js';
 
@@ -76,10 +76,17 @@ function packagesIn(path = join(repositoryRoot, 'dist/packages')): () => string 
 
 function packagesOf(commit: string): () => string {
   if (!hasRelease(commit)) throw new Error(`--commit: this clone has no commit ${commit}`);
+  if (
+    spawnSync('git', ['merge-base', '--is-ancestor', latestRelease, commit], { cwd: repositoryRoot })
+      .status !== 0
+  )
+    throw new Error(
+      `--commit: ${commit} does not contain ${latestVersion}; pass ${latestRelease} or a later commit`,
+    );
   // Builds are cached by name, and a branch can move.
   const hash = execFileSync('git', ['rev-parse', '--short=7', commit], {
     cwd: repositoryRoot,
     encoding: 'utf8',
   });
-  return () => dirname(packedRelease(hash.trim()));
+  return () => packedRelease(hash.trim());
 }

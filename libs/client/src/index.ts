@@ -71,8 +71,6 @@ export {
   type ConclaveClient,
   createClient,
   type RetryOptions,
-  /** @deprecated Internal to Conclave. Use `createClient()`. */
-  StoreClient,
 } from './client.js';
 export { type AcquireOptions } from './concurrency/claims/acquisition.js';
 export {
@@ -171,11 +169,7 @@ export {
   type MemberStatus,
 } from './remote/cluster/cluster.js';
 export { type SnapshotChunk } from './remote/cluster/snapshot-stream.js';
-export {
-  grpcTransport,
-  /** @deprecated Internal to Conclave. Use `grpcTransport`. */
-  grpcTransportOver,
-} from './remote/grpc-transport.js';
+export { grpcTransport } from './remote/grpc-transport.js';
 export { type NetworkOptions } from './remote/remote-network.js';
 export { type TlsFiles } from './remote/tls/tls-options.js';
 export { type ServiceInstance } from './services/instance.js';
@@ -216,10 +210,4 @@ export { liveMysqlPool, livePgPool, type LivePoolOptions } from './pools/live-po
 export { type Query } from './pools/pool-driver.js';
 export { type LoginCheck, type LoginOptions } from './pools/pool-resource.js';
 export { type HealthCheck } from './config/reporting/health-checks.js';
-export {
-  /** @deprecated Internal to Conclave. The SDK decrypts secrets with the `appKey` option. */
-  decryptSealed,
-  /** @deprecated Internal to Conclave. Encrypt secrets in the config center. */
-  encryptSealed,
-  type NamedKey,
-} from './config/model/secret-keys.js';
+export { type NamedKey } from './config/model/secret-keys.js';

@@ -250,6 +250,5 @@ export const methodOptions = {
     onChange: { ...changeNames, name: true },
     resource: resourceNames,
     value$: { codec: true, default: true },
-    close: { crashed: true },
   }),
 } as const;

@@ -38,8 +38,7 @@ async function bootstrap(): Promise<void> {
     await record('started');
   }
   await app.listen(0, '127.0.0.1');
-  // Earlier SDKs do not have this method.
-  if (warmsUp) app.get<{ markUp?: () => void }>(getConclaveToken()).markUp?.();
+  if (warmsUp) app.get<{ markUp(): void }>(getConclaveToken()).markUp();
   process.stdout.write(`Process ${process.pid} listens on ${await app.getUrl()}\n`);
 }
 

@@ -56,7 +56,7 @@ function cachedDependencies(additional: readonly string[]): string {
   return join(cwd, 'node_modules');
 }
 
-/** It does not check types, so that the same sources run on earlier SDKs. */
+/** It does not check types, so that the same sources run on the SDK of another commit. */
 function transpile(from: string, to: string): void {
   const options: ts.CompilerOptions = {
     module: ts.ModuleKind.CommonJS,

@@ -29,15 +29,12 @@ const releaseTimeoutSeconds = 300;
 const shortBakeSeconds = 3;
 /** Wrong and harmless values get the same plan. */
 const rolloutPlan = '--rollout 1,100% --bake 10s';
-const usageError = 2;
 const attachHint = /run: conclave (config verdict .*)\n/;
 
 /** Administers the application's configuration. Everything that is checked goes through the packed CLI. */
 export class Operator {
   private readonly center: CenterClient;
   private readonly closed = new AbortController();
-  /** False for the packages of 0.4.0 and earlier, whose CLI accepts `--bake` only for a rollout. */
-  private canBake = true;
 
   constructor(
     private readonly member: MemberProcess,
@@ -57,20 +54,18 @@ export class Operator {
     writeFileSync(join(this.folder, '.env'), entries.map(([name, value]) => `${name}=${value}\n`).join(''));
     await this.succeed('config import .env --app shop --create --secret DB_PASSWORD JWT_SECRET');
     rmSync(join(this.folder, '.env'));
-    this.canBake = (await this.cli('config release shop/env --bake 1s')).status !== usageError;
-    if (!this.canBake) await this.succeed('config release shop/env');
+    await this.succeed('config release shop/env --bake 1s');
     return this.succeed('tokens create shop --url');
   }
 
-  /** After a cancellation, the result is that of the command that the CLI has suggested. Earlier CLIs suggest none. */
+  /** After a cancellation, the result is that of the command that the CLI has suggested. */
   async release(
     values: Readonly<Record<string, string>>,
     { isCancelled, timeoutSeconds = releaseTimeoutSeconds, bakeSeconds = shortBakeSeconds }: ReleaseOptions,
   ): Promise<CliResult> {
     await this.center.editDraft(namespace, { set: values });
-    const bake = this.canBake ? ` --bake ${bakeSeconds}s` : '';
     const result = await this.cli(
-      `config release shop/env --wait 100% --rollback-on-failure --timeout ${timeoutSeconds}s${bake}`,
+      `config release shop/env --wait 100% --rollback-on-failure --timeout ${timeoutSeconds}s --bake ${bakeSeconds}s`,
       isCancelled ? attachHint : undefined,
     );
     const attach = attachHint.exec(result.output)?.[1];

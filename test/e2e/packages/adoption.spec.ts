@@ -83,6 +83,9 @@ describe.runIf(hasExample)('an application that has moved from .env', () => {
     await app.reports('restart-needed');
     running.write();
     expect(await running.json(1)).toEqual({ ...kept, live: 'second' });
+    // The application and the preload have different copies of the SDK.
+    const explained = await app.conclave(`config explain ${app.name} --path JWT_SECRET`).exits(0);
+    expect(explained.stdout).toMatch(/^differs \(restart needed\) .* mixed\/env release 1 /m);
 
     running.signal('SIGTERM');
     await running.exits('SIGTERM');

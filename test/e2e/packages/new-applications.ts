@@ -7,8 +7,7 @@ import { releaseEnvironment } from '../../members/released-program.js';
 import { node24 } from './command.js';
 import { type PackedPackages } from './packed-packages.js';
 import { type NestVersion } from './page-samples.js';
-
-type Packages = Readonly<Record<string, string>>;
+import { type Packages, printPeers, withNewestPeers } from './peer-versions.js';
 
 export interface Application {
   readonly name: string;
@@ -20,6 +19,8 @@ export interface Application {
   /** The command that runs its tests. */
   readonly test?: readonly string[];
 }
+
+const peerApplication = join(repositoryRoot, 'test/e2e/packages/peer-application.ts');
 
 const strict = {
   strict: true,
@@ -59,9 +60,9 @@ const nest = (major: NestVersion, schedule: number, config: number): Packages =>
   '@nestjs/core': `^${major}.0.0`,
   '@nestjs/testing': `^${major}.0.0`,
   '@nestjs/schedule': `^${schedule}.0.0`,
-  // For the samples of the documents.
   '@nestjs/config': `^${config}.0.0`,
   '@nestjs/terminus': `^${major}.0.0`,
+  // For the samples of the documents.
   '@types/pg': '^8.0.0',
   mysql2: '^3.0.0',
   pg: '^8.0.0',
@@ -81,6 +82,7 @@ export const applications: readonly Application[] = [
     type: 'commonjs',
     packages: {
       ...nest(10, 4, 3),
+      'reflect-metadata': '^0.1.13',
       typescript: '~5.1.3',
       jest: '^29.5.0',
       'ts-jest': '^29.1.0',
@@ -94,7 +96,8 @@ export const applications: readonly Application[] = [
     nest: 11,
     type: 'commonjs',
     packages: {
-      ...nest(11, 6, 4),
+      // The reference application has version 6 of the scheduler.
+      ...nest(11, 5, 4),
       typescript: '~5.7.3',
       jest: '^29.7.0',
       'ts-jest': '^29.2.5',
@@ -107,7 +110,7 @@ export const applications: readonly Application[] = [
     name: 'nest12',
     nest: 12,
     type: 'module',
-    packages: { ...nest(12, 12, 12), typescript: '~6.0.3', vitest: '^4.1.12' },
+    packages: { ...withNewestPeers(nest(12, 12, 12)), typescript: '~6.0.3', vitest: '^4.1.12' },
     compilerOptions: { ...nodeNext, isolatedModules: true },
     test: ['vitest', 'run'],
   },
@@ -136,6 +139,7 @@ export function install(application: Application, packed: PackedPackages): strin
       join(folder, 'src', file),
       adapted(readFileSync(join(from, 'src', file), 'utf8'), application),
     );
+  if (application.nest) cpSync(peerApplication, join(folder, 'src/peer-application.ts'));
   if (test?.[0] === 'vitest') cpSync(join(from, 'vitest.config.ts'), join(folder, 'vitest.config.ts'));
   const dependencies = {
     '@conclave/client': `file:${packed.tarball('client')}`,
@@ -147,6 +151,7 @@ export function install(application: Application, packed: PackedPackages): strin
   if (test?.[0] === 'jest') lockIndirectPackages(folder, packages);
   npmInstall(folder, '--package-lock-only');
   withLinkedPackages(folder, () => npmInstall(folder));
+  printPeers(`the application ${name}`, folder);
   return folder;
 }
 

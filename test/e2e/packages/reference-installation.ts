@@ -1,12 +1,15 @@
 import { execFileSync } from 'node:child_process';
 import { cpSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { basename, join } from 'node:path';
 import { vi } from 'vitest';
 import { createFolderOnce, linkFolder, withLinkedPackages } from '../../members/locked-packages.js';
 import { repositoryRoot } from '../../members/member-process.js';
 import { releaseEnvironment } from '../../members/released-program.js';
+import { npmInstall } from './new-applications.js';
 import { type PackedPackages } from './packed-packages.js';
+import { manifestIn, printPeers, withNewestPeers } from './peer-versions.js';
 import { stepWith } from './tutorial-pages.js';
 
 /** The rotation story adds a MariaDB data source. */
@@ -27,6 +30,27 @@ export async function installReferenceApp(packed: PackedPackages, folder: string
   );
   copySources(folder);
   linkFolder(join(installed, 'node_modules'), join(folder, 'node_modules'));
+}
+
+/** Copies `examples/adopted-app`, and installs it with the newest versions that the SDK's peer ranges allow. */
+export async function installWithNewestPeers(packed: PackedPackages, folder: string): Promise<void> {
+  copySources(folder);
+  rmSync(join(folder, 'package-lock.json'));
+  const manifest = manifestIn(folder);
+  const dependencies = {
+    ...withNewestPeers(manifest.dependencies!),
+    '@conclave/client': `file:${packed.tarball('client')}`,
+    '@conclave/server': `file:${packed.tarball('server')}`,
+  };
+  // Jest and PM2 would be most of the installation, and the pages run neither.
+  const devDependencies = Object.fromEntries(
+    Object.entries(manifest.devDependencies!).filter(([name]) => !/jest|pm2|testing/.test(name)),
+  );
+  const text = JSON.stringify({ ...manifest, dependencies, devDependencies }, null, 2);
+  await writeFile(join(folder, 'package.json'), text);
+  npmInstall(folder, '--package-lock-only');
+  withLinkedPackages(folder, () => npmInstall(folder));
+  printPeers("the tutorial's application", folder);
 }
 
 function copySources(folder: string): void {

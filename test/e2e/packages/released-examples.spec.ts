@@ -4,13 +4,11 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { repositoryRoot } from '../../members/member-process.js';
-import { hasRelease } from '../../members/released-program.js';
+import { hasRelease, latestRelease } from '../../members/released-program.js';
 import { type Command } from './command.js';
 import { compile } from './compilers.js';
 import { startExample } from './example-process.js';
 import { PackedPackages } from './packed-packages.js';
-
-const releases = ['452b565', '6c23ad2', '63fc425', '26d3cb7'];
 
 /** What an example prints when it works, and how it ends. */
 const expectations: Readonly<Record<string, (example: Command) => Promise<void>>> = {
@@ -37,10 +35,10 @@ const compilerOptions = {
 };
 
 function git(...args: readonly string[]): Buffer {
-  return execFileSync('git', args, { cwd: repositoryRoot });
+  return execFileSync('git', args, { cwd: repositoryRoot, maxBuffer: 2 ** 30 });
 }
 
-describe.skipIf(!releases.every(hasRelease))('the examples of earlier releases, on the packed SDK', () => {
+describe.skipIf(!hasRelease(latestRelease))('the examples of the latest release, on the packed SDK', () => {
   let packed: PackedPackages;
   let folder: string;
   let errors: string;
@@ -48,15 +46,16 @@ describe.skipIf(!releases.every(hasRelease))('the examples of earlier releases, 
   beforeAll(() => {
     packed = PackedPackages.create();
     folder = join(packed.project, 'released');
-    for (const release of releases) {
-      mkdirSync(join(folder, release), { recursive: true });
-      execFileSync('tar', ['x', '-C', join(folder, release)], {
-        input: git('archive', `${release}:examples`),
-      });
-    }
+    mkdirSync(folder);
+    execFileSync('tar', ['x', '-C', folder], { input: git('archive', `${latestRelease}:examples`) });
     const base = join(repositoryRoot, 'tsconfig.base.json');
     writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
-    errors = compile(folder, { extends: base, compilerOptions, include: ['*/*/src/**/*.ts'] });
+    errors = compile(folder, {
+      extends: base,
+      compilerOptions,
+      include: ['*/src/**/*.ts'],
+      exclude: ['adopted-app'],
+    });
   });
 
   afterAll(() => packed.remove());
@@ -65,25 +64,24 @@ describe.skipIf(!releases.every(hasRelease))('the examples of earlier releases, 
     expect(errors).toBe('');
   });
 
-  it.each(releases)('run without a warning about options: %s', async (release) => {
+  it('run without a warning about options', async () => {
     await Promise.all(
       Object.entries(expectations).map(async ([name, expectation]) => {
         const member = await startEmbedded({ port: 0 });
         onTestFinished(() => member.stop());
-        const example = startExample(name, member.address!, join(folder, 'dist', release));
+        const example = startExample(name, member.address!, join(folder, 'dist'));
         await expectation(example);
         expect(example.output).not.toContain('unknown-option');
       }),
     );
   });
 
-  // adoption.spec.ts runs the released adopted-app.
   it('are unchanged where money-transfer.spec.ts runs them from examples/', () => {
     const changed = git(
       'diff',
       '--name-only',
       '--diff-filter=MD',
-      '26d3cb7',
+      latestRelease,
       '--',
       'examples/money-transfer/src',
     );

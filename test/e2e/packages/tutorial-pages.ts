@@ -1,5 +1,8 @@
 import { parseMarkdown, readPage, textOf } from '../../docs/markdown.js';
 
+/** In the order in which a reader follows them. */
+export const pages = ['adopt', 'live-values', 'bad-release', 'locks-and-jobs', 'rotate-password', 'deploy'];
+
 /** A code block of the tutorial, with the text that tells the reader what to do with it. */
 export interface Step {
   readonly lang: string;

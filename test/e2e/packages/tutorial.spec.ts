@@ -3,11 +3,10 @@ import { cpSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { firstSecret, preload, secondSecret, session } from './adoption-fixture.js';
 import { databasePassword, hasServers, ReferenceApp } from './reference-app.js';
-import { isShownAs } from './tutorial-pages.js';
+import { isShownAs, pages } from './tutorial-pages.js';
 import { TutorialReader } from './tutorial-reader.js';
 
 const nodeOptions = { NODE_OPTIONS: preload.join(' ') };
-const pages = ['adopt', 'live-values', 'bad-release', 'locks-and-jobs', 'rotate-password', 'deploy'];
 
 it.each([
   [true, 'released as release 2\n…\nfailed  web-1234 after 31ms: …'],

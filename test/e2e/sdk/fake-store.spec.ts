@@ -1,11 +1,4 @@
-import {
-  compare,
-  type ConclaveClient,
-  op,
-  type Operation,
-  type RevisionBatch,
-  type StoreClient,
-} from '@conclave/client';
+import { compare, type ConclaveClient, op, type Operation, type RevisionBatch } from '@conclave/client';
 import { describe, expect, it } from 'vitest';
 import { FakeWorld } from '../../../libs/client/src/testing/fake-client.js';
 import { Chance } from '../../compat/chance.js';
@@ -66,7 +59,7 @@ async function step(client: Pick<ConclaveClient, 'kv'>, chance: Chance): Promise
 }
 
 /** Records the batches of a watch, and can wait for the last one. */
-function recorded(client: StoreClient | ConclaveClient) {
+function recorded(client: ConclaveClient) {
   const batches: RevisionBatch[] = [];
   const ended = new Promise<void>((resolve) => {
     client.watch.events('b', { prefix: true, prevKv: true, fromRevision: 2n }).subscribe((batch) => {

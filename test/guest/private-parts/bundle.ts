@@ -45,7 +45,9 @@ export function editPackages(bundle: string, edit: (source: string) => string): 
 
 /** Resolves with the application's message, and rejects if one of its checks fails. */
 export async function runBundle<T>(bundle: string, signal: AbortSignal): Promise<T> {
-  const worker = new Worker(bundle, { eval: true, env: {}, execArgv: [], stderr: true });
+  // An evaluated script's variables are global, and would replace those that Node's own modules need.
+  const script = `(() => {\n${bundle}\n})();`;
+  const worker = new Worker(script, { eval: true, env: {}, execArgv: [], stderr: true });
   try {
     const [outcome] = (await once(worker, 'message', { signal })) as [T];
     return outcome;

@@ -17,7 +17,6 @@ const parts: readonly (readonly [owner: string, name: string, result: Result])[]
   ['@nestjs/core', 'container', 'fails the start'],
   ['@nestjs/core', 'injectables', 'fails the start'],
   ['@nestjs/core', 'host', 'fails the start'],
-  ['@nestjs/core', 'isAlias', 'fails the start'],
   ['@nestjs/core', 'isTransient', 'fails the start'],
   ['@nestjs/core', 'isDependencyTreeStatic', 'fails the start'],
   ['@nestjs/core', 'getStaticTransientInstances', 'fails the start'],
@@ -27,8 +26,6 @@ const parts: readonly (readonly [owner: string, name: string, result: Result])[]
   ['@nestjs/core', 'getPropertiesMetadata', 'warns'],
   ['@nestjs/config', 'CONFIGURATION_TOKEN', 'fails the start'],
   ['@nestjs/config', 'internalConfig', 'fails the start'],
-  ['@nestjs/config', '_PROCESS_ENV_VALIDATED', 'fails the start'],
-  ['@nestjs/config', 'envFilePaths', 'fails the start'],
   ['@nestjs/schedule', 'addCronJob', 'fails the start'],
   ['cron', 'fireOnTick', 'fails the start'],
   ['cron', 'cronTime', 'fails the start'],
@@ -59,7 +56,10 @@ describe.concurrent('a new version of Nest', () => {
     signal,
   }) => {
     const rename = (source: string): string =>
-      source.replaceAll(/SCHEDULE_MODULE_OPTIONS|__sse__|(?<=`CONFIGURATION)(?=\()/g, '$&Renamed');
+      source.replaceAll(
+        /SCHEDULE_MODULE_OPTIONS|SCHEDULER_TYPE|PROCESS_ENV_VALIDATED|envFilePaths|isAlias|__sse__|(?<=`CONFIGURATION)(?=\()/g,
+        '$&Renamed',
+      );
     expect(await runBundle(editPackages(bundle, rename), signal)).toEqual({ warnings: [] });
   });
 

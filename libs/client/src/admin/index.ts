@@ -169,7 +169,6 @@ export {
   type Since,
   type StoreRestore,
   type Suspension,
-  type TokenUpgrade,
   type Trial,
   type TriedDraft,
   type User,
@@ -197,7 +196,6 @@ export type {
 export type {
   AppKeys,
   DataKeys,
-  ExportedDataKeys,
   KeyringStatus,
   KeySummary,
   PurgeCleartext,

@@ -24,16 +24,16 @@ export interface WorkRecorder {
 
 /**
  * The counts of the requests, health probes and other work of the application. Copies of the SDK share it, so it may
- * only gain members. The optional ones are absent if a copy of 0.5.0 has created it.
+ * only gain members.
  */
 export interface RequestSource extends Pick<WorkRecorder, 'noteRebuild'> {
   readonly record: (kind: RecordedKind, name: string, hasFailed: boolean, errorCode?: string) => void;
-  readonly recordRejection?: (kind: RecordedKind, name: string) => void;
+  readonly recordRejection: (kind: RecordedKind, name: string) => void;
   readonly sample: (period: RequestPeriod) => RequestSample;
   /** Call it when the values of the application change. */
-  readonly noteChange?: () => void;
+  readonly noteChange: () => void;
   /** Outgoing calls are named by the keys of these documents, until the result is called. */
-  readonly nameCallsBy?: (source: ConfigValuesSource) => () => void;
+  readonly nameCallsBy: (source: ConfigValuesSource) => () => void;
   /** A stopping application fails its probes on purpose. They are not counted until the result is called. */
   readonly pauseProbes: () => () => void;
   readonly close: () => void;

@@ -41,11 +41,14 @@ export interface Decisions {
   readonly passed?: readonly string[];
   /** The last candidate, if it has failed them. */
   readonly rejected?: readonly string[];
-  /** By namespace: its document and its bases when the command was last started. Absent for wrappers up to 0.5.0. */
+  /** By namespace: its document and its bases when the command was last started. */
   readonly startup?: Readonly<Record<string, readonly StartupDocument[]>>;
   /** True if the wrapper starts the command again with an earlier release when that start fails. */
   readonly canReturn?: boolean;
-  /** After a failed restart: the paths and values with which the command starts again, by namespace. */
+  /**
+   * After a failed restart: the paths and values with which the command starts again, by namespace. They are the
+   * startup values of an SDK that cannot read `startup`.
+   */
   readonly fallback?: Readonly<Record<string, readonly (readonly [string, unknown])[]>> | undefined;
 }
 
@@ -57,8 +60,7 @@ export interface ReportLink {
   readonly namespaces: readonly string[];
   /** Set when the command gets them only as these variables. */
   readonly variables?: VariableOptions | undefined;
-  /** Absent for wrappers up to 0.4.0. */
-  readonly restartRules?: RestartRules | undefined;
+  readonly restartRules: RestartRules;
   /** The wrapper's `--cache-dir`. */
   readonly cacheDir: string | undefined;
   /** How long the wrapper can take to decide on a release. */

@@ -52,7 +52,7 @@ export class StoreTime {
 
   /** True if the time comes from several members, so that one slow clock cannot delay jobs. */
   get hasSeveralClocks(): boolean {
-    return this.last?.time.kind === 'median' && (this.last.time.clocks ?? 1) > 1;
+    return this.last?.time.kind === 'median' && this.last.time.clocks > 1;
   }
 
   /** Concurrent callers share a request, and continue in order. @throws any ConclaveError of the store (rejects). */

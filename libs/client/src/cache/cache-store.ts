@@ -6,7 +6,7 @@ export interface CachedState {
   readonly clusterId: bigint;
   /**
    * The endpoints of the clients that have saved it, as `host:port`. Until the store responds, a client ignores a state
-   * that lists none of its own. Absent in states of earlier versions.
+   * that lists none of its own. A state without this list, as stored up to 0.5.0, is accepted.
    */
   readonly endpoints?: readonly string[];
   /** The newest revision that the state includes. */

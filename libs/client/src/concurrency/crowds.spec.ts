@@ -3,6 +3,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { Stop } from '../base/stop.js';
 import { FakeWorld } from '../testing/fake-client.js';
 import { type Election } from './elections/election.js';
+import { type LiveSession } from './claims/live-session.js';
 import { LocalQueues } from './claims/local-queue.js';
 
 describe('many waiters in one process', () => {
@@ -111,7 +112,7 @@ describe('holders that follow each other closely', () => {
 
   it('do not put off a keep-alive that is due', async () => {
     const world = new FakeWorld();
-    const session = await world.client().locks.session();
+    const session = (await world.client().locks.session()) as LiveSession;
     const timers = vi.spyOn(world.clock, 'setTimer');
     for (let cycle = 0; cycle < 10; cycle++) {
       session.use();

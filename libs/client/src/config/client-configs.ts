@@ -279,11 +279,6 @@ export class ClientConfigs implements Configs {
     return this.validators.add(validator, options);
   }
 
-  /** Ends the health checks, and reports a clean shutdown to the config center. `close` does this too. */
-  announceStop(): void {
-    this.context.phase.stop();
-  }
-
   /** Ends all reading. Never rejects. */
   async close(options: { readonly crashed?: boolean } = {}): Promise<void> {
     this.closed.abort();

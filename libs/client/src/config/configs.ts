@@ -193,8 +193,4 @@ export interface Configs {
    * @throws InvalidArgumentError, ClosedError.
    */
   addValidator(validator: ConfigValidator, options?: ValidatorOptions): () => void;
-  /** @deprecated Use `client.stopAcquiring()`, which also reports the clean shutdown. */
-  announceStop(): void;
-  /** @deprecated Use `client.close()`. */
-  close(options?: { readonly crashed?: boolean }): Promise<void>;
 }

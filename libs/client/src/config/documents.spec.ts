@@ -132,7 +132,7 @@ describe('documents', () => {
     expect(seen.at(-1)).toBe('2@3 {"a":2}');
   });
 
-  it('a release of an earlier version is read with a warning that names the place, and only garbage is corrected', async () => {
+  it('a stored release that would be rejected today is read with a warning that names the place, and only garbage is corrected', async () => {
     const center = new FakeCenter();
     const content = 'name: shop\nzip: 01067\nkeys: !!set {a, b}\nretry: { max: 3 }\nretry.max: 5';
     expect(() => center.publish({ billing: { content } })).toThrow('line 3, column 7');

@@ -98,7 +98,7 @@ describe('an entry of the override file', () => {
 
   it('causes no warning if the preload reads its namespace', async () => {
     const { center } = await started(entryFor('env'));
-    setPreloaded({ namespaces: ['shop/env'] } as unknown as Preloaded);
+    setPreloaded({ namespaces: ['shop/env'], startupDocuments: () => [] } as unknown as Preloaded);
     onTestFinished(() => setPreloaded(undefined));
     await center.clock.advance(presumedStartMs);
     expect(center.warnings).toEqual([]);

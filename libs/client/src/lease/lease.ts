@@ -40,10 +40,4 @@ export interface Lease extends AsyncDisposable {
   revoke(): Promise<void>;
   /** Stops renewing the lease without revoking it, so its keys remain until the TTL expires. */
   abandon(): void;
-  /** @deprecated Internal to the SDK. A granted lease keeps the process running until it ends. */
-  hold(): void;
-  /** @deprecated Internal to the SDK. */
-  unhold(): void;
-  /** @deprecated Internal to the SDK. Use `revoke()` or `abandon()` to end a lease. */
-  notFound(): void;
 }

@@ -90,8 +90,4 @@ export interface Leases {
   revoke(id: LeaseId, options?: CallOptions): Promise<void>;
   timeToLive(id: LeaseId, options?: { readonly keys?: boolean } & CallOptions): Promise<LeaseInfo>;
   list(options?: CallOptions): Promise<readonly LeaseId[]>;
-  /** @deprecated Internal to the SDK. Use `remainingMs()` of a lease. */
-  shortestRemainingMs(): number;
-  /** @deprecated Use `client.close()`. */
-  close(): Promise<void>;
 }

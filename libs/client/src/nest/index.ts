@@ -20,15 +20,6 @@ export { ConclaveMetrics, type ScrapedRegistry } from './metrics/conclave-metric
 export { type MetricsOptions } from './metrics/metrics-options.js';
 export { ConclaveModule } from './module/conclave.module.js';
 export {
-  type NamedConnection,
-  /** @deprecated Internal to Conclave. Use `@InjectConclave()`. */
-  Connections,
-} from './module/connections.js';
-export {
-  /** @deprecated Internal to Conclave. Use `@InjectConclave()`. */
-  connectionsOf,
-} from './module/application-registry.js';
-export {
   InjectConclave,
   InjectConfig,
   type InjectConfigOptions,

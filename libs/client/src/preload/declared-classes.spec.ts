@@ -17,7 +17,7 @@ class Feature {}
     ConclaveModule.forRoot({ name: 'other', app: 'mail' }),
     Promise.resolve({
       module: class Late {},
-      imports: [ConclaveModule.forFeature([Mail], { name: 'other' })],
+      imports: [ConclaveModule.forFeature([Mail], { connection: 'other' })],
     }),
   ],
   providers: [{ provide: 'pool', useFactory: () => expect.unreachable() }],

@@ -128,7 +128,7 @@ export class PreloadedInstance implements Preloaded {
   }
 
   /** The cache states that record a successful exit. They come from the client that has the newest values. */
-  finish(): ReturnType<NonNullable<Reporter['finish']>> {
-    return this.newest?.finish?.() ?? [];
+  finish(): ReturnType<Reporter['finish']> {
+    return this.newest?.finish() ?? [];
   }
 }

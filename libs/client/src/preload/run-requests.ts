@@ -5,10 +5,10 @@ import { processRequests } from '../requests/process-requests.js';
 
 /** `conclave run` sets the variables itself, but cannot see the command's requests. So the preload only counts them. */
 export function countForRun(): void {
-  const { counterSocket } = sharedInstanceIn(process.env) ?? {};
-  if (counterSocket === undefined || process.env['CONCLAVE_COUNT_REQUESTS'] === 'off') return;
+  const wrapper = sharedInstanceIn(process.env);
+  if (wrapper === undefined || process.env['CONCLAVE_COUNT_REQUESTS'] === 'off') return;
   const source = processRequests(nodeRuntime.clock);
-  joinAsCounter(counterSocket, (check) => {
+  joinAsCounter(wrapper.counterSocket, (check) => {
     const { hash, requests: period = 'totals' } = decodeCheck(check);
     return encodeVerdict({ hash, validators: 0, violations: [], requests: [source.sample(period)] });
   });

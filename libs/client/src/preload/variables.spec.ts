@@ -134,7 +134,7 @@ describe('preloaded variables', () => {
     application.config.document$('env').subscribe();
     await publish('PORT: "81"');
     await Promise.all([application.close(), own.close()]);
-    // Earlier versions read only this entry.
+    // A process without a schema reads only this entry.
     const shared = () =>
       String(center.cache.states.get('config/dev/shop')?.entries.map(({ value }) => value));
     expect(shared()).toContain('81');

@@ -14,6 +14,7 @@ import {
   type ReportMember,
   type ReportMembers,
 } from '../base/shared-report.js';
+import { unsupportedVersionError } from '../base/unsupported-version.js';
 import { type Environment } from './marks.js';
 
 /** Tells an SDK in the command of `conclave run` which instance it belongs to. */
@@ -28,11 +29,10 @@ export interface SharedInstance {
   readonly build: string;
   readonly namespaces: readonly string[];
   readonly variables?: VariableOptions | undefined;
-  /** Absent for wrappers up to 0.4.0. */
-  readonly restartRules?: RestartRules | undefined;
+  readonly restartRules: RestartRules;
   readonly socket: string;
-  /** For preloads, which an earlier wrapper would take for members that never start. */
-  readonly counterSocket?: string;
+  /** For preloads, which only count requests. On `socket`, they would be members that never start. */
+  readonly counterSocket: string;
   readonly cacheDir?: string | undefined;
   readonly decisionMs: number;
 }
@@ -207,9 +207,16 @@ class Member implements ReportMember {
   }
 }
 
-/** Undefined outside of `conclave run --pass-credentials`. */
+/**
+ * Undefined outside of `conclave run --pass-credentials`.
+ *
+ * @throws InvalidArgumentError under an unsupported version of it.
+ */
 export function sharedInstanceIn(environment: Readonly<Environment>): SharedInstance | undefined {
-  return parsed(environment[instanceVariable] ?? '') as SharedInstance | undefined;
+  const shared = parsed(environment[instanceVariable] ?? '');
+  if (shared !== undefined && !Object.hasOwn(shared, 'restartRules'))
+    throw unsupportedVersionError('the conclave run that started this process');
+  return shared as SharedInstance | undefined;
 }
 
 /** The side of the command. @throws when the socket cannot be reached (rejects). */

@@ -12,7 +12,7 @@ export const product = `conclave-node/${sdkVersion}`;
 const idLength = 10;
 
 /**
- * Returns the header `User-Agent` of a client, such as `conclave-node/0.1.0 (app=shop; env=dev; client=9f3k2a)`. By its
+ * Returns the header `User-Agent` of a client, such as `conclave-node/0.6.0 (app=shop; env=dev; client=9f3k2a)`. By its
  * random id a store recognises the client on all connections.
  */
 export function clientName(config: ReadsConfiguration | undefined, random: () => number): string {

@@ -3,7 +3,11 @@ import { type Clock } from '../base/runtime.js';
 import { PoolRebuilds } from './pool-rebuilds.js';
 import { type RequestCounter } from './request-counter.js';
 
-/** Connects a counter to a client. @param id differs between counters. */
+/**
+ * Connects a counter to a client. It observes no outgoing calls, so it has none to name.
+ *
+ * @param id differs between counters.
+ */
 export function requestSourceOf(
   counter: RequestCounter,
   clock: Pick<Clock, 'monotonic'>,
@@ -23,6 +27,7 @@ export function requestSourceOf(
     recordRejection: (kind, name) => counter.rejected(kind, name, clock.monotonic()),
     noteRebuild: (pool) => rebuilds.note(pool, clock.monotonic()),
     noteChange: () => counter.noteChange(clock.monotonic()),
+    nameCallsBy: () => () => undefined,
     pauseProbes: () => counter.pauseProbes(),
     close: () => undefined,
   };

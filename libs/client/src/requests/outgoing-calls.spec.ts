@@ -19,7 +19,7 @@ let now: number;
 beforeEach(() => {
   [now, values] = [0, new Map()];
   source = observeRequests({ monotonic: () => now });
-  source.nameCallsBy!(() => [values]);
+  source.nameCallsBy(() => [values]);
 });
 afterEach(() => {
   source.close();
@@ -217,7 +217,7 @@ describe('outgoing calls', () => {
     expect(counted()).toEqual({ 'call (other)': { ok: 1, failed: 0 } });
   });
 
-  it('are in no field that a center of 0.5.0 reads', async () => {
+  it('count neither as requests nor as other work', async () => {
     await connectTo({ host: '127.0.0.1', port: await closedPort() });
     const { calls, ...others } = source.sample('recent');
     expect(calls).toHaveLength(1);
@@ -228,7 +228,7 @@ describe('outgoing calls', () => {
     const [port, closed] = [await listen(), await closedPort()];
     for (const current of [port, closed, port]) {
       configure({ SMTP_HOST: '127.0.0.1', SMTP_PORT: current });
-      source.noteChange!();
+      source.noteChange();
       for (let second = 0; second < 12; second++, now += 1_000)
         await connectTo({ host: '127.0.0.1', port: current });
     }

@@ -320,29 +320,12 @@ it('shares one counter between the clients of a process, until the last has clos
   await expect.poll(() => counted(second)['']?.['ok']).toBe(before + 2);
 });
 
-it.each([true, false])('shares the process with an SDK of 0.4.0 (which came first: %s)', (isFirst) => {
-  const slot = Symbol.for('@conclave/client/requests');
-  const earlier = {
-    sample: () => ({ counter: 'earlier', routes: [] }),
-    restartPast: vi.fn(),
-    close: vi.fn(),
-  };
-  vi.stubGlobal(slot, isFirst ? { source: earlier, users: 1 } : undefined);
+it('names the remedy if an unsupported copy of the SDK counts the requests', () => {
+  const shared = { source: { sample: vi.fn(), record: vi.fn(), close: vi.fn() }, users: 1 };
+  vi.stubGlobal(Symbol.for('@conclave/client/requests'), shared);
   onTestFinished(() => void vi.unstubAllGlobals());
-  const own = processRequests(clock);
-  const shared = Reflect.get(globalThis, slot) as { source: typeof earlier; users: number };
-  const theirs = isFirst ? earlier : { ...shared.source };
-  if (!isFirst) shared.users += 1;
-  own.record('job', 'mail', false);
-  theirs.restartPast();
-  expect(own.sample('recent')).toMatchObject({
-    counter: theirs.sample().counter,
-    work: [['job mail', expect.anything()]],
-  });
-  shared.users -= 1;
-  own.close();
-  expect(earlier.close).toHaveBeenCalledTimes(Number(isFirst));
-  expect(Reflect.get(globalThis, slot)).toBeUndefined();
+  expect(() => processRequests(clock)).toThrow(/another copy of the SDK .* is too old .*npm ls/);
+  expect(shared.users).toBe(1);
 });
 
 it('removes secrets from a route, and keeps words that a connection string shares with it', () => {

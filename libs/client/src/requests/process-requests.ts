@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { type RequestSource } from '../base/request-source.js';
 import { type Clock } from '../base/runtime.js';
+import { unsupportedVersionError } from '../base/unsupported-version.js';
 import { observeStopSignals } from '../process/stop-signals.js';
 import { CallNames } from './call-names.js';
 import { requestSourceOf } from './counter-source.js';
@@ -13,30 +14,28 @@ import { RequestCounter } from './request-counter.js';
 import { noteFastifyRoute } from './request-facts.js';
 import { wrapperVariables } from './wrapper-variables.js';
 
-/** What the SDK of 0.4.0 provides and expects. It calls `restartPast` at each change of values. */
-interface EarlierSource extends Pick<RequestSource, 'sample' | 'close'> {
-  readonly restartPast: () => void;
-}
-
 /** Copies of the SDK share it, so later versions may only add members. */
 interface Shared {
-  source: EarlierSource | (EarlierSource & RequestSource);
+  readonly source: RequestSource;
   users: number;
 }
 
 const slot = Symbol.for('@conclave/client/requests');
 const holder = globalThis as { [slot]?: Shared | undefined };
 
-/** Counts this process's requests until all results are closed. So the preload's counts outlive its client. */
+/**
+ * Counts this process's requests until all results are closed. So the preload's counts outlive its client.
+ *
+ * @throws InvalidArgumentError if an unsupported copy of the SDK counts them.
+ */
 export function processRequests(clock: Pick<Clock, 'monotonic'>): RequestSource {
-  const found = holder[slot]?.source;
-  const source = found !== undefined && 'record' in found ? found : sharedSource(clock, found);
-  const shared = (holder[slot] ??= { source, users: 0 });
-  shared.source = source;
+  const shared = (holder[slot] ??= { source: sharedSource(clock), users: 0 });
+  if (!Object.hasOwn(shared.source, 'nameCallsBy'))
+    throw unsupportedVersionError('another copy of the SDK in this process');
   shared.users += 1;
   let isClosed = false;
   return {
-    ...source,
+    ...shared.source,
     close: () => {
       if (isClosed) return;
       isClosed = true;
@@ -47,31 +46,22 @@ export function processRequests(clock: Pick<Clock, 'monotonic'>): RequestSource 
   };
 }
 
-/** It takes the ID of an earlier SDK's counter, so that a combined report has each request once. */
-function sharedSource(
-  clock: Pick<Clock, 'monotonic'>,
-  earlier: EarlierSource | undefined,
-): EarlierSource & RequestSource {
-  const source = observeRequests(clock, earlier?.sample('totals').counter);
+function sharedSource(clock: Pick<Clock, 'monotonic'>): RequestSource {
+  const source = observeRequests(clock);
   // An application can fail its probes to drain its traffic, long before it closes its client.
   const stopObserving = observeStopSignals(() => void source.pauseProbes());
   return {
     ...source,
-    restartPast: () => undefined,
     close: () => {
       stopObserving();
-      earlier?.close();
       source.close();
     },
   };
 }
 
-export function observeRequests(
-  clock: Pick<Clock, 'monotonic'>,
-  id = randomUUID().slice(0, 8),
-): RequestSource {
+export function observeRequests(clock: Pick<Clock, 'monotonic'>): RequestSource {
   const counter = new RequestCounter();
-  const source = requestSourceOf(counter, clock, id);
+  const source = requestSourceOf(counter, clock, randomUUID().slice(0, 8));
   const probes = new HealthProbes(counter);
   const [http1, http2] = [
     new Http1Requests(counter, probes, clock),

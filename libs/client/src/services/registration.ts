@@ -43,8 +43,4 @@ export interface Registration extends AsyncDisposable {
    * with its lease.
    */
   deregister(): Promise<void>;
-  /** @deprecated Internal to the SDK. */
-  begin(): Promise<this>;
-  /** @deprecated Use `deregister()`. */
-  close(): Promise<void>;
 }

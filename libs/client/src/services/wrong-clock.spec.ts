@@ -156,7 +156,7 @@ it('does not take a slow response for skew', async () => {
   const time = new StoreTime(world.clock, async () => {
     const now = world.clock.wall();
     await pass(2);
-    return { kind: 'median', earliest: now, latest: now };
+    return { kind: 'median', earliest: now, latest: now, clocks: 1 };
   });
   await time.measure();
   expect(time.earliest()).toBe(world.clock.wall());

@@ -1,8 +1,9 @@
+import { type ConclaveClient } from '@conclave/client';
 import { internalsOf } from '@conclave/client/internal';
 import {
   ConfigClass,
   ConfigKey,
-  Connections,
+  getConclaveToken,
   type DatabaseLogin,
   liveDataSource,
   type LiveDataSourceOptions,
@@ -52,7 +53,7 @@ export async function application(
   let closing: Promise<void> | undefined;
   const close = (): Promise<void> => (closing ??= module.close());
   onTestFinished(close);
-  const { outcomes, rotations } = internalsOf(module.get(Connections).client().config)!;
+  const { outcomes, rotations } = internalsOf(module.get<ConclaveClient>(getConclaveToken()).config)!;
   const outcome = () => outcomes.outcomeOf('test/db', 'test/db', []);
   return {
     source: module.get(DataSource),

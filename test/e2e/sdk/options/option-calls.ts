@@ -192,7 +192,6 @@ export const optionCalls: Readonly<Record<string, OptionCall>> = {
       }),
   ],
   'Configs.value$': ['codec', (typo, { client }) => client.config.value$('a', { default: '', ...typo })],
-  'Configs.close': ['crashed', (typo, { client }) => client.config.close(typo)],
   configClass: ['onInvalid', (typo) => configClass({ ...definition, ...typo })],
   fileCache: ['directory', (typo) => fileCache(typo)],
   fencingMigration: ['table', (typo) => fencingMigration(typo)],
@@ -230,7 +229,7 @@ export const optionCalls: Readonly<Record<string, OptionCall>> = {
   configCenterLoader: ['app', (typo) => nest.configCenterLoader({ namespaces: [], ...typo })],
   'ConclaveHealthIndicator.isHealthy': [
     'maxStale',
-    (typo) => new nest.ConclaveHealthIndicator(new nest.Connections()).isHealthy('a', typo),
+    (typo) => new nest.ConclaveHealthIndicator(null!).isHealthy('a', typo),
   ],
   ConfigClass: ['onInvalid', (typo) => nest.ConfigClass({ namespace: 'a', ...typo })(class Settings {})],
   ConfigKey: ['default', (typo) => nest.ConfigKey('a', typo)],
@@ -250,7 +249,6 @@ export const optionCalls: Readonly<Record<string, OptionCall>> = {
 };
 
 const calledBySdk = 'the application implements it, and the SDK passes the options';
-const sameMethod = 'the same method as in ConclaveClient';
 
 /** The other functions with options, each with the reason why it has no call. */
 export const exemptions: Readonly<Record<string, string>> = {
@@ -260,7 +258,4 @@ export const exemptions: Readonly<Record<string, string>> = {
   'Transport.serverStream': calledBySdk,
   'Transport.stream': calledBySdk,
   'Transport.unary': calledBySdk,
-  'StoreClient.close': sameMethod,
-  'StoreClient.ready': sameMethod,
-  'Connections.add': 'deprecated wiring, which stores options that the module has checked',
 };

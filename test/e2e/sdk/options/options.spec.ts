@@ -114,7 +114,7 @@ describe('a misplaced option', () => {
 });
 
 describe('the option connection', () => {
-  it('selects the connection in every decorator, whereas name on @WithLock only warns', async () => {
+  it('selects the connection in every decorator', async () => {
     const [own, other] = [fakeConclave(), fakeConclave()];
     const shared = { connection: 'shared' };
     const isHeldInOther = async () => (await other.client().locks.mutex('job').queue()).length > 0;
@@ -139,11 +139,6 @@ describe('the option connection', () => {
       withConnection(): Promise<boolean> {
         return isHeldInOther();
       }
-
-      @nest.WithLock('job', { name: 'shared' })
-      withName(): Promise<boolean> {
-        return isHeldInOther();
-      }
     }
     // The default connection has no app and no feature, so only `shared` can satisfy the decorators.
     const app = await Test.createTestingModule({
@@ -158,12 +153,26 @@ describe('the option connection', () => {
     const addHealthCheck = vi.spyOn(worker.client.config, 'addHealthCheck');
     await app.init();
     expect(worker.client.config.identity?.app).toBe('shop');
-    expect([await worker.withConnection(), await worker.withName()]).toEqual([true, false]);
+    expect(await worker.withConnection()).toBe(true);
     expect(onChange).toHaveBeenCalledOnce();
     expect(addHealthCheck).toHaveBeenCalledOnce();
-    expect(messages).toEqual([
-      expect.stringMatching(/^@WithLock: the option 'name' is ignored; use 'connection'/),
-    ]);
+    expect(messages).toEqual([]);
     await app.close();
+  });
+
+  const rename = "rename it to 'connection'";
+
+  it.for<[string, (options: object) => unknown, string]>([
+    ['forFeature()', (options) => nest.ConclaveModule.forFeature([], options), rename],
+    ['@InjectConfig', (options) => nest.InjectConfig(Billing, options), rename],
+    ['@OnConfigChange', (options) => nest.OnConfigChange(Billing, options), rename],
+    ['@RolloutHealthCheck', (options) => nest.RolloutHealthCheck(options), rename],
+    ['isHealthy()', (options) => new nest.ConclaveHealthIndicator(null!).isHealthy('a', options), rename],
+    ['@WithLock', (options) => nest.WithLock('job', options), 'delete it.'],
+  ])('cannot be given as name to %s', async ([place, call, remedy]) => {
+    await expect(async () => call({ name: 'shared' })).rejects.toThrow(
+      `${place} has no option 'name'; ${remedy}`,
+    );
+    expect(messages).toEqual([]);
   });
 });

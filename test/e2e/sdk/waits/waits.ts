@@ -89,14 +89,12 @@ const calls: Readonly<Record<string, Wait>> = {
   'Leases.revoke': call(({ client }) => client.leases.revoke(1n).catch(expecting('lease-not-found'))),
   'Leases.timeToLive': call(({ client }) => client.leases.timeToLive(1n)),
   'Leases.list': call(({ client }) => client.leases.list()),
-  'Leases.close': whileAway(granted, (_, { client }) => client.leases.close()),
   'Lease.revoke': whileAway(granted, (lease) => lease.revoke()),
   'Locks.session': call(async (world) => (await session(world)).close()),
   'Session.close': whileAway(session, (one) => one.close()),
   'DistributedMutex.tryAcquire': call(async (world) => (await lock(world).tryAcquire())?.release()),
   'DistributedMutex.queue': call((world) => lock(world).queue()),
   'LockHandle.release': whileAway(acquired, (handle) => handle.release()),
-  'Held.close': whileAway(acquired, (handle) => handle.close()),
   'Held.guardTxn': whileAway(acquired, async (handle) => {
     await handle.guardTxn((txn) => txn.do(op.get('a')));
     await handle.release();
@@ -146,7 +144,6 @@ const calls: Readonly<Record<string, Wait>> = {
     await registration.deregister();
   }),
   'Registration.deregister': whileAway(registered, (registration) => registration.deregister()),
-  'Registration.close': whileAway(registered, (registration) => registration.close()),
   'Topics.publish': call(({ client, mark }) => client.topics.publish(`own-${mark}`, 'x')),
   'Configs.ref': call((world) => world.client.config.ref(pokedClass(world))),
   'Configs.whenLive': call(({ client }) => {
@@ -154,7 +151,6 @@ const calls: Readonly<Record<string, Wait>> = {
     return client.config.whenLive();
   }),
   'ConclaveHealthIndicator.isHealthy': async (world) => (await nest()).healthIndicator(world),
-  'Configs.close': call(({ client }) => client.config.close()),
 };
 
 /**
@@ -286,8 +282,6 @@ export const others: Readonly<Record<string, string>> = {
   'StoreClient.close': twice,
   'StoreClient.connection$': twice,
   'StoreClient.[Symbol.asyncDispose]': twice,
-  'Registration.begin': 'the second half of Services.register',
-  'Connections.abandon': 'closes the clients of an application whose start failed',
   'ClientNetwork.connection$': theirs,
   'ClientNetwork.ready': theirs,
   'Transport.unary': theirs,

@@ -45,7 +45,7 @@ export function endingOf(code: number, isSignalled: boolean): Ending {
   return code === 0 ? 'finished' : 'crashed';
 }
 
-/** A crashed row has no `stopping`, because centers of 0.4.0 would take it for a clean stop. */
+/** A crashed row has no `stopping`, which announces a clean stop. */
 export function marked(row: string, ending: Ending): string {
   const stopping = ending !== 'crashed' || undefined;
   return JSON.stringify({ ...(JSON.parse(row) as object), stopping, finished: undefined, [ending]: true });

@@ -78,8 +78,4 @@ export interface Held extends AsyncDisposable {
   verify(options?: CallOptions): Promise<void>;
   /** HTTP headers for a downstream service that checks tokens. Several names are separated by commas. */
   headers(): { readonly 'x-conclave-fencing-token': string; readonly 'x-conclave-lock': string };
-  /** @deprecated Internal to the SDK. */
-  begin(): this;
-  /** @deprecated Use `release()` for a lock, and `resign()` for a leadership. */
-  close(): Promise<void>;
 }

@@ -17,14 +17,4 @@ export interface Session extends AsyncDisposable {
   isAlive(): boolean;
   /** Revokes the lease. Idempotent; never rejects. */
   close(): Promise<void>;
-  /** @deprecated Internal to the SDK. */
-  readonly isShared: boolean;
-  /** @deprecated Internal to the SDK. Use `isAlive()`. */
-  readonly retired: boolean;
-  /** @deprecated Internal to the SDK. */
-  use(): void;
-  /** @deprecated Internal to the SDK. */
-  unuse(): void;
-  /** @deprecated Internal to the SDK. Use `close()`. */
-  retire(): void;
 }

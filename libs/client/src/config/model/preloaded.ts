@@ -1,5 +1,6 @@
 import { type VariableOptions } from '@conclave/config-model';
 import { type StartupDocument } from '../../base/shared-report.js';
+import { unsupportedVersionError } from '../../base/unsupported-version.js';
 import { type CachedState } from '../../cache/cache-store.js';
 import { type Lease } from '../../lease/lease.js';
 import { type Standby } from '../../lease/live-lease.js';
@@ -13,8 +14,8 @@ export interface Reporter {
   pause(): void;
   /** Resolves when the accepted configuration is in the cache. */
   saveCache(): Promise<void>;
-  /** The cache states that record a successful exit. Absent in earlier versions. */
-  finish?(): readonly (readonly [id: readonly string[], state: CachedState])[];
+  /** The cache states that record a successful exit. */
+  finish(): readonly (readonly [id: readonly string[], state: CachedState])[];
 }
 
 /** The preload's client, which an application's client replaces. */
@@ -44,46 +45,45 @@ export interface Preloaded {
   readonly endpoints: readonly string[];
   /** As `app/namespace`. */
   readonly namespaces: readonly string[];
-  /** The variables that a release may set. Absent in earlier versions. */
-  readonly permitted?: VariableOptions;
+  /** The variables that a release may set. */
+  readonly permitted: VariableOptions;
   /** Differs between preloads that validate differently. */
   readonly signature: string;
   readonly validate: ConfigValidator;
   /** Without a schema, `validate` checks only that the values can be variables. */
   readonly hasSchema: boolean;
-  /** Identifies the schema across builds. Absent without one, and in earlier versions. */
-  readonly schemaId?: string | undefined;
-  /** True when the application's clients do not report by default. Absent in earlier versions. */
-  readonly isTool?: boolean;
-  /** Absent in a tool, and in earlier versions. */
-  readonly loading?: Loading | undefined;
+  /** Identifies the schema across builds. Undefined without one. */
+  readonly schemaId: string | undefined;
+  /** True when the application's clients do not report by default. */
+  readonly isTool: boolean;
+  /** Undefined in a tool. */
+  readonly loading: Loading | undefined;
   /** The document that the variables came from; undefined while the preload waits for it. */
   startupView(name: string): DocumentView | undefined;
-  /** The releases behind that document, its own first. Absent in earlier versions. */
-  startupDocuments?(name: string): readonly StartupDocument[];
+  /** The releases behind that document, its own first. */
+  startupDocuments(name: string): readonly StartupDocument[];
   /** True when the path gives a variable that the preload may set. */
   covers(name: string, path: string): boolean;
   /** True when a release may set this variable. */
   permits(variable: string): boolean;
-  /** Absent in earlier versions. */
-  variableOf?(path: string): string;
-  /** True when the variable was set before the preload, or has been replaced since. Absent in earlier versions. */
-  isOverridden?(variable: string): boolean;
-  /** What the schema has made of this value of a variable, if it has validated it. Absent in earlier versions. */
-  converted?(variable: string, text: string): unknown;
+  variableOf(path: string): string;
+  /** True when the variable was set before the preload, or has been replaced since. */
+  isOverridden(variable: string): boolean;
+  /** What the schema has made of this value of a variable, if it has validated it. */
+  converted(variable: string, text: string): unknown;
   /**
    * What the schema gives the preloaded variables that a validated release has lacked. Later validations update the
-   * map. Undefined if the schema returns no values. Absent in earlier versions.
+   * map. Undefined if the schema returns no values.
    */
-  defaults?(): ReadonlyMap<string, unknown> | undefined;
+  defaults(): ReadonlyMap<string, unknown> | undefined;
   /** The paths whose variables have a value from another source. */
   overriddenPaths(name: string, view: DocumentView): readonly string[];
   /** Receives the document that config classes reject, or undefined when they accept the newest one. */
   noteRejection(name: string, view: DocumentView | undefined): void;
   /** The first reporter is the preload's own. The second replaces it, so that the process stays one instance. */
   attach(reporter: Reporter): Predecessor | undefined;
-  /** When the application has closed its last client, the preload reports again. Absent in earlier versions. */
-  detach?(reporter: Reporter): void;
+  /** When the application has closed its last client, the preload reports again. */
+  detach(reporter: Reporter): void;
 }
 
 const slot = Symbol.for('@conclave/client/preloaded');
@@ -93,6 +93,10 @@ export function setPreloaded(preloaded: Preloaded | undefined): void {
   holder[slot] = preloaded;
 }
 
+/** @throws InvalidArgumentError if the preload is of an unsupported version. */
 export function currentPreloaded(): Preloaded | undefined {
-  return holder[slot];
+  const preloaded = holder[slot];
+  if (preloaded !== undefined && !Reflect.has(preloaded, 'startupDocuments'))
+    throw unsupportedVersionError('the preload of this process');
+  return preloaded;
 }

@@ -38,7 +38,7 @@ export class DataKeys {
     private readonly added: () => void,
   ) {
     this.prefix = readerKeysPrefix(settings);
-    // Earlier SDKs share the cache of the configuration, and would warn about these rows in it.
+    // The keys have their own state, because readers of the cached configuration warn about rows that are no releases.
     this.cacheId = ['keys', settings.env, settings.app];
   }
 

@@ -48,9 +48,7 @@ export class LayerSources {
     const { preloaded, wiring } = this.settings;
     const found =
       this.startup.get(name) ??
-      loadStartupRelease(
-        preloaded?.startupDocuments?.(name) ?? wiring.link?.decisions().startup?.[name] ?? [],
-      );
+      loadStartupRelease(preloaded?.startupDocuments(name) ?? wiring.link?.decisions().startup?.[name] ?? []);
     this.startup.set(name, found);
     const freshness: ConfigFreshness = { kind: 'cached', savedAt: this.createdAt };
     return found && { ...this.parts(name, 'cache', freshness, found), isStartup: true };

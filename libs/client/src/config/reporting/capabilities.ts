@@ -6,7 +6,7 @@ import {
   stopCapability,
 } from '@conclave/config-model';
 
-/** The optional protocols that this SDK implements. The center uses one only with instances that report it. */
+/** The optional protocols that this SDK implements. A config center of 0.6.0 uses one only with instances that report it. */
 export const capabilities: readonly string[] = [
   'rollouts',
   'secrets',

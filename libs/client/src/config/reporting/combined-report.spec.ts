@@ -51,12 +51,13 @@ it('keeps the paths that any client of a process may have outdated, in either or
     expect(namespaces.get('shop/env')).toEqual(applied);
 });
 
-it('prefers the complete sample of a counter to that of an earlier SDK in the same process', () => {
-  const passed = { validators: 0, violations: [] };
-  const requests = [{ counter: 'a', routes: [], work: [], ms: 5, latest: [] }];
-  const earlier = encodeVerdict({ hash: '', ...passed, requests: [{ counter: 'a', routes: [] }] });
-  const complete = encodeVerdict({ hash: '', ...passed, requests });
-  expect(combinedVerdict(passed, [earlier, complete, earlier])?.requests).toEqual(requests);
+it('reports the oldest SDK version of an instance, whichever client writes the row', () => {
+  const older = { ...rowWith({ release: 1n }), sdk: '0.9.0' };
+  const newer = { ...older, sdk: '0.10.0' };
+  const member = { row: encodeInstance(older), earlierRow: undefined, request: async () => undefined };
+  expect(combinedRow(newer, [member]).sdk).toBe('0.9.0');
+  expect(sharedRow(newer, [older]).sdk).toBe('0.9.0');
+  expect(sharedRow(older, [newer]).sdk).toBe('0.9.0');
 });
 
 it("has the request counts of each of the wrapper's processes once", () => {

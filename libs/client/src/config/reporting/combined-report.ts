@@ -8,7 +8,6 @@ import {
   preflightCapability,
   requestsCapability,
   restartLimits,
-  rotationChecksCapability,
 } from '@conclave/config-model';
 import { type ReportLink, type ReportMember } from '../../base/shared-report.js';
 import { type Verdict } from '../admitting/candidate-check.js';
@@ -114,11 +113,9 @@ function merged(verdicts: readonly Verdict[]): Verdict {
   const restartKeys = distinct(verdicts.flatMap((verdict) => verdict.restartKeys ?? []));
   const startupKeys = distinct(verdicts.flatMap((verdict) => verdict.startupKeys ?? []));
   const resources = verdicts.flatMap((verdict) => verdict.resources ?? []);
-  // The clients of one process share a counter. A sample of 0.4.0 lacks other work, so a later one takes precedence.
+  // The clients of one process share a counter.
   const samples = verdicts.flatMap((verdict) => verdict.requests ?? []);
-  const requests = new Map(
-    [...samples, ...samples.filter(({ work }) => work !== undefined)].map((one) => [one.counter, one]),
-  );
+  const requests = new Map(samples.map((sample) => [sample.counter, sample]));
   // A client that does not read the changed namespaces lists no keys, although it has checked none.
   const readers = verdicts.filter((verdict) => verdict.validators > 0 || verdict.uncheckedKeys !== undefined);
   const [first = [], ...others] = readers.map((verdict) => verdict.uncheckedKeys ?? []);
@@ -181,6 +178,8 @@ function withMember(row: InstanceRow, member: InstanceRow): InstanceRow {
   const failedElections = parts.flatMap((part) => part.failedElections ?? []);
   return {
     ...row,
+    // The center must see an SDK that it does not support, also behind a newer wrapper or copy.
+    sdk: olderVersion(row.sdk, member.sdk),
     namespaces,
     health: healthOrder.flatMap((state) => healths.find((health) => health?.state === state) ?? []).at(0),
     coordination: last && {
@@ -197,13 +196,16 @@ function withMember(row: InstanceRow, member: InstanceRow): InstanceRow {
   };
 }
 
-/** Any process can provide request counts, but a rotation is checked only if all of them check it. */
+function olderVersion(one: string, other: string): string {
+  return one.localeCompare(other, 'en', { numeric: true }) <= 0 ? one : other;
+}
+
+/** Any process can provide request counts. */
 function capabilitiesWith(
   { capabilities = [] }: InstanceRow,
   { capabilities: member = [] }: InstanceRow,
 ): readonly string[] {
-  const kept = capabilities.filter((each) => each !== rotationChecksCapability || member.includes(each));
-  return distinct([...kept, ...member.filter((each) => each === requestsCapability)]);
+  return distinct([...capabilities, ...member.filter((each) => each === requestsCapability)]);
 }
 
 /** For the same release, the member's entry has more details, such as the keys that await a restart. */

@@ -79,7 +79,7 @@ export class InstanceReporter {
   readonly work: WorkRecorder = {
     record: (kind, name, result, errorCode) => {
       if (this.context.phase.current === 'stopping') return;
-      if (result === 'rejected') this.requests?.recordRejection?.(kind, name);
+      if (result === 'rejected') this.requests?.recordRejection(kind, name);
       else this.requests?.record(kind, name, result === 'failed', errorCode);
     },
     noteRebuild: (pool) => this.requests?.noteRebuild(pool),
@@ -138,7 +138,7 @@ export class InstanceReporter {
   }
 
   noteChange({ paths }: ValueChange): void {
-    if (paths.length > 0) this.requests?.noteChange?.();
+    if (paths.length > 0) this.requests?.noteChange();
   }
 
   rollouts(): RolloutPresence {
@@ -166,7 +166,7 @@ export class InstanceReporter {
   private startCounting(requests: RequestSource | undefined): void {
     if (requests === undefined) return;
     this.requests = requests;
-    this.subscriptions.add(requests.nameCallsBy?.(this.parts.values));
+    this.subscriptions.add(requests.nameCallsBy(this.parts.values));
     this.subscriptions.add(requests.close);
     this.context.phase.on('stopping', () => this.subscriptions.add(requests.pauseProbes()));
   }
@@ -187,7 +187,7 @@ export class InstanceReporter {
     this.due();
   }
 
-  /** Earlier centers know no outcomes, so the failure of a handler, resource or job shows here too. */
+  /** The failure of a handler, resource or job shows here too, because the center lists unhealthy instances by this field. */
   private health(): InstanceHealth | undefined {
     const reason = this.parts.outcomes.failure();
     if (reason === undefined) return this.healthChecks.health;
@@ -236,7 +236,7 @@ export class InstanceReporter {
       },
     };
     const predecessor = preloaded.attach(reporter);
-    this.subscriptions.add(() => preloaded.detach?.(reporter));
+    this.subscriptions.add(() => preloaded.detach(reporter));
     if (predecessor !== undefined) report.succeed(predecessor);
     if (predecessor !== undefined)
       this.subscriptions.add(reader.news$.subscribe(() => noteRejections(reader, preloaded)));

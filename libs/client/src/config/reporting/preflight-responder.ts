@@ -163,7 +163,7 @@ export class PreflightResponder {
       ...counters.map((counter) => counter.request(id.check, text)),
       ...peers.flatMap((peer) => peer.respond?.(id.check, text) ?? []),
     ];
-    const own = await this.verdictOn(id, row, signal, row.revisions && send);
+    const own = await this.verdictOn(id, row, signal, send);
     const responses = requests.length === 0 ? [] : await abortable(Promise.all(requests), signal);
     const silent = members().flatMap((member) => (asked.includes(member) ? [] : [undefined]));
     const verdict = own && combinedVerdict(own, [...responses, ...silent]);

@@ -11,7 +11,7 @@ export interface ReportPeer {
   readonly traits: ConfigSettings['traits'];
   /** Set while it responds to checks. */
   readonly respond: CheckHandler | undefined;
-  /** Resolves when the attempt to report its stop has ended. Absent before a stop, and in earlier versions. */
+  /** Resolves when the attempt to report its stop has ended. Absent before a stop. */
   readonly announcement?: Promise<void> | undefined;
   due(): void;
   write(): Promise<void>;

@@ -4,7 +4,7 @@ import { type ConfigSettings } from '../model/config-options.js';
 export type RestartSettings = Pick<ConfigSettings, 'restartOnly' | 'preloaded' | 'wiring'>;
 
 /**
- * Describes which keys of a namespace need a restart. Undefined under an older `conclave run`, which does not pass its rules on.
+ * Describes which keys of a namespace need a restart.
  *
  * @param classPaths the restart-only paths of config classes.
  * @param stored what other processes of the build have reported.
@@ -14,11 +14,10 @@ export function restartRulesOf(
   name: string,
   classPaths: readonly string[],
   stored: RestartRules | undefined,
-): RestartRules | undefined {
+): RestartRules {
   const { link, isPreload } = wiring;
   const isLinked = link?.namespaces.includes(name) === true;
   const command = isLinked ? link.restartRules : wiring.restartRules;
-  if (isLinked && command === undefined) return undefined;
   const paths = [restartOnly, classPaths, command?.paths ?? [], stored?.paths ?? []].flat();
   const variables = preloaded?.namespaces.includes(name) === true ? preloaded.permitted : command?.variables;
   // Only the application's own client knows its live variables.

@@ -17,6 +17,7 @@ import {
 } from '../receiving/effective-document.js';
 import { overriddenPaths } from '../serving/environment-layer.js';
 import { type LoadedRelease } from '../receiving/release-content.js';
+import { type StartupRelease } from '../receiving/startup-release.js';
 import { type StartupRead, type WithheldPath } from '../serving/startup-values.js';
 import { type TrackedNamespace } from '../receiving/tracked-namespace.js';
 
@@ -93,12 +94,13 @@ export function runningRelease(
     ...(context.hasValidators && namespace.rejectionReason !== undefined ? { isSharedError: true } : {}),
     ...details,
     ...causesOf(namespace),
-    ...(isKept ? { running: keptRelease(view) } : {}),
+    ...(isKept ? { running: keptRelease(inputs) } : {}),
   };
 }
 
-export function keptRelease(view: DocumentView): KeptRelease {
-  const inputs = inputsOf(view);
+type ReleasedLayers = StartupRelease & Partial<Pick<DocumentLayers, 'source'>>;
+
+export function keptRelease(inputs: ReleasedLayers | undefined): KeptRelease {
   return { ...identityOf(inputs?.release), ...basesOf(inputs, () => undefined) };
 }
 
@@ -126,9 +128,9 @@ function identityOf(loaded: LoadedRelease | undefined): KeptRelease {
   return { release: head.release, sha256: head.sha256, ...(gray === undefined ? {} : { gray }) };
 }
 
-/** Lists every base. One whose values are missing has release 0, which earlier centers show as pending. */
+/** Lists every base. One whose values are missing has release 0, so that it never looks applied. */
 function basesOf(
-  inputs: DocumentLayers | undefined,
+  inputs: ReleasedLayers | undefined,
   find: ReleaseContext['find'],
   withheld: readonly WithheldPath[] = [],
   reads: readonly StartupRead[] = [],

@@ -17,6 +17,7 @@ import { leavesOf } from './class-defaults.js';
 import { revealsSecret } from '../serving/declarations.js';
 import { type DocumentView } from '../model/document-view.js';
 import { inputsOf, releasedValues } from '../receiving/effective-document.js';
+import { loadStartupRelease, type StartupRelease } from '../receiving/startup-release.js';
 import { type Secret } from '../model/redaction.js';
 import { keptRelease } from './running-release.js';
 import { type LocalLeaf, type SourceContext, valueSources, type ValueSources } from './value-sources.js';
@@ -38,7 +39,7 @@ export function sourceReport(view: DocumentView, context: ReportContext): Source
   try {
     const sources = valueSources(view, context);
     const room = new Room(Math.min(sizeMax.namespace, sizeMax.report / context.namespaces));
-    const held = heldReleases(sources.held, room);
+    const held = heldReleases(sources.held, room, context);
     const local =
       sources.local.length === 0 ? [] : localSources(sources.local, redaction(view, context), room);
     return {
@@ -66,7 +67,11 @@ class Room {
   }
 }
 
-function heldReleases(leaves: ValueSources['held'], room: Room): readonly HeldRelease[] {
+function heldReleases(
+  leaves: ValueSources['held'],
+  room: Room,
+  context: SourceContext,
+): readonly HeldRelease[] {
   const groups: { view: DocumentView; isStartup: boolean; paths: string[] }[] = [];
   for (const [path, leaf] of leaves) {
     const group = groups.find(({ view, isStartup }) => view === leaf.view && isStartup === leaf.isStartup);
@@ -76,10 +81,22 @@ function heldReleases(leaves: ValueSources['held'], room: Room): readonly HeldRe
     else group.paths.push(path);
   }
   return groups.map(({ view, isStartup, paths }) => ({
-    ...keptRelease(view),
+    ...keptRelease(releasesBehind(view, context)),
     paths,
     ...(isStartup && { isStartup }),
   }));
+}
+
+const preloadedReleases = new WeakMap<DocumentView, StartupRelease | undefined>();
+
+/** The preload's view has no inputs here if another copy of the SDK has built it, as in every CommonJS application. */
+function releasesBehind(view: DocumentView, { name, settings }: SourceContext): StartupRelease | undefined {
+  const { preloaded } = settings;
+  const inputs = inputsOf(view);
+  if (inputs !== undefined || preloaded?.startupView(name) !== view) return inputs;
+  if (!preloadedReleases.has(view))
+    preloadedReleases.set(view, loadStartupRelease(preloaded.startupDocuments(name)));
+  return preloadedReleases.get(view);
 }
 
 function localSources(

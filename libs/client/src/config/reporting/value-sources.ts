@@ -110,7 +110,7 @@ function presetLeaves(
   return [...view.values.keys()]
     .filter((path) => paths.has(plainPath(path)))
     .map((path) => {
-      const name = preloaded?.variableOf?.(path) ?? '';
+      const name = preloaded?.variableOf(path) ?? '';
       return { kind: 'variable', name, path: plainPath(path), value: environment[name] };
     });
 }
@@ -125,7 +125,7 @@ function variableLeaves(
   const isPreloaded = (path: string, name: string): boolean =>
     preloaded?.startupView(namespace)?.values.has(path) === true &&
     preloaded.covers(namespace, path) &&
-    preloaded.variableOf?.(path) === name;
+    preloaded.variableOf(path) === name;
   return Object.entries(definition.properties ?? {}).flatMap(([property, { env: name, path = property }]) => {
     const value = name === undefined ? undefined : environment[name];
     if (name === undefined || value === undefined || !paths.includes(path) || isPreloaded(path, name))

@@ -78,7 +78,7 @@ function fallbacksWithout<C extends object>(
 /** True when the preload has set the variable from a release. */
 function isPreloaded(variable: string): boolean {
   const preloaded = currentPreloaded();
-  if (preloaded?.isOverridden?.(variable) !== false) return false;
+  if (preloaded === undefined || preloaded.isOverridden(variable)) return false;
   const paths = pathsOf(preloaded.namespaces.map((name) => preloaded.startupView(name)));
-  return paths.some((path) => preloaded.variableOf?.(path) === variable);
+  return paths.some((path) => preloaded.variableOf(path) === variable);
 }

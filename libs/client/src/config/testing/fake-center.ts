@@ -29,7 +29,7 @@ export interface Draft {
   readonly extends?: readonly string[];
   /** Stores the content only in the row of the release, not in the head. */
   readonly byReference?: boolean;
-  /** Skips the validation of the content, as an earlier version or a manual write would. */
+  /** Skips the validation of the content, as for a release that is already stored, or a manual write. */
   readonly unchecked?: true;
   /** The hash of the content. A wrong one makes the release unusable. */
   readonly sha256?: string;

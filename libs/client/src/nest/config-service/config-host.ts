@@ -1,18 +1,27 @@
-import { type ClassProvider, type FactoryProvider, type Provider, type Type } from '@nestjs/common';
+import {
+  type ClassProvider,
+  type DynamicModule,
+  type FactoryProvider,
+  type Provider,
+  type Type,
+} from '@nestjs/common';
 import { ContextIdFactory, ModulesContainer } from '@nestjs/core';
-import { isConclaveError } from '../../base/errors.js';
 import { checkPrivateParts, missingMembers, requirePrivateParts } from '../../base/private-parts.js';
 import { Connections } from '../module/connections.js';
-import { optionalPeer } from '../module/optional-peer.js';
+import { installedPeer } from '../module/optional-peer.js';
 import { providersOf, type ProviderWrapper } from '../module/registrations.js';
 import { type ConfigServiceBridge } from './config-service-bridge.js';
 import { nestConfig, requireSharedObject } from './private-service-parts.js';
+import { type RootOptions } from './root-calls.js';
 import { type ConfigServiceLike, intercept } from './service-hooks.js';
 import { ServicePrototype } from './service-prototype.js';
 import { bridgeOf, closeBridge, hooksOf, openBridge, removeBridge } from './service-registry.js';
 
 export interface NestConfig {
-  readonly ConfigModule: Type;
+  readonly ConfigModule: Type & {
+    forRoot: (options?: RootOptions) => DynamicModule | Promise<DynamicModule>;
+    forFeature(factory: () => object): DynamicModule;
+  };
   readonly ConfigService: Type<ConfigServiceLike>;
   readonly getConfigToken: (name: string) => string;
 }
@@ -29,12 +38,7 @@ let extension: { readonly prototype: ServicePrototype; readonly missing: readonl
 
 /** Returns @nestjs/config, or undefined when it is not installed. */
 export function installedNestConfig(): NestConfig | undefined {
-  try {
-    return (loaded ??= optionalPeer<NestConfig>(nestConfig, 'ConfigService'));
-  } catch (error) {
-    if (isConclaveError(error)) return undefined;
-    throw error;
-  }
+  return (loaded ??= installedPeer<NestConfig>(nestConfig));
 }
 
 /**

@@ -1,6 +1,6 @@
 import { Global, Module, type Type } from '@nestjs/common';
 import { ModulesContainer } from '@nestjs/core';
-import { missingMembers, requirePrivateParts } from '../../base/private-parts.js';
+import { currentPreloaded } from '../../config/model/preloaded.js';
 import { Connections } from '../module/connections.js';
 import { oncePerApplication } from '../module/once-per-application.js';
 import { type ConclaveModuleOptions } from '../module/options.js';
@@ -17,7 +17,8 @@ import {
 } from './config-host.js';
 import { LiveValues } from './live-values.js';
 import { copiedVariables } from './load-factories.js';
-import { requireVariableParts } from './private-service-parts.js';
+import { OwnVariables } from './own-variables.js';
+import { observeRootCalls } from './root-calls.js';
 import { type ConfigServiceLike } from './service-hooks.js';
 import { adoptService, bridgeOf, closeBridge } from './service-registry.js';
 
@@ -25,6 +26,18 @@ import { adoptService, bridgeOf, closeBridge } from './service-registry.js';
 export const configServiceAttached = Symbol('ConfigService reads the store');
 
 let made: readonly Type[] | undefined;
+
+// An application usually calls ConfigModule.forRoot before it calls anything of the SDK.
+if (currentPreloaded() !== undefined) observeInstalledConfig();
+
+function observeInstalledConfig(): void {
+  try {
+    const peer = installedNestConfig();
+    if (peer !== undefined) observeRootCalls(peer);
+  } catch {
+    // A concurrent `import()` may still be loading the package. ConclaveModule loads it again, and reports other errors.
+  }
+}
 
 /**
  * The modules that find the ConfigService that all ConfigModules of an application share. The list is empty when
@@ -71,23 +84,18 @@ async function attach(
   modules: ModulesContainer,
   peer: NestConfig,
 ): Promise<boolean> {
-  requirePrivateParts(
-    '@nestjs/core',
-    missingMembers(providersOf(modules)[0], 'isAlias'),
-    'config classes could fall back to wrong values',
-  );
   const bridge = bridgeOf(service);
   const { values, startupReads } = bridge;
-  // The plain import of ConfigModule above only adds an alias. ConfigModule.forRoot and forFeature
-  // have a provider of their own, so its presence shows that the application uses ConfigService.
-  const isUsed = providersOf(modules).some(({ token, isAlias }) => token === peer.ConfigService && !isAlias);
+  values.variables.ownVariables = new OwnVariables(service, modules, peer);
+  // The plain import of ConfigModule above adds one provider. ConfigModule.forRoot and forFeature
+  // have one of their own, so a second provider shows that the application uses ConfigService.
+  const isUsed = providersOf(modules).filter(({ token }) => token === peer.ConfigService).length > 1;
   let readsStore = providersOf(modules).some((wrapper) => loadOf(wrapper) !== undefined);
   connections.onConnection(({ client, options }) => {
     const followsNamespaces = isUsed && options.configService !== false;
     if (client.config.identity === undefined || !(followsNamespaces || hasLiveVariables(options))) return;
     readsStore = true;
     interceptServices(service, peer);
-    if (hasLiveVariables(options)) requireVariableParts(peer.ConfigService);
   });
   connections.lifecycle.onStart(() => {
     startupReads.endStartup(readsStore ? injectedObjects(modules, peer) : []);

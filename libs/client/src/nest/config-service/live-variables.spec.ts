@@ -6,8 +6,17 @@ import {
   parseConnectionUrl,
   restartTest,
 } from '@conclave/config-model';
-import { type ConfigFactory, ConfigModule, ConfigService, registerAs } from '@nestjs/config';
+import {
+  type ConfigFactory,
+  ConfigModule,
+  type ConfigModuleOptions,
+  ConfigService,
+  registerAs,
+} from '@nestjs/config';
 import { Test } from '@nestjs/testing';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { z } from 'zod';
 import { type ConclaveClient } from '../../client.js';
@@ -25,10 +34,16 @@ import { LogLines } from '../methods/testing/nest-world.js';
 import { ConclaveModule } from '../module/conclave.module.js';
 import { getConclaveToken, getConfigToken } from '../module/tokens.js';
 import { connectedTo } from '../testing/connected-to.js';
-import { Inject, Injectable, type Provider } from '@nestjs/common';
+import { type DynamicModule, Inject, Injectable, type Provider } from '@nestjs/common';
 import { type ConfigRef } from '../../config/serving/config-ref.js';
 import { OnConfigChange } from '../config/on-config-change.js';
 import { liveDataSource } from '../resources/live-data-source.js';
+import { installedNestConfig } from './config-host.js';
+import { observeRootCalls } from './root-calls.js';
+
+// In an application, the preload runs before the SDK is imported, which then does this itself.
+const unobservedForRoot = ConfigModule.forRoot.bind(ConfigModule);
+observeRootCalls(installedNestConfig()!);
 
 const schema = z.object({
   MAINTENANCE: z.stringbool().default(false),
@@ -72,6 +87,9 @@ interface Setup {
   readonly providers?: Provider[];
   readonly load?: ConfigFactory[];
   readonly startWith?: object;
+  readonly configOptions?: ConfigModuleOptions;
+  readonly forRoot?: typeof ConfigModule.forRoot;
+  readonly imports?: () => (DynamicModule | Promise<DynamicModule>)[];
 }
 
 async function preload(center: FakeCenter, setup: Setup, logs: LogLines): Promise<PreloadedInstance> {
@@ -114,11 +132,12 @@ async function start(setup: Setup = {}) {
       [internal]: { ...all[internal], preloaded },
     } as InternalConfigOptions);
   const imports = [
-    ConfigModule.forRoot({
-      ignoreEnvFile: true,
+    (setup.forRoot ?? ConfigModule.forRoot).call(ConfigModule, {
+      ...(setup.configOptions ?? { ignoreEnvFile: true }),
       load: setup.load ?? [],
       ...(setup.isValidated !== false && { validate: (all) => (setup.schema ?? schema).parse(all) }),
     }),
+    ...(setup.imports?.() ?? []),
     ConclaveModule.forRoot(connectedTo(center, { liveVariables, clientFactory })),
     ConclaveModule.forFeature([Flags, Login]),
   ];
@@ -208,6 +227,20 @@ describe('a live variable', () => {
     expect(values()[1]).toBe('7');
   });
 
+  it('changes its type also if ConfigModule.forRoot was called before the SDK was imported', async () => {
+    const { publish, values } = await start({ hasSchema: true, schema: mixed, forRoot: unobservedForRoot });
+    await publish({ HOSTS: '*' });
+    expect(values()[2]).toBe(true);
+  });
+
+  it('is converted also if the schema has turned its startup value into undefined', async () => {
+    const number = z.preprocess((text) => (text === '' ? undefined : text), z.coerce.number().optional());
+    const setup = { hasSchema: true, schema: schema.extend({ HOSTS: number }), startWith: { HOSTS: '' } };
+    const { publish, values } = await start(setup);
+    await publish({ HOSTS: '5' });
+    expect(values()[2]).toBe(5);
+  });
+
   it('keeps the conversion of its current value, but not those of all rejected releases', async () => {
     const { preloaded, publish, values } = await start({ hasSchema: true });
     await publish({ HOSTS: 'a,b' });
@@ -232,6 +265,84 @@ describe('a live variable', () => {
     await publish({ MAINTENANCE: 'true' });
     expect(values()[0]).toBe(true);
     expect(logs.has('liveVariables has TYPO')).toBe(true);
+  });
+});
+
+describe('a live variable whose key is removed', () => {
+  type Files = Readonly<Record<string, string | Buffer>>;
+
+  /** The process starts with the value `released`, in a folder with these files. */
+  async function afterRemoval(files: Files, setup: Setup) {
+    const folder = mkdtempSync(join(tmpdir(), 'env-files-'));
+    for (const [name, content] of Object.entries(files)) writeFileSync(join(folder, name), content);
+    const cwd = vi.spyOn(process, 'cwd').mockReturnValue(folder);
+    onTestFinished(() => {
+      cwd.mockRestore();
+      rmSync(folder, { recursive: true });
+    });
+    const { publish, values, reported } = await start({
+      isValidated: false,
+      configOptions: {},
+      startWith: { HOSTS: 'released' },
+      ...setup,
+    });
+    await publish({ HOSTS: undefined });
+    return { value: values()[2], awaitsRestart: (await reported())?.awaitsRestart };
+  }
+
+  const files = { '.env': 'HOSTS=shared', '.env.local': 'HOSTS=local' };
+  const both = { configOptions: { envFilePath: ['.env.local', '.env'] } };
+  const feature = () => [ConfigModule.forFeature(registerAs('mail', () => ({})))];
+
+  it.for<[string, Files, Setup, unknown]>([
+    ['its line in .env', files, {}, 'shared'],
+    ['its line in a file with a byte order mark', { '.env': '\ufeffHOSTS=shared\r\n' }, {}, 'shared'],
+    ['its line in the first file that has one', files, both, 'local'],
+    ['its line in a later file', { ...files, '.env.local': '' }, both, 'shared'],
+    [
+      'its line, if the list of files has gaps',
+      { '.env.local': 'HOSTS=local' },
+      { configOptions: { envFilePath: [undefined, false, '.env.local'] as never } },
+      'local',
+    ],
+    ['its line, next to forFeature', files, { imports: feature }, 'shared'],
+    [
+      'its converted line',
+      files,
+      { isValidated: true, hasSchema: true, fileValues: { HOSTS: 'shared' } },
+      ['shared'],
+    ],
+    ['no value without a file', {}, {}, undefined],
+    [
+      'no value from an ignored file',
+      { '.env.local': 'HOSTS=local' },
+      { configOptions: { envFilePath: '.env.local', ignoreEnvFile: true } },
+      undefined,
+    ],
+  ])('gets %s', async ([, given, setup, value]) => {
+    expect(await afterRemoval(given, setup)).toEqual({ value, awaitsRestart: undefined });
+  });
+
+  it.for<[string, Files, Setup]>([
+    ['forRoot was called before the SDK was imported', files, { forRoot: unobservedForRoot }],
+    ['one of two calls was', {}, { imports: () => [unobservedForRoot({ envFilePath: '.env.local' })] }],
+    [
+      'two calls load different lines',
+      files,
+      { imports: () => [ConfigModule.forRoot({ envFilePath: '.env.local' })] },
+    ],
+    [
+      'a call outside of the application loads a line',
+      { 'other.env': 'HOSTS=other' },
+      { imports: () => (void ConfigModule.forRoot({ envFilePath: 'other.env' }), []) },
+    ],
+    ['other code may load .env', files, { configOptions: { ignoreEnvFile: true } }],
+    ['the file has a malformed line', { '.env': 'not an assignment\nHOSTS=shared' }, {}],
+    ['the file is in UTF-16', { '.env': Buffer.from('\ufeffHOSTS=shared', 'utf16le') }, {}],
+    ['its line has a reference', { '.env': 'HOSTS=$OTHER' }, {}],
+    ['the application has its own parser', files, { configOptions: { parser: () => ({ HOSTS: 'parsed' }) } }],
+  ])('keeps its value until a restart if %s', async ([, given, setup]) => {
+    expect(await afterRemoval(given, setup)).toEqual({ value: 'released', awaitsRestart: ['HOSTS'] });
   });
 });
 

@@ -6,9 +6,9 @@ import { internalsOf } from '../../config/config-internals.js';
 import { type ConfigClassRef, definitionOf } from '../../config/model/config-class.js';
 import { currentPreloaded } from '../../config/model/preloaded.js';
 import { isReleased } from '../../process/marks.js';
-import { validatedKey } from './private-service-parts.js';
+import { type OwnVariables } from './own-variables.js';
 import { ReleasedVariables } from './released-variables.js';
-import { type Fallback, fallbackOf } from './removed-variables.js';
+import { type Fallback } from './removed-variables.js';
 import { type ConfigServiceLike, ownReader, type ReadOwn } from './service-hooks.js';
 import { VariableReaders } from './variable-readers.js';
 import { type VariableSource } from './variable-source.js';
@@ -25,7 +25,8 @@ export class LiveVariables {
   readonly readers: VariableReaders = new VariableReaders(this);
   /** Reads a value as the application has validated it at startup. */
   own: ReadOwn = () => undefined;
-  private service: ConfigServiceLike | undefined;
+  /** Undefined until ConclaveModule has found the ConfigService. */
+  ownVariables: OwnVariables | undefined;
   private readonly followed = new Map<string, ReleasedVariables>();
   private readonly fallbacks = new Map<string, Fallback | undefined>();
   /** The variables that the schema is known to convert. Their type can depend on the value, as for a number or null. */
@@ -33,7 +34,6 @@ export class LiveVariables {
 
   /** @param service the one that ConfigModule provides. */
   useService(service: ConfigServiceLike): void {
-    this.service = service;
     this.own = ownReader(service);
   }
 
@@ -105,27 +105,25 @@ export class LiveVariables {
 
   private fallbackOf(name: string): Fallback | undefined {
     if (this.has(name) && !this.fallbacks.has(name))
-      this.fallbacks.set(name, isReleased(process.env, name) ? fallbackOf(name, this.service) : undefined);
+      this.fallbacks.set(
+        name,
+        isReleased(process.env, name) ? this.ownVariables?.fallbackOf(name) : undefined,
+      );
     return this.fallbacks.get(name);
   }
 
   /** Undefined when the string cannot have the variable's type. */
   typed(name: string, text: string): unknown {
     const own = this.own(name);
-    const converted = currentPreloaded()?.converted?.(name, text);
-    if (converted !== undefined && converted !== text && this.isValidated(name)) this.typedBySchema.add(name);
+    const converted = currentPreloaded()?.converted(name, text);
+    if (converted !== undefined && converted !== text && this.ownVariables?.isValidated(name) === true)
+      this.typedBySchema.add(name);
     if (own !== undefined && text === process.env[name]) return own;
     const fits = own === undefined || typeof own === typeof converted || this.typedBySchema.has(name);
     if (converted !== undefined && fits) return converted;
     const type = typeof own;
     if (type === 'boolean' || type === 'number') return convertScalar(text, type);
     return own === undefined || own === null || typeof own === 'string' ? text : undefined;
-  }
-
-  /** True when the application's own value is the result of ConfigModule's validation. */
-  private isValidated(name: string): boolean {
-    const { internalConfig = {} } = this.service ?? {};
-    return validatedKey in internalConfig && !(name in internalConfig);
   }
 
   private violationsOf(name: string, text: string | undefined): readonly string[] {

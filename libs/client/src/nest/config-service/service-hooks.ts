@@ -9,7 +9,6 @@ export interface ConfigServiceLike {
   readonly changes$?: Observable<ServiceChange>;
   /** The object that all injected services of one application share, with its loaded and validated values. */
   readonly internalConfig?: Readonly<Record<string, unknown>>;
-  readonly envFilePaths?: readonly string[];
 }
 
 export interface ServiceChange {

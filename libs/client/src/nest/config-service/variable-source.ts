@@ -27,9 +27,9 @@ export function variableSourceOf(
   if (preloaded?.app === app && preloaded.env === env)
     return {
       namespaces: preloaded.namespaces,
-      variableOf: (path) => preloaded.variableOf?.(path) ?? path,
+      variableOf: (path) => preloaded.variableOf(path),
       permits: (variable) => preloaded.permits(variable),
-      isOverridden: (variable) => preloaded.isOverridden?.(variable) === true,
+      isOverridden: (variable) => preloaded.isOverridden(variable),
     };
   const supervised = supervisedIn(process.env);
   if (supervised?.env === env) return { ...supervised, isOverridden: () => false };

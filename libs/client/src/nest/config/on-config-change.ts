@@ -90,13 +90,18 @@ export function OnConfigChange<C extends object>(
   property: string | symbol,
   descriptor: TypedPropertyDescriptor<M>,
 ) => void {
+  const connection = chosenConnection('@OnConfigChange', options);
   checkOptions('@OnConfigChange', options, optionNames);
   handlerTimes(options, '@OnConfigChange');
   return (target, property, descriptor) => {
     rejectStandardDecorator('@OnConfigChange', property);
     const { value: method } = descriptor;
     if (method === undefined) return;
-    addToMethod(key, { configClass, options }, asMethodOf(target, property, method));
+    addToMethod(
+      key,
+      { configClass, options: { ...options, connection } },
+      asMethodOf(target, property, method),
+    );
   };
 }
 

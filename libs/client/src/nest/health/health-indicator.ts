@@ -36,12 +36,13 @@ export class ConclaveHealthIndicator {
    * HealthCheckError with `@nestjs/terminus` 10.
    */
   async isHealthy(key: string, options: HealthOptions = {}): Promise<HealthResult> {
+    const connection = chosenConnection('isHealthy()', options);
     checkOptions('isHealthy()', options, optionNames);
     const terminus = loadTerminus();
     const limitMs = durationMs(options.timeout ?? '1s', 'timeout');
     const maxStaleMs =
       options.maxStale === undefined ? Number.POSITIVE_INFINITY : durationMs(options.maxStale, 'maxStale');
-    const facts = await healthFacts(this.connections, chosenConnection('isHealthy()', options), limitMs);
+    const facts = await healthFacts(this.connections, connection, limitMs);
     return terminusResult(key, judgeHealth(facts, maxStaleMs), terminus);
   }
 }

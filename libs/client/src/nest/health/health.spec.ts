@@ -116,7 +116,7 @@ describe('the health indicator, in @nestjs/terminus', () => {
     await app.close();
     const indicator = app.get(ConclaveHealthIndicator);
     expect(await indicator.isHealthy('x')).toMatchObject({ x: { status: 'down', connection: 'closed' } });
-    await expect(indicator.isHealthy('x', { name: 'other' })).rejects.toThrow("no connection 'other'");
+    await expect(indicator.isHealthy('x', { connection: 'other' })).rejects.toThrow("no connection 'other'");
     await expect(indicator.isHealthy('x', { maxStale: 'long' as '1s' })).rejects.toThrow('maxStale: long');
   });
 });

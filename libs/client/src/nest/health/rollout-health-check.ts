@@ -11,8 +11,6 @@ import {
 export interface RolloutHealthCheckOptions {
   /** The name of the connection; default `default`. */
   readonly connection?: string;
-  /** @deprecated Use `connection`. */
-  readonly name?: string;
 }
 
 const key = Symbol.for('@conclave/client/nest/rollout-health-check');
@@ -31,11 +29,12 @@ export function RolloutHealthCheck(
   property: string | symbol,
   descriptor: TypedPropertyDescriptor<M>,
 ) => void {
+  const connection = chosenConnection('@RolloutHealthCheck', options);
   checkOptions('@RolloutHealthCheck', options, optionNames);
   return (target, property, descriptor) => {
     rejectStandardDecorator('@RolloutHealthCheck', property);
     const { value: method } = descriptor;
-    if (method !== undefined) setOnMethod(key, options, asMethodOf(target, property, method));
+    if (method !== undefined) setOnMethod(key, { connection }, asMethodOf(target, property, method));
   };
 }
 

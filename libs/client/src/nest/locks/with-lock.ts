@@ -18,7 +18,7 @@ import { clockOf } from '../module/started-client.js';
 import { applicationOf } from '../shutdown/application.js';
 import { LockedCall } from './locked-call.js';
 import { OuterElections } from './outer-elections.js';
-import { checkOptions } from '../module/option-checks.js';
+import { checkOptions, rejectNameOption } from '../module/option-checks.js';
 
 export interface WithLockOptions extends MigrationOptions {
   /**
@@ -62,8 +62,6 @@ export interface WithLockOptions extends MigrationOptions {
   readonly raw?: boolean;
   /** The name of the connection; default `default`. */
   readonly connection?: string;
-  /** @deprecated It has no effect, and causes a warning. Use `connection`. */
-  readonly name?: string;
 }
 
 /**
@@ -78,7 +76,7 @@ type LockedMethodDecorator<This, A extends readonly unknown[], B> = <
   descriptor: TypedPropertyDescriptor<M> & (B extends 'skip' ? Skippable<M> : unknown),
 ) => void;
 
-const optionNames = namesOf<Omit<WithLockOptions, 'name'>>()({
+const optionNames = namesOf<WithLockOptions>()({
   ...migrationNames,
   limit: true,
   ttl: true,
@@ -156,10 +154,12 @@ export function WithLock(
 ): LockedMethodDecorator<unknown, [], unknown> {
   if (typeof options === 'string')
     throw new InvalidArgumentError("@WithLock: pass several names as one list, such as ['a', 'b']");
-  checkOptions('@WithLock', options, optionNames, {
-    // Honoring `name` would move the lock to another cluster, and a deployment would have a holder in each.
-    name: "use 'connection' to select a connection. That moves the lock to another cluster, so stop the instances that use the old one first",
-  });
+  rejectNameOption(
+    '@WithLock',
+    options,
+    "delete it. It has never selected a connection, so renaming it to 'connection' would move the lock to another cluster, and a deployment would have a holder in each",
+  );
+  checkOptions('@WithLock', options, optionNames);
   const plan = lockPlan(options);
   const fixedNames = typeof lock === 'function' ? [] : checkedNames(lock, plan);
   return (target, key, descriptor) => {

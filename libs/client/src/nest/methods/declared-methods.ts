@@ -21,8 +21,7 @@ export function declaredMethods(prototype: object | null): readonly DeclaredMeth
 
 /**
  * What decorators have stored under a key. The class has it even if another decorator has wrapped the method. The
- * function has it after a mixin has copied the method, and when an earlier SDK has stored it. An item that both have
- * counts once.
+ * function has it after a mixin has copied the method. An item that both have counts once.
  */
 export function metadataOf(key: symbol, { name, owner }: DeclaredMethod): unknown {
   const method: unknown = Reflect.getOwnPropertyDescriptor(owner, name)?.value;

@@ -1,5 +1,6 @@
 import { Get, Sse } from '@nestjs/common';
 import { checkPrivateParts } from '../../base/private-parts.js';
+import { metadataKeysOf } from './decorator-keys.js';
 
 let sseKeys: readonly unknown[] | undefined;
 
@@ -10,18 +11,12 @@ export function isEventStream(method: object): boolean {
 }
 
 function findSseKeys(): readonly unknown[] {
-  const ofGet = keysOf(Get());
-  const keys = keysOf(Sse()).filter((key) => !ofGet.includes(key));
+  const ofGet = metadataKeysOf(Get());
+  const keys = metadataKeysOf(Sse()).filter((key) => !ofGet.includes(key));
   checkPrivateParts(
     '@nestjs/common',
     keys.length === 0 ? ['the metadata of @Sse'] : [],
     'an @Sse route keeps its lock or leadership until its stream ends',
   );
   return keys;
-}
-
-function keysOf(decorator: MethodDecorator): readonly unknown[] {
-  const route = (): void => undefined;
-  decorator({ route }, 'route', { value: route });
-  return Reflect.getMetadataKeys(route);
 }

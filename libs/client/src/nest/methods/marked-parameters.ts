@@ -42,8 +42,8 @@ export function HeldLock(): ParameterDecorator {
 }
 
 /**
- * Marks the parameter of a `@LeaderOnly` or `@LeaderCron` method that gets the leadership's `stopping`
- * signal. The signal aborts when the work should finish, while the last writes can still be guarded, or when
+ * Marks the parameter of a `@LeaderOnly` or `@LeaderCron` method that gets a signal for its leadership.
+ * The signal aborts when the work should finish, while the last writes can still be guarded, or when
  * the leadership is lost.
  */
 export function LeaderSignal(): ParameterDecorator {

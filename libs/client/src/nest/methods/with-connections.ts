@@ -6,6 +6,7 @@ import { boundConnections, connectionsOf, wrappersOfApplication } from '../modul
 import { type Connections } from '../module/connections.js';
 import { instancesOf, type ProviderWrapper } from '../module/registrations.js';
 import { defaultConnection, getStartedToken } from '../module/tokens.js';
+import { withJobSignals } from './job-signals.js';
 import { type MethodCall, type MethodSite } from './wrapped-method.js';
 
 /** Ends a circular wait that the container does not show, such as one through `ModuleRef.get`. */
@@ -21,9 +22,10 @@ export function withConnections(
 ): (call: MethodCall, site: MethodSite) => Promise<unknown> {
   const name = connection ?? defaultConnection;
   return (call, site) => {
+    const run = (connections: Connections): Promise<unknown> =>
+      around(withJobSignals(call, connections, site), connections, site);
     const known = boundConnections(call.instance);
-    if (known?.has(name) === true) return around(call, known, site);
-    return connected(call.instance, name, site.title).then((connections) => around(call, connections, site));
+    return known?.has(name) === true ? run(known) : connected(call.instance, name, site.title).then(run);
   };
 }
 

@@ -195,16 +195,6 @@ describe('the registrations of a method', () => {
     await run(providerWith(Bound, OnElected('billing')));
     expect(calls).toEqual(['work']);
   });
-
-  it('include those that an earlier SDK has stored only on the function', async () => {
-    const key = Symbol.for('@conclave/client/nest/role-events');
-    const Earlier: Decorator = (_target, _key, { value }) => {
-      const known = Reflect.getMetadata(key, value as Method) as readonly object[];
-      Reflect.defineMetadata(key, [...known, { event: 'elected', election: 'other' }], value as Method);
-    };
-    await run(providerWith(Earlier, OnElected('billing')));
-    expect(calls).toEqual(['work', 'work']);
-  });
 });
 
 describe('the length of a method', () => {

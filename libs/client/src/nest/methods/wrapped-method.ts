@@ -29,6 +29,8 @@ export interface MethodSite {
   readonly parameters: readonly (readonly [index: number, mark: keyof MarkedParameters])[];
   /** True for an `@Sse` route. That decorator may be applied later than ours. */
   isEventStream(): boolean;
+  /** The function that the class has after all its decorators. */
+  outermost(): object;
 }
 
 const wrappedKey = Symbol.for('@conclave/client/nest/wrapped');
@@ -59,7 +61,8 @@ export function wrapMethod(
   const site: MethodSite = {
     title,
     parameters: markedParameters(target, key),
-    isEventStream: () => isEventStream(Reflect.get(target, key) as object),
+    isEventStream: () => isEventStream(site.outermost()),
+    outermost: () => Reflect.get(target, key) as object,
   };
   // The wrapper is async, so that every failure before the method becomes a rejection.
   const wrapper = async function (this: unknown, ...args: unknown[]): Promise<unknown> {

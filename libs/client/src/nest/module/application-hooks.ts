@@ -6,6 +6,7 @@ import {
   type OnModuleInit,
 } from '@nestjs/common';
 import { type LazyModuleLoader, type ModuleRef, type ModulesContainer } from '@nestjs/core';
+import { ClosedError } from '../../base/errors.js';
 import { checkPrivateParts, requirePrivateParts } from '../../base/private-parts.js';
 import { type Timer } from '../../base/runtime.js';
 import { reportsOfProcess } from '../../config/reporting/report-group.js';
@@ -13,6 +14,7 @@ import { observeStopSignals } from '../../process/stop-signals.js';
 import { type ConclaveMetrics } from '../metrics/conclave-metrics.js';
 import { type Application, applicationOf } from '../shutdown/application.js';
 import { MessageConnections } from '../shutdown/message-connections.js';
+import { Schedulers, schedulersByApplication } from '../shutdown/schedulers.js';
 import { closeMs, resignMs } from '../shutdown/shutdown-times.js';
 import { microservicesOf } from '../work/microservices.js';
 import { WorkCounting } from '../work/work-counting.js';
@@ -49,6 +51,7 @@ export class ApplicationHooks
   private readonly application: Application;
   private readonly explorer: ConclaveExplorer;
   private readonly workCounting: WorkCounting;
+  private readonly schedulers: Schedulers;
   private readonly messageConnections = new MessageConnections();
   private readonly called = new Set<NestMethod>();
   private isActive = false;
@@ -67,6 +70,8 @@ export class ApplicationHooks
     this.application.jobs.useModules(moduleRef, modules);
     this.explorer = new ConclaveExplorer(modules, connections);
     this.workCounting = new WorkCounting(modules, connections);
+    this.schedulers = new Schedulers(modules);
+    schedulersByApplication.set(connections, this.schedulers);
     addApplication(connections, modules);
     wrapNestSteps(modules, this);
     wrapLazyLoads(loader, (proceed) => this.load(proceed));
@@ -120,6 +125,9 @@ export class ApplicationHooks
 
   callBeforeShutdownHook(proceed: Proceed): Promise<void> {
     this.called.add('callBeforeShutdownHook');
+    this.schedulers.stop(new ClosedError('the application is shutting down'), (stopped) =>
+      this.drainIfOverdue(stopped),
+    );
     return this.afterHooks(proceed, () => this.application.drain());
   }
 
@@ -225,6 +233,14 @@ export class ApplicationHooks
   private takeIfOverdue(step: () => Promise<void>): void {
     this.overdueStep?.cancel();
     this.overdueStep = this.application.clock().setTimer(this.application.drainMs(), () => void step());
+  }
+
+  /** The scheduler's hook may be waiting for a job that needs the drain, such as one that waits for a lock. */
+  private drainIfOverdue(stopped: Promise<unknown>): void {
+    const { application } = this;
+    const timer = application.clock().setTimer(application.drainMs(), () => void application.drain());
+    const cancel = (): void => timer.cancel();
+    stopped.then(cancel, cancel);
   }
 
   /** Nest calls no further hook after an error. */

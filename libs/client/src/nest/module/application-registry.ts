@@ -4,7 +4,7 @@ import { type Connections } from './connections.js';
 import { instancesOf, type ProviderWrapper, wrappersOf } from './registrations.js';
 
 /** All copies of the SDK in one process share this data. */
-function shared<T>(name: string, initial: T): T {
+export function shared<T>(name: string, initial: T): T {
   const holder = globalThis as unknown as Record<symbol, T | undefined>;
   return (holder[Symbol.for(`@conclave/client/nest/${name}`)] ??= initial);
 }

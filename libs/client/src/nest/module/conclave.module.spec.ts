@@ -95,7 +95,7 @@ describe('ConclaveModule', () => {
     @Module({
       imports: [
         ConclaveModule.forFeature([], { locks: ['invoices'] }),
-        ConclaveModule.forFeature([], { elections: ['billing-worker'], name: 'other' }),
+        ConclaveModule.forFeature([], { elections: ['billing-worker'], connection: 'other' }),
       ],
       providers: [Billing],
     })
@@ -121,7 +121,7 @@ describe('ConclaveModule', () => {
     const center = new FakeCenter();
     const build = (...imports: Parameters<typeof Test.createTestingModule>[0]['imports'] & object) =>
       Test.createTestingModule({ imports }).compile();
-    await expect(build(ConclaveModule.forFeature([], { locks: ['a'], name: 'x' }))).rejects.toThrow(
+    await expect(build(ConclaveModule.forFeature([], { locks: ['a'], connection: 'x' }))).rejects.toThrow(
       "the connection 'x', which does not exist: import ConclaveModule.forRoot({ name: 'x', … }) in the root module",
     );
     const twice = [0, 1].map(() => ConclaveModule.forRoot(connectedTo(center)));

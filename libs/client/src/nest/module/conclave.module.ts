@@ -90,8 +90,8 @@ export class ConclaveModule {
     configClasses: readonly ConfigClassRef<object>[] = [],
     options: FeatureOptions = {},
   ): DynamicModule {
-    checkOptions('forFeature()', options, optionNames);
     const name = chosenConnection('forFeature()', options);
+    checkOptions('forFeature()', options, optionNames);
     const providers = [
       { provide: getConclaveToken(name), ...fromClient(name, (client) => client) },
       ...(options.locks ?? []).map((lock) => ({

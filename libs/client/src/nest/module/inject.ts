@@ -60,9 +60,10 @@ export function InjectConfig(
   configClass: ConfigClassRef<object>,
   options: InjectConfigOptions = {},
 ): InjectDecorator {
+  const connection = chosenConnection('@InjectConfig', options);
   checkOptions('@InjectConfig', options, configNames);
   const tokenOf = options.as === 'proxy' ? getConfigProxyToken : getConfigToken;
-  return inject(tokenOf(configClass, chosenConnection('@InjectConfig', options)));
+  return inject(tokenOf(configClass, connection));
 }
 
 function inject(token: Parameters<typeof Inject>[0]): InjectDecorator {

@@ -78,7 +78,9 @@ async function join(...namespaces: string[]) {
     labels: {},
     build: 'run-1',
     namespaces: ['shop/env'],
+    restartRules: { paths: [] },
     socket: channel.socket,
+    counterSocket: channel.counterSocket,
     decisionMs: 30_000,
     cacheDir,
   };

@@ -21,7 +21,7 @@ export const moduleNames = namesOf<ConclaveModuleOptions>()({
   clientFactory: true,
 });
 
-export const choiceNames = namesOf<ConnectionChoice>()({ connection: true, name: true });
+export const choiceNames = namesOf<ConnectionChoice>()({ connection: true });
 
 /** Decorators run before any connection exists, so their warnings go to Nest's logger. */
 export const nestOptionWarnings = new OptionWarnings(toLog);
@@ -32,11 +32,20 @@ export function checkOptions(place: string, options: unknown, names: Names, reme
   nestOptionWarnings.check(place, options, names, remedies);
 }
 
-/** The connection of options that also accept its deprecated alias. */
-export function chosenConnection(place: string, { connection, name }: ConnectionChoice): string {
-  if (connection !== undefined && name !== undefined && name !== connection)
-    nestOptionWarnings.report(place, 'name', () => "'connection' takes precedence, so remove 'name'");
-  return connection ?? name ?? defaultConnection;
+/**
+ * The connection that the options select. Call it before {@link checkOptions}, which would only warn.
+ *
+ * @throws InvalidArgumentError for the option `name`, because ignoring it would select another cluster.
+ */
+export function chosenConnection(place: string, options: ConnectionChoice): string {
+  rejectNameOption(place, options, "rename it to 'connection'");
+  return options.connection ?? defaultConnection;
+}
+
+/** @throws InvalidArgumentError if the options have a `name`, with which `forRoot` names a connection. */
+export function rejectNameOption(place: string, options: object, remedy: string): void {
+  if (Reflect.get(options, 'name') !== undefined)
+    throw new InvalidArgumentError(`${place} has no option 'name'; ${remedy}`);
 }
 
 /**

@@ -1,5 +1,5 @@
 import { createRequire } from 'node:module';
-import { InvalidArgumentError } from '../../base/errors.js';
+import { InvalidArgumentError, isConclaveError } from '../../base/errors.js';
 import { importedCopy } from './imported-copy.js';
 
 /** Defined only in bundles that webpack has made. */
@@ -34,6 +34,16 @@ export function optionalPeer<T>(name: OptionalPeer, neededFor: string): T {
     // different mistake.
     if (code !== 'MODULE_NOT_FOUND' || !message.includes(`'${name}'`)) throw error;
     throw new InvalidArgumentError(`install ${name} to use ${neededFor}`, { cause: error });
+  }
+}
+
+/** Like {@link optionalPeer}, but undefined when the package is not installed. */
+export function installedPeer<T>(name: OptionalPeer): T | undefined {
+  try {
+    return optionalPeer<T>(name, name);
+  } catch (error) {
+    if (isConclaveError(error)) return undefined;
+    throw error;
   }
 }
 

@@ -102,8 +102,6 @@ export interface ConclaveModuleAsyncOptions extends Partial<ConclaveModuleOption
 export interface ConnectionChoice {
   /** The name of the connection; default `default`. */
   readonly connection?: string;
-  /** @deprecated Use `connection`. */
-  readonly name?: string;
 }
 
 export interface FeatureOptions extends ConnectionChoice {

@@ -46,8 +46,8 @@ export interface Job extends JobTimers {
   /** `Class.method`. */
   readonly title: string;
   readonly name: string;
-  /** False if the application has hidden the method from the scheduler. An earlier SDK does not set it. */
-  readonly isSchedulable?: boolean;
+  /** False if the application has hidden the method from the scheduler. */
+  readonly isSchedulable: boolean;
   readonly run: () => Promise<unknown>;
   readonly open: () => RecordedJob;
 }
@@ -274,7 +274,7 @@ export class ScheduledJobs {
     }
     if (timers.length > 0)
       checkPrivateParts(scheduler, ['the calls of addCronJob'], 'jobs can run before the application is up');
-    else if (job.isSchedulable === false)
+    else if (!job.isSchedulable)
       logger.warn(
         `${job.title} is not scheduled, because an accessor or a property has replaced the method; keep it a plain method`,
       );

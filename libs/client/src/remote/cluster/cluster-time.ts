@@ -18,7 +18,7 @@ export async function requestClusterTime(caller: Caller): Promise<ClusterTime> {
     const error = asConclaveError(caught);
     const isOutage = error.retryable && error.code !== 'server';
     if (isOutage || error instanceof TlsError || error.reason === 'AuthFailed') throw error;
-    // etcd and earlier releases do not have the method, and a proxy may deny it.
+    // etcd does not have the method, and a proxy may deny it.
     return { kind: 'unknown' };
   }
 }

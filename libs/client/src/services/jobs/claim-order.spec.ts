@@ -136,7 +136,7 @@ describe('the order of claims', () => {
     expect((await states()).slice(-2)).toEqual(['succeeded', 'succeeded']);
   });
 
-  it('leaves the claim key for earlier SDKs', async () => {
+  it('leaves the claim key for schedules.claim', async () => {
     fleet(3);
     await pass(11);
     expect(await center.world.client().schedules.claim('sync', new Date(runs[1]!.at))).toBe(false);

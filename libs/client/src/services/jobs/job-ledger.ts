@@ -326,7 +326,7 @@ export class JobLedger {
     const { graceMs, kind } = this.options;
     if (this.unsaved.size === 0 && (this.subscriptions.closed || !this.isActive())) return this.idle();
     this.pausedUntil = Math.min(this.pausedUntil, clock.wall());
-    // The claim of an earlier SDK is the only sign that it has run a time.
+    // A caller of `schedules.claim` writes no record, so its claim is the only sign that it has run a time.
     const recent = kind === 'once' ? this.times.latest(clock.wall() - graceMs, graceMs) : undefined;
     if ((await this.writer.write(recent)) === 'none') this.warnOfNoSchedule();
     if (!(await this.catchUp())) await this.runLate();

@@ -59,7 +59,7 @@ export class JobRunner {
     const call = (signal: AbortSignal): Promise<unknown> =>
       recorded(() => work({ dueAt: dateAt(occasion.at), signal }), end, count);
     if (markRunning === undefined) return call(stopping);
-    // The marker follows the claim, so that a skipped time is also skipped by late instances and earlier SDKs.
+    // The marker follows the claim, so that a skipped time is also skipped by late instances.
     const marker = await this.mark(markRunning, occasion);
     if (typeof marker !== 'string') return this.runExclusively(marker, call);
     if (marker === 'busy') count(marker);
@@ -77,7 +77,7 @@ export class JobRunner {
     const lateMs = (ledger.clock ?? clock).wall() - occasion.at;
     if (occasion.trigger === 'catch-up')
       log('warn', `${this.title(occasion)} was missed, and is caught up now`);
-    // Earlier SDKs rely on the claim alone, which may have expired by then.
+    // An instance that does not use the record relies on the claim alone, which may have expired by then.
     if (occasion.trigger !== undefined || lateMs < ttlMs / 2) return end;
     log('error', `${this.title(occasion)} was claimed ${lateMs} ms after it was due, too late to be run`);
     count('missed');

@@ -173,7 +173,7 @@ describe('the record of a job', () => {
     expect([runs, await history()]).toEqual([['00:05'], ['succeeded 00:05']]);
   });
 
-  it('calls a time unknown that an earlier SDK has claimed', async () => {
+  it('calls a time unknown that schedules.claim has claimed', async () => {
     await start({ catchUp: '6h' });
     await pass(3.9);
     expect(await world.client().schedules.claim('sync', new Date('2026-03-01T00:05:00Z'))).toBe(true);

@@ -193,7 +193,7 @@ export class RecordWriter {
     const { source, store } = this.parts;
     if (source.config === undefined || !supersedes(source.config, record, this.offered === undefined))
       return undefined;
-    // Earlier SDKs stored local values. If the whole fleet has this one, the record is correct.
+    // A stored record can contain a local value. If the whole fleet has this one, the record is correct.
     if (isSameSchedule(withLocalValues(source.own().schedule, source), record.schedule)) return undefined;
     const conditions = isCurrent(source.config.origin().rows ?? new Map());
     return (await store.commit(conditions, [])) ? conditions : undefined;
