@@ -9,11 +9,11 @@ export interface MedianTime {
   readonly kind: 'median';
   readonly earliest: number;
   readonly latest: number;
-  /** How many clocks were compared. Members of 0.4.0 omit it. */
-  readonly clocks?: number;
+  /** How many clocks were compared. */
+  readonly clocks: number;
 }
 
-/** `pending`: the member has not reached a majority yet. `unknown`: too few members can report their time. */
+/** `pending`: the member has not reached a majority yet. `unknown`: the store reports no time, as with etcd. */
 export type ClusterTime = MedianTime | { readonly kind: 'pending' | 'unknown' };
 
 /** Never throws: what it cannot read is `unknown`. */

@@ -1,5 +1,5 @@
 /**
  * gRPC metadata of `MemberAdd`. With the value `true`, a cluster of one voter adds the requested voter as a learner, and
- * promotes it once it has caught up. etcd and Conclave up to 0.4.0 ignore it.
+ * promotes it once it has caught up. etcd ignores it.
  */
 export const learnerFirstMetadata = 'conclave-learner-first';

@@ -1,6 +1,6 @@
 /**
- * Conclave's extension of AuthUserAddRequest: `bool is_random_password = 1000`, sent as the first field. etcd and
- * earlier releases ignore an unknown field, and hash the password at their usual cost.
+ * Conclave's extension of AuthUserAddRequest: `bool is_random_password = 1000`, sent as the first field. etcd
+ * ignores an unknown field, and hashes the password at its usual cost.
  */
 const field: readonly number[] = [0xc0, 0x3e, 0x01];
 

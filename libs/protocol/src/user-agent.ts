@@ -11,7 +11,7 @@ export interface ClientTraits {
 const charactersMax = 255;
 
 /**
- * Formats the header: `conclave-node/0.1.0 (app=shop; env=dev; client=9f3k2a)`. Names may be any text. Whatever a
+ * Formats the header: `conclave-node/VERSION (app=shop; env=dev; client=9f3k2a)`. Names may be any text. Whatever a
  * header cannot hold, or could be taken for the end of a field, becomes %XX.
  */
 export function formatUserAgent(product: string, { app, env, client }: ClientTraits): string {

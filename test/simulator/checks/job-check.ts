@@ -122,7 +122,7 @@ export class JobCheck {
       lost: !hadRun || run.instance === instance,
       missed: !hadRun,
       skipped: run === undefined && this.plan.waitsForCompletion,
-      // These worlds have neither earlier SDKs nor restores.
+      // These worlds have no restores.
       unknown: false,
     }[state];
     if (!isTrue)

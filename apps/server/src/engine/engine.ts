@@ -264,7 +264,7 @@ class RunningEngine implements Engine {
     void quarantine.begin(error, this.replica.status.confState).then(this.markFailed);
   }
 
-  /** Released SDKs move to another member after "no leader", but not after "unhealthy cluster". */
+  /** SDKs move to another member after "no leader", but not after "unhealthy cluster". */
   private dismissClients(): void {
     const error = ProtocolError.of('NoLeader');
     this.parts.early.failAll(error);

@@ -25,7 +25,7 @@ export interface RemovedMember {
 export function syncMemberList({ folder, manifest, templates }: MemberFolders): void {
   requireMemberFolders(manifest);
   const list = initialClusterOf(manifest);
-  // The script of earlier versions does not install the list.
+  // A folder that an earlier version wrote can have a script that does not install the list.
   const script = systemdFiles(manifest, templates)['install.sh'];
   for (const { name } of parseMembers(manifest.members)) {
     const file = `members/${name}/conclave.yaml`;

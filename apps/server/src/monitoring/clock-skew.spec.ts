@@ -7,7 +7,7 @@ it.each([
   ['a clock that is behind', -5_000, 0, -5_000, 1],
   ['a small difference', 900, 0, 900, 0],
   ['a slow response', 0, 8_000, undefined, 0],
-  ['an earlier release', undefined, 0, undefined, 0],
+  ['a response without a time', undefined, 0, undefined, 0],
 ])('measures %s', async (_, aheadMs, delayMs, offset, warnings) => {
   const clock = new ManualClock();
   const lines: string[] = [];

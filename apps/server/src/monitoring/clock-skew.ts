@@ -9,10 +9,9 @@ const warningIntervalMs = 600_000;
 export class ClockSkew {
   private readonly offsets = new Map<string, number>();
   /** Each member's time at the zero of the monotonic clock, so that a jump of this wall clock moves none. */
-  private readonly origins = new Map<string, number | 'unsupported'>();
+  private readonly origins = new Map<string, number>();
   private readonly log: ThrottledLog;
 
-  /** @param requestTime Resolves with undefined if the member's release does not report its time. */
   constructor(
     private readonly clock: Clock,
     logger: Pick<Logger, 'warn'>,
@@ -27,15 +26,14 @@ export class ClockSkew {
   }
 
   /** The member's time now. It outlasts the member's outage, so that two remaining clocks have a tiebreaker. */
-  timeOf(member: string): number | 'unsupported' | undefined {
+  timeOf(member: string): number | undefined {
     const origin = this.origins.get(member);
-    return typeof origin === 'number' ? origin + this.clock.now() : origin;
+    return origin === undefined ? undefined : origin + this.clock.now();
   }
 
   async measure(member: string): Promise<void> {
     const sentAt = this.clock.now();
-    const time = await this.requestTime(member).catch(() => null);
-    if (time === undefined) this.origins.set(member, 'unsupported');
+    const time = await this.requestTime(member).catch(() => undefined);
     if (typeof time !== 'number') {
       this.offsets.delete(member);
       return;

@@ -3,7 +3,7 @@ import { ManualClock } from '../engine/platform/manual-clock.js';
 import { ClockSkew } from './clock-skew.js';
 import { MedianClock } from './median-clock.js';
 
-type Peer = number | 'down' | 'older';
+type Peer = number | 'down';
 
 /** The numbers are how far each clock is ahead. The first is the member's own. */
 function cluster(clocks: Peer[]) {
@@ -12,7 +12,7 @@ function cluster(clocks: Peer[]) {
   const skew = new ClockSkew(clock, { warn: () => undefined }, (id) => {
     const peer = clocks[Number(id)];
     if (peer === 'down') return Promise.reject(new Error('unreachable'));
-    return Promise.resolve(peer === 'older' ? undefined : clock.now() + peer!);
+    return Promise.resolve(clock.now() + peer!);
   });
   const median = new MedianClock({
     clock,
@@ -34,7 +34,6 @@ it.each<[Peer[], unknown, number]>([
   [[0, 9_000, 0], [0, 0], 0],
   [[9_000, 0, 'down'], [0, 9_000], 9_000],
   [[9_000, 'down', 'down'], 'pending', 0],
-  [[9_000, 'older', 'down'], 'unknown', 0],
 ])('finds the median of %j', async (clocks, time, offsetMs) => {
   const { read, median } = cluster(clocks);
   expect([await read(), median.offsetMs()]).toEqual([time, offsetMs]);

@@ -62,10 +62,10 @@ export class MedianClock {
 
   current(wall: number = this.parts.clock.wall()): ClusterTime {
     const { skew, ownId } = this.parts;
-    const responses = this.voters.flatMap((id) => (id === ownId ? wall : (skew.timeOf(id) ?? [])));
-    const times = responses.filter((time) => typeof time === 'number').sort((a, b) => a - b);
-    if (2 * responses.length <= this.voters.length) return { kind: 'pending' };
-    if (2 * times.length <= this.voters.length) return { kind: 'unknown' };
+    const times = this.voters
+      .flatMap((id) => (id === ownId ? wall : (skew.timeOf(id) ?? [])))
+      .sort((a, b) => a - b);
+    if (2 * times.length <= this.voters.length) return { kind: 'pending' };
     const middle = (times.length - 1) / 2;
     return {
       kind: 'median',

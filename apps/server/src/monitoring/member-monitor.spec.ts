@@ -13,11 +13,9 @@ const lock = { kind: 'unary', path: '/v3lockpb.Lock/Lock' } as MethodStats;
 let clock: ManualClock;
 let registry: MetricRegistry;
 let monitor: MemberMonitor;
-let peerStatus: GrpcStatus;
 beforeEach(() => {
   clock = new ManualClock();
   registry = new MetricRegistry();
-  peerStatus = GrpcStatus.Unavailable;
   monitor = new MemberMonitor({
     registry,
     clock,
@@ -33,7 +31,7 @@ beforeEach(() => {
       rejectedLogins: () => [],
     },
     members: () => Promise.resolve([1n, 2n].map((ID) => etcdserverpb.Member.fromPartial({ ID }))),
-    requestReport: () => Promise.reject(new GrpcError(peerStatus, 'no report')),
+    requestReport: () => Promise.reject(new GrpcError(GrpcStatus.Unavailable, 'no report')),
   });
   monitor.start();
 });
@@ -55,28 +53,33 @@ it('measures rate and latency per interval, without time spent waiting for locks
   expect(idle).not.toHaveProperty('latencyP99Ms');
 });
 
-it('collects the connections of the other voters, except unreachable and older ones', async () => {
+it('collects the connections of the other voters, except unreachable ones', async () => {
   monitor.connections = () => 7;
-  const members = [1n, 2n, 3n, 4n, 5n].map((ID) =>
-    etcdserverpb.Member.fromPartial({ ID, clientURLs: [`https://m${ID}:2379`], isLearner: ID === 5n }),
+  const members = [1n, 2n, 3n, 4n].map((ID) =>
+    etcdserverpb.Member.fromPartial({ ID, clientURLs: [`https://m${ID}:2379`], isLearner: ID === 4n }),
   );
   const stopping = new MemberMonitor({
     ...monitor['options'],
     members: () => Promise.resolve(members),
     requestReport: (id, request) =>
-      id === 3n
-        ? Promise.reject(new Error('down'))
-        : monitor.encodedReport(id === 4n ? Uint8Array.of() : request),
+      id === 3n ? Promise.reject(new Error('down')) : monitor.encodedReport(request),
   });
   expect([...(await stopping.loads())]).toEqual([[addressNumber('m2:2379'), 7]]);
 });
 
-it('does not send the usage to earlier releases, which would show it to every viewer', async () => {
-  monitor['options'].state.usage = () => ({ apps: [], isComplete: true, compactsEarly: false });
-  const reports = await Promise.all(
-    [[], [1], [1, 1]].map((request) => monitor.encodedReport(Uint8Array.from(request))),
-  );
-  expect(reports.map((report) => Buffer.from(report).includes('usage'))).toEqual([false, false, true]);
+it('requests the whole report of another member with the bytes that 0.6.0 expects', async () => {
+  const usage = { apps: [], isComplete: true, compactsEarly: false };
+  monitor['options'].state.usage = () => usage;
+  const requests: number[][] = [];
+  const observer = new MemberMonitor({
+    ...monitor['options'],
+    requestReport: (_, request) => {
+      requests.push([...request]);
+      return monitor.encodedReport(request);
+    },
+  });
+  expect((await observer.observe()).members[1]?.report?.usage).toEqual(usage);
+  expect(requests).toEqual([[1, 1]]);
 });
 
 it('retains one hour of samples, and stops its timer', async () => {
@@ -129,20 +132,13 @@ it('remembers since when a member has been disconnected', async () => {
   expect(await peer()).not.toHaveProperty('unreachableSince');
 });
 
-it('counts a member of an older release as reachable', async () => {
-  peerStatus = GrpcStatus.Unimplemented;
-  expect(await peer()).toEqual({ id: '2', name: '', clientUrls: [], isLearner: false, isReachable: true });
-});
-
 it('reports jobs to itself and its peers only while a config center runs', async () => {
   expect(await ownReport()).not.toHaveProperty('jobs');
   const jobs = [{ name: 'purge', state: 'ok', lastSuccessAt: 5 }] as const;
   monitor.centerJobs = () => jobs;
   expect((await ownReport())?.jobs).toEqual(jobs);
-  const sent = async (...request: number[]) =>
-    JSON.parse(new TextDecoder().decode(await monitor.encodedReport(Uint8Array.from(request))));
-  expect(await sent(1)).toMatchObject({ jobs });
-  expect(await sent(), 'to a member of an earlier release').not.toHaveProperty('jobs');
+  const sent = await monitor.encodedReport(Uint8Array.of(1, 1));
+  expect(JSON.parse(new TextDecoder().decode(sent))).toMatchObject({ jobs });
 });
 
 it('reports the certificate that expires first, once it nears its end', async () => {

@@ -15,7 +15,7 @@ import {
   type MemberBackup,
   type MemberReport,
 } from '@conclave/center-api';
-import { GrpcError, type GrpcServer } from '@conclave/grpc';
+import { type GrpcServer } from '@conclave/grpc';
 import { addressNumber, type etcdserverpb, GrpcStatus } from '@conclave/protocol';
 import { type Clock, type Timer } from '../engine/platform/clock.js';
 import { type Logger } from '../engine/platform/logger.js';
@@ -27,11 +27,8 @@ import { databaseBytes, MetricsHistory, sampleIntervalMs } from './metrics-histo
 
 /** Leaves time for a backup to finish, which matters with short intervals. */
 const backupGraceMs = 60_000;
-/** Earlier releases send an empty request. Their centers would show the jobs' messages to every viewer. */
-const withJobs = Uint8Array.of(1);
-/** Centers that do not send the second byte would show every app's usage to every viewer. */
-const withUsage = Uint8Array.of(1, 1);
-/** Earlier releases respond to these with their ordinary report, which has no such fields. */
+/** The requests for a report. Members of 0.6.0 include the jobs and the usage only for these two bytes. */
+const wholeReport = Uint8Array.of(1, 1);
 const onlyRejectedLogins = Uint8Array.of(2);
 const onlyTime = Uint8Array.of(3);
 const onlyMasterKeys = Uint8Array.of(4);
@@ -83,12 +80,7 @@ export class MemberMonitor implements ClusterSource {
     this.startedAt = options.clock.wall();
     this.certificates = new CertificateWarnings(options.registry, options.clock, options.logger);
     this.skew = new ClockSkew(options.clock, options.logger, async (id) => {
-      const response = await options
-        .requestReport(BigInt(`0x${id}`), onlyTime, memberTimeoutMs)
-        .catch((error: unknown) => {
-          if (error instanceof GrpcError && error.code === GrpcStatus.Unimplemented) return encode({});
-          throw error;
-        });
+      const response = await options.requestReport(BigInt(`0x${id}`), onlyTime, memberTimeoutMs);
       return (JSON.parse(new TextDecoder().decode(response)) as { time?: unknown }).time;
     });
     this.time = new MedianClock({
@@ -140,10 +132,7 @@ export class MemberMonitor implements ClusterSource {
     if (request[0] === onlyTime[0]) return encode({ time: this.options.clock.wall() });
     if (request[0] === onlyRejectedLogins[0])
       return encode({ rejectedLogins: this.options.state.rejectedLogins() });
-    return encode({
-      ...this.report(request[1] === withUsage[1]),
-      ...(request[0] === withJobs[0] ? {} : { jobs: undefined }),
-    });
+    return encode(this.report());
   }
 
   async observe(): Promise<ObservedCluster> {
@@ -212,10 +201,8 @@ export class MemberMonitor implements ClusterSource {
       return (
         (JSON.parse(new TextDecoder().decode(response)) as { masterKeys?: string[] }).masterKeys ?? 'unknown'
       );
-    } catch (error) {
-      return error instanceof GrpcError && error.code === GrpcStatus.Unimplemented
-        ? 'unknown'
-        : 'unreachable';
+    } catch {
+      return 'unreachable';
     }
   }
 
@@ -227,19 +214,16 @@ export class MemberMonitor implements ClusterSource {
   }: etcdserverpb.Member): Promise<ObservedMember> {
     const member = { id: ID.toString(16), name, clientUrls: clientURLs, isLearner };
     if (ID === this.options.state.memberId)
-      return { ...member, isReachable: true, clockOffsetMs: 0, report: this.report(true) };
+      return { ...member, isReachable: true, clockOffsetMs: 0, report: this.report() };
     try {
-      const response = await this.options.requestReport(ID, withUsage, memberTimeoutMs);
+      const response = await this.options.requestReport(ID, wholeReport, memberTimeoutMs);
       return {
         ...member,
         isReachable: true,
         clockOffsetMs: this.skew.offsetOf(member.id),
         report: JSON.parse(new TextDecoder().decode(response)) as MemberReport,
       };
-    } catch (error) {
-      // During a rolling upgrade, older members are running but do not have the method.
-      if (error instanceof GrpcError && error.code === GrpcStatus.Unimplemented)
-        return { ...member, isReachable: true };
+    } catch {
       const unreachableSince = this.disconnectedAt.get(member.id);
       return {
         ...member,
@@ -249,13 +233,13 @@ export class MemberMonitor implements ClusterSource {
     }
   }
 
-  private report(hasUsage: boolean): MemberReport {
+  private report(): MemberReport {
     const { registry, version, state } = this.options;
     const outOfService = state.outOfServiceCause();
     const leader = state.leader();
     const syncP99Ms = this.history.syncP99Ms();
     const jobs = this.centerJobs();
-    const usage = hasUsage ? state.usage?.() : undefined;
+    const usage = state.usage?.();
     const [certificate] = this.certificates.expiring();
     return {
       version,

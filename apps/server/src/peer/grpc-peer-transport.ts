@@ -1,7 +1,5 @@
 import {
   type ClientTlsOptions,
-  GrpcError,
-  GrpcStatus,
   type Pipe,
   type Runtime,
   type StreamCall,
@@ -189,18 +187,13 @@ export class GrpcPeerTransport implements PeerTransport, PeerReceiver {
     return this.call(member, peerPaths.clients, request, timeoutMs);
   }
 
-  /** Requests another member's {@link report}. An older release rejects with the gRPC status Unimplemented. */
+  /** Requests another member's {@link report}. */
   requestReport(member: MemberId, request: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
     return this.call(member, peerPaths.report, request, timeoutMs);
   }
 
-  async requestCondition(member: MemberId, timeoutMs: number): Promise<MemberCondition | 'unsupported'> {
-    try {
-      return decodeCondition(await this.call(member, peerPaths.condition, new Uint8Array(0), timeoutMs));
-    } catch (error) {
-      if (error instanceof GrpcError && error.code === GrpcStatus.Unimplemented) return 'unsupported';
-      throw error;
-    }
+  async requestCondition(member: MemberId, timeoutMs: number): Promise<MemberCondition> {
+    return decodeCondition(await this.call(member, peerPaths.condition, new Uint8Array(0), timeoutMs));
   }
 
   async respondsAt(member: MemberId, urls: readonly string[], timeoutMs: number): Promise<boolean> {
@@ -226,8 +219,7 @@ export class GrpcPeerTransport implements PeerTransport, PeerReceiver {
     return view?.members.find(({ ID }) => ID === context.memberId)?.peerURLs;
   }
 
-  private isClone(member: MemberId, processId: bigint | undefined): boolean {
-    if (processId === undefined) return false;
+  private isClone(member: MemberId, processId: bigint): boolean {
     if (member === this.context.memberId) return processId !== this.context.processId;
     return this.peers.get(member)?.knowsOtherProcess(processId) === true;
   }

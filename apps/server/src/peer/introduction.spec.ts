@@ -26,7 +26,14 @@ function answerTo(metadata: MetadataEntries, path: string = peerPaths.messages):
   });
 }
 
-const proper = { clusterId, from: 1n, to: 2n, peerUrls: ['http://127.0.0.1:1'], lane: 'urgent' } as const;
+const proper = {
+  clusterId,
+  from: 1n,
+  to: 2n,
+  peerUrls: ['http://127.0.0.1:1'],
+  lane: 'urgent',
+  processId: 7n,
+} as const;
 
 describe('the introduction of a member', () => {
   it('is answered with the identity of the receiver', async () => {
@@ -60,10 +67,19 @@ describe('the introduction of a member', () => {
     expect(member.defects).toEqual([]);
   });
 
+  it('is rejected without a process ID, and both ends learn the remedy', async () => {
+    const metadata = metadataOf({ ...proper, processId: undefined });
+    const stream = channel.stream(peerPaths.messages, { metadata });
+    const error = await new Promise<GrpcError | undefined>((resolve) => (stream.onEnd = resolve));
+    const remedy = /member 1 runs an unsupported version of Conclave. Upgrade every member to 0\.6\.0 first/;
+    expect(refusalCauseOf(error?.metadata)).toBe('protocol');
+    expect(error?.message).toMatch(remedy);
+    expect(member.lines.filter(({ message }) => remedy.test(message))).toMatchObject([{ level: 'warn' }]);
+    expect(member.transport.strangerCount).toBe(0);
+  });
+
   it('is refused when the cluster uses commands that the member would not understand', async () => {
-    const old = Object.fromEntries(
-      Object.entries(metadataOf(proper)).filter(([name]) => name !== 'conclave-command-format'),
-    );
+    const old = { ...metadataOf(proper), 'conclave-command-format': '1' };
     expect(await answerTo(old)).toEqual({ clusterId, memberId: 2n });
     member.transport.commandFormat = () => newestCommandFormat;
     const refused = ['protocol', GrpcStatus.FailedPrecondition];

@@ -27,9 +27,9 @@ export interface Introduction {
   /** The URLs of the sender. A receiver that does not know the sender yet answers there. */
   readonly peerUrls: readonly string[];
   readonly lane: Lane;
-  /** The newest command format that the sender reads. Releases that do not say it read format 1. */
+  /** The newest command format that the sender reads. It is 1 if the metadata names none. */
   readonly commandFormat: number;
-  /** A random ID that tells a member from its clone. Releases up to 0.5.0 send none. */
+  /** A random ID that tells a member from its clone. Only message streams carry it, and they must. */
   readonly processId?: bigint | undefined;
 }
 
@@ -40,8 +40,6 @@ export type RefusalCause =
   | 'receiver'
   | 'own-id'
   | 'twin'
-  // Only releases up to 0.5.0 send this cause, while they compare two processes with one member ID.
-  | 'contested'
   | 'removed'
   | 'starting'
   | 'unknown'
@@ -121,7 +119,6 @@ const codes: Readonly<Record<RefusalCause, GrpcStatus>> = {
   receiver: GrpcStatus.FailedPrecondition,
   'own-id': GrpcStatus.FailedPrecondition,
   twin: GrpcStatus.FailedPrecondition,
-  contested: GrpcStatus.Unavailable,
   removed: GrpcStatus.PermissionDenied,
   starting: GrpcStatus.Unavailable,
   unknown: GrpcStatus.FailedPrecondition,
@@ -134,7 +131,7 @@ export function refusal(cause: RefusalCause, message: string): IntroductionRefus
 
 /** True when the next attempt may succeed without anybody's action. Such a refusal is not logged. */
 export function isPassing(cause: RefusalCause): boolean {
-  return cause === 'starting' || cause === 'contested';
+  return cause === 'starting';
 }
 
 export function isRefusal(value: Introduction | IntroductionRefusal): value is IntroductionRefusal {
@@ -185,15 +182,16 @@ export function decodeGreeting(bytes: Uint8Array): Greeting {
   return greeting;
 }
 
-/** The response to a probe names the process. Releases up to 0.5.0 send an empty one, and read none. */
+/** The response to a probe names the process. */
 export function encodeProbeResponse(processId: bigint): Uint8Array {
   const writer = new FieldWriter(8);
   writer.uint64(processId);
   return writer.written;
 }
 
-export function processIdIn(probeResponse: Uint8Array): bigint | undefined {
-  return probeResponse.length < 8 ? undefined : new FieldCursor(probeResponse).uint64();
+/** @throws MalformedMessageError */
+export function processIdIn(probeResponse: Uint8Array): bigint {
+  return new FieldCursor(probeResponse).uint64();
 }
 
 function idOf(text: string | undefined): bigint | undefined {

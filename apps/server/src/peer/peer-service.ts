@@ -158,9 +158,12 @@ export class PeerService {
     if (isRefusal(introduction) || this.addressProblemOf(introduction) !== undefined)
       return this.acceptMessages(call);
     const { from, processId } = introduction;
+    if (processId === undefined) {
+      this.refuse(call, idText(from), versionRejection(from));
+      return ignoring;
+    }
     const peer = this.host.registeredPeer(from);
-    if (processId === undefined || peer?.knowsOtherProcess(processId) !== true)
-      return this.acceptMessages(call);
+    if (peer?.knowsOtherProcess(processId) !== true) return this.acceptMessages(call);
     let handler: StreamHandler | undefined;
     void peer.confirmOtherProcess(processId).then((isClone) => {
       if (handler !== undefined) return;
@@ -274,8 +277,8 @@ export class PeerService {
     if (introduction.commandFormat < this.host.neededCommandFormat) {
       return refusal(
         'protocol',
-        `member ${idText(from)} runs a release without users and roles, but this cluster has some: upgrade it to ` +
-          'the release of the other members, or a later one',
+        `member ${idText(from)} cannot read this cluster's command format: upgrade it to the release of the ` +
+          'other members, or a later one',
       );
     }
     if (!this.host.isRunning) return refusal('starting', 'this member is still starting');
@@ -292,6 +295,15 @@ export class PeerService {
     const message = `rejected another member: ${problem.message}`;
     this.context.refusals.say(`${peer}@${address}`, problem.cause, message, { remote: address });
   }
+}
+
+/** Every supported version sends a process ID. Without one, a clone of the caller could not be recognized. */
+function versionRejection(member: MemberId): IntroductionRefusal {
+  return refusal(
+    'protocol',
+    `member ${idText(member)} runs an unsupported version of Conclave. Upgrade every member to 0.6.0 first, or ` +
+      'stop all members and start them with the new version.',
+  );
 }
 
 function cloneRejection(

@@ -6,14 +6,13 @@ import { openPeerChannel, type PeerDependencies } from './peer-dependencies.js';
 export interface ProcessIdentity {
   readonly clusterId: bigint | undefined;
   readonly memberId: MemberId | undefined;
-  /** Releases up to 0.5.0 have none. */
-  readonly processId: bigint | undefined;
+  readonly processId: bigint;
 }
 
 /**
  * Identifies the process at a peer URL. Both requests use one connection, so that one process responds to them.
  *
- * @throws GrpcError when no running member responds in time.
+ * @throws GrpcError when no running member responds in time; MalformedMessageError when it names no process.
  */
 export async function requestIdentity(
   context: PeerDependencies,

@@ -28,7 +28,7 @@ export class RemotePeer implements LinkOwner {
   private probeTimer: Timer | undefined;
   private isFailureTold = false;
   /** The process that responded to the last probe. It is valid only for the connection of that probe. */
-  private responder: { readonly channel: GrpcChannel; readonly processId: bigint | undefined } | undefined;
+  private responder: { readonly channel: GrpcChannel; readonly processId: bigint } | undefined;
   /** The newest command format that the member has said it reads. */
   commandFormat = 1;
 
@@ -100,7 +100,7 @@ export class RemotePeer implements LinkOwner {
   /** True if another process than this one has responded on the open connection. It may have died since. */
   knowsOtherProcess(processId: bigint): boolean {
     const { responder } = this;
-    if (responder?.processId === undefined || responder.channel !== this.urgent.channel) return false;
+    if (responder === undefined || responder.channel !== this.urgent.channel) return false;
     return responder.processId !== processId;
   }
 

@@ -1,9 +1,7 @@
-import { GrpcChannel, nodeRuntime } from '@conclave/grpc';
 import { etcdserverpb } from '@conclave/protocol';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { type MemberId } from '../engine/raft/message.js';
 import { type GrpcPeerTransportOptions } from './grpc-peer-transport.js';
-import { decodeGreeting, metadataOf, peerPaths } from './introduction.js';
 import { Line } from './testing/line.js';
 import { clusterId, TestMember } from './testing/test-member.js';
 
@@ -82,20 +80,6 @@ describe('a second process with the ID of a member', () => {
     wire.silence();
     await speak(await start(2n, { peerUrls: [b.url] }), a);
     expect(said(a, /runs twice/)).toEqual([]);
-  });
-
-  it('is accepted when it sends no process ID, like an earlier release', async () => {
-    const [a, b] = [await start(1n), await start(2n)];
-    await register(a, b.url);
-    const channel = new GrpcChannel({ target: { host: '127.0.0.1', port: a.port } }, nodeRuntime);
-    open.push(channel);
-    const metadata = metadataOf({ clusterId, from: 2n, to: 1n, peerUrls: [b.url], lane: 'urgent' });
-    const stream = channel.stream(peerPaths.messages, { metadata });
-    const greeting = await new Promise<Uint8Array>((resolve, reject) => {
-      stream.onMessage = (bytes) => resolve(Uint8Array.from(bytes));
-      stream.onEnd = reject;
-    });
-    expect(decodeGreeting(greeting).memberId).toBe(1n);
   });
 
   it('does not count as the member at a new URL', async () => {

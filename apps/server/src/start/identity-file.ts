@@ -18,8 +18,8 @@ export interface StoredIdentity {
    */
   readonly foundingMembers?: readonly FoundingMember[];
   /**
-   * The peer URLs in the snapshot from which this member was restored. Releases up to 0.4.0 neither write nor
-   * read them.
+   * The peer URLs in the snapshot from which this member was restored. A file that 0.4.0 or earlier wrote
+   * lacks them.
    */
   readonly formerPeerUrls?: readonly string[];
 }

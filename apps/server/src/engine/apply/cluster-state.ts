@@ -14,7 +14,7 @@ const confStateKey = 'confState';
 /** Whether a client requested a member's removal, or a forced recovery excluded the member. */
 export type Removal = 'requested' | 'forced';
 
-/** The values of `removed/<id>`. Releases up to 0.5.0 write only the first, and read neither. */
+/** The values of `removed/<id>`. A row that was stored by 0.5.0 or earlier always has the first. */
 const removalRows: Readonly<Record<Removal, Uint8Array>> = {
   requested: new Uint8Array(0),
   forced: Uint8Array.of(1),

@@ -9,7 +9,7 @@ export interface LeaseRemainder {
 
 const sayingBytes = 16;
 const remainderBytes = 16;
-/** Older versions did not store the last entry. Their commands apply to any lease with this id. */
+/** Log entries of older versions lack the last entry. They apply to any lease with this id. */
 const always = Number.MAX_SAFE_INTEGER;
 
 /**
@@ -35,7 +35,7 @@ export function encodeExpiry(saying: ClockSaying, id: bigint): Buffer {
   return payload;
 }
 
-/** Decodes a LeaseExpire command. Older versions omit the last applied entry. */
+/** Decodes a LeaseExpire command. Log entries of older versions omit the last applied entry. */
 export function decodeExpiry(payload: Buffer): ClockSaying & { readonly id: bigint } {
   const isEarlier = payload.length === 16;
   assert(isEarlier || payload.length === sayingBytes + 8, 'an expiry has 24 bytes');
@@ -61,7 +61,7 @@ export function encodeCheckpoints(saying: ClockSaying, leases: readonly LeaseRem
 }
 
 /**
- * Decodes a LeaseCheckpoint command. Older versions omit the last applied entry. Their payload is recognised
+ * Decodes a LeaseCheckpoint command. Log entries of older versions omit the last applied entry. Their payload is recognised
  * by its length, which is no multiple of 16.
  */
 export function decodeCheckpoints(payload: Buffer): ClockSaying & {

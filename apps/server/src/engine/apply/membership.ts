@@ -9,10 +9,7 @@ import { CommandKind, commandKind, commandPayload } from './command.js';
 /** The kinds of commands in config entries. */
 export type MembershipKind = CommandKind.MemberAdd | CommandKind.MemberRemove | CommandKind.MemberPromote;
 
-/**
- * The member's name in a removal by a forced recovery; other removals have no name. Releases up to 0.5.0 ignore
- * it. Their rows cannot differ because of that: only the survivor applies the entry, and later members get a snapshot.
- */
+/** The member's name in a removal by a forced recovery; other removals have no name. */
 export const forcedRemovalName = 'forced';
 
 /** The change of one member. */

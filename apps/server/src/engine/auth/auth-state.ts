@@ -111,7 +111,7 @@ export class AuthState {
     this.change(new Set([user.name]));
   }
 
-  /** Stores another hash of the same password. The revision stays, because members of earlier releases skip this. */
+  /** Stores another hash of the same password. The revision stays, so that the user's sessions continue. */
   rehash(name: string, password: string): void {
     const user = this.userByName.get(name);
     if (user !== undefined) this.store({ ...user, password });

@@ -25,7 +25,7 @@ export function encodeOrigin({ clusterId, takenAt }: SnapshotOrigin, index: numb
 
 /**
  * Returns undefined for the row of another applied index. A member keeps the row of a snapshot that it
- * installed, and earlier releases copy it into their own snapshots.
+ * installed, and a snapshot file that 0.1.0 saved can contain a copy of that row.
  */
 export function decodeOrigin(bytes: Uint8Array | undefined, index: number): SnapshotOrigin | undefined {
   if (bytes?.length !== rowBytes || bytes[0] !== format) return undefined;

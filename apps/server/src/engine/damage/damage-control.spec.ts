@@ -182,7 +182,7 @@ describe('one damaged member', () => {
     for (const member of followers) expect(await cluster.read(member, 'other')).toBe('v@1');
   });
 
-  it('keeps serving next to earlier releases, which pass no scan', async () => {
+  it('keeps serving while no other member reports a passed scan', async () => {
     const cluster = await clusterOf(3, often);
     const [member, other] = cluster.followers;
     for (const { transport } of [other, cluster.leader]) transport!.condition = undefined;

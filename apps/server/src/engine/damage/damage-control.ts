@@ -175,7 +175,7 @@ export class DamageControl implements DataChecks {
 
   private async stateOf(member: MemberId): Promise<DataCondition['state'] | undefined> {
     const peer = await this.parts.transport.requestCondition(member, peerTimeoutMs).catch(() => undefined);
-    return typeof peer === 'object' ? peer.data?.state : undefined;
+    return peer?.data?.state;
   }
 
   /** An operation has met damage. A scan finds its extent. */

@@ -48,7 +48,7 @@ export class Repair {
 
   private isSource(member: MemberId): boolean {
     const peer = this.peers.of(member);
-    return typeof peer === 'object' && peer.isWorking && peer.data?.state === 'passed';
+    return peer?.isWorking === true && peer.data?.state === 'passed';
   }
 
   private handOver(now: number): void {

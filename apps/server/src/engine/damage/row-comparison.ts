@@ -149,7 +149,7 @@ export class RowComparison {
     const deadline = clock.now() + patienceMs;
     for (let pauseMs = pollMs; this.digests.includes(own); pauseMs *= 2) {
       const peer = await transport.requestCondition(voter, waitMs).catch(() => undefined);
-      if (typeof peer !== 'object' || peer.data === undefined) break;
+      if (peer?.data === undefined) break;
       const digest = peer.data.digests.find(({ index }) => index === own.index);
       if (digest !== undefined) return digest;
       if (peer.appliedIndex > own.index || clock.now() + pauseMs > deadline) break;

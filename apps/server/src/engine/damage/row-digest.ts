@@ -35,7 +35,7 @@ export function* digestRows(rows: BackendReader, index: number): Generator<void,
   return digest;
 }
 
-/** Earlier releases skip the rehash of an app token, so sound members can have hashes of different costs. */
+/** Data that 0.1.0 stored can lack the rehash of an app token, so undamaged members can have hashes of different costs. */
 export function isSameDigest(a: RowDigest, b: RowDigest): boolean {
   return a.rows === b.rows && (a.tokenCosts !== b.tokenCosts || a.tokenHashes === b.tokenHashes);
 }

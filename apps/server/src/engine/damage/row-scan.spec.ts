@@ -77,7 +77,7 @@ it('digests the leases of every step', () => {
   }
 });
 
-it('tells a damaged token hash from a rehash that an earlier release has skipped', () => {
+it('tells a damaged token hash from a stored hash that was never rehashed', () => {
   const [slow, fast, damaged] = ['$2b$10$abc', '$2b$04$xyz', '$2b$04$xyy'].map((password) => {
     const store = new Store();
     const name = 'shop@prod/abc123';

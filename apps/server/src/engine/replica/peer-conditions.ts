@@ -1,8 +1,8 @@
 import { type ConfState, type MemberId } from '../raft/message.js';
 import { type MemberCondition, type PeerTransport } from './peer-transport.js';
 
-/** `unsupported`: the member runs an earlier release. Undefined: it has not responded. */
-export type KnownCondition = MemberCondition | 'unsupported' | undefined;
+/** Undefined if the member has not responded. */
+export type KnownCondition = MemberCondition | undefined;
 
 /** The conditions of the other voters. Only a member with a fault or with damage polls them. */
 export class PeerConditions {

@@ -74,15 +74,12 @@ export interface PeerTransport {
   sendSnapshot(to: MemberId, senderTerm: number, state: SnapshotFile): Promise<void>;
   /** The newest command format that the member has said it reads. It is 1 for members that have said nothing. */
   commandFormatOf(member: MemberId): number;
-  /**
-   * Asks a member for its clients. Rejects when it does not answer in time, or runs a release that does not know the
-   * question.
-   */
+  /** Asks a member for its clients. Rejects when it does not answer in time. */
   askForClients(member: MemberId, request: Uint8Array, timeoutMs: number): Promise<Uint8Array>;
   /** Answers that question of another member. The engine sets it. */
   onAskedForClients?: ((request: Uint8Array) => Uint8Array) | undefined;
-  /** Resolves with `unsupported` if the member runs an earlier release. Rejects if it does not respond in time. */
-  requestCondition(member: MemberId, timeoutMs: number): Promise<MemberCondition | 'unsupported'>;
+  /** Rejects if the member does not respond in time. */
+  requestCondition(member: MemberId, timeoutMs: number): Promise<MemberCondition>;
   /**
    * Resolves with true if the member responds at one of these URLs in time, and a clone of it at none. The URLs need
    * not be registered.

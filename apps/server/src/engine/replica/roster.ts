@@ -9,7 +9,7 @@ import { type Replica } from './replica.js';
 /** A removed member stays this many times longer when only one voter remains. */
 const witnessFactor = 10;
 
-/** Releases up to 0.5.0 report every removal as requested, so neither text advises deleting the data. */
+/** A forced removal that 0.5.0 or earlier stored reads as requested, so neither text advises deleting the data. */
 const removalTexts: Readonly<Record<Removal, string>> = {
   requested:
     '. To rejoin, move its data directory aside, run `conclave member add`, and start with ' +

@@ -247,13 +247,11 @@ describe('a member with a full disk', () => {
   });
 
   it.each([
-    ['a majority is full', 2, false],
-    ['all are full', 3, false],
-    ['another member runs an earlier release', 1, true],
-  ])('raises NOSPACE and stays when %s', async (_, count, isMixed) => {
+    ['a majority is full', 2],
+    ['all are full', 3],
+  ])('raises NOSPACE and stays when %s', async (_, count) => {
     const cluster = await TestCluster.found(3);
     const { leader, followers } = cluster;
-    if (isMixed) leader.transport!.condition = undefined;
     await fill(cluster, [...followers, leader].slice(0, count));
     expect(await departuresWithin(cluster, leader, 10_000)).toEqual([]);
     expect(leader.engine!.state.alarms()).toEqual(['NOSPACE']);

@@ -201,10 +201,9 @@ export class ServiceState {
 }
 
 function works(peer: KnownCondition): peer is MemberCondition {
-  return typeof peer === 'object' && peer.isWorking;
+  return peer?.isWorking === true;
 }
 
-/** A member cannot leave service next to earlier releases, so it raises the alarm as they do. */
 function mayHaveSpace(peer: KnownCondition): boolean {
-  return peer !== 'unsupported' && peer?.isDiskFull !== true;
+  return peer?.isDiskFull !== true;
 }

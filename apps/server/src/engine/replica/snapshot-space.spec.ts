@@ -84,12 +84,15 @@ describe('a member whose disk has no room for the snapshot that it is sent', () 
 
 /**
  * A member without a leader whose disk had no room for the next log segment. It has given up proposing the
- * alarm, which it needs because the others run an earlier release.
+ * alarm, which it needs because the others report full disks too.
  */
 async function fullAndAlone(): Promise<{ cluster: TestCluster; member: TestMember }> {
   const cluster = await TestCluster.found(3);
   const member = cluster.leader;
-  for (const { transport } of cluster.followers) transport!.condition = undefined;
+  for (const { transport } of cluster.followers) {
+    const condition = { ...transport!.condition!(), isWorking: false, isDiskFull: true };
+    transport!.condition = () => condition;
+  }
   cluster.network.fateOf = ({ from, to }) => (from === member.id || to === member.id ? lost : delivered);
   member.leaveRoom(0);
   for (let n = 0; n < 20; n++) cluster.put(member, `k${n}`, 'v'.repeat(4_000));

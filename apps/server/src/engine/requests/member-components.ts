@@ -87,7 +87,7 @@ export interface MemberComponents {
   readonly meter: Meter;
   readonly disk: Disk;
   readonly logger: Logger;
-  /** The names of the members that have not said that they know users and roles. */
+  /** The names of the members that have not reported that they read the newest command format. */
   readonly outdatedMembers: () => readonly string[];
   /**
    * A directory for temporary copies of this member's state. Files that a crash leaves in it are removed at

@@ -111,7 +111,7 @@ export class TestTransport implements PeerTransport {
   onSendFailed: PeerTransport['onSendFailed'];
   onRemoved: PeerTransport['onRemoved'];
   onAskedForClients: PeerTransport['onAskedForClients'];
-  /** Unset it to simulate an earlier release. */
+  /** Unset it to simulate a member that does not respond to polls. */
   condition: PeerTransport['condition'];
   /** The argument of the last call of `setPeers`. */
   peers: ReadonlyMap<MemberId, readonly string[]> = new Map();
@@ -139,8 +139,8 @@ export class TestTransport implements PeerTransport {
     return this.network.ask(this.member, to, timeoutMs, (target) => target.onAskedForClients?.(request));
   }
 
-  requestCondition(to: MemberId, timeoutMs: number): Promise<MemberCondition | 'unsupported'> {
-    return this.network.ask(this.member, to, timeoutMs, (target) => target.condition?.() ?? 'unsupported');
+  requestCondition(to: MemberId, timeoutMs: number): Promise<MemberCondition> {
+    return this.network.ask(this.member, to, timeoutMs, (target) => target.condition?.());
   }
 
   sendSnapshot(to: MemberId, senderTerm: number, state: SnapshotFile): Promise<void> {

@@ -24,8 +24,8 @@ interface NewPassword {
 }
 
 /**
- * Proposes a change of users or roles. The first one makes the cluster write a format that releases without
- * users and roles do not read. So it is refused until every member has said that it reads it.
+ * Proposes a change of users or roles. The first one raises the cluster's command format, so it is rejected until
+ * every member has reported that it reads that format.
  */
 export function changeAccounts(
   parts: MemberComponents,

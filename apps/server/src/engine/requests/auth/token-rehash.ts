@@ -10,7 +10,7 @@ const tokenSecret = /^[\w-]{42}[AEIMQUYcgkosw048]$/;
 const lettersPerCaseMin = 4;
 const distinctMin = 20;
 
-/** Earlier releases did not record that a secret was generated, so only its form shows it. */
+/** A stored token does not record that its secret was generated, so only its form shows it. */
 function isGeneratedToken(name: string, secret: string): boolean {
   return (
     tokenName.test(name) &&
@@ -20,7 +20,7 @@ function isGeneratedToken(name: string, secret: string): boolean {
   );
 }
 
-/** Gives the app tokens of earlier releases the fast hash that new ones have. */
+/** Gives the app tokens that 0.1.0 stored the fast hash that new ones have. */
 export class TokenRehash {
   /** All instances of an app log in at once, and one entry is enough. */
   private readonly running = new Set<string>();

@@ -56,7 +56,7 @@ async function stateOf(
   if (member === identity.memberId) return 'working';
   try {
     const condition = await peers.requestCondition(member, responseTimeoutMs);
-    return condition === 'unsupported' || condition.isWorking ? 'working' : 'impaired';
+    return condition.isWorking ? 'working' : 'impaired';
   } catch {
     return 'silent';
   }

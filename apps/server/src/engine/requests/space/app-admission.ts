@@ -143,7 +143,7 @@ export class AppAdmission {
         quotaBytes,
       });
     }
-    // Released SDKs treat an unknown ResourceExhausted as retryable.
+    // SDKs treat an unknown ResourceExhausted as retryable.
     return ProtocolError.unnamed(
       GrpcStatus.FailedPrecondition,
       `${appLimitMessage}: ${cause}; nothing was written; ${remedy}`,
