@@ -54,7 +54,7 @@ Daily commands:
   logout       revoke the saved session
 
 Application commands:
-  tokens       create, list, upgrade and delete app tokens
+  tokens       create, list and delete app tokens
                $ conclave tokens create shop --env prod --url
   locks        inspect locks and force release a stuck holder
   elections    inspect elections and force a leader to step down

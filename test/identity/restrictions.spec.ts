@@ -28,10 +28,10 @@ describe('a pipeline rule', () => {
     });
 
   it('without a ref rejects pull_request_target, unless root allows it', async () => {
-    expect((await add('hub', 'github')).warnings).toEqual([expect.stringContaining('earlier releases')]);
+    await add('hub', 'github');
     expect(await logIn('hub', jobs.github)).toBe('pipeline:hub');
     await expect(logIn('hub', target)).rejects.toThrow(/pull_request_target.*--allow-unprotected/);
-    expect(await add('open', 'github', { allowsUnprotected: true })).not.toHaveProperty('warnings');
+    await add('open', 'github', { allowsUnprotected: true });
     expect(await logIn('open', target)).toBe('pipeline:open');
   });
 
@@ -114,8 +114,7 @@ describe('the provider', () => {
       'config sso set --allow-domain EXAMPLE.com --allow-group a,b --allow-group c',
     );
     expect(output).toMatch(/domains +example.com\ngroups +a,b, c\n/);
-    expect(output).toContain('warning: config centers of earlier releases ignore');
-    // An older client omits the lists.
+    // A request without the lists keeps them.
     expect(await configure()).not.toHaveProperty('warnings');
     for (const [claims, reason] of [
       [{ email: 'cat@sub.example.com' }, 'sub.example.com is not allowed'],

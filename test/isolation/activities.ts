@@ -46,7 +46,7 @@ export const reportForeignNamespace: Activity = {
     if (own.name !== 'alpha') return;
     const applied: AppliedRelease = { state: 'applied', release: 1n, sha256: '' };
     const namespaces = new Map([[`${other.app}/${other.namespace}`, applied]]);
-    const row = encodeInstance({ sdk: '1', labels: {}, address: undefined, namespaces });
+    const row = encodeInstance({ sdk: '0.6.0', labels: {}, address: undefined, namespaces });
     await store.kv.put(instanceKey({ env: own.env, app: own.app, instance: `${own.name}-curious` }), row);
   },
 };

@@ -59,7 +59,6 @@ export const secrets = [
   releaseVault,
   example(`POST ${ns}/secrets/reveal`, inVault({ path: 'password' })),
   example(`POST ${ns}/secrets/purge`, inVault()),
-  example(`POST ${ns}/keys/export`, inVault()),
   example(`POST ${ns}/keys/rotate`, inVault()),
   example(`POST ${ns}/keys/retire`, inVault(), mayFail),
   releaseVault,

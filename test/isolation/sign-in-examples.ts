@@ -33,7 +33,6 @@ const roleOf =
 export const delegation: readonly Example[] = [
   example('GET /envs/{env}/apps/{app}/rights', none, delegated),
   createToken,
-  example('POST /token-upgrades', (t) => ({ body: { name: tokenOf(t) } }), delegated),
   example('DELETE /tokens/{name}', (t) => ({ params: { name: tokenOf(t) } }), delegated),
   createToken,
   example('GET /tokens', none, delegated),

@@ -24,7 +24,7 @@ export async function reportOutcome(
   const namespaces = new Map([
     [`${ref.app}/${ref.namespace}`, { state: 'applied', release, sha256, outcome } as const],
   ]);
-  const report = { sdk: '1', labels: {}, address: undefined, namespaces };
+  const report = { sdk: '0.6.0', labels: {}, address: undefined, namespaces };
   await store.kv.put(instanceKey({ env, app, instance }), encodeInstance(report));
 }
 

@@ -6,13 +6,7 @@ import {
   type VerdictResponse,
   type VerdictState,
 } from '@conclave/center-api';
-import {
-  declaredRowKey,
-  encodeDeclared,
-  encodeInstance,
-  instanceKey,
-  stopCapability,
-} from '@conclave/config-model';
+import { declaredRowKey, encodeDeclared, encodeInstance, instanceKey } from '@conclave/config-model';
 import { Purger } from '../../apps/center/src/editing/lifecycle/purger.js';
 import { RevisionTimes } from '../../apps/center/src/fleet/coordination/revision-times.js';
 import { LiveRows } from '../../apps/center/src/platform/store/live-rows.js';
@@ -94,7 +88,13 @@ const startNewBuild: Activity = {
   run: async ({ store, fake }, { env, app, instance }) => {
     const declared = encodeDeclared({ reportedAt: fake.clock.wall(), namespaces: new Map() });
     await store.kv.put(declaredRowKey(env, app, 'new-build'), declared);
-    const report = { sdk: '1', labels: {}, address: undefined, namespaces: new Map(), build: 'new-build' };
+    const report = {
+      sdk: '0.6.0',
+      labels: {},
+      address: undefined,
+      namespaces: new Map(),
+      build: 'new-build',
+    };
     await store.kv.put(instanceKey({ env, app, instance }), encodeInstance(report));
   },
 };
@@ -103,8 +103,8 @@ const crashInstance: Activity = {
   title: 'end an instance without an announced stop',
   run: async ({ store }, { env, app, instance }) => {
     const key = instanceKey({ env, app, instance });
-    const report = { sdk: '1', labels: {}, address: undefined, namespaces: new Map() };
-    await store.kv.put(key, encodeInstance({ ...report, capabilities: [stopCapability] }));
+    const report = { sdk: '0.6.0', labels: {}, address: undefined, namespaces: new Map() };
+    await store.kv.put(key, encodeInstance(report));
     await store.kv.delete(key);
   },
 };

@@ -1,7 +1,5 @@
 import { randomBytes } from 'node:crypto';
 import { appendFile } from 'node:fs/promises';
-import { type NewAppToken } from '@conclave/center-api';
-import { appScopeRight } from '../../apps/center/src/identity/token/app-rights.js';
 import { type Example, example, type Input, none, ns, root } from '../isolation/example.js';
 import { story as isolationStory } from '../isolation/examples.js';
 import { type Team } from '../isolation/team.js';
@@ -22,16 +20,6 @@ export const createToken = example(
   (t) => ({ body: { app: t.app, env: t.env, rights: [] } }),
   root,
 );
-const tokenOf = (t: Team): string => t.last<NewAppToken>('POST /tokens')!.name;
-
-const tokenUpgrade: readonly Step[] = [
-  createToken,
-  {
-    title: 'make the token one of an earlier version',
-    prepare: ({ users, team }) => users.calls.revokeRight(tokenOf(team), appScopeRight(team)),
-  },
-  example('POST /token-upgrades', (t) => ({ body: { name: tokenOf(t) } }), root),
-];
 
 const inOpen = (t: Team): Input => ({ params: { namespace: `${t.name}-open` } });
 
@@ -85,7 +73,7 @@ const securing: readonly Step[] = [
 /** The isolation test's story, then variants of the requests that write nothing there, or take a shorter path. */
 export const story: readonly Step[] = [
   ...isolationStory,
-  ...tokenUpgrade,
+  createToken,
   ...releaseWithGrant,
   ...dataKeyRetirement,
   example(

@@ -276,7 +276,7 @@ describe('the history', () => {
 describe('instances', () => {
   const report = async (instance: string, row: Partial<InstanceRow>): Promise<void> => {
     const key = instanceKey({ env: 'prod', app: 'shop', instance });
-    const whole = { sdk: '1', labels: {}, address: undefined, namespaces: new Map(), ...row };
+    const whole = { sdk: '0.6.0', labels: {}, address: undefined, namespaces: new Map(), ...row };
     await client.kv.put(key, encodeInstance(whole));
   };
 
@@ -327,7 +327,7 @@ describe('instances', () => {
     const running = (more: Partial<AppliedRelease>) => ({
       namespaces: new Map([['shop/billing', { ...own, ...more }]]),
     });
-    await report('old', running({}));
+    await report('old', { ...running({}), sdk: '0.1.0' });
     await report('one', { ...running({ extends: new Map([['base/defaults', below]]) }), startedAt: 1 });
     const refusing = { state: 'rejected', error: 'a: too low', causes: ['base/defaults'] } as const;
     const seen = new Map([['base/defaults', below]]);
@@ -340,7 +340,11 @@ describe('instances', () => {
       unknown: 1,
       laggards: [{ app: 'shop', instance: 'two', state: 'rejected', error: 'a: too low' }],
     });
-    expect(await center.instances.progress(ann, billing)).toMatchObject({ applied: 3, rejected: 0 });
+    expect(await center.instances.progress(ann, billing)).toMatchObject({
+      applied: 2,
+      rejected: 0,
+      unknown: 1,
+    });
     const [, , two] = await center.instances.list(ann, 'prod', 'shop');
     expect(two?.namespaces).toMatchObject([
       { causes: [{ app: 'base', namespace: 'defaults', release: '1' }], extends: [{ state: 'rejected' }] },

@@ -80,8 +80,8 @@ export interface ApprovalDiff {
   readonly namespace: string;
   readonly changes: readonly ChangedValue[];
   readonly settings: readonly ChangedSetting[];
-  /** The number of instances that use the namespace now. Absent from older centers. */
-  readonly instances?: number;
+  /** The number of instances that use the namespace now. */
+  readonly instances: number;
 }
 
 /** What has happened to a namespace of a request, or to a base. `discarded` includes a draft that a rollout has taken. */
@@ -108,7 +108,7 @@ export interface ApprovalReview extends ApprovalRequest {
   readonly restoreNotes?: RestoreNotes;
 }
 
-/** A current release that bypassed approval, through an older config center or a direct write. */
+/** A current release that bypassed approval, such as through a direct write to the store. */
 export interface UnapprovedRelease {
   readonly app: string;
   readonly namespace: string;

@@ -87,17 +87,17 @@ export interface ChangeNamespace {
 export interface CenterInfo {
   readonly version: string;
   readonly clusterId: string;
-  /** True when this center has the master key, or can generate it. Absent in earlier versions. */
-  readonly canEncrypt?: boolean;
+  /** True when this center has the master key, or can generate it. */
+  readonly canEncrypt: boolean;
   /** The maximum number of namespaces in one release, and of bytes in one document. */
   readonly limits: {
     readonly documents: number;
     readonly documentBytes: number;
     /** The levels of nesting in a document. */
-    readonly depth?: number;
+    readonly depth: number;
     /** The paths in one edit. */
-    readonly editPaths?: number;
+    readonly editPaths: number;
     /** The namespaces that one namespace extends. */
-    readonly bases?: number;
+    readonly bases: number;
   };
 }

@@ -17,7 +17,6 @@ import { type ClusterMetrics, type ClusterStatus } from './cluster.js';
 import { CoordinationClient } from './coordination.js';
 import { ScheduledJobClient } from './scheduled-jobs.js';
 import { type DeclaredKeys } from './declared.js';
-import { CenterError } from './failure.js';
 import { IncidentClient } from './incident-client.js';
 import { type Instance, type Progress } from './instance.js';
 import { LifecycleClient } from './lifecycle-client.js';
@@ -49,7 +48,6 @@ import {
   type EnableAuthentication,
   type NewAppToken,
   type Securing,
-  type TokenUpgrade,
 } from './securing.js';
 import { type EffectiveConfig, type LinkDecision, type PrivateLink } from './sharing.js';
 import { SessionsClient, SignInClient } from './sign-in.js';
@@ -221,19 +219,8 @@ export class CenterClient {
   decideLink(base: NamespaceName, app: string, decision: LinkDecision): Promise<PrivateLink> {
     return this.send('PUT', `${pathOf(base)}/links/${segment(app)}`, { decision });
   }
-  async saveDraft(name: NamespaceName, draft: SaveDraft): Promise<DraftDocument> {
-    const path = `${pathOf(name)}/draft`;
-    try {
-      return await this.send('PUT', path, draft);
-    } catch (error) {
-      const { seenRelease: _release, keepSecrets: _transfer, ...older } = draft;
-      // Centers up to 0.5.0 reject these fields. They only add protection, so the save works without them.
-      const isUnknown =
-        error instanceof CenterError &&
-        /^property (?:seenRelease|keepSecrets) should not exist/.test(error.message);
-      if (!isUnknown) throw error;
-      return this.send('PUT', path, older);
-    }
+  saveDraft(name: NamespaceName, draft: SaveDraft): Promise<DraftDocument> {
+    return this.send('PUT', `${pathOf(name)}/draft`, draft);
   }
   /** Changes individual values in the draft, and creates the draft if there is none. */
   editDraft(name: NamespaceName, edit: EditDraft): Promise<DraftDocument> {
@@ -367,10 +354,6 @@ export class CenterClient {
     const keys = rights.map(({ key, isPrefix, access }) => ({ key, isPrefix, access }));
     return this.send('POST', '/tokens', { app, env, rights: keys, namespaces });
   }
-  /** Grants an older token its app scope. */
-  upgradeAppToken(name: string): Promise<TokenUpgrade> {
-    return this.send('POST', '/token-upgrades', { name });
-  }
   /** Revokes an app token. Clients that use it lose access. */
   async deleteAppToken(name: string): Promise<void> {
     await this.send('DELETE', `/tokens/${segment(name)}`, {});
@@ -378,7 +361,7 @@ export class CenterClient {
 
   /**
    * Returns the outcome of the write with this ID, for five minutes after it. A write that has not finished at another
-   * center, or has not arrived, is cancelled. An older center rejects with `not-found`.
+   * center, or has not arrived, is cancelled.
    */
   requestOutcome(id: string): Promise<RequestOutcome> {
     return this.transport.send(outcomeRequest(id));

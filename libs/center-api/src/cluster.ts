@@ -93,7 +93,7 @@ export interface ClusterMember {
   readonly isReachable: boolean;
   /** The member has been unreachable at least since this time. */
   readonly unreachableSince?: number;
-  /** Absent if the member is unreachable, runs an older release, or denies access to its status. */
+  /** Absent if the member is unreachable, or denies access to its status. */
   readonly report?: MemberReport;
   /** The number of committed entries that the member has not applied. */
   readonly lag?: number;

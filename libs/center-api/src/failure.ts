@@ -48,6 +48,8 @@ export type FailureReason =
   | 'emergency-denied'
   /** The store has reached its quota. */
   | 'store-full'
+  /** Set by the client: the config center does not know the route or a field of the request, which changed nothing. */
+  | 'unsupported'
   /** Set by the client, with any code: the response came from another server, such as a proxy. */
   | 'not-a-center';
 

@@ -63,6 +63,7 @@ export * from './rollout-requests.js';
 export { isBlank, SecretGaps } from './secret-gaps.js';
 export type * from './secrets.js';
 export { type SecretsClient } from './secrets-client.js';
+export { upgradeAdvice } from './unsupported.js';
 export * from './users.js';
 export {
   type DeclaredKeys,

@@ -5,6 +5,7 @@ export const instanceFilters = [
   'unhealthy',
   'rejected',
   'missing',
+  'unsupported',
   'from-cache',
   'pending',
   'restart-needed',

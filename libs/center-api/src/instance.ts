@@ -20,9 +20,9 @@ export interface NumberedRelease {
 export interface ExtendedNamespace {
   readonly app: string;
   readonly namespace: string;
-  /** As in {@link InstanceNamespace}. `unknown`: the SDK of the instance does not report this. */
+  /** As in {@link InstanceNamespace}. */
   readonly state: 'applied' | 'pending' | 'rejected' | 'unknown';
-  /** The release that the instance reported; absent when its SDK does not report this. */
+  /** The release that the instance reported; absent in the state `unknown`. */
   readonly release?: Int64;
   /** The inherited paths among those that have changed since they were read during startup. */
   readonly changedSinceStartup?: readonly string[];
@@ -40,19 +40,20 @@ export interface InstanceNamespace {
   readonly namespace: string;
   /**
    * `applied`: the instance runs its expected release. `pending`: it has not reported that yet. `rejected`: it rejected
-   * the release, and runs the previous one. `missing`: it requested a namespace without a release.
+   * the release, and runs the previous one. `missing`: it requested a namespace without a release. `unknown`: the instance is
+   * unsupported.
    */
-  readonly state: 'applied' | 'pending' | 'rejected' | 'missing';
+  readonly state: 'applied' | 'pending' | 'rejected' | 'missing' | 'unknown';
   /** The release that the instance reported. */
   readonly release: Int64;
-  /** The release that the instance still runs after a rejection; absent when its SDK does not report this. */
+  /** The release that the instance still runs after a rejection; absent when it runs none. */
   readonly keptRelease?: Int64;
   readonly gray?: string;
   /** The reason of a rejection. In the state `applied`, it names the inherited values that are missing. */
   readonly error?: string;
   /** The releases that caused a rejection, unless it is only the release of this namespace. */
   readonly causes?: readonly NumberedRelease[];
-  /** The source of the configuration; absent when the SDK does not report it. */
+  /** The source of the configuration; absent while the instance has none, and when it is unsupported. */
   readonly source?: ReleaseSource;
   readonly extends?: readonly ExtendedNamespace[];
   /**
@@ -64,10 +65,7 @@ export interface InstanceNamespace {
   readonly changedSinceStartup?: readonly string[];
   /** Changed paths that keep their startup value until the instance restarts; at most 50. */
   readonly awaitsRestart?: readonly string[];
-  /**
-   * Whether the application works with its expected release. Older SDKs report none, so their `applied` is unconfirmed.
-   * In the other states, only a restart has one.
-   */
+  /** Whether the application works with its expected release. Except in the state `applied`, only a restart has one. */
   readonly outcome?: InstanceOutcome;
   /** The trial whose draft the instance runs, or should run. */
   readonly trial?: string;
@@ -81,7 +79,7 @@ export interface InstanceNamespace {
 export function stateOfRelease(
   running: InstanceNamespace,
   { app, namespace }: Pick<NumberedRelease, 'app' | 'namespace'>,
-): InstanceNamespace['state'] | ExtendedNamespace['state'] {
+): InstanceNamespace['state'] {
   const isIt = (other: Pick<NumberedRelease, 'app' | 'namespace'>): boolean =>
     other.app === app && other.namespace === namespace;
   if (!isIt(running)) return running.extends?.find(isIt)?.state ?? 'pending';
@@ -102,6 +100,7 @@ export function outcomeOfRelease(
 /** The most urgent thing to know about an instance. Later versions may add states. */
 export type InstanceState =
   | 'missing'
+  | 'unsupported'
   | 'rejected'
   | 'unhealthy'
   | 'from-cache'
@@ -109,7 +108,7 @@ export type InstanceState =
   | 'restart-needed'
   | 'up-to-date';
 
-type StateInputs = Pick<Instance, 'namespaces' | 'health' | 'missingSince'>;
+type StateInputs = Pick<Instance, 'namespaces' | 'health' | 'missingSince' | 'isUnsupported'>;
 
 /** An instance is up to date only if nothing else applies. One failed health check counts as unhealthy. */
 export function instanceState(instance: StateInputs): InstanceState {
@@ -121,10 +120,12 @@ export function instanceProblems({
   namespaces,
   health,
   missingSince,
+  isUnsupported,
 }: StateInputs): readonly InstanceState[] {
   if (missingSince !== undefined) return ['missing'];
   const releases = namespaces.flatMap((running) => [running, ...(running.extends ?? [])]);
   const found: readonly (InstanceState | false)[] = [
+    isUnsupported === true && 'unsupported',
     releases.some(({ state }) => state === 'rejected') && 'rejected',
     isFailing(health) && 'unhealthy',
     namespaces.some(({ source }) => source === 'cache') && 'from-cache',
@@ -141,27 +142,29 @@ export interface Instance {
   readonly app: string;
   readonly instance: string;
   readonly sdk: string;
+  /**
+   * Set when its `@conclave/client` is older than 0.6.0, and must be upgraded. It still gets releases, but the config center
+   * does not know whether they work there.
+   */
+  readonly isUnsupported?: true | undefined;
   readonly address?: string;
   readonly labels: Readonly<Record<string, string>>;
-  /**
-   * The start time in milliseconds since the Unix epoch. Absent for older SDKs, which also report no sources,
-   * extended releases and overridden paths.
-   */
+  /** The start time in milliseconds since the Unix epoch. An unsupported instance may not report it. */
   readonly startedAt?: number;
-  /** The optional protocols that the SDK implements, such as `preflight`. Absent for older SDKs. */
+  /** The optional protocols that the SDK implements, such as `preflight`. */
   readonly capabilities?: readonly string[];
-  /** Identifies the application's code. Absent for older SDKs. */
+  /** Identifies the application's code. */
   readonly build?: string;
   /** Absent without a health check, unless a change handler or a resource has failed. */
   readonly health?: InstanceHealth | undefined;
-  /** Absent while the application is up, and where its SDK does not report this. */
+  /** Absent while the application is up. */
   readonly phase?: 'starting' | 'stopping';
   /** The elections in which its `@OnElected` has failed. */
   readonly failedElections?: readonly FailedElection[];
   /** When its report disappeared without a clean shutdown. The other fields are from its last report. */
   readonly missingSince?: number;
-  /** For the namespaces that you can view. Absent from older centers. */
-  readonly state?: InstanceState;
+  /** For the namespaces that you can view. */
+  readonly state: InstanceState;
   readonly namespaces: readonly InstanceNamespace[];
 }
 
@@ -211,12 +214,9 @@ export interface Progress {
   readonly pendingCanaries?: number;
   /** The applied instances on which nothing has tested the release, and the causes of {@link InstanceOutcome}. */
   readonly notExercised?: { readonly instances: number; readonly causes: readonly string[] };
-  /** The applied instances that report no outcome, such as those with an older SDK. */
+  /** The applied instances whose report has no outcome that this config center can read. */
   readonly unconfirmed?: number;
-  /**
-   * The number of instances that use the namespace through another one that extends it, and whose SDK does
-   * not report its state. They are not in the other numbers.
-   */
+  /** The unsupported instances. They are not in the other numbers. */
   readonly unknown?: number;
   /** The applied instances that keep the startup value of changed paths, and at most 50 of those paths. */
   readonly restartNeeded?: { readonly instances: number; readonly paths: readonly string[] };

@@ -8,7 +8,8 @@ export interface ComparedRelease {
 
 /**
  * The causes of an outcome, and three more. `rejected`: the values failed validation. `not-received`: the instance has
- * not reported the release. `older-sdk`: its SDK reports no outcome.
+ * not reported the release. `older-sdk`: the instance is unsupported, or its report has no readable outcome. Stored
+ * verdicts have this name.
  */
 export type JudgementCause =
   | NonNullable<InstanceOutcome['cause']>
@@ -18,7 +19,7 @@ export type JudgementCause =
 
 /** Whether one instance works with one release. */
 export interface Judgement {
-  /** `untested`: it runs the release, and nothing has exercised it. `unknown`: it does not report the namespace. */
+  /** `untested`: it runs the release, and nothing has exercised it. `unknown`: it is unsupported. */
   readonly state: 'failed' | 'pending' | 'unknown' | 'working' | 'untested';
   /** Absent for `working`. */
   readonly cause?: JudgementCause | undefined;
@@ -59,7 +60,7 @@ export function hasFailedInUse({ state, cause }: Judgement): boolean {
   return state === 'failed' && cause !== 'rejected';
 }
 
-/** Lower is more urgent. Within a state, a release that the instance does not run comes first, and an older SDK last. */
+/** Lower is more urgent. Within a state, a release that the instance does not run comes first, and one without an outcome last. */
 export function urgencyOf(release: ComparedRelease): number {
   const { state, cause } = judgeInstance(release);
   const within = release.state !== 'applied' ? 0 : cause === 'older-sdk' ? 2 : 1;

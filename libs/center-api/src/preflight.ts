@@ -38,7 +38,7 @@ export interface PreflightViolation {
 }
 
 /**
- * `unsupported`: the SDK is older, or may not watch checks. `no-validators`: no config class or validator reads the
+ * `unsupported`: the instances are unsupported, or may not watch checks. `no-validators`: no config class or validator reads the
  * namespaces. `not-shared`: the app may not read a document. `limit`: too many apps read the namespaces. `failed`:
  * the check could not be written to the store.
  */
@@ -67,7 +67,7 @@ export interface PreflightGroup {
   readonly reason?: NotCheckedReason;
   /** Set when the group did not respond, or was skipped for the limit, in an environment that enforces preflight. That blocks like a rejection. */
   readonly isRequired?: true;
-  /** Absent for older SDKs, and for apps that you cannot view. */
+  /** Absent for instances that cannot respond, and for apps that you cannot view. */
   readonly build?: string;
   /** The instances that responded; empty for apps that you cannot view. */
   readonly checkedBy: readonly string[];

@@ -1,7 +1,7 @@
 import { type Progress } from './instance.js';
 import { hasFailedInUse, type Judgement } from './judgement.js';
 
-/** Earlier CLIs read only `applied`, `pending` and `rejected`, so every judgement counts in one of those too. */
+/** Every instance counts in one of these numbers. The others give details. */
 const countedStates = {
   failed: 'rejected',
   pending: 'pending',

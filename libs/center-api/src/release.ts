@@ -75,7 +75,7 @@ export interface ReleaseOutcome {
   /** The revision of the release; absent for a dry run, and when nothing was released. */
   readonly revision?: Int64;
   readonly documents: readonly ReleasedDocument[];
-  /** For each affected namespace that you can view. Absent from older centers. */
+  /** For each affected namespace that you can view. It can be absent after a lost response. */
   readonly effective?: readonly EffectiveChange[];
   /** For a dry run, when other namespaces extend the changed ones, or other apps read them. */
   readonly reach?: Reach;
@@ -83,7 +83,7 @@ export interface ReleaseOutcome {
   readonly policy?: EffectivePolicy;
   readonly withheld?: readonly WithheldChanges[];
   /**
-   * The responses of running instances, also for a dry run. Absent if preflight was skipped, and from older centers.
+   * The responses of running instances, also for a dry run. Absent if preflight was skipped.
    */
   readonly preflight?: Preflight;
   /**

@@ -49,6 +49,6 @@ it.each([
   [11, ['1', '10%', '100%']],
 ])('fits the default steps to %i instances', (readers, expected) => {
   const steps = defaultSteps.map((target) => ({ target, size: stepSize(target, readers), added: [] }));
-  const fitted = withoutEmptySteps({ readers, eligible: readers, unchecked: 0, steps });
+  const fitted = withoutEmptySteps({ readers, eligible: readers, unchecked: 0, uncounted: 0, steps });
   expect(fitted.steps.map(({ target }) => target)).toEqual(expected);
 });

@@ -112,7 +112,7 @@ const reasons: Readonly<Record<RolloutReasonCode, (who: string) => string>> = {
   'no-survivor': () => 'three canaries stopped, and none survived',
   empty: () => 'no healthy instance matched before the deadline',
   'not-applied': (who) => `${who} was not healthy with the change before the deadline`,
-  lost: (who) => `${who} disappeared, and it has an older SDK or belongs to another app`,
+  lost: (who) => `${who} disappeared, and it belongs to another app`,
   returned: (who) => `${who} stopped responding and came back, so the change may have frozen it`,
   unstable: () => 'canaries keep stopping',
   'no-replacement': () =>

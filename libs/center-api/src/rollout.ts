@@ -51,8 +51,8 @@ export interface RolloutPreview {
   readonly eligible: number;
   /** The number of eligible instances without a health check. Only rejections, crashes and failed requests show on them. */
   readonly unchecked: number;
-  /** The number of eligible instances that do not count their requests. Absent from earlier centers. */
-  readonly uncounted?: number;
+  /** The number of eligible instances that do not count their requests. */
+  readonly uncounted: number;
   readonly steps: readonly {
     readonly target: string;
     readonly size: number;

@@ -2,7 +2,7 @@ import { type Int64 } from './namespace.js';
 
 /**
  * Why an instance may still need a replaced value. `open`: it has not applied the release, or still has a resource with
- * that value. The others are unconfirmed. `no-resource`: it reads the secret in
+ * that value. The others are unconfirmed. `older-sdk`: the instance is unsupported. `no-resource`: it reads the secret in
  * another way. `unclosed`: closing a resource has failed. `interrupted`: one was closed while in use.
  * `abandoned`: a build with that value has timed out and not ended. `unverified`: the new login may lack permissions of
  * the old one. `copied`: the instance also reads that value at another path.

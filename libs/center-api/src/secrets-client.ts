@@ -2,7 +2,6 @@ import { type NamespaceName } from './namespace.js';
 import {
   type AppKeys,
   type DataKeys,
-  type ExportedDataKeys,
   type KeyringStatus,
   type PurgeCleartext,
   type PurgedCleartext,
@@ -80,11 +79,6 @@ export class SecretsClient {
   /** Deletes all but the newest data key. It fails with `conflict` while a draft, release or rollout needs one. */
   retireDataKeys(name: NamespaceName, retire: RetireDataKeys = {}): Promise<RetiredKeys> {
     return this.post(`${namespacePath(name)}/keys/retire`, retire);
-  }
-
-  /** It needs the role `revealer`, and is audited. */
-  exportDataKeys(name: NamespaceName): Promise<ExportedDataKeys> {
-    return this.post(`${namespacePath(name)}/keys/export`);
   }
 
   /** Gives the data keys to an app that reads the namespace without extending it. */

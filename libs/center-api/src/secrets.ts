@@ -96,11 +96,6 @@ export interface RotatedDataKey {
   readonly reencrypted: number;
 }
 
-export interface ExportedDataKeys {
-  /** Keys in base64 by ID, for the `secretKeys` option of SDKs without `CONCLAVE_SECRET_KEY`. */
-  readonly keys: Readonly<Record<string, string>>;
-}
-
 /** The master keyring of the config center that responds. Keys are identified by their fingerprints. */
 export interface KeyringStatus {
   /** The keys in its keyring file. */

@@ -42,14 +42,8 @@ export interface AppToken {
   readonly rights: readonly KeyRight[];
   /** The number of clients that currently authenticate with it. */
   readonly clients: number;
-  /** True for a token without permission for its app scope. Clients with `scope: 'app'` need an upgrade first. */
+  /** True for a token without permission for its app scope. Clients with `scope: 'app'` need a new token. */
   readonly needsUpgrade?: boolean;
-}
-
-export interface TokenUpgrade {
-  readonly name: string;
-  /** The added permissions. Empty when the token needed no upgrade. */
-  readonly granted: readonly KeyRight[];
 }
 
 export interface CreateAppToken {
@@ -75,8 +69,7 @@ export interface StoreAddress {
 export interface NewAppToken extends AppToken {
   /** `<name>:<password>`, the value of the variable `CONCLAVE_TOKEN`. */
   readonly token: string;
-  /** Absent in the response of an earlier release. */
-  readonly store?: StoreAddress;
+  readonly store: StoreAddress;
 }
 
 /** A client of the store. */

@@ -14,7 +14,7 @@ it('names the secrets that have a value before and after a change, unless only t
   expect(replacedSecrets([{ changes }])).toEqual(['changed', 'encrypted', 'decrypted']);
 });
 
-it('names each replaced secret once, also in a list and from an older center', () => {
+it('names each replaced secret once, also in a list and in a stored change without a kind', () => {
   const list: ChangedValue = { path: 'list', isSecret: true, items: [secret('changed'), secret('added')] };
   const changes = [list, { path: 'older', isSecret: true } as const];
   expect(replacedSecrets([{ changes }, { changes }])).toEqual(['changed', 'older']);

@@ -88,10 +88,6 @@ export interface PipelineRule extends CreatePipelineRule {
   readonly minutes: number;
 }
 
-export interface CreatedPipelineRule extends PipelineRule {
-  readonly warnings?: readonly string[];
-}
-
 /** True for a rule of an earlier release that accepts unprotected jobs, although root never chose that. */
 export function needsReview({ ref, allowsUnprotected }: PipelineRule): boolean {
   return ref === undefined && allowsUnprotected === undefined;
@@ -193,7 +189,7 @@ export class SignInClient {
   async removeProvider(): Promise<void> {
     await this.http.send('DELETE', '/sign-in/provider', {});
   }
-  createRule(rule: CreatePipelineRule): Promise<CreatedPipelineRule> {
+  createRule(rule: CreatePipelineRule): Promise<PipelineRule> {
     return this.http.send('POST', '/sign-in/rules', rule);
   }
   /** Ends the rule's sessions. Its user remains. */

@@ -14,7 +14,7 @@ import { type WebhookDelivery } from './webhook.js';
 /** An app's instances in one state. */
 export interface InstancesIssue {
   readonly kind: 'instances';
-  readonly state: 'unhealthy' | 'missing' | 'from-cache';
+  readonly state: 'unhealthy' | 'missing' | 'unsupported' | 'from-cache';
   readonly count: number;
   /** The first five names. */
   readonly instances: readonly string[];

@@ -49,7 +49,7 @@ export interface TimelineRelease extends TimelinePosition {
   readonly approval?: {
     readonly id: string;
     readonly by: string;
-    /** Absent in releases of older centers. */
+    /** Absent in releases stored by earlier versions. */
     readonly requestedBy?: string;
   };
   /** For a release with a policy. */

@@ -7,9 +7,9 @@ const certificate = (letter: string): string =>
   `-----BEGIN CERTIFICATE-----\n${`MIGB${letter.repeat(172)}`.replace(/.{1,64}/g, '$&\n')}-----END CERTIFICATE-----`;
 const [centers, callers] = [certificate('A'), certificate('B')];
 
-function urlOf(store: Partial<StoreAddress> | undefined, options: Partial<TokenUrlOptions> = {}) {
+function urlOf(store: Partial<StoreAddress>, options: Partial<TokenUrlOptions> = {}) {
   const token = { name: 'a', app: 'shop', env: 'prod', rights: [], clients: 0, token: 'a:b' };
-  const created = store ? { ...token, store: { endpoints: [], isStandalone: false, ...store } } : token;
+  const created = { ...token, store: { endpoints: [], isStandalone: false, ...store } };
   const { url, ...warnings } = tokenUrl(created, { centerUrl: 'https://center', key: undefined, ...options });
   return { ...parseConnectionUrl(url), ...warnings };
 }
@@ -26,7 +26,7 @@ describe('the URL of a token', () => {
     expect(urlOf({ endpoints }, options).mayBeUnreachable).toBe(expected);
   });
 
-  it.for<[string, Partial<StoreAddress> | undefined, string, string[]]>([
+  it.for<[string, Partial<StoreAddress>, string, string[]]>([
     ['all members', { endpoints: ['http://b:1', 'http://a:1'] }, 'http://a:1', ['http://a:1', 'http://b:1']],
     [
       'remote addresses',
@@ -61,7 +61,7 @@ describe('the URL of a token', () => {
       'http://localhost:1',
       ['http://a:1', 'http://b:1'],
     ],
-    ['the address of an earlier release', undefined, 'https://center/base', ['https://center:443']],
+    ["the center's address if no member is known", {}, 'https://center/base', ['https://center:443']],
   ])('has %s', ([, store, centerUrl, endpoints]) => {
     expect(urlOf(store, { centerUrl }).endpoints).toEqual(endpoints);
   });

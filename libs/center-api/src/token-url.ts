@@ -45,7 +45,7 @@ export function tokenUrl({ env, app, token, store }: NewAppToken, options: Token
   const endpoints = options.endpoints ?? defaultEndpoints(store, centerUrl);
   const own = options.ca?.length ? options.ca : undefined;
   // Other endpoints may be a proxy with a certificate from another CA.
-  const known = options.endpoints === undefined ? store?.ca : undefined;
+  const known = options.endpoints === undefined ? store.ca : undefined;
   const ca = endpoints.some(isEncrypted)
     ? [own, known].find((list) => list !== undefined && list.length <= certificatesMax)
     : [];
@@ -60,13 +60,13 @@ export function tokenUrl({ env, app, token, store }: NewAppToken, options: Token
   };
 }
 
-function defaultEndpoints(store: StoreAddress | undefined, centerUrl: string): readonly string[] {
-  const advertised = (store?.endpoints ?? []).filter((url) => /^https?:\/\//.test(url)).map(endpointOf);
+function defaultEndpoints(store: StoreAddress, centerUrl: string): readonly string[] {
+  const advertised = store.endpoints.filter((url) => /^https?:\/\//.test(url)).map(endpointOf);
   const remote = advertised.filter((url) => !localHost.test(url));
   const used = endpointOf(centerUrl);
   const isLocalCluster = advertised.length > 1 && localHost.test(used);
   // A member in a container often advertises localhost. The caller's own address for it is known to work.
-  const isMapped = remote.length === 0 && !store?.isStandalone && !isLocalCluster;
+  const isMapped = remote.length === 0 && !store.isStandalone && !isLocalCluster;
   if (isMapped || advertised.length === 0) return [used];
   const local = advertised.filter((url) => localHost.test(url));
   // Members on one host, as with Compose, each advertise another local port.

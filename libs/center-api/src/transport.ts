@@ -4,6 +4,7 @@ import { CenterError, type Failure } from './failure.js';
 import { requestIdHeader } from './request-outcome.js';
 import { type ResolveOptions } from './resolve-options.js';
 import { isUnsent } from './unsent.js';
+import { explainUnsupported } from './unsupported.js';
 
 interface Credentials {
   readonly name: string;
@@ -73,7 +74,7 @@ export class Transport {
       const mayHaveArrived = response !== undefined || !isUnsent(cause);
       throw new CenterError(this.noResponse(url, mayHaveArrived && isWrite(request)), { cause });
     }
-    if (!response.ok) throw new CenterError(failureOf(response.status, text, isWrite(request)));
+    if (!response.ok) throw new CenterError(failureOf(response.status, text, request));
     try {
       return (text === '' ? undefined : JSON.parse(text)) as T;
     } catch (cause) {
@@ -135,14 +136,15 @@ function basicOf({ name, password }: Credentials): string {
   return `Basic ${btoa(String.fromCharCode(...bytes))}`;
 }
 
-function failureOf(status: number, text: string, mayWrite: boolean): Failure {
+function failureOf(status: number, text: string, request: CenterRequest): Failure {
+  const mayWrite = isWrite(request);
   const failure = parseFailure(text);
   if (failure === undefined) {
     if (status < 500 || !mayWrite) return notACenter(status, text);
     return { ...unknownOutcome(`a proxy responded with ${excerpt(status, text)}`), reason: 'not-a-center' };
   }
   // A member's proxy cannot tell a dry run from a write.
-  if (failure.code !== 'unknown-outcome' || mayWrite) return failure;
+  if (failure.code !== 'unknown-outcome' || mayWrite) return explainUnsupported(failure, request.path);
   return { code: 'unavailable', message: 'the config center did not complete the request; retry shortly' };
 }
 

@@ -17,10 +17,7 @@ export interface TriedDraft {
   readonly namespace: string;
   /** The revision of the tried draft. The draft may have changed since then. */
   readonly draft: Int64;
-  /**
-   * `unknown`: the instance uses the namespace through another one that extends it, and its SDK does not
-   * report the state.
-   */
+  /** `unknown`: the instance has become unsupported since the trial began. */
   readonly state: 'applied' | 'pending' | 'rejected' | 'unknown';
   /** The reason of a rejection. */
   readonly error?: string;

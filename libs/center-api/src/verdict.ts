@@ -56,7 +56,8 @@ export type AfterVerdict = 'rolled-back' | 'failed-later';
 /**
  * `crashed`: it exited with the release, without a clean shutdown. `missing`: it did so before it reported the release.
  * In the state `untested`, that was a single death which other instances have survived. `gray`: it runs a trial or
- * rollout. `exited`: a server has exited with 0 before it was up. Only verdicts of 0.4.0 have `replacement` and `gone`, for instances that had stopped.
+ * rollout. `exited`: a server has exited with 0 before it was up. Only verdicts stored by 0.4.0 have
+ * `replacement` and `gone`, for instances that had stopped.
  */
 export type EvidenceCause =
   | JudgementCause

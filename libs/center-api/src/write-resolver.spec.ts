@@ -87,6 +87,12 @@ describe('a lost response', () => {
     expect(timers.time).toBe(60_500);
   });
 
+  it('advises an upgrade if the write had failed for an unknown field', async () => {
+    const failure = { code: 'invalid', field: 'policy', message: 'property policy should not exist' };
+    const { center } = scripted(lost, json({ state: 'failed', failure }));
+    await expect(center.rollback(billing)).rejects.toThrow('changed nothing; upgrade the center');
+  });
+
   it('rejects with the failure of the write', async () => {
     const failure = { code: 'forbidden', message: 'protected', reason: 'approval-required', approval: 'a1' };
     const { center } = scripted(lost, json({ state: 'failed', failure }));
@@ -95,7 +101,6 @@ describe('a lost response', () => {
 
   it.each([
     ['unreachable', lost, /unavailable for 60 s/, 60_000],
-    ['older', json({ code: 'not-found', message: 'Cannot POST' }, 404), /too old/, 0],
     ['newer', json({ state: 'postponed' }), /cannot read the outcome/, 0],
     [
       'denying access',
@@ -214,6 +219,14 @@ describe('an interrupted write', () => {
     await expect(center.rollouts.abort({ env: 'prod', id: 'r1' })).rejects.toMatchObject({
       code: 'unknown-outcome',
     });
+  });
+
+  it('stays unknown if its repetition reaches a center without the route', async () => {
+    const message = 'Cannot POST /api/v1/envs/prod/rollouts/r1/abort';
+    const { center } = scripted(lost, interrupted(), json({ code: 'not-found', message }, 404));
+    await expect(center.rollouts.abort({ env: 'prod', id: 'r1' })).rejects.toThrow(
+      /outcome is unknown.*upgrade the center/,
+    );
   });
 
   it('returns the draft only if it is the one that the request saved', async () => {

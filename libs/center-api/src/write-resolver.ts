@@ -4,6 +4,7 @@ import { type CreateRollback } from './release.js';
 import { type AppliedAction, type RequestOutcome } from './request-outcome.js';
 import { type ResolveOptions, type ResolveProgress, type ResolveTimers } from './resolve-options.js';
 import { type CenterRequest, isWrite, type Transport, unknownOutcome } from './transport.js';
+import { explainUnsupported, upgradeAdvice } from './unsupported.js';
 
 /** Longer than a center retries a write, and shorter than the minute for which it keeps a response. */
 const responseTimeoutMs = 45_000;
@@ -101,7 +102,10 @@ export class WriteResolver {
     if (sends === 0) throw unconfirmed;
     this.report('resending', lost.id, 'the request was interrupted, and is safe to repeat; sending it again');
     return this.send<T>(request, sends).catch((error: unknown) => {
-      throw error instanceof CenterError && isTransient(error) ? unconfirmed : error;
+      if (!(error instanceof CenterError)) throw error;
+      if (error.reason === 'unsupported')
+        throw unresolved(lost, `the config center does not know the repeated request (${upgradeAdvice})`);
+      throw isTransient(error) ? unconfirmed : error;
     });
   }
 
@@ -113,7 +117,7 @@ export class WriteResolver {
         return { state: 'applied', result: outcome.body === '' ? undefined : JSON.parse(outcome.body) };
       case 'failed':
         this.report('resolved', lost.id, 'the request had failed');
-        throw new CenterError(outcome.failure);
+        throw new CenterError(explainUnsupported(outcome.failure, request.path));
       case 'not-applied':
         if (this.timers.now() - lost.sentAt < memoryMs) return outcome;
         throw unresolved(lost, 'the config center no longer has a record of the request');
@@ -188,9 +192,9 @@ function isTransient({ code, reason }: CenterError): boolean {
   return code === 'unavailable' || reason === 'not-a-center';
 }
 
-function rejectionText({ code, message }: CenterError): string {
-  return code === 'not-found'
-    ? 'this config center is too old to report outcomes'
+function rejectionText({ reason, message }: CenterError): string {
+  return reason === 'unsupported'
+    ? `the config center cannot report outcomes (${upgradeAdvice})`
     : `the request for the outcome failed (${message})`;
 }
 

@@ -100,14 +100,14 @@ async function sweep(): Promise<void> {
   }
 }
 
-/** Reports the current releases as an older SDK does, without their bases. */
+/** Reports the current releases, without their bases. */
 async function report(...names: string[]): Promise<void> {
   const namespaces = names.map(async (name) => {
     const { release, sha256 } = decodeCurrent((await client.kv.get(currentKey(idOf(name))))!.text);
     return [name, { state: 'applied', release, sha256 }] as const;
   });
   const row = {
-    sdk: '1',
+    sdk: '0.6.0',
     labels: {},
     address: undefined,
     namespaces: new Map(await Promise.all(namespaces)),

@@ -106,12 +106,11 @@ describe('the CLI', () => {
 });
 
 describe('with authentication', () => {
-  it('a new token covers its app scope only, and an older one does after one upgrade', async () => {
+  it('a new token covers its app scope only, and the list marks a token without that permission', async () => {
     const older = await olderToken();
     const created = (await conclave('tokens create shop')).trim();
     await center.createAdministrator({ password });
     await center.enableAuthentication({ mayShutOut: 100 });
-    const root = fixture.as('root');
     const [fresh, old] = [pod('pod-6', created), pod('pod-7', older.token)];
     const denied = { code: 'unauthorized' };
     await fresh.locks.mutex('new').acquire();
@@ -119,10 +118,9 @@ describe('with authentication', () => {
     await expect(fresh.locks.mutex('new', { scope: 'env' }).acquire()).rejects.toMatchObject(denied);
     await expect(old.locks.mutex('old').acquire()).rejects.toMatchObject(denied);
 
-    expect(await conclave(`tokens upgrade ${older.name} --user root:${password}`)).toMatch(/^upgraded/);
-    expect((await root.upgradeAppToken(older.name)).granted).toEqual([]);
-    await old.locks.mutex('old').acquire();
-    const upgrades = (await root.activity(env)).filter(({ action }) => action === 'token-upgraded');
-    expect(upgrades.filter(({ subject }) => subject === older.name)).toHaveLength(1);
+    const { stdout, stderr } = await fixture.cli(`tokens list --user root:${password}`);
+    expect(stdout.toString()).toMatch(new RegExp(`${older.name} .* lacks app scope`));
+    expect(stdout.toString()).toMatch(new RegExp(`${created.split(':')[0]} .* current`));
+    expect(stderr).toContain('create a new token');
   });
 });

@@ -145,7 +145,7 @@ describe('--rollback-on-failure', () => {
     const namespaces = new Map([
       ['race/billing', { state: 'applied', release: 1n, sha256: '0'.repeat(64) } as const],
     ]);
-    const row = encodeInstance({ sdk: '1', address: undefined, labels: {}, namespaces });
+    const row = encodeInstance({ sdk: '0.6.0', address: undefined, labels: {}, namespaces });
     await fixture.client().kv.put(instanceKey({ env, app: 'race', instance: 'stalled' }), row);
     await expect.poll(() => center.instances(env, 'race')).toHaveLength(2);
     await set('race', 'billing', 2);

@@ -82,7 +82,7 @@ describe('the token of an app', () => {
     const namespaces = new Map([['bank/extra', rejected]]);
     await shop.kv.put(
       key,
-      encodeInstance({ sdk: '0.1.0', address: undefined, labels: {}, startedAt: 1, namespaces }),
+      encodeInstance({ sdk: '0.6.0', address: undefined, labels: {}, startedAt: 1, namespaces }),
     );
     const counted = async () => {
       const { pending, rejected } = await root.progress(name);
@@ -159,7 +159,7 @@ describe('the token of an app', () => {
   it('gets no access to a private namespace that an instance claims to read', async () => {
     const claim = { state: 'applied', release: 1n, sha256: '0'.repeat(64) } as const;
     const report = encodeInstance({
-      sdk: '1',
+      sdk: '0.6.0',
       address: undefined,
       labels: {},
       namespaces: new Map([['bank/main', claim]]),

@@ -207,9 +207,7 @@ it('lists a missing instance and rejected logins, in JSON only on request', asyn
   expect(await json<Instance[]>('instances pay --missing')).toHaveLength(4);
 });
 
-it('distinguishes a center without the route from an unknown name', async () => {
-  // Below this path, the center has no route, and responds like an older one.
-  expect(await config(`timeline pay --center ${fixture.url}/api/v1/older`, { code: 1 })).toContain('too old');
+it('rejects an unknown instance name as a usage error', async () => {
   expect(await config('explain pay nobody', { code: 2 })).toContain('nobody');
 });
 

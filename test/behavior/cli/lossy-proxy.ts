@@ -14,7 +14,7 @@ export interface Loss {
 export class LossyProxy {
   /** The losses that have not happened yet. */
   readonly losses: Loss[] = [];
-  /** Responds like a center of a release that cannot report outcomes. */
+  /** Responds to a request for an outcome like a center that does not know the route. */
   hidesOutcomes = false;
   private readonly server = createServer((request, response) => this.handle(request, response));
 

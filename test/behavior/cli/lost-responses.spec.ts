@@ -123,12 +123,13 @@ it('an automatic rollback happens once, although responses with the release and 
 });
 
 it.each(['request', 'response'] as const)(
-  'with an older center, the printed retry of a rollback is safe after a dropped %s',
+  'without an outcome, the printed retry of a rollback is safe after a dropped %s',
   async (drops) => {
     proxy.hidesOutcomes = true;
     proxy.losses.push({ of: /POST .*rollbacks/, drops });
     const { code, stderr } = await conclave(`config rollback ${app}/billing`);
-    expect([code, stderr]).toEqual([1, expect.stringContaining('the outcome is unknown')]);
+    expect([code, stderr]).toEqual([1, expect.stringMatching(/the outcome is unknown.*upgrade the center/)]);
+    expect(stderr).not.toContain('changed nothing');
     const retry = await conclave(/run: conclave (.*)/.exec(stderr)![1]!);
     expect(retry.code).toBe(drops === 'request' ? 0 : 3);
     expect([await current(), await history()]).toEqual(['mode: good\n', ['3', '2', '1']]);

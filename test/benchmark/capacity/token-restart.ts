@@ -21,7 +21,7 @@ const root = { name: 'root', password };
 const defaultTtlMs = 15_000;
 const holderProcesses = 4;
 const keyPrefix = 'benchmark/';
-/** This share of the tokens starts with the slow hash of earlier releases. */
+/** This share of the tokens starts with a slow hash, as earlier releases have stored it. */
 const olderShare = 0.15;
 
 const restarts: Readonly<Record<string, (cluster: MemberCluster) => Promise<void>>> = {

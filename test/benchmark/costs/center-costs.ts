@@ -95,7 +95,7 @@ class Pods {
   private async report(phase: { readonly stopping?: true } = {}): Promise<string> {
     const { release, sha256 } = decodeCurrent((await this.client.kv.get(currentKey(main)))!.text);
     return encodeInstance({
-      sdk: '0.4.0',
+      sdk: '0.6.0',
       labels: { zone: 'eu-west-1a', version: '2.4.1' },
       address: '10.20.30.40',
       startedAt: Date.now(),

@@ -156,16 +156,13 @@ describe('a secret that is encrypted from its first write', () => {
     expect(await reveal()).toBe(first);
   }, 60_000);
 
-  it('reaches an instance with exported data keys, and needs an override while one lacks a new key', async () => {
-    const exported = await conclave('config keys export shop/billing --env prod');
-    const keys = Object.entries(JSON.parse(exported) as Record<string, string>);
-    const secretKeys = Object.fromEntries(keys.map(([id, key]) => [id, Buffer.from(key, 'base64')]));
-    await expect.poll(read(instance({ secretKeys, environment: {}, cache: false })), patience).toBe(first);
+  it('needs an override while an instance lacks the app key', async () => {
+    read(instance({ environment: {}, cache: false }));
     await expect.poll(() => center.instances('prod'), patience).toHaveLength(2);
     await center.secrets.rotateDataKey(prod);
     await center.secrets.set(prod, [{ path: 'db.password', value: second }]);
     expect(await conclave('config release shop/billing --env prod', '', 5)).toContain('--allow-missing-keys');
-    await conclave('config release shop/billing --env prod --allow-missing-keys exported');
+    await conclave('config release shop/billing --env prod --allow-missing-keys keyless');
     const value = read(clients[1]);
     await expect.poll(value, patience).toBe(second);
     await center.rollback(prod);

@@ -8,13 +8,10 @@ import {
 /**
  * The options of an instance that has served more requests whenever the center asks. Instances in the test's
  * process would otherwise share its one counter.
- *
- * @param failsCalls if given, each request makes an outgoing call.
  */
 export function servingRequests(
   status: () => number,
   perSample = 40,
-  failsCalls?: () => boolean,
 ): Pick<InternalConfigOptions, typeof internal> {
   const counter = new RequestCounter();
   const source = requestSourceOf(counter, { monotonic: () => 0 }, 'test');
@@ -23,7 +20,6 @@ export function servingRequests(
     sample: (period) => {
       for (let count = 0; count < perSample; count++) {
         counter.responded({ method: 'POST', template: '/pay' }, status(), 0, 0);
-        if (failsCalls !== undefined) counter.called('PAYMENT_URL', failsCalls(), 0);
       }
       return source.sample(period);
     },

@@ -125,7 +125,6 @@ describe.skipIf(!hasProgram('etcd'))('with a standalone center on etcd', () => {
       );
       const name = /created (\S+);/.exec(created)?.[1];
       expect(await laptop.run('tokens list')).toContain(name);
-      await laptop.run(`tokens upgrade ${name}`);
       await laptop.run(`tokens revoke ${name}`);
       await asRoot().run('config user add group:ops viewer:dev/pay');
       await laptop.run('config user grant group:ops editor:dev/shop');

@@ -17,7 +17,7 @@ const malformedReports: readonly string[] = [
     { labels: {}, namespaces: { '': { state: 'applied' } } },
     { labels: {}, namespaces: { 'shop/main': { state: 7, release: -1, extends: 'x' } } },
     { labels: {}, namespaces: {}, health: [], keyIds: {}, capabilities: 'all', startedAt: 'now' },
-  ].map((fields) => JSON.stringify({ version: 1, sdk: '1', ...fields })),
+  ].map((fields) => JSON.stringify({ version: 1, sdk: '0.6.0', ...fields })),
 ];
 
 interface Launch {

@@ -36,7 +36,7 @@ async function revokeAccess(world: World, place: Place, route: string, body: obj
 export const keyKinds: Kinds = {
   reveal: adminCall(1, `POST ${ns}/secrets/reveal`, { path: 'password' }),
   'purge-cleartext': adminCall(1, `POST ${ns}/secrets/purge`),
-  'export-keys': adminCall(0.5, `POST ${ns}/keys/export`),
+  'list-data-keys': adminCall(0.5, `GET ${ns}/keys`),
   'rotate-data-key': adminCall(2, `POST ${ns}/keys/rotate`, {}, ['release']),
   'retire-data-keys': kind({
     weight: 1.5,
@@ -90,11 +90,5 @@ export const keyKinds: Kinds = {
       world.disturb('a token is revoked');
     },
   }),
-  'upgrade-token': kind({
-    weight: 0.3,
-    run: (world, { env, name }) => {
-      const [token] = world.fleet.deployment(env, appOf(name)).token.split(':');
-      return world.api.call('root', 'POST /token-upgrades', {}, { name: token });
-    },
-  }),
+  'list-tokens': kind({ weight: 0.3, run: (world) => world.api.call('root', 'GET /tokens') }),
 };

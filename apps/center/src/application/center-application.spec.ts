@@ -169,7 +169,6 @@ describe('the HTTP API', () => {
       spied.appTokens(),
       spied.createAppToken({ app: '', env: '', rights: [] }),
       spied.deleteAppToken('~name'),
-      spied.upgradeAppToken(''),
       spied.requestOutcome('~id'),
       spied.coordination.locks({ env: '' }),
       spied.coordination.lock(''),
@@ -212,8 +211,8 @@ describe('the HTTP API', () => {
       ...(['appKeys', 'revealAppKey', 'rotateAppKey', 'retireAppKeys'] as const).map((call) =>
         secrets[call](name),
       ),
-      ...(['purgeCleartext', 'dataKeys', 'rotateDataKey', 'retireDataKeys', 'exportDataKeys'] as const).map(
-        (call) => secrets[call](name),
+      ...(['purgeCleartext', 'dataKeys', 'rotateDataKey', 'retireDataKeys'] as const).map((call) =>
+        secrets[call](name),
       ),
     ]);
     const { lifecycle } = spied;

@@ -3,7 +3,7 @@ import { encodeSegment } from '@conclave/config-model';
 
 export const policyRoot = '/conclave/policies/';
 
-/** It is not a field of the environment's row, because an older center would drop it when it edits that row. */
+/** It is stored separately from the environment's row. */
 export function policyKey(env: string): string {
   return `${policyRoot}${encodeSegment(env, 'env')}/release`;
 }

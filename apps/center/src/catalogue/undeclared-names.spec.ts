@@ -25,7 +25,7 @@ afterEach(async () => {
 
 /** The report makes the environment and the app exist, although no user has created them. */
 async function reportInstance(env: string, app: string): Promise<void> {
-  const report = encodeInstance({ sdk: '1', labels: {}, address: undefined, namespaces: new Map() });
+  const report = encodeInstance({ sdk: '0.6.0', labels: {}, address: undefined, namespaces: new Map() });
   await client.kv.put(instanceKey({ env, app, instance: 'a' }), report);
   await conclave.settle();
 }

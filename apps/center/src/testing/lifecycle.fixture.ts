@@ -94,7 +94,7 @@ export async function report(
 ): Promise<() => Promise<unknown>> {
   const key = instanceKey({ env: 'prod', app, instance: `${app}-1` });
   const namespaces = new Map([[reads, { state, release: 1n, sha256: '' }]]);
-  await client.kv.put(key, encodeInstance({ sdk: '1', labels: {}, address: undefined, namespaces }));
+  await client.kv.put(key, encodeInstance({ sdk: '0.6.0', labels: {}, address: undefined, namespaces }));
   return () => client.kv.delete(key);
 }
 

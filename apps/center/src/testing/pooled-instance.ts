@@ -35,7 +35,8 @@ export async function startPooled(
 ): Promise<PooledInstance> {
   const clock = new ProcessClock(conclave.clock);
   const identity = { app: 'shop', env: 'prod', instanceId, build: '1', report: true, environment: {} };
-  const { config } = conclave.client({ clock, config: { ...identity, ...options } });
+  const client = conclave.client({ clock, config: { ...identity, ...options } });
+  const { config } = client;
   const properties = { password: { path: 'db.password', default: '' } };
   const validate = ({ password }: { password?: unknown }) => ({ value: { password: String(password) } });
   const ref = await config.ref(configClass({ name: 'Login', namespace, properties, validate }));
@@ -51,5 +52,5 @@ export async function startPooled(
         ...(!isLazy && { verify }),
       });
   await conclave.advance('2s');
-  return { pool, config, clock, tried, crash: () => config.close({ crashed: true }) };
+  return { pool, config, clock, tried, crash: () => client.close({ crashed: true }) };
 }

@@ -24,7 +24,6 @@ export function applied(instance: string, fields: Partial<Reader> = {}): Reader 
     startedAt,
     build: 'v1',
     isOwnApp: true,
-    isNewSdk: true,
     takesProbes: true,
     isLoading: false,
     readsShards: false,

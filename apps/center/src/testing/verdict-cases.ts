@@ -1,5 +1,5 @@
 // Builds reports, processes and rows for the tables of a verdict's rules. Release 2 of `shop/main` has replaced release 1.
-import { type AppliedRelease, type InstanceRow, stopCapability } from '@conclave/config-model';
+import { type AppliedRelease, type InstanceRow } from '@conclave/config-model';
 import { type Report } from '../fleet/instance/taken-releases.js';
 import { reduce, type Removal } from '../fleet/processes/lifecycle.js';
 import { type ReplayedProcess } from '../fleet/processes/report-replay.js';
@@ -16,10 +16,10 @@ export function running(release: bigint, fields: Partial<AppliedRelease> = {}): 
 
 /** @param own what it reports for `shop/main`. */
 export function report(own: AppliedRelease, fields: Partial<InstanceRow> = {}, instance = 'a'): Report {
-  const row = { sdk: '1', labels: {}, address: undefined, startedAt: 1_000, build: 'v1' };
+  const row = { sdk: '0.6.0', labels: {}, address: undefined, startedAt: 1_000, build: 'v1' };
   return {
     id: { env: 'prod', app: 'shop', instance },
-    row: { ...row, capabilities: [stopCapability], namespaces: new Map([[main, own]]), ...fields },
+    row: { ...row, namespaces: new Map([[main, own]]), ...fields },
   };
 }
 
@@ -62,7 +62,6 @@ export function document(fields: Partial<StoredDocument> = {}): StoredDocument {
     release: '2',
     previous: '1',
     evidence: [],
-    hadInstances: true,
     ...fields,
   };
 }

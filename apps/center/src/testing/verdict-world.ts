@@ -128,7 +128,7 @@ export async function terminate({ client }: Pod): Promise<void> {
 }
 
 export function crash({ client }: Pod): Promise<void> {
-  return client.config.close({ crashed: true });
+  return client.close({ crashed: true });
 }
 
 async function handleMode(mode: string, { clock }: Pod): Promise<void> {

@@ -52,7 +52,7 @@ export class CenterConnection {
   }
 }
 
-export function hasAccess({ needsLogin, user }: Session): boolean {
+function hasAccess({ needsLogin, user }: Session): boolean {
   return !needsLogin || user !== undefined;
 }
 

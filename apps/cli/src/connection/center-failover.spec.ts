@@ -41,7 +41,6 @@ function clientOf(centers: readonly { readonly url: string }[], times: Partial<t
 it.each([
   ['has no quorum', unavailable],
   ['does not know the session', json({ code: 'login-needed', message: 'authentication required' }, 401)],
-  ['does not know the route', json({ code: 'not-found', message: 'Cannot POST /api/v1/envs' }, 404)],
 ])('leaves a center that %s, and uses a new request ID', async (_, failure) => {
   const [first, second] = [await center(failure), await center(json('created'))];
   expect(await clientOf([first, second]).createEnv({ name: 'dev' })).toBe('created');

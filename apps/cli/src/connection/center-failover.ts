@@ -1,6 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { CenterError, type Failover, type SendTo } from '@conclave/center-api';
-import { isUnknownRoute } from '../config/base/older-center.js';
 import { tlsRemedy } from './tls.js';
 
 /** Resolves to false if the center responds, but does not accept the session. Rejects if it does not respond. */
@@ -58,16 +57,11 @@ export class CenterFailover implements Failover {
     throw this.mostSpecific(failures);
   }
 
-  /** During a rolling upgrade, an older member knows neither the session nor the new routes. */
+  /** A member that is cut off from the others may not have the session yet. */
   private dependsOnCenter(error: CenterError): boolean {
     const { code, reason } = error;
     if (code === 'login-needed') return this.hasSession;
-    return (
-      code === 'unavailable' ||
-      code === 'unknown-outcome' ||
-      reason === 'not-a-center' ||
-      isUnknownRoute(error)
-    );
+    return code === 'unavailable' || code === 'unknown-outcome' || reason === 'not-a-center';
   }
 
   /** A slow request may take its time. It is aborted only if its center is silent while another one responds. */
@@ -122,15 +116,14 @@ export class CenterFailover implements Failover {
     return ready ?? responding;
   }
 
-  /** A response explains more than a failed connection, and that of a current center more than an older one's. */
+  /** A response explains more than a failed connection. */
   private mostSpecific(failures: readonly CenterError[]): CenterError {
     const responses = failures.filter(
       ({ cause, reason }) => cause === undefined && reason !== 'not-a-center',
     );
     const message = `no config center can be reached at ${this.urls.join(', ')}; check the addresses, and that a server is running`;
     return (
-      responses.findLast((error) => !isUnknownRoute(error)) ??
-      responses[0] ??
+      responses.at(-1) ??
       failures.find(({ reason }) => reason === 'not-a-center') ??
       new CenterError({ code: 'unavailable', message }, { cause: failures.find(tlsRemedy) ?? failures[0] })
     );

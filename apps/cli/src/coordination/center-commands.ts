@@ -12,14 +12,14 @@ import {
   showLock,
   stepDown,
 } from './queue-commands.js';
-import { createToken, deleteToken, listTokens, upgradeToken } from './token-commands.js';
+import { createToken, deleteToken, listTokens } from './token-commands.js';
 
 const groups: Readonly<Record<string, readonly [string, (make: MakeCommand) => void]>> = {
   locks: ['inspect locks and force release a stuck holder', addLockCommands],
   elections: ['inspect elections and force a leader to step down', addElectionCommands],
   jobs: ['inspect scheduled jobs and run one now', addJobCommands],
   services: ['list registered service instances', addServiceCommands],
-  tokens: ['create, list, upgrade and delete app tokens', addTokenCommands],
+  tokens: ['create, list and delete app tokens', addTokenCommands],
 };
 
 export const coordinationNames: readonly string[] = Object.keys(groups);
@@ -81,7 +81,6 @@ function addServiceCommands(make: MakeCommand): void {
 }
 
 function addTokenCommands(make: MakeCommand): void {
-  const name = ['<name>', 'token name, such as shop@prod/k3f9xq'] as const;
   make('list', 'list the app tokens of all environments', listTokens);
   make('create', 'create an app token and print its secret once', createToken)
     .argument('<app>', 'app name')
@@ -97,12 +96,9 @@ function addTokenCommands(make: MakeCommand): void {
     .option('--prefix <prefix>', 'prefix of the variables that a release may set, for --url')
     .option('--vars <names>', 'variables that a release must set, for --url', parseList)
     .option('--vars-file <path>', 'file on the instance that lists optional variables, for --url');
-  make('upgrade', 'grant an older token its app scope; the secret stays valid', upgradeToken).argument(
-    ...name,
-  );
   make('delete', 'revoke a token; its clients lose access', deleteToken)
     .alias('revoke')
-    .argument(...name);
+    .argument('<name>', 'token name, such as shop@prod/k3f9xq');
 }
 
 function listing(command: Command): Command {

@@ -6,7 +6,6 @@ import {
   type ScheduledJobDetail,
 } from '@conclave/center-api';
 import { errorLines } from '../config/base/failures.js';
-import { tooOldFor } from '../config/base/older-center.js';
 import { type ConfigSession } from '../config/base/session.js';
 import { utcTime } from '../config/base/times.js';
 import { timeOf } from '../config/base/words.js';
@@ -17,7 +16,6 @@ import { findId, idOf, type NameFlags } from './name-scopes.js';
 import { scopeText } from './queue-commands.js';
 
 const pollMs = 500;
-const tooOld = tooOldFor('scheduled jobs');
 
 export async function listJobs(
   session: ConfigSession,
@@ -26,7 +24,7 @@ export async function listJobs(
 ): Promise<void> {
   const problems = flags.problems === true;
   const page = await readPages(session, text, flags, (query, isFiltered) =>
-    session.center.scheduledJobs.list({ ...query, problems: problems && isFiltered }).catch(tooOld),
+    session.center.scheduledJobs.list({ ...query, problems: problems && isFiltered }),
   );
   const rows = page.items.map((job) => [
     job.name,
@@ -43,16 +41,14 @@ export async function listJobs(
 
 export async function showJob(session: ConfigSession, name: string, flags: NameFlags): Promise<void> {
   const { scheduledJobs } = session.center;
-  const id = await findId(session, 'schedules', name, flags, (query) =>
-    scheduledJobs.list(query).catch(tooOld),
-  );
-  const job = await scheduledJobs.job(id).catch(tooOld);
+  const id = await findId(session, 'schedules', name, flags, (query) => scheduledJobs.list(query));
+  const job = await scheduledJobs.job(id);
   session.show(job, () => detailLines(job));
 }
 
 export async function removeJob(session: ConfigSession, name: string, flags: NameFlags): Promise<void> {
   const id = idOf(session, 'schedules', name, flags);
-  await session.center.scheduledJobs.remove(id).catch(tooOld);
+  await session.center.scheduledJobs.remove(id);
   session.show({ id }, () => [
     `removed the record of '${name}'; an instance that still has the job creates it again`,
   ]);
@@ -65,7 +61,7 @@ export async function runJob(
 ): Promise<number> {
   const timeoutMs = timeOf(flags.timeout);
   const id = idOf(session, 'schedules', name, flags);
-  const request = await session.center.scheduledJobs.run(id).catch(tooOld);
+  const request = await session.center.scheduledJobs.run(id);
   session.terminal.tell(`requested a run of '${name}'; waiting for an instance`);
   const { state, run } = await follow(session, id, request.id, timeoutMs);
   session.show({ id, request, state, run }, () => [`'${name}' ${resultText(state, run)}`]);

@@ -1,4 +1,4 @@
-import { CenterError, type CreateAppToken, type KeyRight, type NewAppToken } from '@conclave/center-api';
+import { type CreateAppToken, type KeyRight, type NewAppToken } from '@conclave/center-api';
 import { encodeSegment } from '@conclave/config-model';
 import { requireEnv } from '../config/base/known-names.js';
 import { type ConfigSession } from '../config/base/session.js';
@@ -18,9 +18,13 @@ export async function listTokens(session: ConfigSession): Promise<void> {
     app,
     env,
     String(clients),
-    needsUpgrade === true ? 'needs upgrade' : 'current',
+    needsUpgrade === true ? 'lacks app scope' : 'current',
   ]);
   session.show(tokens, () => tableLines(['NAME', 'APP', 'ENV', 'CLIENTS', 'STATE'], rows));
+  if (!session.isJson && tokens.some(({ needsUpgrade }) => needsUpgrade === true))
+    session.terminal.tell(
+      "a token that lacks its app scope cannot use the app's locks, elections and services; create a new token with `conclave tokens create`, deploy it, and delete the old one",
+    );
 }
 
 /** Only the secret goes to standard output, so that a script can capture it. */
@@ -60,37 +64,18 @@ export async function createToken(
 }
 
 /** Creates a token that can read the namespaces of its URL. */
-async function createReading(
-  { center, terminal }: ConfigSession,
+function createReading(
+  { center }: ConfigSession,
   token: CreateAppToken,
   names: readonly string[] = [],
 ): Promise<NewAppToken> {
   const own = [token.app, encodeSegment(token.app, 'app')];
   const namespaces = names.filter((name) => name.includes('/') && !own.includes(name.split('/')[0]!));
-  if (namespaces.length === 0) return center.createAppToken(token);
-  return center.createAppToken({ ...token, namespaces }).catch((error: unknown) => {
-    const isUnknownField =
-      error instanceof CenterError &&
-      error.field === 'namespaces' &&
-      error.message.includes('should not exist');
-    if (!isUnknownField) throw error;
-    terminal.tell(
-      `warning: the config center is too old to grant ${namespaces.join(', ')}; unless the app extends them, ask root for the permission`,
-    );
-    return center.createAppToken(token);
-  });
+  return center.createAppToken({ ...token, namespaces });
 }
 
 function permissionText({ access, key, isPrefix }: KeyRight): string {
   return `${access} on ${key}${isPrefix ? '*' : ''}`;
-}
-
-export async function upgradeToken(session: ConfigSession, name: string): Promise<void> {
-  const upgrade = await session.center.upgradeAppToken(name);
-  const keys = upgrade.granted.map(({ key }) => `${key}*`).join(', ');
-  session.show(upgrade, () => [
-    keys === '' ? `${name} needs no upgrade` : `upgraded ${name}: granted ${keys}`,
-  ]);
 }
 
 export async function deleteToken(session: ConfigSession, name: string): Promise<void> {

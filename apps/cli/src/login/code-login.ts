@@ -1,5 +1,4 @@
 import { CenterError, cliLoginPath, type PipelineSession } from '@conclave/center-api';
-import { isUnknownRoute } from '../config/base/older-center.js';
 import { type CenterConnection } from '../connection/center-connection.js';
 import { type Terminal } from '../terminal.js';
 
@@ -21,9 +20,8 @@ export async function logInWithCode(
   while (terminal.now() < deadline) {
     await terminal.wait(pollMs);
     const result = await sessions.cliLoginResult(started).catch((error: unknown) => {
-      // The code outlasts a restart, and a load balancer may select an older center.
-      const isTransient =
-        isUnknownRoute(error) || (error instanceof CenterError && error.code === 'unavailable');
+      // The code outlasts a restart.
+      const isTransient = error instanceof CenterError && error.code === 'unavailable';
       if (!isTransient || terminal.now() >= deadline) throw error;
     });
     if (result?.state === 'confirmed') return { token: started.token, session: result.session };

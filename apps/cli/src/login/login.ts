@@ -1,5 +1,4 @@
 import { CenterError, type PipelineSession, type Session } from '@conclave/center-api';
-import { tooOldFor } from '../config/base/older-center.js';
 import { utcTime } from '../config/base/times.js';
 import { groupsProblems } from '../config/access/user-lines.js';
 import {
@@ -152,7 +151,7 @@ async function authenticate(
       throw new Error(error.message, { cause: error });
     if (error instanceof CenterError && error.reason === 'not-a-center')
       throw new Error(`${error.message}; pass the URL of the console`, { cause: error });
-    return tooOldFor('`conclave login`')(error);
+    throw error;
   }
 }
 

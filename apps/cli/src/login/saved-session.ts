@@ -1,7 +1,5 @@
-import { CenterError } from '@conclave/center-api';
 import { errorLines } from '../config/base/failures.js';
-import { tooOldFor } from '../config/base/older-center.js';
-import { CenterConnection, hasAccess } from '../connection/center-connection.js';
+import { CenterConnection } from '../connection/center-connection.js';
 import { type Context } from '../connection/context-file.js';
 import { contextTls } from '../connection/context.js';
 import { type Terminal } from '../terminal.js';
@@ -20,12 +18,6 @@ export async function connectTo(
 /** Resolves once the context's session is known to have ended. */
 export async function revokeSession(terminal: Terminal, context: Context): Promise<void> {
   const { client } = await connectTo(terminal, context);
-  if (!hasAccess(await client.session())) {
-    // An older center would confirm the logout of a session that it cannot see. It does not have this route.
-    await client.sessions.list().catch((error: unknown) => {
-      if (!(error instanceof CenterError && error.code === 'login-needed')) tooOldFor('CLI sessions')(error);
-    });
-  }
   await client.logOut();
 }
 

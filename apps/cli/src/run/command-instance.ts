@@ -97,8 +97,9 @@ export class CommandInstance {
     const { plan, checks, diagnostics } = this.parts;
     void this.confirmFirstStart();
     installation.stopping.addEventListener('abort', () => {
-      config.announceStop();
-      stepsOf(this.client)?.signal();
+      const steps = stepsOf(this.client)!;
+      steps.phase.stop();
+      steps.signal();
       follower.reconcileSoon();
     });
     config.addValidator(
@@ -153,7 +154,7 @@ export class CommandInstance {
     channel?.announce({ startup: Object.fromEntries(documents), canReturn });
   }
 
-  /** A module up to 0.5.0 reads the failed release from the store, and must not take it for its startup values. */
+  /** A module that cannot read the releases of its launch must not take the failed release for its startup values. */
   private onRestart(state: 'in-progress' | 'failed' | undefined): void {
     const { plan, channel } = this.parts;
     this.internals.outcomes.restart = state;

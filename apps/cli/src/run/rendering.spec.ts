@@ -20,6 +20,6 @@ it('sets the optional names of a file, except those of the runtime', () => {
   expect(() => variables({ varsFile, vars: ['MISSING'] })).toThrow('no value for MISSING');
 });
 
-it('sets a key that has the prefix under its own name, and under the name that earlier versions gave it', () => {
+it('sets a key that has the prefix under its own name, and under its converted name', () => {
   expect(variables({ prefix: 'APP' })).toMatchObject({ APP_PORT: '1', APP_APP_PORT: '1', APP_DB_HOST: 'h' });
 });

@@ -126,7 +126,7 @@ export class RestartGate {
     return undefined;
   }
 
-  /** After a permanent error, this instance waits like an older one. */
+  /** After a permanent error, this instance waits like one that started before the claim. */
   private async takeOverEarlier(release: string): Promise<'done' | 'retry'> {
     const { record, log } = this.context;
     try {

@@ -60,7 +60,7 @@ export function planOf(
     throw new UsageError(
       'a dotenv file needs --prefix or --vars, so that a release cannot set variables such as PATH',
     );
-  // Commands that predate --vars-file may rely on an SDK that reads the same keys live.
+  // Without a vars file, an SDK in the command reads the same keys live.
   const isShared = varsFile !== undefined && exportsVariables;
   const shared = isShared ? JSON.stringify({ env, namespaces: plan.namespaces, variables }) : undefined;
   return {

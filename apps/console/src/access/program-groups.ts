@@ -50,7 +50,7 @@ function groupOf(id: string, clients: readonly StoreClient[]): ProgramGroup {
   };
 }
 
-/** The program without what our SDK adds about the app: `conclave-node/0.1.0`. */
+/** The program without what our SDK adds about the app: `conclave-node/0.6.0`. */
 export function productOf({ program }: Pick<StoreClient, 'program'>): string {
   return program.split(' (', 1)[0] ?? program;
 }

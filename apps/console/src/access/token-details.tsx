@@ -3,7 +3,7 @@ import { WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
 import { useAccessSearch } from './access-search.js';
 import { RightsList } from './rights-list.js';
-import { UpgradeToken } from './upgrade-token.js';
+import { MissingScopeNotice } from './missing-scope-notice.js';
 
 /** Shows what a token allows. */
 export function TokenDetails({ token }: { readonly token: AppToken }) {
@@ -22,7 +22,7 @@ export function TokenDetails({ token }: { readonly token: AppToken }) {
           <dd>{say('programCount', { count: clients })}</dd>
         </dl>
       </div>
-      <UpgradeToken token={token} />
+      <MissingScopeNotice token={token} />
       <div className="body part">
         <h2>{say('tokenRights')}</h2>
         <RightsList rights={rights} />

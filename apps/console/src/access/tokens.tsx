@@ -75,7 +75,7 @@ function Cells({ token, isNarrow }: { readonly token: AppToken; readonly isNarro
           <strong>{app}</strong>
         </Link>{' '}
         {env} <span className="mono dim">{name.slice(name.lastIndexOf('/') + 1)}</span>{' '}
-        {token.needsUpgrade === true && <span className="chip warn">{say('tokenNeedsUpgrade')}</span>}
+        {token.needsUpgrade === true && <span className="chip warn">{say('tokenLacksScope')}</span>}
       </td>
       <td className={clients === 0 ? 'dim' : ''}>{say('programCount', { count: clients })}</td>
       {!isNarrow && <td className="wide dim">{say('rightCount', { count: rights.length })}</td>}

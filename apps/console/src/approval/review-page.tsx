@@ -123,9 +123,7 @@ function Terms({ review }: { readonly review: ApprovalReview }): ReactElement {
     review.includeAborted && say('approvalIncludesAborted'),
     ...review.diffs.map(
       ({ app, namespace, instances: count }) =>
-        count !== undefined &&
-        review.reach === undefined &&
-        say('approvalInstances', { name: `${app} / ${namespace}`, count }),
+        review.reach === undefined && say('approvalInstances', { name: `${app} / ${namespace}`, count }),
     ),
   ].filter((term): term is string => Boolean(term));
   const step = (

@@ -4,7 +4,7 @@ import { type ReactElement, useState } from 'react';
 import { RemoveToken } from '../access/remove-token.js';
 import { shellWord } from '../access/shell-commands.js';
 import { TokenDialog } from '../access/token-dialog.js';
-import { UpgradeToken } from '../access/upgrade-token.js';
+import { MissingScopeNotice } from '../access/missing-scope-notice.js';
 import { basePath } from '../base-path.js';
 import { read } from '../center.js';
 import { installCommand } from '../first-run/snippet.js';
@@ -144,7 +144,7 @@ function AppTokens({ env, app }: AppName): ReactElement {
             <WriteButton className="button" onClick={() => setRevoked(token.name)}>
               {say('takeAway')}
             </WriteButton>
-            <UpgradeToken token={token} />
+            <MissingScopeNotice token={token} />
           </div>
         ))}
         {isStandalone && <div className="small dim">{say('clientsUnknown')}</div>}

@@ -4,6 +4,7 @@ export const stateTones: Readonly<Record<InstanceState, string>> = {
   unhealthy: 'bad',
   rejected: 'bad',
   missing: 'warn',
+  unsupported: 'warn',
   'from-cache': 'warn',
   pending: 'wait',
   'restart-needed': 'warn',

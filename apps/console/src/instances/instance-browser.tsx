@@ -29,6 +29,7 @@ const chips = {
   unhealthy: 'instanceState_unhealthy',
   cache: 'cacheOnly',
   missing: 'instanceState_missing',
+  unsupported: 'instanceState_unsupported',
   overridden: 'ownValues',
 } as const;
 
@@ -138,6 +139,10 @@ function Tools({
   readonly go: Go;
 }) {
   const { say } = useTexts();
+  // Most fleets never have an unsupported instance, and a config center of 0.6.0 has no such filter.
+  const offered = shows.filter(
+    (each) => each !== 'unsupported' || each === show || (counts?.unsupported ?? 0) > 0,
+  );
   return (
     <div className="row instance-tools">
       <input
@@ -150,7 +155,7 @@ function Tools({
         value={filter}
         onChange={({ target }) => go({ filter: target.value, page: undefined })}
       />
-      {[undefined, ...shows].map((each) => (
+      {[undefined, ...offered].map((each) => (
         <button
           key={each ?? 'all'}
           type="button"

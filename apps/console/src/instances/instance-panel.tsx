@@ -70,26 +70,13 @@ function Facts({ instance }: { readonly instance: Instance }) {
         </dl>
       </div>
       {namespaces.map((running) => (
-        <Running
-          key={`${running.app}/${running.namespace}`}
-          env={env}
-          running={running}
-          isTold={startedAt !== undefined}
-        />
+        <Running key={`${running.app}/${running.namespace}`} env={env} running={running} />
       ))}
     </>
   );
 }
 
-function Running({
-  env,
-  running,
-  isTold,
-}: {
-  readonly env: string;
-  readonly running: InstanceNamespace;
-  readonly isTold: boolean;
-}) {
+function Running({ env, running }: { readonly env: string; readonly running: InstanceNamespace }) {
   const { say } = useTexts();
   const { app, namespace, state, release, error, source, trial } = running;
   const { extends: below = [], overridden = [] } = running;
@@ -119,7 +106,11 @@ function Running({
           )}
         </dd>
         <dt>{say('source')}</dt>
-        <dd>{source === undefined ? say(isTold ? 'missing' : 'notReported') : say(`source_${source}`)}</dd>
+        <dd>
+          {source === undefined
+            ? say(state === 'unknown' ? 'notReported' : 'missing')
+            : say(`source_${source}`)}
+        </dd>
         {below.length > 0 && (
           <>
             <dt>{say('extendsTitle')}</dt>

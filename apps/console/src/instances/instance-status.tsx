@@ -3,7 +3,6 @@ import { Fragment, type ReactElement } from 'react';
 import { selectionLabel } from '../parts/selection-label.js';
 import { useTexts } from '../texts/texts.js';
 import { clock } from '../texts/time.js';
-import { stateOf } from './instances-search.js';
 
 const tones: Readonly<Record<InstanceState, string>> = {
   'up-to-date': '',
@@ -11,6 +10,7 @@ const tones: Readonly<Record<InstanceState, string>> = {
   'restart-needed': 'warn',
   'from-cache': 'warn',
   missing: 'warn',
+  unsupported: 'warn',
   unhealthy: 'bad',
   rejected: 'bad',
 };
@@ -21,7 +21,7 @@ export function InstanceStatus({ instance }: { readonly instance: Instance }): R
   const { missingSince, health, namespaces, failedElections = [] } = instance;
   const phase = missingSince === undefined ? instance.phase : undefined;
   // Only an application that is up gets the green state.
-  const states = [...new Set([stateOf(instance), ...instanceProblems(instance)])].filter(
+  const states = [...new Set([instance.state, ...instanceProblems(instance)])].filter(
     (state) => phase === undefined || state !== 'up-to-date',
   );
   const trial = namespaces
@@ -31,6 +31,7 @@ export function InstanceStatus({ instance }: { readonly instance: Instance }): R
     missingSince === undefined
       ? undefined
       : say('explainMissingSince', { time: clock(missingSince, language) }),
+    instance.isUnsupported && say('upgradeSdk', { version: instance.sdk }),
     namespaces.find((each) => each.state === 'rejected')?.error,
     health?.reason,
     ...failedElections.map(({ reason }) => reason),

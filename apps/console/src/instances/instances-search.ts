@@ -1,18 +1,20 @@
-import {
-  type Instance,
-  type InstanceFilterName,
-  type InstancePage,
-  type InstancePageQuery,
-  type InstanceState,
-  instanceState,
-} from '@conclave/center-api';
+import { type InstanceFilterName, type InstancePage, type InstancePageQuery } from '@conclave/center-api';
 
 export const pageSize = 50;
 /** The center rejects a longer search. */
 export const filterLengthMax = 1_000;
 
 /** The filters for instances that need attention. */
-export const shows = ['unhealthy', 'refused', 'missing', 'cache', 'behind', 'restart', 'overridden'] as const;
+export const shows = [
+  'unhealthy',
+  'refused',
+  'missing',
+  'unsupported',
+  'cache',
+  'behind',
+  'restart',
+  'overridden',
+] as const;
 export type Show = (typeof shows)[number];
 
 /** The query parameters of the page. */
@@ -41,6 +43,7 @@ export function instancesSearch({ show, filter, page, open, key }: Record<string
 
 export const filterNames: Readonly<Record<Show, InstanceFilterName>> = {
   missing: 'missing',
+  unsupported: 'unsupported',
   behind: 'pending',
   restart: 'restart-needed',
   refused: 'rejected',
@@ -61,9 +64,4 @@ export function pageQueryOf({ show, filter, page, open }: InstancesSearch): Omit
 
 export function pageNumberOf({ offset }: InstancePage): number {
   return Math.floor(offset / pageSize) + 1;
-}
-
-/** Older centers report no state. */
-export function stateOf(instance: Instance): InstanceState {
-  return instance.state ?? instanceState(instance);
 }

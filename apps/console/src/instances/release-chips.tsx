@@ -3,7 +3,7 @@ import { selectionLabel } from '../parts/selection-label.js';
 import { useTexts } from '../texts/texts.js';
 import { problemOf } from './release-state.js';
 
-const chips = { applied: '', pending: '', missing: '', rejected: 'bad' } as const;
+const chips = { applied: '', pending: '', missing: '', unknown: 'warn', rejected: 'bad' } as const;
 
 /** The releases that an instance runs, one per namespace, with a remark if something is wrong. */
 export function ReleaseChips({

@@ -24,7 +24,7 @@ it('names the most urgent base', () => {
   expect(problem({ extends: [pending] })).toEqual({ tone: '', word: 'pending', base: pending });
 });
 
-it('finds no problem in untested releases, or with an older SDK', () => {
+it('finds no problem in untested releases, or in those without an outcome', () => {
   expect(problem({ outcome: { state: 'not-exercised' }, extends: [common({})] })).toBeUndefined();
   expect(problem({ outcome: undefined, extends: [common({ state: 'unknown' })] })).toBeUndefined();
 });

@@ -29,7 +29,7 @@ const timingTones: Readonly<Record<KeyTiming, string>> = {
   unknown: '',
 };
 
-/** Older centers have stored no kind, and later ones may add kinds. */
+/** Rows stored by earlier versions have no kind, and later versions may add kinds. */
 function kindOf({ secretChange = 'changed' }: ChangedValue): SecretChange {
   return secretChange in secretStyles ? secretChange : 'changed';
 }

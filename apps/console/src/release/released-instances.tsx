@@ -16,7 +16,6 @@ import { Link } from '@tanstack/react-router';
 import { Fragment, type ReactElement } from 'react';
 import { Causes } from '../instances/instance-panel.js';
 import { InstanceStatus } from '../instances/instance-status.js';
-import { stateOf } from '../instances/instances-search.js';
 import { OutcomeNote } from '../instances/outcome-note.js';
 import { displayOf } from '../instances/release-state.js';
 import { RestartNote } from '../instances/restart-note.js';
@@ -114,7 +113,7 @@ function groupsOf(all: readonly Running[], { name, changed }: ShownRelease): rea
       instance.app,
       state,
       shown,
-      stateOf(instance) === 'unhealthy' && instance.health,
+      instance.state === 'unhealthy' && instance.health,
     ]);
     if (!groups.has(key)) groups.set(key, []);
     groups.get(key)!.push(running);
@@ -196,7 +195,7 @@ function Line({ name, changed, hasVerdict, group }: ShownRelease & { readonly gr
             <OutcomeNote state={state} outcome={outcome} />
           </div>
         )}
-        {stateOf(instance) === 'unhealthy' && !hasFailed && <InstanceStatus instance={instance} />}
+        {instance.state === 'unhealthy' && !hasFailed && <InstanceStatus instance={instance} />}
         {state === 'rejected' && (
           <div className="small dim" style={{ marginLeft: 16 }}>
             {say('keepsLast')}

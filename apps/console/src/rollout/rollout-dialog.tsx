@@ -240,7 +240,7 @@ function Fields({
 }
 
 function Preview({
-  preview: { readers, eligible, unchecked, uncounted = 0, steps },
+  preview: { readers, eligible, unchecked, uncounted, steps },
 }: {
   readonly preview: RolloutPreview;
 }) {

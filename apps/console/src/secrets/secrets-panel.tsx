@@ -143,11 +143,6 @@ function DataKey({ name }: Named) {
       resolves: (error) => error instanceof CenterError && error.field === 'purgeReleases',
       run: () => secrets.retireDataKeys(name, { purgeReleases: true }),
     },
-    {
-      label: say('dataKeyExport'),
-      needs: { role: 'revealer', scope: name },
-      run: async () => JSON.stringify((await secrets.exportDataKeys(name)).keys),
-    },
   ];
   return (
     <div>

@@ -134,9 +134,6 @@ function AddRule({ onClose }: { readonly onClose: () => void }): ReactElement {
         hint={say(`ruleWorkflowHint_${provider}`)}
         {...field('workflow')}
       />
-      {(optional.workflow !== '' || (hasOnlyEnvironment && !wantsUnprotected)) && (
-        <p className="notice">{say('olderCentersIgnore')}</p>
-      )}
       <TextField label={say('ruleAudience')} hint={say('ruleAudienceHint')} required {...field('audience')} />
       <TextField label={say('ssoIssuer')} hint={say('ruleIssuerHint')} type="url" {...field('issuer')} />
       <div className="field-pair">

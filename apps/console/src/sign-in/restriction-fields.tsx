@@ -7,7 +7,7 @@ type List = keyof SignInRestriction;
 interface RestrictionForm {
   readonly typed: Readonly<Record<List, string>>;
   readonly set: (list: List, text: string) => void;
-  /** Only the edited lists, because centers of earlier releases reject these fields. */
+  /** Only the edited lists. The center keeps the others. */
   readonly changes: Partial<SignInRestriction>;
   readonly isNarrowed: boolean;
 }
@@ -63,7 +63,7 @@ export function RestrictionFields({ form }: { readonly form: RestrictionForm }):
           {say('ssoRestrictionHint')}
         </p>
       </div>
-      {form.isNarrowed && <p className="notice">{`${say('ssoNarrowed')} ${say('olderCentersIgnore')}`}</p>}
+      {form.isNarrowed && <p className="notice">{say('ssoNarrowed')}</p>}
     </>
   );
 }

@@ -100,6 +100,7 @@ const summaries: Readonly<Record<FailureCode, string> & Partial<Record<FailureRe
   'history-too-short': '保留的发布历史不足以恢复到该时间',
   'emergency-denied': '不符合紧急恢复的条件，请申请审批',
   'store-full': '存储空间已达配额',
+  unsupported: '配置中心不支持此请求，未做任何更改。请刷新页面，或升级配置中心',
   'not-a-center': '响应并非来自配置中心，请检查代理设置',
 };
 

@@ -45,7 +45,7 @@ export const explainEn = {
   explainRead_unchanged: 'read during startup',
   explainRead_changed: 'may need a restart',
   explainCause_unused: 'not read by the application',
-  'explainGap_older-sdk': '{{name}} may be incomplete: this SDK version does not report all sources.',
+  'explainGap_older-sdk': 'The values of {{name}} are unknown, because the instance is unsupported.',
   'explainGap_hidden-base': '{{name}} may be incomplete: you cannot view one of its bases.',
   'explainGap_not-retained':
     '{{name}} may be incomplete: a release that the instance runs is no longer retained.',
@@ -98,7 +98,7 @@ export const explainZh: Readonly<Record<keyof typeof explainEn, string>> = {
   explainRead_unchanged: '启动时已读取',
   explainRead_changed: '可能需要重启',
   explainCause_unused: '应用不读取',
-  'explainGap_older-sdk': '{{name}} 可能不完整：该 SDK 版本不会上报全部来源。',
+  'explainGap_older-sdk': '该实例不受支持，无法确定 {{name}} 的值。',
   'explainGap_hidden-base': '{{name}} 可能不完整：你无权查看它的某个基础命名空间。',
   'explainGap_not-retained': '{{name}} 可能不完整：该实例使用的某个版本已不再保留。',
   'explainGap_too-many': '{{name}} 不完整：配置项或本地覆盖超出了数量上限。',

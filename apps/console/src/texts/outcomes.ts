@@ -43,7 +43,7 @@ export const outcomesEn = {
   rotationUse_open: 'It has not switched yet, or is draining an old resource.',
   rotationUse_missing: 'It stopped reporting. Check that its process has ended.',
   'rotationUse_older-sdk':
-    'Its SDK is too old to confirm this. Upgrade it, or restart it and check its logins yourself.',
+    'It is unsupported. Upgrade its @conclave/client, or restart it and check its logins yourself.',
   'rotationUse_restart-needed': 'It keeps the previous value until you restart it.',
   rotationUse_overridden: 'It has a local value, which may be the previous one.',
   'rotationUse_no-resource':
@@ -71,7 +71,7 @@ export const outcomesEn = {
   rotationMissing: 'Its new login lacks {{permissions}}.',
   rotationSummary_lacking:
     'The new login lacks permissions, so requests may be failing now. Grant them or roll back, and keep the previous login until then.',
-  'outcomeCause_older-sdk': 'Its SDK does not report whether the application works.',
+  'outcomeCause_older-sdk': 'Its report does not show whether the application works.',
   outcomeHealthFailed:
     'Three health checks in a row failed after the release, which can be a coincidence: {{reason}}',
   outcomeFailing_one: '{{count, number}} instance is failing with {{name}}',
@@ -119,7 +119,7 @@ export const outcomesZh: Readonly<Record<keyof typeof outcomesEn, string>> = {
   rotationRevoke: '现在可以吊销它。',
   rotationUse_open: '尚未切换，或仍在等待旧资源的操作结束。',
   rotationUse_missing: '已停止上报。请确认其进程已退出。',
-  'rotationUse_older-sdk': '其 SDK 版本过旧，无法确认。请升级，或重启后自行检查其账号。',
+  'rotationUse_older-sdk': '该实例不受支持。请升级其 @conclave/client，或重启后自行检查其账号。',
   'rotationUse_restart-needed': '重启前会一直使用旧值。',
   rotationUse_overridden: '使用本地值，该值可能就是旧值。',
   'rotationUse_no-resource': '未通过资源读取该值。若它保持着连接，请重启它。',
@@ -139,7 +139,7 @@ export const outcomesZh: Readonly<Record<keyof typeof outcomesEn, string>> = {
   rotationSummary_untested: '以下实例已不再使用旧值，但新值尚未验证。请先用新值成功调用一次，再吊销旧值。',
   rotationMissing: '它的新账号缺少 {{permissions}}。',
   rotationSummary_lacking: '新账号缺少权限，请求可能正在失败。请授予权限或回滚，在此之前保留旧账号。',
-  'outcomeCause_older-sdk': '其 SDK 不上报应用是否运行正常。',
+  'outcomeCause_older-sdk': '其上报内容未说明应用是否运行正常。',
   outcomeHealthFailed: '发布后连续三次健康检查失败，也可能是巧合：{{reason}}',
   outcomeFailing_one: '{{count, number}} 个实例使用 {{name}} 时失败',
   outcomeFailing_other: '{{count, number}} 个实例使用 {{name}} 时失败',

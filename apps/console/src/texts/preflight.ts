@@ -20,7 +20,8 @@ export const preflightEn = {
   hiddenAppCount_one: '{{count, number}} app that you cannot view',
   hiddenAppCount_other: '{{count, number}} apps that you cannot view',
   preflightAcknowledgeHidden: 'Release despite the result of {{apps}}',
-  preflightReason_unsupported: 'The SDK is older, or may not read the whole prefix of its app.',
+  preflightReason_unsupported:
+    'The instances are unsupported, or may not read the whole prefix of their app.',
   'preflightReason_no-response': 'No instance responded in time.',
   'preflightReason_no-validators': 'No config class or validator reads these namespaces.',
   'preflightReason_not-shared': 'This app may not read these namespaces.',
@@ -74,7 +75,7 @@ export const preflightZh: Readonly<Record<keyof typeof preflightEn, string>> = {
   hiddenAppCount_one: '{{count, number}} 个你无权查看的应用',
   hiddenAppCount_other: '{{count, number}} 个你无权查看的应用',
   preflightAcknowledgeHidden: '即使 {{apps}}未通过预检也发布',
-  preflightReason_unsupported: 'SDK 版本较旧，或无权读取所属应用的完整前缀。',
+  preflightReason_unsupported: '实例不受支持，或无权读取所属应用的完整前缀。',
   'preflightReason_no-response': '没有实例及时响应。',
   'preflightReason_no-validators': '没有配置类或校验器读取这些命名空间。',
   'preflightReason_not-shared': '该应用无权读取这些命名空间。',

@@ -95,7 +95,7 @@ export const rolloutsEn = {
   'rolloutReason_no-survivor': 'three canaries stopped, and none survived',
   rolloutReason_empty: 'no healthy instance matched before the deadline',
   'rolloutReason_not-applied': '{{who}} was not healthy with the change before the deadline',
-  rolloutReason_lost: '{{who}} disappeared, and it has an older SDK or belongs to another app',
+  rolloutReason_lost: '{{who}} disappeared, and it belongs to another app',
   rolloutReason_returned: '{{who}} stopped responding and came back, so the change may have frozen it',
   rolloutReason_unstable: 'canaries keep stopping',
   'rolloutReason_restart-needed':
@@ -215,7 +215,7 @@ export const rolloutsZh: Readonly<Record<keyof typeof rolloutsEn, string>> = {
   'rolloutReason_no-survivor': '三个金丝雀实例相继停止，无一存活',
   rolloutReason_empty: '到期前没有匹配的健康实例',
   'rolloutReason_not-applied': '{{who}} 到期仍未以新配置健康运行',
-  rolloutReason_lost: '{{who}} 已消失，且它使用旧版 SDK 或属于其他应用',
+  rolloutReason_lost: '{{who}} 已消失，且它属于其他应用',
   rolloutReason_returned: '{{who}} 曾停止响应后又恢复，可能是该变更导致其卡住',
   rolloutReason_unstable: '金丝雀实例不断停止',
   'rolloutReason_restart-needed':

@@ -113,8 +113,6 @@ export const signInEn = {
     'This rule is from an earlier release and accepts pull_request_target jobs. To reject them, remove it and add it again.',
   ruleReview_gitlab:
     'This rule is from an earlier release and accepts jobs of unprotected branches. To reject them, remove it and add it again.',
-  olderCentersIgnore:
-    'Config centers of earlier releases ignore these restrictions. If one still runs, upgrade it.',
   ruleAudience: 'Audience',
   ruleAudienceHint: 'The job must request its token for exactly this audience.',
   ruleIssuerHint: 'Leave it empty for github.com or gitlab.com.',
@@ -239,7 +237,6 @@ export const signInZh: Readonly<Record<keyof typeof signInEn, string>> = {
   ruleUnprotected_gitlab: '同时接受引用和部署环境均未受保护的任务',
   ruleReview_github: '此规则由旧版本创建，会接受 pull_request_target 任务。如需拒绝，请删除后重新添加。',
   ruleReview_gitlab: '此规则由旧版本创建，会接受未受保护分支的任务。如需拒绝，请删除后重新添加。',
-  olderCentersIgnore: '旧版本的配置中心会忽略这些限制。如仍有旧版本在运行，请将其升级。',
   ruleAudience: '受众（aud）',
   ruleAudienceHint: '任务申请令牌时必须使用完全相同的受众。',
   ruleIssuerHint: '使用 github.com 或 gitlab.com 时请留空。',

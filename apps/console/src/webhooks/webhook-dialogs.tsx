@@ -57,8 +57,7 @@ export function AddWebhook({
     const created = await center().webhooks.create({
       name: form.name.trim(),
       url: form.url.trim(),
-      // Centers of earlier releases reject these fields, so defaults are omitted.
-      kind: kind === 'generic' && service?.isCertain !== true ? undefined : kind,
+      kind,
       signingSecret: (acceptsSigningSecret(kind) && form.signingSecret) || undefined,
       authorization: form.authorization || undefined,
       envs: namesOf(form.envs),

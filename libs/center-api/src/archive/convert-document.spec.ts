@@ -19,7 +19,7 @@ describe('convertDocument', () => {
     });
   });
 
-  it('replaces single carriage returns in YAML, which earlier SDKs read as text', () => {
+  it('replaces single carriage returns in YAML, which the YAML library reads as text', () => {
     expect(convertDocument({ format: 'yaml', content: 'a: 1\rb: 2\r\n' }).content).toBe('a: 1\nb: 2\r\n');
   });
 

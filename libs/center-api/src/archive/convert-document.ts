@@ -15,7 +15,7 @@ import { type Document, isScalar, parseAllDocuments } from 'yaml';
 import { DocumentRejection } from './archived-document.js';
 import { documentTooLarge } from './source-files.js';
 
-/** A document that can be released, and that SDKs of earlier versions can parse. */
+/** A document that can be released. */
 export interface ConvertedDocument extends DocumentText {
   readonly notices: readonly string[];
   /** Present when the document is valid but became text: the reason why it has no keys. */
@@ -52,7 +52,7 @@ export function convertDocument(
   const { format } = given;
   checkSize(given.content);
   if (!wasReleased) checkNoNul(given.content);
-  // Earlier SDKs do not treat a single carriage return in YAML as a line ending.
+  // The YAML library, which the steps below use, does not treat a single carriage return as a line ending.
   const content = format === 'yaml' ? given.content.replace(/\r(?!\n)/g, '\n') : given.content;
   const first = problemOf(format, content);
   const [rewrite, notice] = rewrites[format] ?? [];

@@ -50,14 +50,14 @@ export class ExistingNames {
 
   /** The deleted environment, app or namespace that reserves this name, if the user can view it. */
   async deletedAround(name: NamespaceName): Promise<CatalogueObject | undefined> {
-    this.deleted ??= await this.center.lifecycle.deleted().catch(emptyIfUnsupported);
+    this.deleted ??= await this.center.lifecycle.deleted();
     const keys = new Set(this.deleted.map(({ object }) => tombstoneKey(object)));
     return objectsAround(name).find((object) => keys.has(tombstoneKey(object)));
   }
 
   /** True when the owner of a private namespace lets the app extend it. */
   async isApproved({ env, app }: NamespaceName, base: NamespaceRef): Promise<boolean> {
-    const links = this.links.get(env) ?? (await this.center.privateLinks(env).catch(emptyIfUnsupported));
+    const links = this.links.get(env) ?? (await this.center.privateLinks(env));
     this.links.set(env, links);
     return links.some(
       (link) => link.app === app && link.decision === 'approved' && formatRef(link.base) === formatRef(base),
@@ -97,12 +97,6 @@ export class ExistingNames {
     this.summaries.set(env, known);
     return known;
   }
-}
-
-/** An older config center has neither link approvals nor deletion. */
-function emptyIfUnsupported(error: unknown): readonly never[] {
-  if (error instanceof CenterError && error.code === 'not-found') return [];
-  throw error;
 }
 
 function namesOf(named: readonly { readonly name: string }[]): Set<string> {

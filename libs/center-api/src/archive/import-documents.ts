@@ -126,7 +126,7 @@ function createNames(names: ExistingNames, document: PlannedDocument): Promise<v
 
 /** Returns the document with what only the saved draft shows. */
 async function saveDraft(center: CenterClient, document: PlannedDocument): Promise<PlannedDocument> {
-  const { content, format, extends: bases, seen, basedOn, cleartext, encrypt = [], unchanged } = document;
+  const { content, format, extends: bases, seen, basedOn, cleartext, encrypt, unchanged } = document;
   const extended = bases === undefined ? {} : { extends: bases };
   const draft = await center.saveDraft(document, {
     content,
@@ -135,8 +135,7 @@ async function saveDraft(center: CenterClient, document: PlannedDocument): Promi
     seen,
     basedOn,
     ...(cleartext && { cleartext }),
-    // Earlier centers do not know the field, and reject the request.
-    ...(encrypt.length > 0 && { encrypt }),
+    encrypt,
     ...(document.hasHiddenBases && { keepSecrets: 'import' }),
   });
   const encrypted = new Set(draft.encrypted?.map(plainPath));

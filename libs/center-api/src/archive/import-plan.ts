@@ -135,7 +135,7 @@ export async function planImport(
     grants,
     create: options.create ?? false,
     cleartext: options.cleartext ?? false,
-    canEncrypt: async () => (await (info ??= center.info())).canEncrypt === true,
+    canEncrypt: async () => (await (info ??= center.info())).canEncrypt,
     compareReleases: options.compareReleases ?? false,
     isReadOnly: options.isReadOnly ?? false,
   };

@@ -84,7 +84,7 @@ export async function withSecrets(
       ...pathsNotice('encrypts new values that look like secrets', recognized.map(plainPath)),
       ...pathsNotice('encrypts values that include those secrets', including),
       ...pathsNotice(
-        'the config center has no usable keyring, or is too old, so it does not encrypt',
+        'the config center has no usable keyring, so it does not encrypt',
         recognized === wanted ? [] : wanted.map(plainPath),
       ),
       ...pathsNotice(

@@ -31,9 +31,9 @@ export interface DeclaredNamespace {
   readonly keys: readonly DeclaredKey[];
   /** True when the application may read other keys too. */
   readonly isOpen: boolean;
-  /** Set when it gets other keys only as variables: the rules that permit them. Earlier centers ignore it. */
+  /** Set when it gets other keys only as variables: the rules that permit them. */
   readonly variables?: readonly VariableOptions[];
-  /** SDKs up to 0.4.0 do not report it. */
+  /** Absent in rows stored by 0.4.0 or earlier. */
   readonly restart?: RestartRules | undefined;
 }
 

@@ -1,6 +1,6 @@
 /**
- * A rollout's gray rule is named like a trial's. Released centers therefore delete it when they release the
- * namespace, and released SDKs do not cache it.
+ * A rollout's gray rule is named like a trial's. A release of the namespace therefore deletes it, and SDKs do not
+ * cache it.
  */
 export const rolloutRulePrefix = 'trial:rollout:';
 

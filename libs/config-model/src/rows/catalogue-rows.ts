@@ -29,7 +29,7 @@ export interface NamespaceRow extends Made {
   readonly format: DocumentFormat;
   /** True when other apps may extend it. */
   readonly public: boolean;
-  /** The revision since which it has been public; default: that of this row. An older center drops it. */
+  /** The revision since which it has been public; default: that of this row. */
   readonly publicSince?: string | undefined;
   readonly description?: string;
 }

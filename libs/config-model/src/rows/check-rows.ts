@@ -35,7 +35,7 @@ export interface CheckRow {
   readonly verdictLease: bigint;
   /**
    * The revisions of the current releases that the commit compares, by `app/namespace`. An instance waits until it has
-   * them. Absent from older centers, which also take the first verdict as final.
+   * them. Absent for probes.
    */
   readonly revisions?: ReadonlyMap<string, bigint>;
   /**
@@ -49,7 +49,7 @@ export interface CheckRow {
   readonly note?: { readonly id: string; readonly keepMs: number };
 }
 
-/** The process that has begun a check. It is no verdict, because older centers would count that as a response. */
+/** The process that has begun a check. */
 export interface CheckNoteRow {
   /** The name in the key of its report. */
   readonly instance: string;
@@ -100,9 +100,9 @@ export interface VerdictRow {
   readonly validators: number;
   readonly violations: readonly Violation[];
   readonly restartKeys?: readonly RestartKey[];
-  /** The changed live variables that the application has read during startup. Absent for older SDKs. */
+  /** The changed live variables that the application has read during startup. */
   readonly startupKeys?: readonly RestartKey[];
-  /** The changed values that no config class or validator covers. Absent for older SDKs. */
+  /** The changed values that no config class or validator covers. */
   readonly uncheckedKeys?: readonly RestartKey[];
   readonly resources?: readonly ResourceResult[];
   /** Set while the instance finds out which violations are new. Another verdict follows. */

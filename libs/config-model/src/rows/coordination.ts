@@ -20,7 +20,7 @@ export interface FailedElection {
 
 const failureLimits = { count: 20, length: 200 } as const;
 
-/** The part of an instance report about locks, elections and schedules. Older centers ignore it. */
+/** The part of an instance report about locks, elections and schedules. */
 export interface Coordination {
   /** The client's scope; `global` when it has none. */
   readonly scope: ScopeKind;

@@ -35,8 +35,7 @@ export interface DraftRow {
   readonly earlierEditors?: readonly string[];
   readonly aborted?: AbortedChanges | undefined;
   /**
-   * `basedOn` does not advance until the last conflict is resolved, so older centers, which ignore this field, still
-   * block the release. The field is obsolete once `basedOn` has reached its release.
+   * `basedOn` does not advance until the last conflict is resolved. The field is obsolete once `basedOn` has reached its release.
    */
   readonly unresolved?: UnresolvedConflicts | undefined;
 }

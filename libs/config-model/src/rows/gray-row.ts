@@ -15,7 +15,7 @@ export interface GrayRow extends DocumentHead {
   readonly match: GrayMatch;
   /** The id of the trial, when the rule belongs to one. */
   readonly trial?: string;
-  /** It is outside `match`, because earlier SDKs reject a rule with an unknown condition. */
+  /** Set when shards name further instances that the rule selects. */
   readonly cohort?: ShardedCohort | undefined;
 }
 

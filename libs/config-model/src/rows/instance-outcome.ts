@@ -45,7 +45,7 @@ export interface InstanceOutcome {
   readonly cause?: (typeof causes)[number];
   /** Why it failed. It never contains an error message. */
   readonly reason?: string;
-  /** For `working`. SDKs up to 0.4.0 do not report it. */
+  /** For `working`. */
   readonly checks?: PassedChecks;
   /** For `restart-needed`: the newest release has also changed values that the application uses at once. */
   readonly hasLiveChanges?: true;

@@ -61,7 +61,7 @@ export interface AppliedRelease {
   readonly isSharedError?: true;
   /**
    * What the instance runs instead of a rejected release; the oldest one if its config classes differ. Absent
-   * when it runs nothing, and for older SDKs.
+   * when it runs nothing.
    */
   readonly running?: KeptRelease;
   readonly source?: ReleaseSource;
@@ -73,11 +73,11 @@ export interface AppliedRelease {
   readonly causes?: readonly string[];
   /** Paths whose values come from another source, which takes precedence over the center. */
   readonly overridden?: readonly string[];
-  /** Changed paths that keep their startup value until the process restarts. Earlier centers ignore them. */
+  /** Changed paths that keep their startup value until the process restarts. */
   readonly awaitsRestart?: readonly string[];
   /** Set when a gray release has changed one of those paths, so the instance cannot test it. */
   readonly isGrayWithheld?: true;
-  /** Live variables that code has read during startup without following them. Earlier centers ignore them. */
+  /** Live variables that code has read during startup without following them. */
   readonly readAtStartup?: readonly string[];
   /** Those of them whose value has changed since. */
   readonly changedSinceStartup?: readonly string[];
@@ -86,7 +86,7 @@ export interface AppliedRelease {
   readonly held?: readonly HeldRelease[];
   /** Set when `local` or `held` omits paths. */
   readonly isPartial?: true;
-  /** For the namespace's own release in the state `applied`; each base has its own. Absent for older SDKs. */
+  /** For the namespace's own release in the state `applied`; each base has its own. */
   readonly outcome?: InstanceOutcome;
   /** The paths that the namespace's own releases have changed; each base has its own. Only in the state `applied`. */
   readonly rotated?: readonly RotatedPath[];
@@ -117,23 +117,23 @@ export const restartLimits = { paths: 50, length: 200 } as const;
 
 /** The value of an instance's key, bound to its lease. */
 export interface InstanceRow {
+  /** The version of `@conclave/client`. */
   readonly sdk: string;
+  /** The config center derives it from `sdk`. It is never stored. */
+  readonly isUnsupported?: true;
   readonly labels: Readonly<Record<string, string>>;
   readonly address: string | undefined;
   /** Keyed by `app/namespace`. */
   readonly namespaces: ReadonlyMap<string, AppliedRelease>;
-  /**
-   * The start time in milliseconds since the Unix epoch. Absent for older SDKs, which also report no sources,
-   * extended releases and overridden paths.
-   */
+  /** The start time in milliseconds since the Unix epoch. */
   readonly startedAt?: number;
   /** Absent when the application has no health check, and no handler has failed. */
   readonly health?: InstanceHealth | undefined;
   /** A restart of the application for a release that the instance has not applied. */
   readonly restart?: 'in-progress' | 'failed' | undefined;
-  /** Set until the application is up. Older SDKs never set it. */
+  /** Set until the application is up. */
   readonly starting?: true | undefined;
-  /** Distinguishes a clean shutdown from a crash. Without {@link stopCapability}, it is set only during a rollout. */
+  /** Distinguishes a clean shutdown from a crash. */
   readonly stopping?: true | undefined;
   /** Set with `stopping` when no signal has asked the process to stop, as for a task that has done its work. */
   readonly finished?: true | undefined;
@@ -141,19 +141,19 @@ export interface InstanceRow {
   readonly finishedWork?: readonly RouteCounts[] | undefined;
   /** Set just before a client that has failed deletes its row. Other unannounced rows end up to a TTL after their process. */
   readonly crashed?: true | undefined;
-  /** Scope, lock leases and declared names. Absent for older SDKs, and for instances that use none. */
+  /** Scope, lock leases and declared names. Absent for instances that use none. */
   readonly coordination?: Coordination | undefined;
   /** Only while the instance has a gray release. */
   readonly jobs?: readonly CanaryJob[] | undefined;
   /** Present once the client has shared its id with another one. Its key has one of these two names. */
   readonly sharedId?: { readonly instanceId: string; readonly alias: string };
-  /** The optional protocols that the SDK implements, such as `preflight`. Absent for older SDKs. */
+  /** The optional protocols that the SDK implements, such as `preflight`. */
   readonly capabilities?: readonly string[];
-  /** Identifies the application's code. Absent for older SDKs. */
+  /** Identifies the application's code. */
   readonly build?: string;
-  /** Identifies the main script, across builds. Absent for SDKs up to 0.5.0. */
+  /** Identifies the main script, across builds. */
   readonly script?: string | undefined;
-  /** The IDs of the configured app keys and data keys. Absent for older SDKs, and without keys. */
+  /** The IDs of the configured app keys and data keys. Absent without keys. */
   readonly keyIds?: readonly string[];
 }
 
@@ -304,9 +304,7 @@ function releaseOf(name: string, { release, sha256, gray, error }: ConfigTree): 
   };
 }
 
-/**
- * Reads the fields that older SDKs do not write. An unknown source or a malformed list is treated as absent.
- */
+/** An unknown source or a malformed list is treated as absent. */
 function detailsOf(name: string, applied: ConfigTree): Partial<AppliedRelease> {
   const { source, causes, overridden, running = null } = applied;
   return {

@@ -3,7 +3,7 @@ export const jobStates = ['running', 'succeeded', 'failed', 'lost', 'skipped', '
 
 /**
  * `lost`: the instance exited or lost its connection during the run. `skipped`: an earlier run was in progress.
- * `missed`: no instance ran it. `unknown`: an earlier SDK claimed it, or a restore of the store has undone its record.
+ * `missed`: no instance ran it. `unknown`: it was claimed without a record, or a restore of the store has undone its record.
  */
 export type JobState = (typeof jobStates)[number];
 

@@ -34,7 +34,7 @@ describe('the rows of a job', () => {
     expect(jobRows.record.decode(stored)).toEqual(record);
   });
 
-  it('read the claim of an earlier SDK as unrecorded', () => {
+  it('read a claim without the prefix of a job as unrecorded', () => {
     expect(jobRows.claim.decode('{"by":"host:1","claim":"1-ab"}')).toEqual({ by: 'host:1', claim: '1-ab' });
   });
 

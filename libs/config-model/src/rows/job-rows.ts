@@ -14,7 +14,7 @@ export interface JobClaim {
   readonly by: string;
   /** Different for every claim. */
   readonly claim: string;
-  /** The prefix of the job whose record has the run. Absent for earlier SDKs and `schedules.claim`. */
+  /** The prefix of the job whose record has the run. Absent for `schedules.claim`. */
   readonly recordedAt?: string;
 }
 

@@ -28,7 +28,7 @@ export interface ReleaseRow {
   readonly restore?: { readonly to: number; readonly overrides: readonly string[] };
   /** The author of each change since the previous release. */
   readonly changes?: ChangeNotes;
-  /** Lets lists show the release without parsing two documents. Absent in releases of older config centers. */
+  /** Lets lists show the release without parsing two documents. Absent in releases stored by earlier versions. */
   readonly diff?: ReleaseDiff;
   /** Present when the release passed the gate of a protected environment. */
   readonly approval?: ReleaseApproval;
@@ -39,7 +39,7 @@ export interface ReleaseApproval {
   readonly request?: string;
   readonly by?: string;
   readonly requestedBy?: string;
-  /** The id of an emergency restore, which has no request. An older center reads it as an undo. */
+  /** The id of an emergency restore, which has no request. */
   readonly emergency?: string;
 }
 

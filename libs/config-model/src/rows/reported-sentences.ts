@@ -1,4 +1,4 @@
-// The facts that reports of released SDKs have only in a sentence. No other code reads the text of a report.
+// The facts that reports and stored events have only in a sentence. No other code reads the text of a report.
 
 /** The job that a reason for being unhealthy names. */
 export function jobInReason(reason: string): string | undefined {

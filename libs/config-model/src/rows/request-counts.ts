@@ -74,9 +74,9 @@ export interface RequestSample {
   /** Differs between processes, because their totals begin at zero. */
   readonly counter: string;
   readonly routes: readonly RouteCounts[];
-  /** All other kinds, as `ok`, `clientError` or `serverError`. Centers of 0.4.0 would count them as requests if they were in `routes`. */
+  /** All other kinds, as `ok`, `clientError` or `serverError`. */
   readonly work?: readonly RouteCounts[] | undefined;
-  /** Outgoing calls, as `ok` or `clientError`. They are not in `work` or `latest`, where centers of 0.5.0 would misread them. */
+  /** Outgoing calls, as `ok` or `clientError`. They are not in `work` or `latest`. */
   readonly calls?: readonly RouteCounts[] | undefined;
   /** For `recent`: the time that the counts cover. */
   readonly ms?: number | undefined;

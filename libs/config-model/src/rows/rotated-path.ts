@@ -47,7 +47,7 @@ export interface RotatedPath {
    */
   readonly state: (typeof rotatedStates)[number];
   readonly isSecret?: true;
-  /** For `closed`: a resource has passed a test with the new value. SDKs up to 0.4.0 do not report it. */
+  /** For `closed`: a resource has passed a test with the new value. */
   readonly isTested?: true;
   /** For `copied`. */
   readonly copies?: readonly SecretCopy[];

@@ -47,7 +47,7 @@ describe('rows', () => {
     };
     expect(decodeRelease(encodeRelease(release))).toEqual(release);
     const instance = {
-      sdk: '0.1.0',
+      sdk: '0.6.0',
       labels: { zone: 'a' },
       address: '10.0.0.1',
       namespaces: new Map([
@@ -78,7 +78,7 @@ describe('rows', () => {
       overridden: ['retry.max'],
     };
     const instance = {
-      sdk: '0.1.0',
+      sdk: '0.6.0',
       labels: {},
       address: undefined,
       namespaces: new Map([['shop/billing', running]]),

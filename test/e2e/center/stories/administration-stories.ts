@@ -141,15 +141,14 @@ export function administrationStories(ui: ProductionConsole): void {
   });
 
   describe('app tokens', () => {
-    it('marks a token without its app scope, and upgrades it', async () => {
+    it('marks a token without its app scope, and advises a new one', async () => {
       const { fixture } = ui;
       const { name } = await fixture.root.createAppToken({ app: 'shop', env: 'dev', rights: [] });
       const words = ['role', 'revoke-permission', name, '--prefix', '/conclave/scopes/dev/shop/'];
       expect(await fixture.cli('root', ...words)).toMatchObject({ code: 0 });
       await ui.openAs('root', `/-/access?open=${name}`);
-      await ui.page.getByText('needs upgrade').waitFor();
-      await ui.button('Upgrade').click();
-      await ui.page.getByText('needs upgrade').waitFor({ state: 'detached' });
+      await ui.page.getByText('lacks app scope').waitFor();
+      await ui.page.getByText('Create a new token, deploy it, and revoke this one.').waitFor();
     });
 
     it('revokes a token that instances use', async () => {

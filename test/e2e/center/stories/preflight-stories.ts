@@ -56,12 +56,12 @@ export function preflightStories(ui: ProductionConsole): void {
     const deployment = await fixture.deploy('dev', 'wiki');
     let checks = 0;
     for (const instanceId of ['pod-1', 'pod-2']) {
-      const { config } = fixture.instance(deployment, { config: { instanceId }, onWarning: () => undefined });
-      config.addValidator(async (_, { purpose }) => {
-        if (purpose === 'preflight' && (checks += 1) === 1) await config.close({ crashed: true });
+      const client = fixture.instance(deployment, { config: { instanceId }, onWarning: () => undefined });
+      client.config.addValidator(async (_, { purpose }) => {
+        if (purpose === 'preflight' && (checks += 1) === 1) await client.close({ crashed: true });
         return [];
       });
-      config.document$('billing').subscribe();
+      client.config.document$('billing').subscribe();
     }
     const upToDate = { state: 'up-to-date' };
     await expect.poll(() => team.viewer.instances('dev', 'wiki')).toMatchObject([upToDate, upToDate]);

@@ -117,8 +117,7 @@ export function signInStories(ui: ProductionConsole): void {
     await fixture.root.users.grantRole('group:leads', 'config:admin:dev/shop/*');
     provider.accounts.set('li', { groups: ['leads'] });
     await openAsPerson('li', '/dev/shop/-/access');
-    await ui.button('Upgrade').click();
-    await ui.button('Upgrade').waitFor({ state: 'detached' });
+    await page.locator('.app-token', { hasText: old.name }).getByText('Create a new token').waitFor();
     await ui.button('New token').click();
     await dialog.getByText('ask root to create the token').waitFor();
     await dialog.getByText('legacy/').waitFor();

@@ -79,11 +79,9 @@ export class Configurations {
   }
 
   private async documents(name: string, running: RunningRelease): Promise<readonly Document[]> {
-    if (running.unknown === 'all') return [{ withheld: 'not-reported', source: { kind: 'release' } }];
+    if (running.isUnknown) return [{ withheld: 'not-reported', source: { kind: 'release' } }];
     if (running.release === 0n) return [];
     const own = await this.document(name, running, 'release');
-    if (running.unknown === 'bases' && 'layer' in own && own.layer.extends.length > 0)
-      return [{ withheld: 'not-reported', source: { kind: 'base' } }, own];
     const bases = [...(running.extends ?? [])].filter(([base, { release }]) => base !== name && release > 0n);
     return [...(await Promise.all(bases.map(([base, each]) => this.document(base, each, 'base')))), own];
   }

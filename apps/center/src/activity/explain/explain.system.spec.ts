@@ -11,7 +11,6 @@ import {
   type InstanceRow,
   type KeptRelease,
   releaseKey,
-  sourcesCapability,
 } from '@conclave/config-model';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { root, SecretWorld } from '../../testing/secret-world.js';
@@ -56,11 +55,10 @@ async function report(
 ): Promise<void> {
   const namespaces = new Map([[`${app}/main`, { state: 'applied', ...applied } as const]]);
   const row = {
-    sdk: '1',
+    sdk: '0.6.0',
     labels: {},
     address: undefined,
     startedAt: 1,
-    capabilities: [sourcesCapability],
     namespaces,
     ...fields,
   };
@@ -107,25 +105,12 @@ describe('an instance', () => {
     expect((await explained())?.values).toMatchObject([{ withheld: 'not-retained' }]);
   });
 
-  it('with an older SDK has no guessed values', async () => {
-    await release(base, 'd: 1');
-    const own = await release(main, 'a: 1\nb: 1\nc: 1', [`pay/${app}`]);
-    await report(
-      { ...own, overridden: ['a'], awaitsRestart: ['b'] },
-      { capabilities: [], startedAt: undefined },
-    );
-    const withheld = 'not-reported';
+  it('that is unsupported has no guessed values', async () => {
+    await report(await release(main, 'a: 1'), { sdk: '0.5.0' });
     expect(await explained()).toMatchObject({
       gaps: ['older-sdk'],
-      values: [
-        { withheld, source: { kind: 'local' }, cause: 'overridden' },
-        { withheld, cause: 'restart-needed' },
-        { value: 1 },
-        { withheld, source: { kind: 'base' } },
-      ],
+      values: [],
     });
-    await report({ ...own, state: 'rejected' }, { capabilities: [] });
-    expect((await explained())?.values).toMatchObject(Array(4).fill({ withheld, cause: 'rejected' }));
   });
 
   it('with a pinned document names the file', async () => {

@@ -3,7 +3,7 @@ import { type AppliedRelease, parseRef, reportedTraits, sourceLimits } from '@co
 import { type Report } from '../../fleet/instance/taken-releases.js';
 import { type Configuration, isSameFinding, masked } from './configuration.js';
 import { type Configurations } from './configurations.js';
-import { reportedPath, reportsSources, runningRelease, winnerOf } from './reported-path.js';
+import { reportedPath, runningRelease, winnerOf } from './reported-path.js';
 
 type Gap = NonNullable<ExplainedNamespace['gaps']>[number];
 
@@ -14,6 +14,7 @@ export async function explainNamespace(
   name: string,
   room: number,
 ): Promise<ExplainedNamespace> {
+  if (row.isUnsupported) return { ...parseRef(name), values: [], gaps: ['older-sdk'] };
   const applied = row.namespaces.get(name)!;
   const { heads } = configurations;
   const releases = [
@@ -47,8 +48,7 @@ export async function explainNamespace(
       values.push({ path, expected: masked(expected, isSecret), cause: 'unused' });
       continue;
     }
-    const isUnknown = reported.release.unknown === 'bases' && released.withheld === 'not-reported';
-    const differs = isOverridden || !(isUnknown || isSameFinding(released, expected));
+    const differs = isOverridden || !isSameFinding(released, expected);
     const cause = isOverridden ? 'overridden' : reported.cause;
     values.push({
       path,
@@ -57,7 +57,7 @@ export async function explainNamespace(
       ...(reported.startupRead && { startupRead: reported.startupRead }),
     });
   }
-  const gaps = gapsOf(all.slice(2), !reportsSources(row), applied.isPartial === true || paths.length > room);
+  const gaps = gapsOf(all.slice(2), applied.isPartial === true || paths.length > room);
   return { ...parseRef(name), values, ...(gaps.length > 0 && { gaps }) };
 }
 
@@ -72,10 +72,9 @@ function localPaths({ local = [], overridden = [] }: AppliedRelease): readonly s
   ];
 }
 
-function gapsOf(inUse: readonly Configuration[], isOlderSdk: boolean, isPartial: boolean): readonly Gap[] {
+function gapsOf(inUse: readonly Configuration[], isPartial: boolean): readonly Gap[] {
   const reasons = inUse.flatMap(({ unreadable }) => unreadable.map(({ withheld }) => withheld));
   const gaps: readonly (Gap | false)[] = [
-    isOlderSdk && 'older-sdk',
     reasons.includes('hidden') && 'hidden-base',
     reasons.includes('not-retained') && 'not-retained',
     isPartial && 'too-many',

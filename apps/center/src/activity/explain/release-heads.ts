@@ -40,7 +40,7 @@ export class ReleaseHeads {
     return { ...identity, extends: new Map(bases.map((base) => [base, this.choose(base, traits).identity])) };
   }
 
-  /** Older SDKs do not report the rule of a base, so the content identifies it. */
+  /** The gray release that has the reported content. */
   grayOf(name: string, reported: ExtendedRelease): readonly [rule: string, row: GrayRow] | undefined {
     return [...(this.gray.get(name) ?? [])].find(([, row]) => isSame(row, reported));
   }

@@ -4,14 +4,13 @@ import {
   type InstanceRow,
   type KeptRelease,
   sourceLimits,
-  sourcesCapability,
 } from '@conclave/config-model';
 import { type Finding } from './configuration.js';
 import { noRelease } from './release-heads.js';
 
 export interface RunningRelease extends KeptRelease {
-  /** What the report does not name. */
-  readonly unknown?: 'bases' | 'all';
+  /** Set when the report does not name the release. */
+  readonly isUnknown?: true;
 }
 
 /** What a report says about one path. */
@@ -20,37 +19,34 @@ export interface ReportedPath {
   /** It takes precedence over the release. */
   readonly local: SourcedValue | undefined;
   readonly isCached: boolean;
-  /** The cause, should the released value differ from the expected one. */
-  readonly cause: NonNullable<ExplainedValue['cause']>;
+  /** The cause, should the released value differ from the expected one. Unknown for an unsupported instance. */
+  readonly cause: ExplainedValue['cause'];
   readonly startupRead: ExplainedValue['startupRead'];
 }
 
-const unknownRelease: RunningRelease = { ...noRelease, unknown: 'all' };
-
-export function reportsSources({ capabilities }: InstanceRow): boolean {
-  return capabilities?.includes(sourcesCapability) === true;
-}
+const unknownRelease: RunningRelease = { ...noRelease, isUnknown: true };
 
 /** The release that provides all paths for which the report has nothing more specific. */
 export function runningRelease(row: InstanceRow, applied: AppliedRelease): RunningRelease {
   const { state, release, source, running } = applied;
+  if (row.isUnsupported) return unknownRelease;
   if (source === 'pinned') return noRelease;
-  if (state === 'rejected') return running ?? (reportsSources(row) ? noRelease : unknownRelease);
+  if (state === 'rejected') return running ?? noRelease;
   // The instance is still validating its first release.
   if (state === 'applied' && release === 0n) return unknownRelease;
-  return row.startedAt === undefined ? { ...applied, unknown: 'bases' } : applied;
+  return applied;
 }
 
 /** @param path without escapes. */
 export function reportedPath(row: InstanceRow, applied: AppliedRelease, path: string): ReportedPath {
-  const isComplete = reportsSources(row) && applied.isPartial !== true;
+  const isComplete = applied.isPartial !== true;
   const local = localValue(applied, path) ?? (isComplete ? undefined : unnamedOverride(applied, path));
   const held = applied.held?.find(({ paths }) => paths.includes(path));
   const isStartup = held
     ? held.isStartup === true
     : !isComplete && applied.awaitsRestart?.includes(path) === true;
   const release = held ?? (isStartup ? unknownRelease : runningRelease(row, applied));
-  const behind = applied.state === 'rejected' ? 'rejected' : 'pending';
+  const behind = row.isUnsupported ? undefined : applied.state === 'rejected' ? 'rejected' : 'pending';
   return {
     release,
     local,
@@ -114,8 +110,8 @@ export function winnerOf(
 }
 
 /** Equal for releases that give the same values from the same sources. */
-export function identityOf({ release, sha256, gray, unknown, extends: bases }: RunningRelease): string {
-  let identity = `${release} ${sha256} ${gray} ${unknown}`;
+export function identityOf({ release, sha256, gray, isUnknown, extends: bases }: RunningRelease): string {
+  let identity = `${release} ${sha256} ${gray} ${isUnknown}`;
   for (const [name, base] of bases ?? []) identity += `\n${name} ${base.release} ${base.sha256} ${base.gray}`;
   return identity;
 }

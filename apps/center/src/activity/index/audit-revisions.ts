@@ -6,7 +6,7 @@ import { IndexedAudit } from './entities/indexed-audit.js';
 /** Below the default limit of 128 operations per store transaction. */
 const batchSize = 100;
 
-/** Adds the revision to audit rows. Its default lets earlier releases keep writing to the same database. */
+/** Adds the revision to audit rows. */
 export class AuditRevisions1798300000000 implements MigrationInterface {
   readonly name = 'AuditRevisions1798300000000';
 

@@ -1,5 +1,5 @@
 import { fakeConclave } from '@conclave/client/testing';
-import { encodeInstance, instanceKey, stopCapability } from '@conclave/config-model';
+import { encodeInstance, instanceKey } from '@conclave/config-model';
 import { expect, it, onTestFinished } from 'vitest';
 import { missingForMs } from '../../fleet/instance/missing-report.js';
 import { startPooled } from '../../testing/pooled-instance.js';
@@ -25,10 +25,9 @@ it('counts instances again only after a change or an expiry', async () => {
   await center.catalogue.createEnv(person('Ann'), { name: 'prod' });
   const key = instanceKey({ env: 'prod', app: 'shop', instance: 'a' });
   const row = {
-    sdk: '1',
+    sdk: '0.6.0',
     labels: {},
     address: undefined,
-    capabilities: [stopCapability],
     namespaces: new Map(),
   };
   await client.kv.put(key, encodeInstance(row));
@@ -52,7 +51,7 @@ it('counts the instances of an environment that no user has created', async () =
   const client = conclave.client();
   const center = await openTestCenter(client, { wall: () => conclave.clock.wall(), clock: conclave.clock });
   onTestFinished(() => center.close());
-  const row = { sdk: '1', labels: {}, address: undefined, namespaces: new Map() };
+  const row = { sdk: '0.6.0', labels: {}, address: undefined, namespaces: new Map() };
   const key = instanceKey({ env: 'staging', app: 'shop', instance: 'a' });
   await client.kv.put(key, encodeInstance({ ...row, health: { state: 'unhealthy' } }));
   await conclave.advance('2s');

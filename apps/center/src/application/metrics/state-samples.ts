@@ -30,6 +30,7 @@ const noInstances: Record<InstanceState, number> = {
   unhealthy: 0,
   rejected: 0,
   missing: 0,
+  unsupported: 0,
 };
 const noOutcomes: Record<InstanceOutcome['state'], number> = {
   'in-progress': 0,

@@ -82,7 +82,7 @@ it('resolves the conflict at a dotted key when a map replaces it together with i
   expect(await conflicts({ set: { logger: { db: 'new' } } })).toEqual([]);
 });
 
-it('still blocks the release without the field that older centers ignore', async () => {
+it('still blocks the release without the field of unresolved conflicts', async () => {
   await threeConflicts();
   await conflicts({ set: { a: 4 } });
   const row = JSON.parse((await world.client.kv.get(draftKey(id)))!.text) as object;

@@ -15,7 +15,7 @@ const bases = { 'shop/billing': release };
 const valid = {
   ...{
     version: 1,
-    sdk: '1',
+    sdk: '0.6.0',
     labels: { zone: 'a' },
     address: '10.0.0.1',
     startedAt: 1,

@@ -64,7 +64,7 @@ export class Purger implements OnModuleInit, OnApplicationShutdown {
     const failures: unknown[] = [];
     for (const tombstone of pending) {
       const { object, row } = tombstone;
-      // A dependent can return by being restored or suspended, or through a center of an earlier version.
+      // A dependent can return by being restored or suspended.
       const [dependent] = row.isPurging ? [] : usagesOf(object, links);
       if (dependent !== undefined) await this.steps.suspend(object, dependent, row.unusedAt + 1n);
       else if (row.isPurging || row.purgeAt <= now) {

@@ -3,7 +3,6 @@ import { type StateView } from '@conclave/client';
 import {
   type CatalogueObject,
   ConfigModelError,
-  decodeInstance,
   decodeNamespace,
   formatRef,
   type InstanceId,
@@ -18,6 +17,7 @@ import {
 import { hasReceived } from '../../fleet/instance/taken-releases.js';
 import { type Principal } from '../../platform/access/principal.js';
 import { type StoreClient } from '../../platform/runtime/runtime.js';
+import { decodeReport } from '../../platform/store/instance-reports.js';
 import { type LiveRow } from '../../platform/store/live-rows.js';
 import { type Readership } from '../../platform/store/readership.js';
 import { type Deletions } from '../../platform/store/tombstones.js';
@@ -47,7 +47,7 @@ export function readsOf(id: InstanceId, row: InstanceRow): readonly PlacedUsage[
 export function readsOfReport(key: string, text: string): readonly PlacedUsage[] {
   const reads = readable(() => {
     const parsed = parseKey(key);
-    return parsed?.kind === 'instance' ? readsOf(parsed.id, decodeInstance(text)) : [];
+    return parsed?.kind === 'instance' ? readsOf(parsed.id, decodeReport(text)) : [];
   });
   return reads ?? [];
 }

@@ -1,9 +1,4 @@
-import {
-  type DataKeys,
-  type ExportedDataKeys,
-  type RetiredKeys,
-  type RotatedDataKey,
-} from '@conclave/center-api';
+import { type DataKeys, type RetiredKeys, type RotatedDataKey } from '@conclave/center-api';
 import { Body, Controller, Delete, Get, HttpCode, Param, Post, Put } from '@nestjs/common';
 import { ApiTags } from '@nestjs/swagger';
 import { Author, Caller } from '../../platform/access/decorators.js';
@@ -24,15 +19,6 @@ export class DataKeyController {
     @Param() { env, app, namespace }: NamespaceParams,
   ): Promise<DataKeys> {
     return this.keys.list(principal, { env, app, namespace });
-  }
-
-  @Post('export')
-  @HttpCode(200)
-  exportDataKeys(
-    @Author() principal: Principal,
-    @Param() { env, app, namespace }: NamespaceParams,
-  ): Promise<ExportedDataKeys> {
-    return this.keys.export(principal, { env, app, namespace });
   }
 
   @Post('rotate')

@@ -1,8 +1,6 @@
-import { Buffer } from 'node:buffer';
 import {
   CenterError,
   type DataKeys,
-  type ExportedDataKeys,
   type RetireDataKeys,
   type RetiredKeys,
   type RotatedDataKey,
@@ -42,17 +40,6 @@ export class DataKeyService {
   async list(principal: Principal, id: NamespaceId): Promise<DataKeys> {
     principal.check('viewer', [id]);
     return summaryOf(await this.existing(principal, id));
-  }
-
-  /** The first key is created here too, so that old SDKs can get it before the first secret exists. */
-  async export(principal: Principal, id: NamespaceId): Promise<ExportedDataKeys> {
-    principal.check('revealer', [id]);
-    await this.existing(principal, id);
-    const keys = await this.keys.unwrap(await this.readers.forEncrypting(id));
-    await this.writer.record(principal.actor, { action: 'data-keys-exported', ...id });
-    return {
-      keys: Object.fromEntries(keys.map((key) => [key.id, Buffer.from(key.bytes).toString('base64')])),
-    };
   }
 
   async rotate(principal: Principal, id: NamespaceId): Promise<RotatedDataKey> {

@@ -8,7 +8,7 @@ const standaloneWarning =
 function problemOf({ member, keys }: MemberKeyring): string {
   if (keys === 'unreachable') return `member ${member} is unreachable`;
   return keys === 'unknown'
-    ? `member ${member} runs no config center or an earlier release, and was not checked; make sure that it has the key`
+    ? `member ${member} runs no config center or has never started, and was not checked; make sure that it has the key`
     : `member ${member} does not have the key`;
 }
 

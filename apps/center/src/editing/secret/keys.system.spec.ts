@@ -207,16 +207,6 @@ describe('a data key', () => {
     );
   });
 
-  it('works as an exported key in secretKeys', async () => {
-    const { keys } = await world.dataKeys.export(root, billing);
-    const secretKeys = Object.fromEntries(
-      Object.entries(keys).map(([id, key]) => [id, Buffer.from(key, 'base64')]),
-    );
-    expect((await world.instance('shop', 'billing', { secretKeys })).value('p')).toBe('private');
-    await world.dataKeys.rotate(root, billing);
-    await expect(world.release(billing)).rejects.toMatchObject({ reason: 'missing-keys' });
-  });
-
   it('is cached wrapped, for a start without the store', async () => {
     const options = { appKey: await world.keyOf('shop'), cache: fileCache({ directory: world.folder }) };
     const first = await world.instance('shop', 'billing', options);

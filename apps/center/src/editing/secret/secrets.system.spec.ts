@@ -254,7 +254,6 @@ describe('reveal', () => {
     const denied = [
       () => world.appKeys.reveal(revealer, { env: 'prod', app: 'shop' }),
       () => world.secrets.set(revealer, billing, { secrets: [{ path: 'p', value: 'x' }] }),
-      () => world.dataKeys.export(userWith('li', 'config:releaser:*/*/*'), billing),
     ];
     for (const call of denied) await expect(call()).rejects.toMatchObject({ code: 'forbidden' });
   });

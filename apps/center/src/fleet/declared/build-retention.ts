@@ -97,7 +97,7 @@ export class BuildRetention implements OnModuleInit {
   }
 }
 
-/** The key of a build's report; undefined for an older SDK and for a malformed name. */
+/** The key of a build's report; undefined for a missing or malformed name. */
 export function buildKey({ env, app }: AppId, build: string | undefined): string | undefined {
   try {
     return build === undefined ? undefined : declaredRowKey(env, app, build);

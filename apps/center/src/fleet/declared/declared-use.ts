@@ -1,4 +1,4 @@
-import { keyUse, outcomesCapability } from '@conclave/config-model';
+import { keyUse } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Report } from '../instance/taken-releases.js';
 import { buildKey } from './build-retention.js';
@@ -17,7 +17,7 @@ export class DeclaredUse {
     const rows = new Map(builds.flat().map(({ key, row }) => [key, row]));
     const tests = new Map<string, (path: string) => boolean>();
     return ({ id, row }, name, path) => {
-      if (row.capabilities?.includes(outcomesCapability) !== true) return true;
+      if (row.isUnsupported) return true;
       const key = JSON.stringify([id.app, row.build, name]);
       let test = tests.get(key);
       if (test === undefined) {

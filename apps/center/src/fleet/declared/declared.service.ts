@@ -89,7 +89,9 @@ export class DeclaredService {
     const { env } = id;
     const builds = await this.builds.newest({ env, app });
     const access = await this.accessTo(principal, id);
-    const reported = new Set(readers.filter((one) => one.id.app === app).map(({ row }) => row.build));
+    const own = readers.filter((one) => one.id.app === app);
+    // The build of an unsupported instance may read more keys than it declares.
+    const reported = new Set(own.map(({ row }) => (row.isUnsupported ? undefined : row.build)));
     const running = new Set([...reported].map((build) => buildKey({ env, app }, build)));
     const keys = new Map<string, DeclaredKey>();
     const current: Omit<DeclaredNamespace, 'keys'>[] = [];
@@ -116,7 +118,7 @@ export class DeclaredService {
           keys.set(one.path, app === id.app ? one : { ...one, secret: false });
       }
     }
-    // The remaining builds run without a report, such as those of older SDKs.
+    // The keys of the remaining builds are unknown.
     if (running.size > 0) active.push(unknownReader);
     return {
       keys: [...keys.values()],

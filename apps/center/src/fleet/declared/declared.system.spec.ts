@@ -118,7 +118,7 @@ describe('declared keys', () => {
     await second.close();
     await conclave.advance('2s');
     expect(await timings()).toEqual(['live', 'live', 'unused']);
-    // The report of an SDK up to 0.4.0.
+    // A row stored by 0.4.0 has no restart rules.
     await report('v1', [retries]);
     expect(await timings()).toEqual(['unknown', 'unknown', 'unknown']);
   });
@@ -153,11 +153,14 @@ describe('declared keys', () => {
     ]);
   });
 
-  it('are open while a reader uses document$ or an older SDK', async () => {
-    const client = await start([retries]);
+  it('are open while a reader uses document$ or is unsupported', async () => {
+    const client = await start([retries], { build: 'v1' });
     const key = instanceKey({ env: 'prod', app: 'shop', instance: 'old' });
     const namespaces = new Map([['shop/billing', { state: 'applied', release: 1n, sha256: '' } as const]]);
-    await store.kv.put(key, encodeInstance({ sdk: '0.1.0', labels: {}, address: undefined, namespaces }));
+    await store.kv.put(
+      key,
+      encodeInstance({ sdk: '0.5.0', build: 'v1', labels: {}, address: undefined, namespaces }),
+    );
     await conclave.advance('1s');
     expect((await keysOf('shop/billing')).isOpen).toBe(true);
     await store.kv.delete(key);

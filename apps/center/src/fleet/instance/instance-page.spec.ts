@@ -1,4 +1,9 @@
-import { type Instance, type InstanceNamespace, type InstancePage } from '@conclave/center-api';
+import {
+  type Instance,
+  instanceState,
+  type InstanceNamespace,
+  type InstancePage,
+} from '@conclave/center-api';
 import { describe, expect, it } from 'vitest';
 import { pageOf } from './instance-page.js';
 import { summarizeReaders } from './reader-summary.js';
@@ -12,9 +17,10 @@ function pod(at: number, running: Partial<InstanceNamespace> = {}, more: Partial
     env: 'prod',
     app: 'shop',
     instance: `pod-${at}`,
-    sdk: '1',
+    sdk: '0.6.0',
     labels,
     startedAt: at,
+    state: instanceState({ namespaces, ...more }),
     namespaces,
     ...more,
   };

@@ -18,6 +18,7 @@ const mostUrgentFirst: readonly InstanceState[] = [
   'unhealthy',
   'rejected',
   'missing',
+  'unsupported',
   'from-cache',
   'pending',
   'restart-needed',

@@ -33,7 +33,7 @@ async function open() {
   };
   const report = async (app: string, instance: string, namespaces: Record<string, AppliedRelease>) => {
     const row = {
-      sdk: '1',
+      sdk: '0.6.0',
       labels: {},
       address: undefined,
       startedAt: 1,

@@ -6,7 +6,8 @@ const instance = (name: number, app: string, labels: Record<string, string>): In
   env: 'prod',
   app,
   instance: `pod-${name}`,
-  sdk: '1',
+  sdk: '0.6.0',
+  state: 'up-to-date',
   labels,
   namespaces: [],
 });

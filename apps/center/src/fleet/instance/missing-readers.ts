@@ -17,7 +17,7 @@ export function missingReaders(
   const readers = ended.flatMap((report): MissingReader | [] => {
     const taken = stateOfReport(report, inForce).taken.get(formatRef(ref));
     const { crashed } = report.row;
-    if (taken === undefined) return [];
+    if (taken === undefined || taken.state === 'unknown') return [];
     const { state, cause } = judgeInstance(taken);
     if (!crashed && state !== 'failed' && state !== 'pending') return [];
     const { app, instance } = report.id;

@@ -1,11 +1,6 @@
 import { Buffer } from 'node:buffer';
-import {
-  type AppliedRelease,
-  decodeInstance,
-  encodeInstance,
-  type InstanceRow,
-  rowVersion,
-} from '@conclave/config-model';
+import { type AppliedRelease, encodeInstance, type InstanceRow, rowVersion } from '@conclave/config-model';
+import { decodeReport } from '../../platform/store/instance-reports.js';
 import { type Report } from './taken-releases.js';
 
 export const missingForMs = 60 * 60_000;
@@ -27,7 +22,7 @@ export function encodeMissing({ since, row }: MissingReport): string {
 export function decodeMissing(text: string): Omit<MissingReport, 'id'> {
   const { version, since, report } = JSON.parse(text) as Record<string, unknown>;
   if (version !== rowVersion || typeof since !== 'number') throw new Error('malformed missing instance');
-  return { since, row: decodeInstance(JSON.stringify(report)) };
+  return { since, row: decodeReport(JSON.stringify(report)) };
 }
 
 /** A client that shares its ID with another one moves its row between two names. */
@@ -38,7 +33,7 @@ export function namesOf({ id, row }: Report): readonly string[] {
 /** An oversized report keeps what identifies the instance, and the namespaces that fit. */
 export function boundedReport(row: InstanceRow): InstanceRow {
   if (fits(row)) return row;
-  const { sdk, address, startedAt, build, health, crashed } = row;
+  const { sdk, address, startedAt, build, health, crashed, isUnsupported } = row;
   const namespaces = new Map<string, AppliedRelease>();
   const bounded: InstanceRow = {
     sdk: sdk.slice(0, textMax),
@@ -48,6 +43,7 @@ export function boundedReport(row: InstanceRow): InstanceRow {
     ...(startedAt === undefined ? {} : { startedAt }),
     ...(build === undefined ? {} : { build: build.slice(0, textMax) }),
     ...(crashed && { crashed }),
+    ...(isUnsupported && { isUnsupported }),
     health: health && { ...health, ...(health.reason && { reason: health.reason.slice(0, textMax) }) },
   };
   for (const [name, applied] of [...row.namespaces].slice(0, namespacesMax)) {

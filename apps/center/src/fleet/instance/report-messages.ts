@@ -12,7 +12,7 @@ import { type PublicRefs } from '../../platform/store/public-namespaces.js';
 export type NamespaceFilter = (name: string) => boolean;
 
 const hiddenMessage = 'the message can quote a namespace that you cannot view';
-/** Older SDKs do not limit their messages. */
+/** Apps write their own reports, so a message can have any length. */
 const messageMax = 2_000;
 
 /** The namespaces whose values the error of a requested namespace can quote. */

@@ -45,12 +45,14 @@ function instanceOf(report: Report, inForce: InForceByName): Instance {
   const { env, app, instance } = report.id;
   const { sdk, labels, address, startedAt, capabilities, build, health, starting, stopping, coordination } =
     report.row;
+  const { isUnsupported } = report.row;
   const namespaces = runningNamespaces(report, inForce);
   return {
     env,
     app,
     instance,
     sdk,
+    ...(isUnsupported && { isUnsupported }),
     labels,
     ...(address === undefined ? {} : { address }),
     ...(startedAt === undefined ? {} : { startedAt }),
@@ -59,14 +61,17 @@ function instanceOf(report: Report, inForce: InForceByName): Instance {
     ...(health === undefined ? {} : { health }),
     ...((stopping ?? starting) && { phase: stopping ? 'stopping' : 'starting' }),
     ...(coordination?.failedElections && { failedElections: coordination.failedElections }),
-    state: instanceState({ namespaces, health }),
+    state: instanceState({ namespaces, health, isUnsupported }),
     namespaces,
   };
 }
 
-function comparedRows({ namespaces, startedAt }: InstanceRow, inForce: InForceByName): readonly unknown[] {
-  // An older SDK does not name its bases, so any release may matter.
-  if (startedAt === undefined) return [inForce];
+function comparedRows(
+  { namespaces, isUnsupported }: InstanceRow,
+  inForce: InForceByName,
+): readonly unknown[] {
+  // Its possible bases depend on the releases, so any release may matter.
+  if (isUnsupported) return [inForce];
   const rows: unknown[] = [];
   for (const [name, { extends: bases }] of namespaces) {
     for (const each of [name, ...(bases?.keys() ?? [])]) {

@@ -4,7 +4,6 @@ import {
   type ExtendedRelease,
   type InstanceOutcome,
   type InstanceRow,
-  outcomesCapability,
 } from '@conclave/config-model';
 
 /** One document in a report: a requested namespace, or one of its bases. Names are `app/namespace`. */
@@ -18,7 +17,9 @@ export interface ReportedDocument {
 
 type Expected = Pick<ExtendedRelease, 'release' | 'sha256'>;
 
-export function reportedDocuments({ namespaces }: InstanceRow): readonly ReportedDocument[] {
+/** The documents that an instance is known to run or reject, so none for an unsupported instance. */
+export function reportedDocuments({ namespaces, isUnsupported }: InstanceRow): readonly ReportedDocument[] {
+  if (isUnsupported) return [];
   return [...namespaces].flatMap(([asked, applied]) =>
     [[asked, applied] as const, ...(applied.extends ?? [])].map(([name, running]) => ({
       name,
@@ -51,8 +52,8 @@ export function compareRelease(
   const { state, causes = [asked] } = applied;
   if (state === 'rejected' && causes.includes(name)) return { state, ...restartOutcome(row, 'failed') };
   if (running.outcome !== undefined) return { state: 'applied', outcome: running.outcome };
-  // A rejection has no outcomes, so its other documents would look like those of an older SDK.
-  const isHeldBack = state === 'rejected' && row.capabilities?.includes(outcomesCapability) === true;
+  // The report of a rejection has no outcomes for its other documents.
+  const isHeldBack = state === 'rejected';
   return { state: 'applied', ...(isHeldBack && { outcome: { state: 'not-exercised', cause: 'held-back' } }) };
 }
 

@@ -68,15 +68,13 @@ it('names the instances that it cannot vouch for', async () => {
   await rotate('two');
   const key = (instance: string) => instanceKey({ env: 'prod', app: 'shop', instance });
   const row = decodeInstance((await world.client.kv.get(key('pooled')))!.text);
-  await world.client.kv.put(key('older'), encodeInstance({ ...row, capabilities: ['rollouts'] }));
-  await world.client.kv.put(key('unchecked'), encodeInstance({ ...row, capabilities: ['rotations'] }));
+  await world.client.kv.put(key('older'), encodeInstance({ ...row, sdk: '0.5.0' }));
   await world.conclave.settle();
   const [{ closed, open, unconfirmed, instances }] = (await rotations())! as [never];
-  expect([closed, open, unconfirmed]).toEqual([1, 0, 4]);
+  expect([closed, open, unconfirmed]).toEqual([1, 0, 3]);
   expect(instances).toEqual(
     expect.arrayContaining([
       { instance: 'older', state: 'older-sdk' },
-      { instance: 'unchecked', state: 'older-sdk' },
       { instance: 'reads', state: 'no-resource' },
       { instance: 'restarts', state: 'restart-needed' },
     ]),
@@ -163,14 +161,14 @@ it('needs a success with the new secret in each app', async () => {
   expect(await states()).toEqual([]);
 });
 
-it('does not take a closed path of SDK 0.4.0 for a success', async () => {
-  const { config } = await start('pooled');
+it('does not take a closed path without a test for a success', async () => {
+  await start('pooled');
   await rotate('two');
-  const key = (instance: string) => instanceKey({ env: 'prod', app: 'shop', instance });
-  const { text } = (await world.client.kv.get(key('pooled')))!;
-  await world.client.kv.put(key('older'), text.replace(',"isTested":true', ''));
-  await Promise.all([config.close(), world.conclave.advance('2s')]);
-  expect(await states()).toEqual(['older-sdk']);
+  const key = instanceKey({ env: 'prod', app: 'shop', instance: 'pooled' });
+  const { text } = (await world.client.kv.get(key))!;
+  await world.client.kv.put(key, text.replace(',"isTested":true', ''), { keepLease: true });
+  await world.conclave.settle();
+  expect(await states()).toEqual(['untested']);
 });
 
 it('waits for the bake of a base, and for that of a later release of its reader', async () => {

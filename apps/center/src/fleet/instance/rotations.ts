@@ -5,8 +5,6 @@ import {
   restartLimits,
   type RotatedPath,
   rotatedPathsMax,
-  rotationChecksCapability,
-  rotationsCapability,
 } from '@conclave/config-model';
 import { type NamespaceFilter } from './report-messages.js';
 import { stateOfReport } from './report-states.js';
@@ -101,13 +99,10 @@ function checkedUseOf(
   if (use.state !== 'closed' && use.state !== 'untested') return use;
   const hold = inputs.holds.byRelease.get(release);
   if (hold !== undefined) return { state: hold };
-  const isTested = testedApps.has(report.id.app);
-  if (!isTested && use.state === 'untested') return use;
-  // SDKs up to 0.3.0 look for no copies, and 0.4.0 reports a path as closed without a test.
-  const isChecked = report.row.capabilities?.includes(rotationChecksCapability) === true;
-  const isUnproven =
-    !isTested && reportedPaths(report.row, inputs.name).some((each) => each.path === path && !each.isTested);
-  if (isSecret && (!isChecked || isUnproven)) return { state: 'older-sdk' };
+  const needsTest =
+    use.state === 'untested' ||
+    (isSecret && reportedPaths(report.row, inputs.name).some((each) => each.path === path && !each.isTested));
+  if (needsTest && !testedApps.has(report.id.app)) return { ...use, state: 'untested' };
   return { state: isBaking(report, inputs) ? 'baking' : 'closed' };
 }
 
@@ -126,7 +121,7 @@ function isBaking(report: Report, { inForce, holds }: RotationInputs): boolean {
 function useOf(report: Report, path: string, { name, inForce, canView }: RotationInputs): Use {
   const { row } = report;
   const taken = stateOfReport(report, inForce).taken.get(name);
-  if (row.capabilities?.includes(rotationsCapability) !== true) return { state: 'older-sdk' };
+  if (taken?.state === 'unknown') return { state: 'older-sdk' };
   if (taken?.state !== 'applied' || taken.outcome?.cause === 'held-back') return { state: 'open' };
   const users = [...row.namespaces].flatMap(([asked, each]) =>
     asked === name || each.extends?.has(name) ? { asked, ...each } : [],

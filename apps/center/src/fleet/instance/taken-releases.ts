@@ -15,7 +15,6 @@ import {
   type InstanceId,
   type InstanceOutcome,
   type InstanceRow,
-  type NamespaceRef,
   parseRef,
   reportedTraits,
 } from '@conclave/config-model';
@@ -41,9 +40,8 @@ export interface Report {
  * the instance has requested.
  */
 export function runningNamespaces(report: Report, inForce: InForceByName): readonly InstanceNamespace[] {
-  return [...report.row.namespaces].map(([name, applied]) =>
-    runningNamespace(report, name, applied, inForce),
-  );
+  const describe = report.row.isUnsupported ? unknownNamespace : runningNamespace;
+  return [...report.row.namespaces].map(([name, applied]) => describe(report, name, applied, inForce));
 }
 
 function runningNamespace(
@@ -81,33 +79,49 @@ function trialOf(expected: CurrentRow | GrayRow | undefined): { readonly trial?:
   return trial === undefined ? {} : { trial };
 }
 
-/**
- * The namespaces that a requested namespace extends, according to the release in force. Used for SDKs that do
- * not report them.
- */
-function namedBelow(report: Report, name: string, inForce: InForceByName): readonly NamespaceRef[] {
-  return expectedFor(inForce.get(name), report)?.extends ?? [];
+function unknownNamespace(
+  report: Report,
+  name: string,
+  applied: AppliedRelease,
+  inForce: InForceByName,
+): InstanceNamespace {
+  const bases = possibleBases(report, name, inForce).map((base): ExtendedNamespace => ({
+    ...parseRef(base),
+    state: 'unknown',
+  }));
+  return {
+    ...parseRef(name),
+    state: 'unknown',
+    release: applied.release.toString(),
+    ...(bases.length > 0 && { extends: bases }),
+  };
+}
+
+/** An unsupported instance may use more bases than it reports, so those of its expected release count too. */
+function possibleBases(report: Report, name: string, inForce: InForceByName): readonly string[] {
+  const reported = report.row.namespaces.get(name)?.extends?.keys() ?? [];
+  const expected = expectedFor(inForce.get(name), report)?.extends ?? [];
+  return [...new Set([...reported, ...expected.map(formatRef)])];
 }
 
 /** True when an instance uses a namespace, directly or because another one extends it. */
 export function isTaker(report: Report, name: string, inForce: InForceByName): boolean {
-  const { namespaces, startedAt } = report.row;
+  const { namespaces, isUnsupported } = report.row;
   if (namespaces.has(name)) return true;
   for (const [asked, running] of namespaces) {
-    const isBase =
-      startedAt === undefined
-        ? namedBelow(report, asked, inForce).some((ref) => formatRef(ref) === name)
-        : running.extends?.has(name) === true;
+    const isBase = isUnsupported
+      ? possibleBases(report, asked, inForce).includes(name)
+      : running.extends?.has(name) === true;
     if (isBase) return true;
   }
   return false;
 }
 
 /** True when a release of the namespace has reached the instance. Any app can request any namespace, and be denied. */
-export function hasReceived({ namespaces, startedAt }: InstanceRow, name: string): boolean {
+export function hasReceived({ namespaces, isUnsupported }: InstanceRow, name: string): boolean {
   if (namespaces.has(name) && namespaces.get(name)?.state !== 'missing') return true;
-  // An older SDK does not report its bases.
-  if (startedAt === undefined) return !namespaces.has(name);
+  // Nothing shows that it lacks one of its possible bases.
+  if (isUnsupported && !namespaces.has(name)) return true;
   for (const running of namespaces.values())
     if ((running.extends?.get(name)?.release ?? 0n) > 0n) return true;
   return false;
@@ -119,12 +133,6 @@ function extendedNamespaces(
   applied: AppliedRelease,
   inForce: InForceByName,
 ): readonly ExtendedNamespace[] {
-  if (report.row.startedAt === undefined) {
-    return namedBelow(report, name, inForce).map((ref) => {
-      const expected = expectedFor(inForce.get(formatRef(ref)), report);
-      return { ...ref, state: 'unknown', ...trialOf(expected) };
-    });
-  }
   return [...(applied.extends ?? [])].map(([below, running]) => {
     const expected = expectedFor(inForce.get(below), report);
     const { state, outcome } = compareRelease(
@@ -165,7 +173,7 @@ function expectedFor(
 
 /** The state of one namespace on one instance. */
 export interface TakenRelease {
-  readonly state: InstanceNamespace['state'] | ExtendedNamespace['state'];
+  readonly state: InstanceNamespace['state'];
   readonly error?: string;
   /** The requested namespace that has the error. */
   readonly errorOf?: string;

@@ -1,13 +1,7 @@
 import { type LiveEvent } from '@conclave/center-api';
 import { op } from '@conclave/client';
 import { fakeConclave } from '@conclave/client/testing';
-import {
-  encodeInstance,
-  instanceKey,
-  type InstanceRow,
-  jobRows,
-  stopCapability,
-} from '@conclave/config-model';
+import { encodeInstance, instanceKey, type InstanceRow, jobRows } from '@conclave/config-model';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { dayMs, DeletionService } from '../../editing/lifecycle/deletion.service.js';
 import { Purger } from '../../editing/lifecycle/purger.js';
@@ -40,11 +34,10 @@ async function startCenters() {
 const keyOf = (instance: string) => instanceKey({ env, app, instance });
 const rowOf = (row: Partial<InstanceRow>) =>
   encodeInstance({
-    sdk: '1',
+    sdk: '0.6.0',
     labels: {},
     address: undefined,
     startedAt: Math.floor(wall()),
-    capabilities: [stopCapability],
     namespaces: new Map([[`${app}/main`, { state: 'missing', release: 0n, sha256: '' }]]),
     ...row,
   });
@@ -113,7 +106,6 @@ describe('missing instances', () => {
     const users = [app, 'other'].map((name) => userWith(name, `config:viewer:${env}/${name}/*`));
     await end('crashed', { address: '10.0.0.7' });
     await end('stopped', { stopping: true });
-    await end('older-sdk', { capabilities: [] });
     await conclave.settle();
     const live: LiveEvent[][] = [[], []];
     users.forEach((user, at) =>

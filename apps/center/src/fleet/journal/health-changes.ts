@@ -19,7 +19,7 @@ export function showsHealth(row: InstanceRow): boolean {
 
 const isHealthy = ({ row }: Report): boolean => showsHealth(row);
 
-/** The job behind the open incident. An earlier center has recorded it only in the event's reason. */
+/** The job behind the open incident. A stored state of an earlier version has it only in the event's reason. */
 export function blamedJob({ incident, series }: HealthState): string | undefined {
   return incident && (incident.job ?? jobInReason(series?.last.reason ?? ''));
 }

@@ -52,7 +52,7 @@ export interface Observed {
 /** All that a center needs to continue the journal of an app. */
 export interface JournalState {
   readonly observed: Observed;
-  /** Not in `observed`, where a center of 0.4.0 would take it for a change. Its next write drops it. */
+  /** The releases with which starts have failed. */
   readonly starts?: readonly FailedStarts[] | undefined;
   /** The reports and the departures up to these revisions are recorded. */
   readonly reportsAt: Revision;

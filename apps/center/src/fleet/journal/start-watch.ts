@@ -3,7 +3,7 @@ import { releaseIdOf } from '../instance/failed-starts.js';
 import { reportedDocuments } from '../instance/reported-releases.js';
 import { type Report } from '../instance/taken-releases.js';
 import { processOf } from '../processes/identity.js';
-import { announcesStops, hasStopped, type Process } from '../processes/lifecycle.js';
+import { hasStopped, type Process } from '../processes/lifecycle.js';
 import { type Transition } from '../processes/process-log.js';
 import { timeouts } from '../processes/timeouts.js';
 import { digestOf, trackedMax } from './journal-state.js';
@@ -75,7 +75,7 @@ export class StartWatch {
       const isYoung = now - (last.row.startedAt ?? 0) < 2 * timeouts.presumedStartMs;
       return state === 'starting' || isYoung ? start : undefined;
     }
-    if (!isAdopted || state === 'starting') return announcesStops(last.row) ? start : undefined;
+    if (!isAdopted || state === 'starting') return start;
     if (state !== 'crashed') this.conclude('presumed', { ...start, releases: new Map(releasesOf(last.row)) });
     return undefined;
   }

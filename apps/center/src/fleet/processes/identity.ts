@@ -1,6 +1,6 @@
 import { type Report } from '../instance/taken-releases.js';
 
-/** Names one run of an instance. The oldest SDKs report neither a start time nor a build. */
+/** Names one run of an instance. The report of an unsupported instance may lack its start time and build. */
 export interface Identity {
   readonly app: string;
   readonly instance: string;

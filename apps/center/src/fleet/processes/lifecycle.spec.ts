@@ -25,7 +25,6 @@ describe('a process', () => {
     ['loses its report during its start', 'silent', [reported({ starting: true }), expired]],
     ['is overwritten by another', 'silent', [replaced]],
     ['reports again after a silence', 'up', [expired, up]],
-    ['loses its report, and announces no stops', 'stopped', [reported({ capabilities: [] }), expired]],
     ['loses its report unobserved', 'stopped', [{ ...expired, kind: 'unseen' }]],
   ])('that %s is %s', (_, state, events) => {
     const process = processAfter('reported', up, ...events);

@@ -1,4 +1,4 @@
-import { type InstanceRow, stopCapability } from '@conclave/config-model';
+import { type InstanceRow } from '@conclave/config-model';
 import { type Report } from '../instance/taken-releases.js';
 import { type Identity, identityOf } from './identity.js';
 import { timeouts } from './timeouts.js';
@@ -71,15 +71,11 @@ export function reportedState(row: InstanceRow): ProcessState {
   return row.starting === true ? 'starting' : 'up';
 }
 
-/** Silence is suspect only if the SDK announces its stops, and the center would have seen that. */
+/** Silence is suspect only if the center would have seen the announcement of a stop. */
 export function stateAfterRemoval(last: InstanceRow, kind: Removal['kind']): ProcessState {
   const state = reportedState(last);
   if (!isRunning(state)) return state;
-  return announcesStops(last) && kind !== 'unseen' ? 'silent' : 'stopped';
-}
-
-export function announcesStops({ capabilities = [] }: InstanceRow): boolean {
-  return capabilities.includes(stopCapability);
+  return kind === 'unseen' ? 'stopped' : 'silent';
 }
 
 export function isRunning(state: ProcessState): boolean {

@@ -1,6 +1,7 @@
 import { type Revision, type RevisionBatch } from '@conclave/client';
-import { ConfigModelError, decodeInstance, encodeSegment, parseKey } from '@conclave/config-model';
+import { ConfigModelError, encodeSegment, parseKey } from '@conclave/config-model';
 import { type StoreClient } from '../../platform/runtime/runtime.js';
+import { decodeReport } from '../../platform/store/instance-reports.js';
 import { instanceRoot } from '../../platform/store/live-rows.js';
 import { isCompacted } from '../../platform/store/store-errors.js';
 import { appPath } from '../instance/fleet-rows.js';
@@ -102,7 +103,7 @@ export function reportOf(key: string, value: Uint8Array): Report | undefined {
   try {
     const parsed = parseKey(key);
     return parsed?.kind === 'instance'
-      ? { id: parsed.id, row: decodeInstance(new TextDecoder().decode(value)) }
+      ? { id: parsed.id, row: decodeReport(new TextDecoder().decode(value)) }
       : undefined;
   } catch (error) {
     if (error instanceof ConfigModelError) return undefined;

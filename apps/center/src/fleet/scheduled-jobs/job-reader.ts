@@ -34,7 +34,7 @@ export interface StoredJob extends Omit<StoredName, 'entries'> {
   readonly request?: JobRequest | undefined;
 }
 
-/** The key of a schedule's record. Earlier SDKs and `schedules.claim` write only claims. */
+/** The key of a schedule's record. `schedules.claim` writes only claims. */
 export function recordKeyIn({ prefix, entries }: StoredName): Entry | undefined {
   const wanted = jobRows.record.key(prefix);
   return entries.find(({ key }) => key === wanted);

@@ -7,7 +7,7 @@ import {
 } from '@conclave/center-api';
 import { type PassedChecks, type RequestCounts, type RouteCounts } from '@conclave/config-model';
 
-/** An instance's work before it got a change. SDKs and centers of 0.4.0 provide only `routes`. */
+/** An instance's work before it got a change. Rows stored by 0.4.0 have only `routes`. */
 export interface StoredPast {
   readonly app: string;
   readonly instance: string;
@@ -45,7 +45,7 @@ export interface StoredFinding extends RequestComparison {
   readonly doubt?: 'no-past' | 'already-failing' | undefined;
 }
 
-/** What the row of a rollout or a verdict keeps about work. Earlier centers carry along what they do not know. */
+/** What the row of a rollout or a verdict keeps about work. */
 export interface StoredRequests {
   readonly pasts?: readonly StoredPast[] | undefined;
   readonly apps?: readonly AppPoints[];

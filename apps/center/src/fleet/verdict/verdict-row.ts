@@ -28,8 +28,6 @@ export interface StoredDocument extends VerdictDocument {
   /** The release that it has replaced; "0" for none. */
   readonly previous: Int64;
   readonly previousAt?: number | undefined;
-  /** Only centers of 0.4.0 read it. */
-  readonly hadInstances: boolean;
 }
 
 /** In observed time. */
@@ -70,7 +68,7 @@ export interface StoredLaterFailure {
 /** The processes of one app and script that keep an earlier value until they restart. */
 export interface RestartGroup {
   readonly app: string;
-  /** Absent for SDKs up to 0.5.0. Any new process of the app is then their successor. */
+  /** Absent if the processes report none. Any new process of the app is then their successor. */
   readonly script?: string | undefined;
   /** Set when short-lived processes had this script too, as a cron job that only adds a flag does. */
   readonly runsTasks?: true | undefined;
@@ -97,8 +95,6 @@ export interface VerdictRow extends Omit<Verdict, 'rollback' | 'bake' | 'work' |
   readonly revision?: Int64 | undefined;
   /** Set when only this app's instances read the namespaces. */
   readonly onlyApp?: string | undefined;
-  /** Set when the request had no policy, as that of an older CLI. */
-  readonly isImplicit?: true | undefined;
   /** Set once the store may have been restored since the release. */
   readonly isHistoryLost?: true | undefined;
   readonly deadline: Deadline;
@@ -139,12 +135,12 @@ export function encodeVerdictRow(row: VerdictRow): string {
   return JSON.stringify({ version: 1, verdict: row });
 }
 
-/** Centers of 0.4.0 skip this version. They would conclude any open row again, and could roll it back twice. */
+/** The open row of a concluded verdict, during its follow-up. */
 export function encodeFollowUp(row: VerdictRow): string {
   return JSON.stringify({ version: 2, verdict: row });
 }
 
-/** Centers of 0.5.0 skip this version. They would take the row for an outdated follow-up, and delete it. */
+/** The open row of a concluded verdict, during its restart watch. */
 export function encodeRestartWatch(row: VerdictRow, watch: StoredRestartWatch): string {
   return JSON.stringify({ version: 3, verdict: { ...row, restartWatch: { ...watch, hasBegun: true } } });
 }

@@ -1,9 +1,9 @@
-import { type AppRights, type AppToken, type NewAppToken, type TokenUpgrade } from '@conclave/center-api';
+import { type AppRights, type AppToken, type NewAppToken } from '@conclave/center-api';
 import { Body, Controller, Delete, Get, HttpCode, Param, Post } from '@nestjs/common';
 import { ApiTags } from '@nestjs/swagger';
 import { Caller } from '../../platform/access/decorators.js';
 import { Principal } from '../../platform/access/principal.js';
-import { CreateAppTokenDto, UpgradeAppTokenDto } from './token.dto.js';
+import { CreateAppTokenDto } from './token.dto.js';
 import { TokenService } from './token.service.js';
 
 /** The tokens of apps. */
@@ -29,12 +29,6 @@ export class TokenController {
   @Post('tokens')
   createToken(@Caller() principal: Principal, @Body() token: CreateAppTokenDto): Promise<NewAppToken> {
     return this.service.create(principal, token);
-  }
-
-  @Post('token-upgrades')
-  @HttpCode(200)
-  upgradeToken(@Caller() principal: Principal, @Body() { name }: UpgradeAppTokenDto): Promise<TokenUpgrade> {
-    return this.service.upgrade(principal, name);
   }
 
   @Delete('tokens/:name')

@@ -64,10 +64,3 @@ export class CreateAppTokenDto implements CreateAppToken {
   @MaxLength(textMax, { each: true })
   readonly namespaces?: readonly string[];
 }
-
-export class UpgradeAppTokenDto {
-  @ApiProperty({ example: 'shop@prod/k3f9xq' })
-  @IsString()
-  @IsNotEmpty()
-  readonly name!: string;
-}

@@ -5,7 +5,6 @@ import {
   type CreateAppToken,
   type KeyRight,
   type NewAppToken,
-  type TokenUpgrade,
 } from '@conclave/center-api';
 import { namespacePrefix, type NamespaceRef, parseRef, refText } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
@@ -107,17 +106,6 @@ export class TokenService {
       throw error;
     }
     return { name, app, env, rights: all, clients: 0, token: `${name}:${password}`, store };
-  }
-
-  /** Grants an older token its app scope. The secret stays valid. @throws CenterError (rejects) `not-found` */
-  async upgrade(principal: Principal, name: string): Promise<TokenUpgrade> {
-    checkAppAdmin(principal, placeOf(name));
-    const place = await this.existingPlace(name);
-    const right = appScopeRight(place);
-    if (coversAppScope(await this.users.rights(name), place)) return { name, granted: [] };
-    await this.users.grantRight(name, right);
-    await this.writer.recordApplied(principal.actor, { action: 'token-upgraded', ...place, subject: name });
-    return { name, granted: [right] };
   }
 
   /** @throws CenterError (rejects) `not-found` */

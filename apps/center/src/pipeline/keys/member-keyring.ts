@@ -1,7 +1,7 @@
 /** What one member reports about its keyring. Members exchange only fingerprints. */
 export interface MemberKeyring {
   readonly member: string;
-  /** `unknown`: it runs no config center, runs an earlier release, or has never started. */
+  /** `unknown`: it runs no config center, or has never started. */
   readonly keys: readonly string[] | 'unknown' | 'unreachable';
 }
 

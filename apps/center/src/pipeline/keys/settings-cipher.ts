@@ -8,7 +8,7 @@ import { KeyStore } from './key-store.js';
 import { MasterKeyring } from './master-keyring.js';
 
 /**
- * It has the prefix and format of all key rows, so that a rewrap by an earlier release covers it too. The name is
+ * It has the prefix and format of all key rows, so that a rewrap covers it too. The name is
  * part of the stored format.
  */
 const keyRow = `${keysRoot}_webhooks`;

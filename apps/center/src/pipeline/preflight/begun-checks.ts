@@ -1,19 +1,13 @@
 import { createHash } from 'node:crypto';
 import { compare, type Entry, type KeyChange, op, type Revision } from '@conclave/client';
-import {
-  checkNotesPrefix,
-  type CheckNoteRow,
-  decodeCheckNote,
-  decodeInstance,
-  encodeCheckNote,
-  instanceKey,
-} from '@conclave/config-model';
+import { checkNotesPrefix, type CheckNoteRow, decodeCheckNote, instanceKey } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { filter, firstValueFrom, merge, mergeMap, type Observable } from 'rxjs';
 import { type AppId } from '../../fleet/declared/declared-builds.js';
 import { Instances } from '../../fleet/instance/instances.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { after } from '../../platform/runtime/timing.js';
+import { decodeReport } from '../../platform/store/instance-reports.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { type GroupTarget, type InstanceGroup, targetOf } from './instance-groups.js';
 import { readRow } from './open-check.js';
@@ -81,13 +75,6 @@ export class BegunChecks {
     return entry === null ? undefined : noteOf(app, entry);
   }
 
-  /** Writes the note of an older SDK. @returns false (resolves) when another instance has begun. */
-  async writeFor(key: string, { name, instanceId, startedAt }: GroupTarget): Promise<boolean> {
-    const note = encodeCheckNote({ instance: name, instanceId, startedAt });
-    const isWritten = await this.writer.commitMessages([compare.missing(key)], [op.put(key, note)]);
-    return isWritten || (await this.client.kv.get(key))?.text === note;
-  }
-
   async remove({ key, modRevision }: Pick<Note, 'key' | 'modRevision'>): Promise<void> {
     await this.writer.commitMessages([compare.modRevision(key).equals(modRevision)], [op.delete(key)]);
   }
@@ -96,7 +83,7 @@ export class BegunChecks {
   async processOf(note: Note): Promise<GroupTarget | Ending> {
     const id = { ...note.app, instance: note.instance };
     const entry = await this.client.kv.get(instanceKey(id));
-    const row = entry === null ? undefined : readRow(decodeInstance, entry.value);
+    const row = entry === null ? undefined : readRow(decodeReport, entry.value);
     // A process that shares its ID with another one moves its report between two names.
     const others = (await this.instances.reports(id.env)).filter(
       (report) => report.id.app === id.app && report.id.instance !== id.instance,
@@ -113,7 +100,7 @@ export class BegunChecks {
   ending$({ app, instance, startedAt, modRevision }: Note): Observable<Ending> {
     const options = { fromRevision: modRevision, prevKv: true, trackKeys: false };
     const stateOf = (value: Uint8Array | undefined): Ending | 'running' => {
-      const row = value && readRow(decodeInstance, value);
+      const row = value && readRow(decodeReport, value);
       if (row === undefined || (row.startedAt ?? 0) !== startedAt) return 'missing';
       return row.stopping === true ? 'stopped' : 'running';
     };

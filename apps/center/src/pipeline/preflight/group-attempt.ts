@@ -73,14 +73,14 @@ export class GroupAttempt {
     }
     const last = await this.askInTurn(first);
     if (last === undefined) return { kind: 'silent' };
-    return (await this.verdictOf(last)) ?? this.explainSilence(last);
+    return this.verdictOf(last) ?? this.explainSilence(last);
   }
 
   /** Returns the instance that had the check last. */
   private async askInTurn(first: GroupTarget | undefined): Promise<GroupTarget | undefined> {
     const timer = this.deadline$().subscribe(() => this.isOverdue.next(true));
     try {
-      let target = first ?? (await this.firstTarget());
+      let target = first ?? this.untried[0];
       while (target !== undefined) {
         const next = await this.ask(target);
         if (next === undefined) break;
@@ -99,19 +99,11 @@ export class GroupAttempt {
     return merge(after(clock, waitMs), after(clock, loneWaitMs).pipe(filter(isLoneAndSilent)));
   }
 
-  /** An older SDK counts as having begun once it has the check, so it must first show that it runs. */
-  private async firstTarget(): Promise<GroupTarget | undefined> {
-    const { exchange, request } = this.context;
-    const [best] = this.untried;
-    return best?.writesNotes === false ? exchange.ping(request, this.untried, this.overdue$) : best;
-  }
-
   /** Returns the next instance if it has withdrawn the check from this one. */
   private async ask(target: GroupTarget): Promise<GroupTarget | undefined> {
-    const { check, begun, clock, isDryRun } = this.context;
+    const { check, clock, isDryRun } = this.context;
     this.untried = this.untried.filter(({ name }) => name !== target.name);
-    if (target.writesNotes || (await begun.writeFor(this.noteKey, target)))
-      await check.send([target], { id: this.noteIds.ofGroup, keepMs: isDryRun ? dryRunNoteMs : 0 });
+    await check.send([target], { id: this.noteIds.ofGroup, keepMs: isDryRun ? dryRunNoteMs : 0 });
     const over$ = merge(check.response$(target), this.overdue$);
     const isOver = (): boolean => this.isOverdue.value || hasResponded(check.verdicts, target);
     for (;;) {
@@ -139,13 +131,9 @@ export class GroupAttempt {
     return typeof found === 'string' ? undefined : found;
   }
 
-  private async verdictOf(target: GroupTarget): Promise<GroupResponse | undefined> {
-    const { check, begun } = this.context;
-    const verdict = check.verdicts.get(target.name);
-    if (verdict === undefined) return undefined;
-    const note = target.writesNotes || verdict.isProvisional === true ? undefined : await this.note();
-    if (note !== undefined && isSameProcess(note, target)) await begun.remove(note);
-    return { kind: 'verdict', target, verdict };
+  private verdictOf(target: GroupTarget): GroupResponse | undefined {
+    const verdict = this.context.check.verdicts.get(target.name);
+    return verdict && { kind: 'verdict', target, verdict };
   }
 
   /** Distinguishes a slow validator from a crash, so that the release does not go ahead and end the other instances. */
@@ -158,7 +146,7 @@ export class GroupAttempt {
       await exchange.ping(request, [{ name: note.instance, instanceId: note.instanceId }], limit$);
     }
     const kind = (await begun.processOf(note)) === 'missing' ? 'ended' : 'silent';
-    return (await this.verdictOf(target)) ?? { kind, begunBy: note.instance };
+    return this.verdictOf(target) ?? { kind, begunBy: note.instance };
   }
 
   private note(): Promise<Note | undefined> {

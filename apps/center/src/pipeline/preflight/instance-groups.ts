@@ -1,11 +1,9 @@
-import { checkNotesCapability, type InstanceRow, preflightCapability } from '@conclave/config-model';
+import { type InstanceRow, preflightCapability } from '@conclave/config-model';
 import { type Report } from '../../fleet/instance/taken-releases.js';
 import { type CheckTarget } from './open-check.js';
 
 export interface GroupTarget extends CheckTarget {
   readonly startedAt: number;
-  /** False for an older SDK, which does not note that it has begun a check. */
-  readonly writesNotes: boolean;
 }
 
 /** Instances that are assumed to validate alike. */
@@ -86,6 +84,5 @@ export function targetOf({ id, row }: Report): GroupTarget {
     name: id.instance,
     instanceId: row.sharedId?.instanceId ?? id.instance,
     startedAt: row.startedAt ?? 0,
-    writesNotes: row.capabilities?.includes(checkNotesCapability) === true,
   };
 }

@@ -76,7 +76,7 @@ async function listed(
   );
   const namespaces = new Map([[reads, { state: 'applied', release: number, sha256 } as const]]);
   const row = {
-    sdk: '0.1.0',
+    sdk: '0.6.0',
     labels: {},
     address: undefined,
     namespaces,
@@ -196,7 +196,7 @@ describe('preflight', () => {
     });
   });
 
-  it('never counts no instances, older SDKs, silence or missing validators as passed', async () => {
+  it('never counts no instances, those that cannot respond, silence or missing validators as passed', async () => {
     const reasons = async () => (await checked(billing, 'max: 4\n'))?.groups.map(({ reason }) => reason);
     expect(await checked(billing, 'max: 4\n')).toEqual({
       state: 'not-checked',
@@ -345,7 +345,7 @@ describe('preflight', () => {
 describe('enforced preflight', () => {
   beforeEach(() => center.catalogue.changeEnv(ann, 'prod', { enforcePreflight: true }));
 
-  it('needs an override when capable instances are silent, but not for older SDKs', async () => {
+  it('needs an override when capable instances are silent, but not for the others', async () => {
     await listed('shop');
     await released(billing, 'max: 4\n');
     await listed('shop', ['preflight']);

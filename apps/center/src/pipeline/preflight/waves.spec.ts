@@ -15,7 +15,7 @@ async function silentApps(count: number) {
   const { release, sha256 } = decodeCurrent((await kv.get(currentKey(billing)))!.text);
   const namespaces = new Map([['shop/billing', { state: 'applied', release, sha256 } as const]]);
   const row = {
-    sdk: '1',
+    sdk: '0.6.0',
     labels: {},
     address: undefined,
     namespaces,

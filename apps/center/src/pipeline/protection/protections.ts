@@ -5,7 +5,7 @@ import { Injectable } from '@nestjs/common';
 import { type Principal } from '../../platform/access/principal.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 
-/** It is not a field of the environment's row, because an older center would drop it when it edits that row. */
+/** It is stored separately from the environment's row. */
 export function protectionKey(env: string): string {
   return `/conclave/protection/${encodeSegment(env, 'env')}`;
 }

@@ -79,7 +79,7 @@ export function requestEvent(
  * Hashes what an approval covers: the kind of change, its plan or instance, each document, the release that it
  * replaces, and the releases that it extends. The order of the namespaces does not matter.
  *
- * @returns the id (resolves). With overrides, the id without them follows, under which earlier versions store them.
+ * @returns the id (resolves). With overrides, the id without them follows, under which earlier versions have stored them.
  */
 export async function requestIds(
   reads: RowSource,

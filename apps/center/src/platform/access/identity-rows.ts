@@ -16,7 +16,7 @@ interface Rows {
   readonly provider: Omit<Provider, 'hasClientSecret' | keyof SignInRestriction> & {
     readonly clientSecret?: string | undefined;
   };
-  /** At most one row without a name. An older center would drop these fields when it edits the provider's row. */
+  /** At most one row without a name. */
   readonly restriction: SignInRestriction;
   /** One row without a name, to which sessions are bound, so that they survive other changes of the provider. */
   readonly issuer: { readonly issuer: string };

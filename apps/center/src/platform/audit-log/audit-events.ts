@@ -148,7 +148,6 @@ interface AuditFields extends LifecycleFields {
 
   // Tokens. `subject` is the token's name.
   readonly 'token-created': { readonly env: string; readonly app: string; readonly subject: string };
-  readonly 'token-upgraded': { readonly env: string; readonly app: string; readonly subject: string };
   readonly 'token-deleted': { readonly env: string; readonly app: string; readonly subject: string };
 
   // Secrets. Without a namespace, a key event is about app keys.
@@ -156,7 +155,6 @@ interface AuditFields extends LifecycleFields {
   readonly 'secrets-copied': KeyOwner & { readonly detail: string };
   readonly 'cleartext-purged': KeyOwner & { readonly detail: string };
   readonly 'app-key-revealed': KeyOwner & { readonly subject: string };
-  readonly 'data-keys-exported': KeyOwner;
   readonly 'app-key-added': KeyOwner & { readonly subject: string };
   readonly 'key-rotated': KeyOwner;
   readonly 'keys-retired': KeyOwner & { readonly detail: string };
@@ -196,8 +194,8 @@ interface AuditFields extends LifecycleFields {
   readonly 'webhook-deleted': { readonly subject: string };
 }
 
-/** The store itself audits a restore. */
-type CenterAction = Exclude<AuditAction, 'restored'>;
+/** The store itself audits a restore. The other two actions occur only in stored entries. */
+type CenterAction = Exclude<AuditAction, 'restored' | 'token-upgraded' | 'data-keys-exported'>;
 
 export type AuditEvent = {
   [Action in CenterAction]: { readonly action: Action } & AuditFields[Action];

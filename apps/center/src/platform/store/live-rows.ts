@@ -10,7 +10,6 @@ import {
   decodeDraft,
   decodeEnv,
   decodeGray,
-  decodeInstance,
   decodeNamespace,
   decodeShard,
   decodeTombstone,
@@ -44,6 +43,7 @@ import {
 import { Jobs } from '../jobs/jobs.js';
 import { CenterClock, StoreClient } from '../runtime/runtime.js';
 import { after } from '../runtime/timing.js';
+import { decodeReport } from './instance-reports.js';
 import { storeTimeout } from './store-errors.js';
 
 type KeyOf<Kind> = Extract<ConfigKey | CenterKey, { readonly kind: Kind }>;
@@ -182,7 +182,7 @@ function rowOf(key: string, text: string): LiveRow {
     case 'shard':
       return { key: parsed, row: decodeShard(text) };
     case 'instance':
-      return { key: parsed, row: decodeInstance(text) };
+      return { key: parsed, row: decodeReport(text) };
     case 'draft':
       return { key: parsed, row: decodeDraft(text) };
     case 'app':

@@ -1,6 +1,5 @@
 import { Module } from '@nestjs/common';
 import { CatalogueModule } from '../../catalogue/catalogue.module.js';
-import { ClusterModule } from '../../fleet/cluster/cluster.module.js';
 import { DeclaredModule } from '../../fleet/declared/declared.module.js';
 import { InstanceModule } from '../../fleet/instance/instance.module.js';
 import { ChangesModule } from '../../pipeline/changes/changes.module.js';
@@ -19,7 +18,6 @@ import { UnapprovedReleases } from './unapproved-releases.js';
     InstanceModule,
     ChangesModule,
     CatalogueModule,
-    ClusterModule,
     DeclaredModule,
     ProtectionModule,
     RestoreModule,

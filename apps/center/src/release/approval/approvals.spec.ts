@@ -54,7 +54,7 @@ async function approved<T>(attempt: () => Promise<T>): Promise<T> {
   return attempt();
 }
 
-/** Releases as an older center does: with the same rows, and without the gate. */
+/** Releases by a direct write: with the same rows, and without the gate. */
 async function releaseWithoutGate(version: number): Promise<void> {
   await edit(version);
   const { document } = await planRelease(world.store, env, billing);
@@ -430,17 +430,6 @@ describe('a protected environment', () => {
     const { text } = (await world.store.kv.get(currentKey(billing)))!;
     await world.store.kv.put(currentKey(billing), text.replace('version: 5', 'version: 6'));
     expect(await unapproved()).toEqual(['5']);
-  });
-
-  it('cannot begin while a member sends no report, as older releases do', async () => {
-    await protect(false);
-    const members = [{ id: '1', name: 'old', clientUrls: [], isReachable: true, isLearner: false }];
-    const call = () => Promise.resolve(new TextEncoder().encode(JSON.stringify({ members, alarms: [] })));
-    const mixed = await openTestCenter(world.store, { wall: () => 0, member: { isPresent: true, call } });
-    await expect(mixed.app.get(ProtectionService).set(root, env, true)).rejects.toThrow(
-      'ignores protection: old',
-    );
-    await mixed.close();
   });
 
   it('is changed only by root with a login', async () => {

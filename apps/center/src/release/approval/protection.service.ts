@@ -2,7 +2,6 @@ import { CenterError, type Protection } from '@conclave/center-api';
 import { compare, op } from '@conclave/client';
 import { Injectable } from '@nestjs/common';
 import { Catalogue } from '../../catalogue/catalogue.js';
-import { ClusterService } from '../../fleet/cluster/cluster.service.js';
 import {
   encodeProtection,
   protectionKey,
@@ -21,7 +20,6 @@ export class ProtectionService {
   constructor(
     private readonly client: StoreClient,
     private readonly member: Member,
-    private readonly cluster: ClusterService,
     private readonly catalogue: Catalogue,
     private readonly protections: Protections,
     private readonly writer: StoreWriter,
@@ -43,12 +41,15 @@ export class ProtectionService {
         'only a protected environment has an emergency path; nothing was changed; protect it too';
       throw new CenterError({ code: 'invalid', field: 'allowsEmergency', message });
     }
+    if (isProtected && principal.user === undefined) {
+      const message =
+        'protection needs logins to distinguish users; nothing was changed; ' +
+        'enable authentication, and use a member or `conclave center --login`';
+      throw new CenterError({ code: 'invalid', message });
+    }
     return this.writer.retry('the protection', async () => {
       const key = protectionKey(env);
       const entry = await this.client.kv.get(key);
-      // A member that is down during an incident must not keep root from opening the emergency path.
-      if (isProtected && (entry === null || principal.user === undefined))
-        await this.checkEnforceable(principal);
       const wasAllowed = entry !== null && protectionOf(entry).allowsEmergency;
       const isAllowed = isProtected && (allowsEmergency ?? wasAllowed);
       const events: AuditEvent[] = [];
@@ -67,24 +68,5 @@ export class ProtectionService {
       );
       return revision === undefined ? undefined : result;
     });
-  }
-
-  private async checkEnforceable(principal: Principal): Promise<void> {
-    if (principal.user === undefined) {
-      const message =
-        'protection needs logins to distinguish users; nothing was changed; ' +
-        'enable authentication, and use a member or `conclave center --login`';
-      throw new CenterError({ code: 'invalid', message });
-    }
-    // A standalone center sees only etcd API versions.
-    if (!this.member.isPresent || this.member.remote !== undefined) return;
-    // Members send reports since the release that introduced protection.
-    const { members } = await this.cluster.status(principal);
-    const names = members.filter(({ report }) => report === undefined).map(({ name }) => name);
-    if (names.length === 0) return;
-    const message =
-      `these members are unreachable or run an older release, which ignores protection: ${names.join(', ')}; ` +
-      'nothing was changed; start or upgrade them first';
-    throw new CenterError({ code: 'invalid', message });
   }
 }

@@ -81,13 +81,12 @@ export class ReleasePolicies {
   ): Promise<VerdictRow> {
     const { env, caller } = proposal;
     const readers = await Promise.all(replaced.map(({ stored }) => this.instances.readers(env, [stored.id])));
-    const documents = replaced.map(({ stored: { id, current } }, at) => ({
+    const documents = replaced.map(({ stored: { id, current } }) => ({
       app: id.app,
       namespace: id.namespace,
       release: String(numbers.get(formatRef(id))),
       previous: String(current?.row.release ?? 0n),
       previousAt: current?.release?.createdAt,
-      hadInstances: readers[at]!.some(({ row }) => row.stopping !== true),
       evidence: [],
     }));
     const apps = new Set([...documents, ...readers.flat().map(({ id }) => id)].map(({ app }) => app));
@@ -104,7 +103,6 @@ export class ReleasePolicies {
       by: caller.actor,
       releasedAt: this.clock.wall(),
       onlyApp: apps.size === 1 ? documents[0]?.app : undefined,
-      isImplicit: proposal.policy === undefined || undefined,
       observedMs: 0,
       deadline: { endsAtMs: policy.timeoutMs ?? defaultVerdictTimeoutMs, passed: 0, advancedAtMs: 0 },
     };

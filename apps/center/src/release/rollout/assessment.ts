@@ -112,7 +112,7 @@ function assessOutside(
   { readers, hasStopped, elapsedMs }: Observation,
 ): Pick<Assessment, 'outside'> & Omit<FleetMemory, 'absentMs'> {
   const running = new Set(readers.map(processOf));
-  const others = outsideOf(cohort, readers).filter(({ isNewSdk, isOwnApp }) => isNewSdk && isOwnApp);
+  const others = outsideOf(cohort, readers).filter(({ isOwnApp }) => isOwnApp);
   const failing = others.filter(({ health }) => isFailing(health)).map(processOf);
   const isCohortFailing = membersOf(cohort, readers).some(({ health }) => isFailing(health));
   const known = before.alreadyFailing ?? new Set(isCohortFailing ? [] : failing);

@@ -80,7 +80,6 @@ export function isOwnLeader({ isOwnApp, isLeader }: Reader): boolean {
 /** Instances whose reports say the most come first. */
 function byPreference(a: Reader, b: Reader): number {
   return (
-    Number(b.isNewSdk) - Number(a.isNewSdk) ||
     Number(b.isOwnApp) - Number(a.isOwnApp) ||
     Number(b.sharedId === undefined) - Number(a.sharedId === undefined) ||
     Number(b.hasRecentWork === true) - Number(a.hasRecentWork === true) ||
@@ -135,11 +134,11 @@ export function additions(
   const ids = new Set([...cohort, ...chosen].map(({ instance }) => instance));
   return others
     .filter((reader) => isAvailable(reader) && (ids.has(reader.instance) || ids.has(reader.sharedId ?? '')))
-    .map(({ app, instance, startedAt, isNewSdk, isOwnApp, readsShards }) => ({
+    .map(({ app, instance, startedAt, isOwnApp, readsShards }) => ({
       app,
       instance,
       startedAt,
-      isTrusted: isNewSdk && isOwnApp,
+      isTrusted: isOwnApp,
       ...(readsShards && { readsShards }),
     }));
 }
@@ -149,14 +148,14 @@ function untestedBuildsFirst(candidates: readonly Reader[], testing: readonly Re
   const tested = new Set(testing.map(buildOf));
   const first: Reader[] = [];
   for (const reader of candidates) {
-    if (!reader.isOwnApp || !reader.isNewSdk || tested.has(buildOf(reader))) continue;
+    if (!reader.isOwnApp || tested.has(buildOf(reader))) continue;
     tested.add(buildOf(reader));
     first.push(reader);
   }
   return [...new Set([...first, ...candidates])];
 }
 
-/** Those of the step's additions that can prove that they are alive. Older SDKs would delay every step. */
+/** Those of the step's additions that can prove that they are alive. The others would delay every step. */
 export function candidatesToProbe(
   step: string,
   cohort: readonly Canary[],

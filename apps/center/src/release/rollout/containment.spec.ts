@@ -67,7 +67,7 @@ describe('the end of a bake', () => {
     expect(world.running(2)).toEqual(['pod-1']);
   });
 
-  it('waits a whole lease for an older SDK, and again after a leader change', async () => {
+  it('waits a whole lease for a canary that takes no probes, and again after a leader change', async () => {
     world = await RolloutWorld.open(1);
     const rollout = await start({ plan: { steps: ['1'], bakeMs: 5_000 } });
     await world.conclave.advance('2s');

@@ -144,11 +144,6 @@ table('fleet-wide failures', [
     { ...outage, ...withCanary(unhealthy, pending('b', { ...unhealthy, isOwnApp: false })) },
     'abort: unhealthy a',
   ],
-  [
-    'an older SDK excuses nothing',
-    { ...outage, ...withCanary(unhealthy, pending('b', { ...unhealthy, isNewSdk: false })) },
-    'abort: unhealthy a',
-  ],
   ['a crash outside the cohort excuses a crash', crashes, 'hold: fleet-failing'],
   ['a stop outside the cohort does not', { ...crashes, exits: { b: {} } }, 'abort: restarted a'],
   ['a running instance does not', { ...crashes, ...withCanary(young, pending('b')) }, 'abort: restarted a'],

@@ -73,7 +73,7 @@ const pauseRules = orderedRules<Situation, Decision>({
     const [reason, finding] = [facts.progress.pause, facts.findings[0]];
     return reason && pause(facts, finding && reason.code === 'user' ? reasonOfFinding(finding) : reason);
   },
-  'a lost canary of another app or an older SDK pauses': (facts) => {
+  'a lost canary of another app pauses': (facts) => {
     const lost = facts.canaries.find(isLost);
     return lost && pause(facts, reasonOf('lost', lost));
   },

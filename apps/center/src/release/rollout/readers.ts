@@ -29,8 +29,6 @@ export interface Reader extends Counted {
   /** True when it has no client besides the preload's, like the primary of a cluster. */
   readonly isPreload?: boolean;
   readonly isOwnApp: boolean;
-  /** True when its SDK reports `stopping`. */
-  readonly isNewSdk: boolean;
   readonly countsRequests?: boolean;
   /** True when it is known to have had work lately. Reports do not show that, so only a rollout's start finds it out. */
   readonly hasRecentWork?: boolean;
@@ -103,7 +101,10 @@ export class Readers {
       .filter(({ isOwnApp }) => isOwnApp);
   }
 
-  /** Undefined for an instance that cannot be a canary: its app may not read the content, or is known to reject it. */
+  /**
+   * Undefined for an instance that cannot be a canary: it is unsupported, or its app may not read the content or is known
+   * to reject it.
+   */
   private read({ id, row, shared }: ReaderReport): Reader | undefined {
     const { app, instance } = id;
     const { plan, documents, overrides } = this.subject;
@@ -138,7 +139,6 @@ export class Readers {
         ?.checks,
       isLeader: row.coordination?.isLeader === true,
       jobs: content === 'applied' ? row.jobs : undefined,
-      isNewSdk: row.capabilities?.includes('rollouts') === true,
       coverage: new Set(uses.map(({ name }) => name)).size,
       isTargeted:
         row.crashed !== true &&
@@ -165,7 +165,7 @@ export class Readers {
       return 'blocked';
     const { release, sha256 } = this.documents.get(reported.name)!;
     const compared = compareRelease(row, reported, { release: BigInt(release), sha256 }).state;
-    // Released SDKs omit the rule of a base. An aborted rollout can have the same number and hash.
+    // An aborted rollout can have the same number and hash.
     const isOurs = (compared === 'applied' || compared === 'rejected') && (gray ?? rule) === rule;
     if (state !== 'rejected') return isOurs ? 'applied' : 'pending';
     if (!causes.some((cause) => this.documents.has(cause))) return 'blocked';

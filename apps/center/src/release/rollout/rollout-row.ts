@@ -26,9 +26,9 @@ const rowVersion = 1;
 export interface Canary {
   readonly app: string;
   readonly instance: string;
-  /** Identifies the process. The oldest SDKs do not report it. */
+  /** Identifies the process. */
   readonly startedAt?: number | undefined;
-  /** True when its unannounced loss proves a crash: it belongs to the rollout's app and reports `stopping`. */
+  /** True when its unannounced loss proves a crash: it belongs to the rollout's app. */
   readonly isTrusted: boolean;
   /** True when a shard can name it instead of the gray rule. */
   readonly readsShards?: true | undefined;
@@ -59,7 +59,7 @@ export interface RolloutProgress {
   readonly replacements: number;
   /** The number of those that were replacements themselves. */
   readonly stoppedReplacements?: number | undefined;
-  /** Those that have exited with 0. Earlier centers ignore it. */
+  /** Those that have exited with 0. */
   readonly unexplainedExits?: readonly UnexplainedExits[] | undefined;
   /** Default: the start of the rollout. */
   readonly stepBeganAt?: number;
@@ -67,13 +67,13 @@ export interface RolloutProgress {
   readonly surroundings?: string | undefined;
   /** Set between the end of the bake time and the canaries' signs of life. */
   readonly isConfirming?: true | undefined;
-  /** The apps that apply some of the changes only at a restart. Earlier centers ignore it. */
+  /** The apps that apply some of the changes only at a restart. */
   readonly restartApps?: readonly string[] | undefined;
-  /** Narrows those apps to these kinds of processes. Earlier centers ignore it. */
+  /** Narrows those apps to these kinds of processes. */
   readonly restartKinds?: readonly string[] | undefined;
-  /** The builds that read none of the changed keys. Earlier centers ignore it. */
+  /** The builds that read none of the changed keys. */
   readonly unaffectedBuilds?: readonly string[] | undefined;
-  /** Set once the last step has selected the leaders. Earlier centers ignore it. */
+  /** Set once the last step has selected the leaders. */
   readonly hasLeaders?: true | undefined;
   readonly requests?: StoredRequests | undefined;
   readonly pause?: RolloutReason | undefined;
@@ -88,7 +88,7 @@ export interface RolloutDocument {
   readonly release: string;
   readonly sha256: string;
   readonly paths: readonly string[];
-  /** What an aborted rollout shows once the draft has lost it, without secret values. Earlier centers ignore it. */
+  /** What an aborted rollout shows once the draft has lost it, without secret values. */
   readonly changes?: readonly ChangedValue[] | undefined;
 }
 
@@ -103,9 +103,9 @@ export interface RolloutRow {
   readonly approval?: ReleaseApproval;
   /** Those of the start. They also apply to the promotion. */
   readonly overrides?: PromoteRollout;
-  /** The author's reason why requests may fail. Earlier centers ignore it. */
+  /** The author's reason why requests may fail. */
   readonly expectErrors?: string | undefined;
-  /** The environment's `pauseOnWorseRequests` at the start. Earlier centers ignore it. */
+  /** The environment's `pauseOnWorseRequests` at the start. */
   readonly pausesOnRequests?: true | undefined;
   readonly startedAt: number;
   readonly progress: RolloutProgress;

@@ -143,26 +143,17 @@ describe('a staged rollout', () => {
     expect(await after('1s', rollout)).toMatchObject({ state: 'aborted', reason: { code: 'no-survivor' } });
   });
 
-  it('selects an older SDK last, and pauses when it loses one', async () => {
+  it('never selects an unsupported instance, and does not wait for it', async () => {
     world = await RolloutWorld.open(1);
     const id = { env: 'prod', app: 'shop', instance: 'pod-1' };
-    const {
-      capabilities: _,
-      health: __,
-      ...row
-    } = decodeInstance((await world.store.kv.get(instanceKey(id)))!.text);
-    const old = instanceKey({ ...id, instance: 'an-old-one' });
-    await world.store.kv.put(old, encodeInstance(row));
-    const rollout = await world.rollOut({ steps: ['1', '2'], bakeMs: 2_000 });
+    const row = decodeInstance((await world.store.kv.get(instanceKey(id)))!.text);
+    await world.store.kv.put(
+      instanceKey({ ...id, instance: 'an-old-one' }),
+      encodeInstance({ ...row, sdk: '0.5.0' }),
+    );
+    const rollout = await world.rollOut({ steps: ['2'], bakeMs: 2_000 });
     expect(rollout.canaries).toMatchObject([{ instance: 'pod-1' }]);
-    expect(await after('10s', rollout)).toMatchObject({ step: 1, selected: 2, healthy: 1, bakedMs: 0 });
-    await world.store.kv.delete(old);
-    expect(await after('35s', rollout)).toMatchObject({
-      state: 'paused',
-      reason: { code: 'lost', instance: 'an-old-one' },
-    });
-    await world.any.rollouts.resume(ann, rollout);
-    expect(await after('5s', rollout)).toMatchObject({ state: 'promoted' });
+    expect(await after('10s', rollout)).toMatchObject({ state: 'promoted' });
   });
 
   it('waits while the whole fleet fails, and continues when it recovers', async () => {
@@ -277,7 +268,7 @@ describe('a gray release', () => {
     expect(await draftOf()).toBe('version: 2\na: 2\nb: 2\n');
   });
 
-  it('is not promoted after an earlier center has deleted one of its rows', async () => {
+  it('is not promoted after a direct write has deleted one of its rows', async () => {
     world = await RolloutWorld.open(1);
     const rollout = await world.rollOut(gray);
     await world.store.kv.delete(grayKey(limits, 'trial:'), { prefix: true });

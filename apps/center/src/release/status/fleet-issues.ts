@@ -17,7 +17,7 @@ import { append } from '../../platform/namespace/link-graph.js';
 const namedMax = 5;
 const electionsMax = 20;
 /** The other states are listed by namespace, with the release that they are about. */
-const listedStates = ['unhealthy', 'missing', 'from-cache'] as const;
+const listedStates = ['unhealthy', 'missing', 'unsupported', 'from-cache'] as const;
 
 /**
  * An instance that has failed with a release is usually unhealthy too. It is then reported once, as unhealthy.

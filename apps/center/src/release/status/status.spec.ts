@@ -77,7 +77,7 @@ describe('the status', () => {
         declared: [],
         failedElections,
       } as const;
-      const row = { sdk: '1', labels: {}, address: undefined, namespaces: new Map(), coordination };
+      const row = { sdk: '0.6.0', labels: {}, address: undefined, namespaces: new Map(), coordination };
       await world.client.kv.put(instanceKey({ env: 'prod', app, instance }), encodeInstance(row));
       await world.conclave.settle();
     };
@@ -96,7 +96,7 @@ describe('the status', () => {
     const rowWith = (state: 'failed' | 'working') => {
       const applied = { state: 'applied', release: 1n, sha256, outcome: { state } } as const;
       const namespaces = new Map([['platform/pub', applied]]);
-      return { sdk: '1', labels: {}, address: undefined, startedAt: 1, namespaces };
+      return { sdk: '0.6.0', labels: {}, address: undefined, startedAt: 1, namespaces };
     };
     const id = { env: 'prod', app: 'shop', instance: 'pod' };
     const failures = async () => {
@@ -123,7 +123,7 @@ describe('the status', () => {
   });
 
   it('reports missing instances as an error only while none of their app is running', async () => {
-    const row = { sdk: '1', labels: {}, address: undefined, startedAt: 1, namespaces: new Map() };
+    const row = { sdk: '0.6.0', labels: {}, address: undefined, startedAt: 1, namespaces: new Map() };
     const id = { env: 'prod', app: 'shop', instance: 'pod' };
     const survivor = instanceKey({ ...id, instance: 'survivor' });
     await world.client.kv.put(instanceKey({ ...id, app: 'platform' }), encodeInstance(row));
@@ -139,7 +139,7 @@ describe('the status', () => {
     const report = async (app: string, name: string, state: 'applied' | 'rejected') => {
       const sha256 = createHash('sha256').update('retries: 3\n').digest('hex');
       const namespaces = new Map([[name, { state, release: 1n, sha256 }]]);
-      const row = { sdk: '1', labels: {}, address: undefined, startedAt: 1, namespaces };
+      const row = { sdk: '0.6.0', labels: {}, address: undefined, startedAt: 1, namespaces };
       await world.client.kv.put(instanceKey({ env: 'prod', app, instance: 'pod' }), encodeInstance(row));
       await world.conclave.settle();
     };
@@ -183,9 +183,10 @@ it('reports an instance that has failed with a release once', () => {
     env: 'prod',
     app: 'shop',
     instance,
-    sdk: '',
+    sdk: '0.6.0',
     labels: {},
     health,
+    state: health === undefined ? 'up-to-date' : 'unhealthy',
     namespaces: [{ ...release, state: 'applied', outcome: { state: 'failed' } }],
   });
   const progress = (count: number): Progress[] => [

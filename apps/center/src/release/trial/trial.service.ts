@@ -130,6 +130,8 @@ export class TrialService {
       const message = `no instance '${instance}' of ${app} runs in '${env}'; nothing was changed; check the list of instances`;
       throw new CenterError({ code: 'not-found', message, field: 'instance' });
     }
+    if ([...taken.values()].some(({ state }) => state === 'unknown'))
+      throw invalid(`${instance} is unsupported: upgrade its @conclave/client, or choose another instance`);
     const below = new Set(drafts.filter(isTaken).flatMap((draft) => draft.extends.map(formatRef)));
     const there = drafts.filter((draft) => isTaken(draft) || below.has(formatRef(draft.id)));
     if (there.length === 0) {

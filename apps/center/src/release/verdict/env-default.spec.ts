@@ -23,21 +23,11 @@ describe("an environment's default", () => {
     await expect(policies.read(ann, 'prdo')).rejects.toMatchObject({ code: 'not-found' });
   });
 
-  it('rolls back a release without a policy, after an older CLI has had time to see the failure', async () => {
+  it('rolls back a release without a policy', async () => {
     await world.start('a');
     await world.release('bad', {});
-    expect(await stateAfter(1.5)).toBe('pending');
-    await stateAfter(2);
+    await stateAfter(1.5);
     expect(await world.history()).toEqual(['3 restores 1', '2 failed', '1']);
-  });
-
-  it('leaves the rollback to an older CLI that comes first', async () => {
-    await world.start('a');
-    await world.release('bad', {});
-    await stateAfter(0.5);
-    await world.base.any.center.rollbacks.rollback(ann, billing);
-    expect(await world.verdictAfter(5, 2n)).toMatchObject({ state: 'failed', notRolledBack: 'superseded' });
-    expect(await world.history()).toHaveLength(3);
   });
 
   it('can be bypassed only with a reason, which is audited', async () => {

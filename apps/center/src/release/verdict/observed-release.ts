@@ -13,8 +13,6 @@ import { witnessesOf } from './witnesses.js';
 
 /** A successor repeats at most this much of the deadline or the bake. */
 const checkpointMs = 5_000;
-/** An older CLI polls twice a second. If it missed the failure, it would take the rollback's progress for its own. */
-const olderCliMs = 2_000;
 /** Most responses to a probe arrive long before the next regular decision. */
 const confirmationPollMs = 200;
 
@@ -55,8 +53,6 @@ export class ObservedRelease {
         await writes.checkpoint(stored, row, fleet.term.fence);
       return this.isConfirming ? confirmationPollMs : undefined;
     }
-    const delayMs = row.isImplicit === true && conclusion.toRollBack.length > 0 ? olderCliMs : 0;
-    if (row.observedMs < conclusion.row.observedMs + delayMs) return;
     if (await writes.conclude(stored, conclusion, fleet.term.fence)) observer.close();
   }
 

@@ -1,10 +1,4 @@
-import {
-  type CurrentRow,
-  type GrayRow,
-  type InstanceRow,
-  preloadCapability,
-  stopCapability,
-} from '@conclave/config-model';
+import { type CurrentRow, type GrayRow, type InstanceRow, preloadCapability } from '@conclave/config-model';
 import { expect, it } from 'vitest';
 import { type Report } from '../../fleet/instance/taken-releases.js';
 import { nameOf } from '../../fleet/processes/identity.js';
@@ -38,7 +32,7 @@ const original = (...events: readonly (Report | Removal)[]): ReplayedProcess =>
 
 const stopping = { stopping: true } as const;
 const starting = { starting: true } as const;
-const preload = { capabilities: [stopCapability, preloadCapability] };
+const preload = { capabilities: [preloadCapability] };
 const rejected = running(2n, { state: 'rejected', error: 'no URL' });
 const failedHandler = { state: 'failed', cause: 'handler', reason: 'TypeError' } as const;
 const inProgress = { state: 'in-progress', cause: 'handler' } as const;
@@ -164,9 +158,9 @@ it('has no result for a process that does not report the namespace', () => {
   expect(resultOf(original(working({ namespaces: new Map() })))).toBeUndefined();
 });
 
-it('has no result for an older SDK that reads the namespace as a base', () => {
+it('has no result for an unsupported instance that reads the namespace as a base', () => {
   const child = { current: { ...current, extends: [{ app: 'shop', namespace: 'main' }] }, gray: new Map() };
-  const older = working({ startedAt: undefined, namespaces: new Map([['shop/child', running(2n)]]) });
+  const older = working({ isUnsupported: true, namespaces: new Map([['shop/child', running(2n)]]) });
   expect(
     resultOf(original(older), { inForce: new Map([...inForce, ['shop/child', child]]) }),
   ).toBeUndefined();

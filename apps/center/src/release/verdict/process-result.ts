@@ -88,7 +88,7 @@ const endRules = orderedRules<End, EndResult>({
   otherwise: (end) => lost(end, 'failed'),
 });
 
-/** Undefined for an SDK that does not report the namespace. */
+/** Undefined if it is unknown what the process runs of the namespace. */
 export function processResult(
   process: ReplayedProcess,
   name: string,

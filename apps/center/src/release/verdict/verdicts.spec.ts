@@ -205,7 +205,7 @@ describe('a changing fleet', () => {
   });
 
   it('observes the successor of an only instance that was stopping', async () => {
-    (await world.start('a')).client.config.announceStop();
+    (await world.start('a')).client.stopAcquiring();
     await stateAfter(1);
     await world.release('good');
     await stateAfter(2);

@@ -43,7 +43,7 @@ export function matches({ project, ref, environment, workflow }: PipelineRule, j
   return job.project === project && isRef && isEnvironment && isWorkflow;
 }
 
-/** Only an explicit false rejects a job, so that the rules of earlier releases keep working. */
+/** Only an explicit false rejects a job, so that rules stored by earlier releases keep working. */
 export function rejectionOf({ allowsUnprotected }: PipelineRule, job: CiJob): string | undefined {
   return allowsUnprotected === false ? job.unprotectedReason : undefined;
 }

@@ -24,7 +24,6 @@ import { secretPlace } from '../provider/code-flow.js';
 import { Issuers } from '../provider/issuers.js';
 import { restrictionOf } from '../provider/restriction.js';
 import { checkLoggedInRoot } from './check-root.js';
-import { olderCentersWarning } from './older-centers.js';
 
 type ProviderRow = IdentityRow<'provider'>;
 
@@ -150,6 +149,5 @@ function warningsOf(
     warnings.push(
       'the restriction is narrower, so the sessions of all people have ended; they can sign in again if it allows them',
     );
-  if (isNarrowed) warnings.push(olderCentersWarning("all of the provider's accounts"));
   return warnings;
 }

@@ -1,9 +1,4 @@
-import {
-  CenterError,
-  type CreatedPipelineRule,
-  type CreatePipelineRule,
-  type PipelineRule,
-} from '@conclave/center-api';
+import { CenterError, type CreatePipelineRule, type PipelineRule } from '@conclave/center-api';
 import { compare, op } from '@conclave/client';
 import { Injectable } from '@nestjs/common';
 import { identityKey, IdentityRows, putRow } from '../../platform/access/identity-rows.js';
@@ -16,7 +11,6 @@ import { defaultIssuers } from '../pipelines/ci-claims.js';
 import { ruleOf } from '../pipelines/rule-input.js';
 import { Issuers } from '../provider/issuers.js';
 import { checkLoggedInRoot } from './check-root.js';
-import { olderCentersWarning } from './older-centers.js';
 
 /** Manages the rules by which pipelines log in. */
 @Injectable()
@@ -33,7 +27,7 @@ export class RuleService {
     return (await this.rows.list('rules')).map(({ row }) => row);
   }
 
-  async create(principal: Principal, input: CreatePipelineRule): Promise<CreatedPipelineRule> {
+  async create(principal: Principal, input: CreatePipelineRule): Promise<PipelineRule> {
     checkLoggedInRoot(principal);
     const rule = ruleOf(input);
     const { name, provider, issuer, project, ref, environment, workflow, allowsUnprotected, user } = rule;
@@ -50,12 +44,7 @@ export class RuleService {
       ],
     );
     if (revision === undefined) throw alreadyExists(name);
-    const ignored = [
-      ...(workflow === undefined ? [] : ['jobs of other workflows']),
-      ...(allowsUnprotected === false ? ['unprotected jobs'] : []),
-    ];
-    if (ignored.length === 0) return rule;
-    return { ...rule, warnings: [olderCentersWarning(ignored.join(' and '))] };
+    return rule;
   }
 
   async delete(principal: Principal, name: string): Promise<void> {

@@ -1,7 +1,7 @@
 import {
   type AccountLink,
   type ConfiguredProvider,
-  type CreatedPipelineRule,
+  type PipelineRule,
   type SignInSettings,
 } from '@conclave/center-api';
 import { Body, Controller, Delete, Get, HttpCode, Param, Post, Put } from '@nestjs/common';
@@ -47,7 +47,7 @@ export class SignInSettingsController {
   }
 
   @Post('rules')
-  createRule(@Caller() principal: Principal, @Body() rule: CreateRuleDto): Promise<CreatedPipelineRule> {
+  createRule(@Caller() principal: Principal, @Body() rule: CreateRuleDto): Promise<PipelineRule> {
     return this.rules.create(principal, rule);
   }
 

@@ -3,7 +3,6 @@ import { type Command, Option } from 'commander';
 import { parseInteger } from '../../operator/arguments.js';
 import { tableLines } from '../../table.js';
 import { type MakeCommand } from '../base/define-command.js';
-import { tooOldFor } from '../base/older-center.js';
 import { type ConfigSession } from '../base/session.js';
 import { commandLine } from '../base/words.js';
 
@@ -12,8 +11,6 @@ interface AddFlags extends Omit<CreatePipelineRule, 'name' | 'user' | 'audience'
   readonly as?: string;
   readonly audience?: string;
 }
-
-const tooOld = tooOldFor('pipeline rules');
 
 export function addPipelineCommands(config: Command, make: MakeCommand): void {
   const group = config
@@ -44,7 +41,7 @@ export function addPipelineCommands(config: Command, make: MakeCommand): void {
 }
 
 async function list(session: ConfigSession): Promise<void> {
-  const { rules } = await session.center.signIn.settings().catch(tooOld);
+  const { rules } = await session.center.signIn.settings();
   session.show(rules, () => (rules.length === 0 ? ['no pipeline rules'] : ruleLines(rules)));
   for (const rule of rules.filter(needsReview)) {
     const jobs = rule.provider === 'github' ? 'pull_request_target jobs' : 'jobs of unprotected branches';
@@ -71,19 +68,22 @@ function addWords(rule: PipelineRule): readonly string[] {
 
 async function add(session: ConfigSession, name: string, flags: AddFlags): Promise<void> {
   const { provider, project, ref, environment, workflow, issuer, minutes, as: user } = flags;
-  const conditions = { ref, environment, workflow, allowsUnprotected: flags.allowUnprotected };
+  // It is sent even when false, so that a center which cannot enforce it rejects the rule.
+  const allowsUnprotected = flags.allowUnprotected === true;
+  const conditions = { ref, environment, workflow, allowsUnprotected };
   const url = session.urls[0]!.replace(/\/$/, '');
   const audience = flags.audience ?? url;
-  const rule = await session.center.signIn
-    .createRule({ name, provider, project, ...conditions, audience, issuer, minutes, user })
-    .catch(tooOld)
-    .catch(tooOldFor('--workflow and --allow-unprotected', 'workflow', 'allowsUnprotected'));
+  const rule = await session.center.signIn.createRule({
+    name,
+    provider,
+    project,
+    ...conditions,
+    audience,
+    issuer,
+    minutes,
+    user,
+  });
   session.show(rule, () => ruleLines([rule]));
-  for (const warning of rule.warnings ?? []) session.terminal.tell(`warning: ${warning}`);
-  if (needsReview(rule))
-    session.terminal.tell(
-      'warning: this config center is too old to reject unprotected jobs; upgrade it and add the rule again, or use --ref',
-    );
   const audienceFlag = provider === 'github' && audience !== url ? ['--audience', audience] : [];
   session.terminal.tell(
     `to grant a role, run: ${commandLine(['config', 'user', 'grant', rule.user, 'releaser:ENV/APP'])}`,
@@ -92,7 +92,7 @@ async function add(session: ConfigSession, name: string, flags: AddFlags): Promi
 }
 
 async function remove(session: ConfigSession, name: string): Promise<void> {
-  await session.center.signIn.deleteRule(name).catch(tooOld);
+  await session.center.signIn.deleteRule(name);
   session.show({ name }, () => [`pipeline rule ${name} removed`]);
 }
 

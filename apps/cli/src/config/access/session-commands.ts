@@ -1,11 +1,8 @@
 import { type Command } from 'commander';
 import { tableLines } from '../../table.js';
 import { type MakeCommand } from '../base/define-command.js';
-import { tooOldFor } from '../base/older-center.js';
 import { type ConfigSession } from '../base/session.js';
 import { utcTime } from '../base/times.js';
-
-const tooOld = tooOldFor('revocable sessions');
 
 export function addSessionCommands(config: Command, make: MakeCommand): void {
   const group = config.command('session').description('list and revoke login sessions');
@@ -14,7 +11,7 @@ export function addSessionCommands(config: Command, make: MakeCommand): void {
 }
 
 async function list(session: ConfigSession): Promise<void> {
-  const listed = await session.center.sessions.list().catch(tooOld);
+  const listed = await session.center.sessions.list();
   const header = ['ID', 'USER', 'KIND', 'ADDRESS', 'CREATED (UTC)', 'EXPIRES (UTC)'];
   const rows = listed.map(({ id, user, kind, isCurrent, address, createdAt, expiresAt }) => [
     id,
@@ -28,6 +25,6 @@ async function list(session: ConfigSession): Promise<void> {
 }
 
 async function revoke(session: ConfigSession, id: string): Promise<void> {
-  await session.center.sessions.revoke(id).catch(tooOld);
+  await session.center.sessions.revoke(id);
   session.show({ id }, () => [`session ${id} revoked`]);
 }

@@ -7,7 +7,6 @@ import {
 import { type Command, Option } from 'commander';
 import { UsageError } from '../../exit-codes.js';
 import { type MakeCommand } from '../base/define-command.js';
-import { tooOldFor } from '../base/older-center.js';
 import { type ConfigSession } from '../base/session.js';
 
 interface SetFlags extends Partial<Omit<ConfigureProvider, 'clientSecret' | keyof SignInRestriction>> {
@@ -18,8 +17,6 @@ interface SetFlags extends Partial<Omit<ConfigureProvider, 'clientSecret' | keyo
   readonly clientSecretStdin?: boolean;
   readonly publicClient?: boolean;
 }
-
-const tooOld = tooOldFor('single sign-on');
 
 export function addSsoCommands(config: Command, make: MakeCommand): void {
   const group = config.command('sso').description('configure single sign-on; requires the root role');
@@ -62,14 +59,14 @@ function collect(value: string, earlier: readonly string[] = []): readonly strin
 }
 
 async function show(session: ConfigSession): Promise<void> {
-  const { provider } = await session.center.signIn.settings().catch(tooOld);
+  const { provider } = await session.center.signIn.settings();
   if (provider !== undefined) await showProvider(session, provider);
   else session.show(null, () => ['single sign-on is not configured; see: conclave config sso set --help']);
 }
 
 async function set(session: ConfigSession, flags: SetFlags): Promise<void> {
   const { signIn } = session.center;
-  const { provider } = await signIn.settings().catch(tooOld);
+  const { provider } = await signIn.settings();
   const kept = flags.issuer === undefined || flags.issuer === provider?.issuer ? provider : undefined;
   const { issuer, clientId, contact, label, groupsClaim, scopes } = { ...kept, ...flags };
   if (issuer === undefined || clientId === undefined || contact === undefined)
@@ -78,9 +75,7 @@ async function set(session: ConfigSession, flags: SetFlags): Promise<void> {
   const settings = { issuer, clientId, clientSecret, contact, label, groupsClaim, scopes };
   const allowedDomains = flags.allowAllDomains ? [] : flags.allowDomain;
   const allowedGroups = flags.allowAllGroups ? [] : flags.allowGroup;
-  const configured = await signIn
-    .configureProvider({ ...settings, allowedDomains, allowedGroups })
-    .catch(tooOldFor('sign-in restrictions', 'allowedDomains', 'allowedGroups'));
+  const configured = await signIn.configureProvider({ ...settings, allowedDomains, allowedGroups });
   await showProvider(session, configured);
   for (const warning of configured.warnings ?? []) session.terminal.tell(`warning: ${warning}`);
 }
@@ -98,7 +93,7 @@ async function clientSecretOf({ terminal }: ConfigSession, flags: SetFlags): Pro
 }
 
 async function remove(session: ConfigSession): Promise<void> {
-  await session.center.signIn.removeProvider().catch(tooOld);
+  await session.center.signIn.removeProvider();
   session.show({}, () => ['single sign-on is disabled; people and their roles are kept']);
 }
 

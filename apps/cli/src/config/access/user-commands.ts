@@ -4,7 +4,6 @@ import { UsageError } from '../../exit-codes.js';
 import { newPassword } from '../../new-password.js';
 import { type InteractiveTerminal } from '../../terminal.js';
 import { type MakeCommand } from '../base/define-command.js';
-import { isUnknownRoute, tooOldFor } from '../base/older-center.js';
 import { type ConfigSession } from '../base/session.js';
 import { userLines } from './user-lines.js';
 
@@ -72,30 +71,25 @@ async function list(session: ConfigSession): Promise<void> {
   session.show(listed, () => users.flatMap((user) => userLines(user, links)));
 }
 
-/** Only root can read links, and an older center has none. */
+/** Only root can read links. */
 async function visibleLinks({ center }: ConfigSession): Promise<readonly AccountLink[]> {
   const { needsLogin, isAdministrator } = await center.session();
   if (!needsLogin || isAdministrator !== true) return [];
-  try {
-    return (await center.signIn.settings()).links;
-  } catch (error) {
-    if (isUnknownRoute(error)) return [];
-    throw error;
-  }
+  return (await center.signIn.settings()).links;
 }
 
 async function link(session: ConfigSession, account: string, person: string): Promise<void> {
-  const linked = await session.center.signIn.link({ account, person }).catch(tooOldFor('account links'));
+  const linked = await session.center.signIn.link({ account, person });
   session.show(linked, () => [`linked ${linked.account} to ${linked.person}`]);
 }
 
 async function unlink(session: ConfigSession, account: string): Promise<void> {
-  await session.center.signIn.unlink(account).catch(tooOldFor('account links'));
+  await session.center.signIn.unlink(account);
   session.show({ account }, () => [`unlinked ${account}`]);
 }
 
 async function unblock(session: ConfigSession, name: string): Promise<void> {
-  showUser(session, await session.center.users.unblock(name).catch(tooOldFor('single sign-on')));
+  showUser(session, await session.center.users.unblock(name));
 }
 
 async function remove(session: ConfigSession, name: string): Promise<void> {

@@ -7,7 +7,7 @@ export const groupsProblems: Readonly<Record<NonNullable<Profile['groupsProblem'
   'invalid-claim': 'the groups claim is not a list of names; root can check `conclave config sso show`',
 };
 
-/** A name alone is a password user, as in earlier releases. Lines that are not roles have parentheses. */
+/** A name alone is a password user. Lines that are not roles have parentheses. */
 export function userLines(
   { name, roles, person }: User,
   links: readonly AccountLink[] = [],

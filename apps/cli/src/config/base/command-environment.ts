@@ -1,12 +1,11 @@
 import { allows, CenterError } from '@conclave/center-api';
 import { type Command } from 'commander';
 import { unknownEnv } from './known-names.js';
-import { isUnknownRoute } from './older-center.js';
 import { type ConfigSession } from './session.js';
 import { commandLine } from './words.js';
 
 /** They accept `--env` for compatibility, and ignore it. */
-const spanning = /^(tokens (list|upgrade|delete)|locks (prefixes|add-prefix|remove-prefix))$/;
+const spanning = /^(tokens (list|delete)|locks (prefixes|add-prefix|remove-prefix))$/;
 
 /**
  * These work in an environment that is not listed, and report it only if they find nothing: locks and jobs need no
@@ -50,9 +49,9 @@ function originOf({ terminal }: ConfigSession, command: Command): string {
     : ' (from CONCLAVE_ENV)';
 }
 
-/** The command's own request names the role or the version that it needs. */
+/** The command's own request names the role that it needs. */
 function skipCheck(error: unknown): undefined {
-  if (isUnknownRoute(error) || (error instanceof CenterError && error.code === 'forbidden')) return undefined;
+  if (error instanceof CenterError && error.code === 'forbidden') return undefined;
   throw error;
 }
 

@@ -18,7 +18,7 @@ export function exitCodeOf(error: unknown): number {
   if (error.reason === 'missing-keys' || error.reason === 'aborted-changes') return exitCodes.blocked;
   if (error.reason === 'approval-required' || error.reason === 'emergency-denied') return exitCodes.blocked;
   // Their codes blame the request, but the same command succeeds once the server is repaired.
-  if (error.reason === 'no-master-key') return exitCodes.failed;
+  if (error.reason === 'no-master-key' || error.reason === 'unsupported') return exitCodes.failed;
   if (error.reason === 'store-full' || error.reason === 'not-a-center') return exitCodes.failed;
   return ofFailure[error.code] ?? exitCodes.failed;
 }

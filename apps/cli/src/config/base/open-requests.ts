@@ -57,7 +57,7 @@ function requestText({ id, state, requested }: ApprovalRequest, name: NamespaceN
 
 async function requestsIn({ center }: ConfigSession, env: string): Promise<readonly ApprovalRequest[]> {
   const approvals = await center.approvals.list(env).catch((error: unknown) => {
-    // A warning must not stop the command, whose own request reports a failure better. An older center has no such route.
+    // A warning must not stop the command, whose own request reports a failure better.
     if (!(error instanceof CenterError)) throw error;
   });
   return approvals?.requests ?? [];

@@ -4,11 +4,6 @@ import { type ConfigSession } from '../base/session.js';
 
 export const cleartextFlag = ['--cleartext', 'do not encrypt plain values that replace secrets'] as const;
 
-/** The request field. It is omitted by default, because earlier centers do not know it. */
-export function cleartextField(cleartext: boolean | undefined): { readonly cleartext?: true } {
-  return cleartext === true ? { cleartext } : {};
-}
-
 /** Reports the plain values that the center encrypted. */
 export function reportEncrypted({ terminal }: ConfigSession, { encrypted = [] }: DraftDocument): void {
   for (const path of encrypted) {

@@ -4,11 +4,6 @@ import { type ConfigSession } from '../base/session.js';
 
 export type ConflictChoices = Pick<EditDraft, 'keepDraft' | 'takeRelease'>;
 
-/** The fields of an edit for `--keep-draft` and `--take-release`. Older centers reject them even when they are empty. */
-export function choicesOf({ keepDraft, takeRelease }: ConflictChoices): ConflictChoices {
-  return { ...(keepDraft && { keepDraft }), ...(takeRelease && { takeRelease }) };
-}
-
 export function conflictLines(conflicts: DraftDocument['conflicts'] = []): readonly string[] {
   if (conflicts.length === 0) return [];
   return [

@@ -32,8 +32,8 @@ import {
   settingEntries,
   settingLines,
 } from '../base/changes.js';
-import { cleartextField, reportEncrypted } from './cleartext.js';
-import { type ConflictChoices, choicesOf, conflictLines } from './conflicts.js';
+import { reportEncrypted } from './cleartext.js';
+import { type ConflictChoices, conflictLines } from './conflicts.js';
 import { timedChangeLines, warnOfSet } from '../reading/declared-command.js';
 import { valueIn } from '../reading/get-command.js';
 import { requireEnv } from '../base/known-names.js';
@@ -55,10 +55,9 @@ export async function set(
   session: ConfigSession,
   ref: string,
   words: readonly string[],
-  { unset = [], secret, cleartext, create = false, format, ...options }: SetOptions,
+  { unset = [], secret, cleartext, create = false, format, keepDraft, takeRelease }: SetOptions,
 ): Promise<void> {
-  const choices = choicesOf(options);
-  const named = words.length + unset.length + Object.keys(choices).length;
+  const named = [words, unset, keepDraft ?? [], takeRelease ?? []].flat().length;
   if (named === 0 && secret === undefined) {
     throw new UsageError('nothing to set; pass path=value or --unset path');
   }
@@ -77,8 +76,9 @@ export async function set(
   const edit = {
     set: await valuesToSet(session, name, words),
     remove: unset,
-    ...choices,
-    ...cleartextField(cleartext),
+    keepDraft,
+    takeRelease,
+    cleartext,
   };
   await checkUnset(session, name, unset);
   if (create) {
@@ -179,7 +179,7 @@ export async function edit(
   const seen = { seen: draft?.revision ?? '0', ...baseForSave({ draft, current }) };
   await warnOfRequests(session, [name]);
   const saved = await editAndSave(session.terminal, input, (content) =>
-    session.center.saveDraft(name, { content, format, ...seen, ...cleartextField(cleartext) }),
+    session.center.saveDraft(name, { content, format, ...seen, cleartext }),
   );
   if (saved === undefined) session.terminal.tell('nothing was changed');
   else showDraft(session, ref, saved);

@@ -3,7 +3,6 @@ import { tableLines } from '../../table.js';
 import { counted } from '../base/changes.js';
 import { issueCells, storeIssueText } from './issue-lines.js';
 import { requireEnv } from '../base/known-names.js';
-import { tooOldFor } from '../base/older-center.js';
 import { type ConfigSession } from '../base/session.js';
 import { commandLine } from '../base/words.js';
 
@@ -43,7 +42,7 @@ export async function status(session: ConfigSession, { env }: { readonly env?: s
 
 async function readStatus(session: ConfigSession, env: string | undefined): Promise<Status> {
   if (env !== undefined) await requireEnv(session, env);
-  return session.center.incidents.status(env).catch(tooOldFor('a status'));
+  return session.center.incidents.status(env);
 }
 
 function section(

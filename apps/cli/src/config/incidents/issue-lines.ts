@@ -105,6 +105,7 @@ function instancesText({
   const releases = failedReleases.map((each) => `${refText(each)} release ${each.release}`).join(', ');
   return (
     `${counted(count, 'instance')} ${state === 'from-cache' ? 'running from cache' : state} (${namesText(instances, count)})` +
+    (state === 'unsupported' ? '; upgrade @conclave/client' : '') +
     (isAppDown === true ? ', and none is running' : '') +
     `${releases && ` after ${releases}`}${reasons.length === 0 ? '' : `: ${reasons.join('; ')}`}`
   );

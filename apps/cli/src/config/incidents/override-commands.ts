@@ -5,7 +5,6 @@ import { tableLines } from '../../table.js';
 import { pathName, valueCell } from '../base/changes.js';
 import { showDraft } from '../editing/edit-commands.js';
 import { requireApp } from '../base/known-names.js';
-import { tooOldFor } from '../base/older-center.js';
 import { warnOfRequests } from '../base/open-requests.js';
 import { type ConfigSession } from '../base/session.js';
 import { exactTime } from '../base/times.js';
@@ -59,7 +58,7 @@ export async function removeOverrides(
 
 async function readOverrides(session: ConfigSession, app: string): Promise<readonly RestoreOverride[]> {
   const { center, env } = session;
-  const overrides = await center.incidents.overrides({ env, app }).catch(tooOldFor('restore overrides'));
+  const overrides = await center.incidents.overrides({ env, app });
   if (overrides.length === 0) await requireApp(session, app);
   return overrides;
 }

@@ -1,7 +1,6 @@
 import { type Timeline, type TimelineQuery, type TimelineRow } from '@conclave/center-api';
 import { UsageError } from '../../exit-codes.js';
 import { requireApp } from '../base/known-names.js';
-import { tooOldFor } from '../base/older-center.js';
 import { type ConfigSession } from '../base/session.js';
 import { rowLines } from './timeline-lines.js';
 import { exactTime, resolveTime } from '../base/times.js';
@@ -78,8 +77,8 @@ async function readPages(
       limit: Math.min(limit - rows.length, pageRowsMax),
     };
     const page = await (app === undefined
-      ? center.incidents.envTimeline(env, query).catch(tooOldFor("an environment's timeline"))
-      : center.incidents.timeline({ env, app }, query).catch(tooOldFor('timelines')));
+      ? center.incidents.envTimeline(env, query)
+      : center.incidents.timeline({ env, app }, query));
     rows.push(...page.rows);
     if (!page.hasMore || page.rows.length === 0 || rows.length >= limit) return { ...page, rows };
   }

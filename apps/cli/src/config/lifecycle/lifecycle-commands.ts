@@ -16,7 +16,6 @@ import { UsageError } from '../../exit-codes.js';
 import { tableLines } from '../../table.js';
 import { counted } from '../base/changes.js';
 import { requireEnv } from '../base/known-names.js';
-import { isUnknownRoute, tooOldFor } from '../base/older-center.js';
 import { enforcementWarning } from '../releasing/preflight-flags.js';
 import { type ConfigSession } from '../base/session.js';
 import { sharedHistoryNotice } from './sharing-notice.js';
@@ -47,9 +46,9 @@ export async function listEnvs(session: ConfigSession): Promise<void> {
   const { center } = session;
   const envs = await Promise.all(
     (await center.envs()).map(async (env): Promise<Env & Partial<EnvPolicy>> => {
-      // The list also works with an older center, and without a quorum.
+      // The list also works without a quorum.
       const policy = await center.envPolicy(env.name).catch((error: Error) => {
-        if (!isUnknownRoute(error) && !session.isJson)
+        if (!session.isJson)
           session.terminal.tell(
             `warning: cannot read the rollback and pause settings of '${env.name}': ${error.message}`,
           );
@@ -148,14 +147,7 @@ export const edit =
     const object = objectOf(kind, name);
     const place = position === undefined ? undefined : Number(positiveInteger('--position', position));
     const policy = changesPolicy
-      ? await center
-          .changeEnvPolicy(name, { rollbackOnFailure, pauseOnWorseRequests })
-          .catch(
-            tooOldFor(
-              pauseOnWorseRequests === undefined ? 'automatic rollbacks' : 'pauses on worse requests',
-              'pauseOnWorseRequests',
-            ),
-          )
+      ? await center.changeEnvPolicy(name, { rollbackOnFailure, pauseOnWorseRequests })
       : {};
     if (!changesRow) return session.show({ name, ...policy }, () => [`updated ${kind} ${name}`]);
     const changed =
@@ -246,21 +238,13 @@ export const purge =
   (kind: Kind) =>
   async (session: ConfigSession, name: string): Promise<void> => {
     const object = objectOf(kind, name);
-    const remaining = kind === 'app' ? await remainingKeys(session, name) : undefined;
+    const remaining = kind === 'app' ? await session.center.lifecycle.remainingKeys(name) : undefined;
     await session.center.lifecycle.purge(object);
     session.show({ object, remaining }, () => [
       `purged ${kind} ${name}; you can reuse the name`,
       ...(remaining === undefined ? [] : remainingLines(remaining)),
     ]);
   };
-
-/** Undefined for an older center. */
-function remainingKeys({ center }: ConfigSession, app: string): Promise<RemainingKeys | undefined> {
-  return center.lifecycle.remainingKeys(app).catch((error: unknown) => {
-    if (isUnknownRoute(error)) return undefined;
-    throw error;
-  });
-}
 
 function remainingLines({ count, keys, prefixes }: RemainingKeys): readonly string[] {
   if (count === 0) return [];

@@ -20,7 +20,6 @@ import {
 } from '@conclave/config-model';
 import { tableLines, visible } from '../../table.js';
 import { changeLines } from '../base/changes.js';
-import { isUnknownRoute } from '../base/older-center.js';
 import { type ConfigSession } from '../base/session.js';
 import { namespaceOf } from '../base/words.js';
 
@@ -63,7 +62,7 @@ export async function timedChangeLines(
   if (isJson || changes.length === 0) return changeLines(changes, Infinity);
   const result = await center.declaredKeys(name).catch((error: unknown) => {
     if (!(error instanceof CenterError)) throw error;
-    if (!isUnknownRoute(error)) terminal.tell(`warning: cannot check when the keys apply: ${error.message}`);
+    terminal.tell(`warning: cannot check when the keys apply: ${error.message}`);
     return undefined;
   });
   const timingOf = keyTimings(result);
@@ -74,7 +73,7 @@ export async function timedChangeLines(
   );
 }
 
-/** Warns about the values that `set` has saved. It never fails, because an older center has no such route. */
+/** Warns about the values that `set` has saved. They are saved, so a failed request does not fail the command. */
 export async function warnOfSet(
   { center, terminal }: ConfigSession,
   name: NamespaceName,

@@ -12,11 +12,10 @@ import { type WallClock } from '../../terminal.js';
 import { counted, namesText, pathName, valueCell } from '../base/changes.js';
 import { stateText } from './instances-command.js';
 import { requireApp } from '../base/known-names.js';
-import { tooOldFor } from '../base/older-center.js';
 import { type ConfigSession } from '../base/session.js';
 
 const gapTexts: Readonly<Record<NonNullable<ExplainedNamespace['gaps']>[number], string>> = {
-  'older-sdk': "the instance's SDK does not report all sources; upgrade it",
+  'older-sdk': 'the instance is unsupported; upgrade its @conclave/client',
   'hidden-base': 'you cannot view one of the bases',
   'not-retained': 'a release that the instance runs is no longer retained',
   'too-many': 'there are too many keys or local overrides to list',
@@ -31,14 +30,14 @@ export async function explain(
 ): Promise<void> {
   const { center, env, terminal } = session;
   if (instance !== undefined && path === undefined) {
-    const result = await center.incidents.explainInstance({ env, app }, instance).catch(tooOldFor('explain'));
+    const result = await center.incidents.explainInstance({ env, app }, instance);
     return session.show(result, () => instanceLines(result, terminal.wallClock));
   }
   if (instance !== undefined || path === undefined)
     throw new UsageError(
       'pass either an instance or --path PATH; `conclave config instances` lists the instances',
     );
-  const result = await center.incidents.explainKey({ env, app }, path).catch(tooOldFor('explain'));
+  const result = await center.incidents.explainKey({ env, app }, path);
   if (result.namespaces.length === 0) {
     await requireApp(session, app);
     throw new UsageError(
@@ -78,10 +77,19 @@ function causeText({ cause, startupRead }: Pick<ExplainedValue, 'cause' | 'start
   return [cause?.replaceAll('-', ' '), startupRead && read].filter(Boolean).join('; ');
 }
 
+function stateOf({
+  differs,
+  withheld,
+  cause,
+}: KeyExplanation['namespaces'][number]['variants'][number]): string {
+  if (withheld === 'not-reported' && cause === undefined) return 'unknown';
+  return differs ? 'differs' : 'current';
+}
+
 function keyLines({ path, namespaces }: KeyExplanation): readonly string[] {
   return namespaces.flatMap(({ current, variants, omitted = 0, ...name }, at) => {
     const rows = variants.map((variant) => [
-      `${variant.differs ? 'differs' : 'current'}${causeText(variant) && ` (${causeText(variant)})`}`,
+      `${stateOf(variant)}${causeText(variant) && ` (${causeText(variant)})`}`,
       valueText(variant),
       sourceText(variant),
       namesText(variant.instances, variant.count),

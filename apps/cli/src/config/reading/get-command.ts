@@ -17,7 +17,6 @@ import { UsageError } from '../../exit-codes.js';
 import { visible } from '../../table.js';
 import { counted } from '../base/changes.js';
 import { type MakeCommand } from '../base/define-command.js';
-import { tooOldFor } from '../base/older-center.js';
 import { type ConfigSession } from '../base/session.js';
 import { exactTime, resolveTime, timeExamples } from '../base/times.js';
 import { namespaceOf, positiveInteger } from '../base/words.js';
@@ -96,9 +95,7 @@ async function getPast(
     at === undefined
       ? { release: positiveInteger('--release', release) }
       : { at: resolveTime(terminal, '--at', at) };
-  const past = await center.incidents
-    .past(namespaceOf(ref, env), when)
-    .catch(tooOldFor('--at and --release'));
+  const past = await center.incidents.past(namespaceOf(ref, env), when);
   terminal.tell(
     `release ${past.release} of ${ref}, published at ${exactTime(past.releasedAt, terminal.wallClock)}`,
   );
@@ -134,7 +131,7 @@ function reportHiddenBases(session: ConfigSession, merged: EffectiveConfig | und
   }
 }
 
-/** Without `--effective`, an invalid draft or an older config center must not hide the namespace's own document. */
+/** Without `--effective`, an invalid or just discarded draft must not hide the namespace's own document. */
 async function readEffective(
   { center }: ConfigSession,
   name: NamespaceName,

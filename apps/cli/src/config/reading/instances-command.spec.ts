@@ -16,4 +16,16 @@ describe('the state of an instance', () => {
       'rejected (max is too high), unhealthy (pool exhausted), from cache',
     );
   });
+
+  it('names the remedy for an unsupported one', () => {
+    const instance = {
+      state: 'unsupported',
+      isUnsupported: true,
+      sdk: '0.5.0',
+      namespaces: [{ state: 'unknown' }],
+    };
+    expect(stateText(instance as unknown as Instance, undefined as never)).toBe(
+      'unsupported (SDK 0.5.0; upgrade @conclave/client)',
+    );
+  });
 });

@@ -4,7 +4,6 @@ import { tableLines } from '../../table.js';
 import { type WallClock } from '../../terminal.js';
 import { counted, namesText } from '../base/changes.js';
 import { requireApp } from '../base/known-names.js';
-import { isUnknownRoute, tooOldFor } from '../base/older-center.js';
 import { type ConfigSession } from '../base/session.js';
 import { exactTime } from '../base/times.js';
 
@@ -21,8 +20,6 @@ export async function instances(
 ): Promise<void> {
   const { center, env, terminal, isJson } = session;
   if (rejectedLogins) return listRejectedLogins(session, app);
-  // An older center ignores the parameter, as if no instance were missing. It also lacks this route.
-  if (missing) await center.incidents.rejectedLogins(env, app).catch(tooOldFor('missing instances'));
   const found = await center.instances(env, app, missing || !isJson ? { missing: true } : {});
   if (found.length === 0) await requireApp(session, app);
   session.show(found, () =>
@@ -40,14 +37,17 @@ export async function instances(
   if (!isJson) await warnOfRejectedLogins(session, app);
 }
 
-/** Every state that applies, the most urgent first. Empty for an older center. */
+/** Every state that applies, the most urgent first. */
 export function stateText(instance: Instance, clock: WallClock): string {
   const { state, health, missingSince } = instance;
-  if (state === undefined) return '';
   const reason = health?.reason === undefined ? '' : ` (${health.reason})`;
   if (missingSince !== undefined) return `missing since ${exactTime(missingSince, clock)}${reason}`;
   const error = instance.namespaces.find((each) => each.state === 'rejected')?.error;
-  const notes: Readonly<Record<string, string>> = { unhealthy: reason, rejected: error ? ` (${error})` : '' };
+  const notes: Readonly<Record<string, string>> = {
+    unsupported: ` (SDK ${instance.sdk}; upgrade @conclave/client)`,
+    unhealthy: reason,
+    rejected: error ? ` (${error})` : '',
+  };
   return [...new Set([...(instance.phase ? [instance.phase] : []), state, ...instanceProblems(instance)])]
     .map((each) => each.replaceAll('-', ' ') + (notes[each] ?? ''))
     .join(', ');
@@ -55,7 +55,7 @@ export function stateText(instance: Instance, clock: WallClock): string {
 
 async function listRejectedLogins(session: ConfigSession, app: string | undefined): Promise<void> {
   const { center, env, terminal } = session;
-  const result = await center.incidents.rejectedLogins(env, app).catch(tooOldFor('rejected logins'));
+  const result = await center.incidents.rejectedLogins(env, app);
   if (result.logins.length === 0) await requireApp(session, app);
   const rows = result.logins.map((login) => [
     login.token,
@@ -83,7 +83,7 @@ async function warnOfRejectedLogins(
 ): Promise<void> {
   const result = await center.incidents.rejectedLogins(env, app).catch((error: unknown) => {
     if (!(error instanceof CenterError)) throw error;
-    if (!isUnknownRoute(error)) terminal.tell(`warning: cannot check for rejected logins: ${error.message}`);
+    terminal.tell(`warning: cannot check for rejected logins: ${error.message}`);
   });
   for (const { token, app: owner, count, lastAt, addresses } of result?.logins ?? []) {
     const origin = addresses.length === 0 ? '' : ` from ${addresses.join(', ')}`;

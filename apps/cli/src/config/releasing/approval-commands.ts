@@ -15,7 +15,6 @@ import { tableLines } from '../../table.js';
 import { changedSettingLines, changeLines, counted, effectiveLines } from '../base/changes.js';
 import { type MakeCommand } from '../base/define-command.js';
 import { requireEnv } from '../base/known-names.js';
-import { tooOldFor } from '../base/older-center.js';
 import { requestInUrl, warnOfDependentRequests } from '../base/open-requests.js';
 import { affectedAppLines, enforcementWarning, preflightLines, reportPreflight } from './preflight-flags.js';
 import { exceptionLines, secretText } from './restore-command.js';
@@ -88,9 +87,9 @@ const protect =
     env: string,
     { allowEmergency }: { readonly allowEmergency?: boolean },
   ): Promise<void> => {
-    const protection = await session.center.approvals
-      .setProtected(env, isProtected, { allowsEmergency: allowEmergency })
-      .catch(tooOldFor('emergency restores', 'allowsEmergency'));
+    const protection = await session.center.approvals.setProtected(env, isProtected, {
+      allowsEmergency: allowEmergency,
+    });
     if (isProtected) session.terminal.tell(enforcementWarning);
     session.show(protection, () => [
       `'${env}' is ${isProtected ? 'protected' : 'not protected'}`,
@@ -133,9 +132,7 @@ async function reviewEmergency(
   id: string,
   { message: comment }: { readonly message?: string },
 ): Promise<void> {
-  const emergency = await session.center.approvals
-    .reviewEmergency({ env: session.env, id }, { comment })
-    .catch(tooOldFor('emergency restores'));
+  const emergency = await session.center.approvals.reviewEmergency({ env: session.env, id }, { comment });
   session.show(emergency, () => emergencyLines(emergency));
 }
 
@@ -180,7 +177,7 @@ async function show(session: ConfigSession, id: string): Promise<void> {
 
 async function warnOfFailedRollouts(session: ConfigSession, { documents }: ApprovalRequest): Promise<void> {
   const status = await session.center.incidents.status(session.env).catch((error: unknown) => {
-    // An older center has no status.
+    // The request has been shown, so a warning must not fail the command.
     if (!(error instanceof CenterError)) throw error;
   });
   for (const issue of status?.envs[0]?.issues ?? [])
@@ -251,7 +248,7 @@ function reviewLines(review: ApprovalReview): readonly string[] {
     ...(decided === undefined ? [] : [`decided by ${stepText(decided)}`]),
     ...termLines(review),
     ...diffs.flatMap(({ changes, settings, instances, ...name }) => [
-      `${refText(name)}${instances === undefined ? '' : `, for ${counted(instances, 'instance')}`}`,
+      `${refText(name)}, for ${counted(instances, 'instance')}`,
       ...changeLines(changes, Infinity),
       ...changedSettingLines(settings),
       ...(changes.length + settings.length === 0 ? ['  no value changes'] : []),

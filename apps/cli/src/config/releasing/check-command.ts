@@ -1,7 +1,7 @@
 import { refText } from '@conclave/config-model';
 import { exitCodes } from '../../exit-codes.js';
 import { warnOfRelease } from '../reading/declared-command.js';
-import { preflightLines, withPreflight } from './preflight-flags.js';
+import { preflightLines } from './preflight-flags.js';
 import { type ConfigSession } from '../base/session.js';
 import { isBlocked, withheldLines } from './withheld-changes.js';
 import { namespaceOf } from '../base/words.js';
@@ -12,16 +12,18 @@ export async function check(
   refs: readonly string[],
   { connect, again }: { readonly connect?: boolean; readonly again?: boolean },
 ): Promise<number> {
-  const { center, env, terminal } = session;
+  const { center, env } = session;
   const documents = refs.map((ref) => {
     const { app, namespace } = namespaceOf(ref, env);
     return { app, namespace };
   });
-  const request = { env, documents, dryRun: true };
-  // A center that knows `preflight` also knows `skipUnchanged`.
-  const outcome = await withPreflight(terminal, { block: true, connect, again }, (field) =>
-    center.release({ ...request, ...(field.preflight && { ...field, skipUnchanged: true }) }),
-  );
+  const outcome = await center.release({
+    env,
+    documents,
+    dryRun: true,
+    skipUnchanged: true,
+    preflight: { block: true, connect, again },
+  });
   const { preflight, skipped = [] } = outcome;
   session.show(outcome, () => [
     ...skipped.map((name) => `unchanged  ${refText(name)} in '${env}': nothing to check`),

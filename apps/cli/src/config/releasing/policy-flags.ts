@@ -1,6 +1,5 @@
 import { type CreateRelease, defaultVerdictTimeoutMs, type ReleasePolicy } from '@conclave/center-api';
 import { UsageError } from '../../exit-codes.js';
-import { isUnknownField, tooOldFor } from '../base/older-center.js';
 import { durationOf, shareOf } from '../base/words.js';
 import { type WaitTarget } from './release-progress.js';
 
@@ -19,33 +18,23 @@ export function targetOf(flags: PolicyFlags): WaitTarget | undefined {
   return flags.wait === undefined ? undefined : targetFor(policy ?? {});
 }
 
-export function targetFor({ percentage = 100, timeoutMs, rollBack }: ReleasePolicy): WaitTarget {
+export function targetFor({
+  percentage = 100,
+  timeoutMs,
+}: Pick<ReleasePolicy, 'percentage' | 'timeoutMs'>): WaitTarget {
   return {
     fraction: percentage / 100,
     timeoutMs: timeoutMs ?? defaultVerdictTimeoutMs,
     followsTurns: timeoutMs === undefined,
-    rollsBack: rollBack,
   };
 }
 
-/** Sends a request with its policy. An older center gets it without, if this command waits and can decide by itself. */
-export async function withPolicy<T>(
+/** The fields that the flags add to a request. @throws UsageError. */
+export function policyFields(
   flags: PolicyFlags,
-  send: (fields: Pick<CreateRelease, 'policy' | 'skipRollback' | 'expectErrors'>) => Promise<T>,
-): Promise<T> {
-  const { wait, bake, rollbackOnFailure, skipRollback, expectErrors } = flags;
-  try {
-    return await send({ policy: policyOf(flags), skipRollback, expectErrors });
-  } catch (error) {
-    const fields = ['policy', 'skipRollback'];
-    if (expectErrors !== undefined)
-      tooOldFor('--expect-errors in a direct release', ...fields, 'expectErrors')(error);
-    if (bake !== undefined) tooOldFor('--bake in a direct release', ...fields, 'bakeMs')(error);
-    if (!fields.some((field) => isUnknownField(error, field))) throw error;
-    if (rollbackOnFailure === true && wait === undefined)
-      tooOldFor('--rollback-on-failure without --wait', 'policy')(error);
-    return send({});
-  }
+): Pick<CreateRelease, 'policy' | 'skipRollback' | 'expectErrors'> {
+  const { skipRollback, expectErrors } = flags;
+  return { policy: policyOf(flags), skipRollback, expectErrors };
 }
 
 function policyOf({

@@ -1,5 +1,4 @@
 import {
-  CenterError,
   hasValidatorExit,
   hiddenApp,
   type MergedPreflightGroup,
@@ -29,7 +28,7 @@ export const enforcementWarning =
   'would undo the previous release; use `release --wait … --rollback-on-failure` instead';
 
 const reasons: Readonly<Record<NotCheckedReason, string>> = {
-  unsupported: "the SDK is older, or may not read its app's whole prefix",
+  unsupported: "the instances are unsupported, or may not read their app's whole prefix",
   'no-response': 'no instance responded in time',
   'no-validators': 'no config class or validator reads these namespaces',
   'not-shared': 'the app may not read these namespaces',
@@ -66,7 +65,7 @@ export function overrideArguments(command: Command): Command {
     );
 }
 
-/** Undefined without flags, because older centers reject the field. @throws UsageError for an empty reason. */
+/** Undefined without flags. @throws UsageError for an empty reason. */
 export function preflightOptions({
   check,
   overrideCheck,
@@ -76,28 +75,6 @@ export function preflightOptions({
     throw new UsageError('--override-check needs a reason; nothing was changed');
   if (check !== true && overrideCheck === undefined && acknowledge === undefined) return undefined;
   return { block: check, override: overrideCheck, acknowledge };
-}
-
-/** Sends a request with the options, or without them to an older center. */
-export async function withPreflight(
-  terminal: Pick<Terminal, 'tell'>,
-  preflight: PreflightOptions | undefined,
-  send: (field: { readonly preflight?: PreflightOptions }) => Promise<ReleaseOutcome>,
-): Promise<ReleaseOutcome> {
-  if (preflight === undefined) return send({});
-  try {
-    return await send({ preflight });
-  } catch (error) {
-    if (
-      !(error instanceof CenterError) ||
-      error.field !== 'preflight' ||
-      preflight.connect ||
-      preflight.again
-    )
-      throw error;
-    terminal.tell('preflight: not checked: the config center is older; upgrade it');
-    return send({});
-  }
 }
 
 export function preflightLines({ state, groups }: Preflight): readonly string[] {

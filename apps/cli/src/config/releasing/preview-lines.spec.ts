@@ -4,7 +4,7 @@ import { previewLines, withActualCanaries } from './rollout-lines.js';
 
 const named = (instance: string): RolloutCanary => ({ app: 'shop', instance, state: 'pending' });
 const preview: RolloutPreview = {
-  ...{ readers: 3, eligible: 3, unchecked: 0 },
+  ...{ readers: 3, eligible: 3, unchecked: 0, uncounted: 0 },
   steps: [
     { target: '1', size: 1, added: [named('jobs-1')] },
     { target: '100%', size: 3, added: [named('web-1'), named('web-2')] },

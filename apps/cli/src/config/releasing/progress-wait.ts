@@ -1,18 +1,8 @@
-import {
-  CenterError,
-  type CreateRollback,
-  type Progress,
-  type ReleaseOutcome,
-  type Verdict,
-} from '@conclave/center-api';
-import { refText } from '@conclave/config-model';
+import { type Progress, type ReleaseOutcome, type Verdict } from '@conclave/center-api';
+import { type NamespaceRef, refText } from '@conclave/config-model';
 import { exitCodes } from '../../exit-codes.js';
-import { counted } from '../base/changes.js';
-import { onReason } from '../base/older-center.js';
 import { type ConfigSession } from '../base/session.js';
-import { isUnknownOutcome, withPinnedRollback } from '../base/unknown-outcome.js';
 import { aboutChangedKeys } from './changed-keys.js';
-import { rollbackLines } from './release-lines.js';
 import {
   type Awaited,
   hasApplied,
@@ -30,31 +20,23 @@ export interface WaitResult {
   rollback?: ReleaseOutcome;
 }
 
-/** Decides from the progress, for a center that does not conclude releases. Returns the exit code. */
-export async function awaitProgress(
+/**
+ * Waits until instances have returned from a rollout or trial to the current releases. That publishes no release, so
+ * it has no verdict. Returns the exit code.
+ */
+export async function awaitCurrentReleases(
   session: ConfigSession,
-  awaited: Awaited,
+  refs: readonly NamespaceRef[],
   target: WaitTarget,
   result: WaitResult,
 ): Promise<number> {
+  const awaited: Awaited = { env: session.env, documents: refs.map((ref) => ({ ...ref, release: '0' })) };
   const progress = await waitForInstances(session, awaited, target);
   result.progress = [...(result.progress ?? []), ...progress];
-  // The progress of a later release says nothing about this one.
-  const own = progress.filter(({ release }, at) => ['0', release].includes(awaited.documents[at]!.release));
-  const failed = own.filter((each) => !hasApplied(each, target.fraction));
-  if (failed.length === 0 && own.length === progress.length)
-    return showApplied(session, awaited, progress, target);
-  await showProgress(session, own);
-  if (target.rollsBack === true) {
-    const undone = await rollBackOwnRelease(session, failed);
-    if (undone !== undefined) result.rollback = undone;
-    session.showLines(
-      undone
-        ? rollbackLines(undone, 'rolled back')
-        : ['not rolled back: a newer release has replaced this one'],
-    );
-  } else if (failed.length === 0) session.showLines(['a newer release has replaced this one']);
-  else await warnOfFailures(session, awaited.env, failed);
+  const failed = progress.filter((each) => !hasApplied(each, target.fraction));
+  if (failed.length === 0) return showApplied(session, awaited, progress, target);
+  await showProgress(session, progress);
+  await warnOfFailures(session, awaited.env, failed);
   return exitCodes.notApplied;
 }
 
@@ -100,42 +82,4 @@ export async function warnOfFailures(
       `warning: release ${each.release} stays current, so an instance that starts gets it too; ${advice}`,
     );
   }
-}
-
-/**
- * Rolls back the group through any of its failed namespaces. `seenRelease` makes the center reject the request if
- * another release has arrived. Returns undefined when that is so for all of them.
- */
-async function rollBackOwnRelease(
-  { center, env, terminal }: ConfigSession,
-  failed: readonly Progress[],
-): Promise<ReleaseOutcome | undefined> {
-  for (const progress of failed) {
-    const { app, namespace, release: seenRelease } = progress;
-    const comment = `automatic rollback: ${rollbackCause(progress)} the release`;
-    const request: CreateRollback = { env, app, namespace, seenRelease, comment };
-    try {
-      return await center
-        .rollback(request)
-        .catch(
-          onReason(['no-earlier-release'], () => center.rollback({ ...request, skipFirstReleases: true })),
-        );
-    } catch (error) {
-      if (error instanceof CenterError && error.code === 'conflict') continue;
-      terminal.tell(
-        isUnknownOutcome(error)
-          ? 'the release was published, and its automatic rollback was not confirmed'
-          : 'the automatic rollback failed; check the current release with `conclave config history`',
-      );
-      throw withPinnedRollback(error, request);
-    }
-  }
-  return undefined;
-}
-
-function rollbackCause({ failed, missing }: Progress): string {
-  if (failed !== undefined) return `${counted(failed, 'instance')} failed with`;
-  return missing === undefined
-    ? 'too few instances applied'
-    : `${counted(missing.length, 'instance')} went missing after`;
 }

@@ -1,28 +1,20 @@
-import {
-  CenterError,
-  type CreateRelease,
-  type NamespaceName,
-  type ReleaseOutcome,
-  replacedSecrets,
-} from '@conclave/center-api';
+import { CenterError, type NamespaceName, type ReleaseOutcome, replacedSecrets } from '@conclave/center-api';
 import { refText } from '@conclave/config-model';
 import { type Command } from 'commander';
 import { UsageError } from '../../exit-codes.js';
 import { namesText, pathName } from '../base/changes.js';
-import { onReason } from '../base/older-center.js';
 import { warnOfDependentRequests } from '../base/open-requests.js';
 import { type ConfigSession } from '../base/session.js';
 import { withPinnedRollback } from '../base/unknown-outcome.js';
 import { namespaceOf, positiveInteger } from '../base/words.js';
 import { warnOfConflicts } from '../editing/conflicts.js';
 import { warnOfRelease } from '../reading/declared-command.js';
-import { type PolicyFlags, targetOf, withPolicy } from './policy-flags.js';
+import { type PolicyFlags, policyFields, targetOf } from './policy-flags.js';
 import {
   preflightArguments,
   type PreflightFlags,
   preflightOptions,
   reportPreflight,
-  withPreflight,
 } from './preflight-flags.js';
 import { documentLines, rollbackLines } from './release-lines.js';
 import { planOf, type RolloutOptions, startRollout, warnOfRollouts } from './rollout-commands.js';
@@ -84,9 +76,12 @@ export async function release(
   await warnOfRollouts(session, documents);
   const preflight = preflightOptions(rollbackOnFailure ? { ...options, check: true } : options);
   const request = { env, documents, comment, dryRun, allowMissingKeys, includeAborted };
-  const outcome = await withPreflight(session.terminal, preflight, (field) =>
-    withPolicy(options, (policy) => releaseChanged(session, { ...request, ...field, ...policy })),
-  );
+  const outcome = await session.center.release({
+    ...request,
+    ...policyFields(options),
+    preflight,
+    skipUnchanged: true,
+  });
   reportPreflight(session.terminal, outcome, preflight, { isBrief: preflightOptions(options) === undefined });
   warnOfRelease(session, outcome);
   session.showLines([
@@ -95,11 +90,6 @@ export async function release(
     ...withheldLines(outcome),
   ]);
   return conclude(session, outcome, dryRun ? undefined : target);
-}
-
-function releaseChanged({ center }: ConfigSession, request: CreateRelease): Promise<ReleaseOutcome> {
-  const retry = (): Promise<ReleaseOutcome> => center.release({ ...request, skipUnchanged: true });
-  return center.release(request).catch(onReason(['nothing-to-release', 'partly-unchanged'], retry));
 }
 
 /** `conclave config rollback`: undoes the current release with its group. Returns the exit code. */
@@ -126,11 +116,11 @@ export async function rollback(
   };
   await warnOfDependentRequests(session, [request]);
   await warnOfRollouts(session, [request]);
-  const outcome = await withPreflight(session.terminal, preflight, (field) =>
-    withPolicy(options, (policy) => session.center.rollback({ ...request, ...field, ...policy })),
-  ).catch((error: unknown) => {
-    throw withPinnedRollback(error, request);
-  });
+  const outcome = await session.center
+    .rollback({ ...request, ...policyFields(options), preflight })
+    .catch((error: unknown) => {
+      throw withPinnedRollback(error, request);
+    });
   reportPreflight(session.terminal, outcome, preflight);
   session.showLines(rollbackLines(outcome, dryRun ? 'would roll back' : 'rolled back'));
   warnOfRestoredSecrets(session, outcome);

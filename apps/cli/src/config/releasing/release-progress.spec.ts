@@ -119,7 +119,14 @@ it('names a failed instance, and says what is untested or may be a coincidence',
     '  failed  a: it failed three health checks in a row (down: db)',
     expect.stringContaining('can be a coincidence'),
     '  not exercised: the application does not read the changed keys',
-    expect.stringContaining('older SDK'),
+    expect.stringContaining('unconfirmed: the report does not show'),
+  ]);
+});
+
+it('counts unsupported instances apart from the others, and names the remedy', () => {
+  expect(progressLines({ ...none, applied: 1, unknown: 2 })).toEqual([
+    'shop/billing: applied 1 of 1, 2 more unsupported',
+    expect.stringContaining('upgrade @conclave/client'),
   ]);
 });
 

@@ -40,7 +40,6 @@ export interface WaitTarget {
   readonly timeoutMs: number;
   /** True for the default timeout, which begins again with each restart, because instances restart in turns. */
   readonly followsTurns?: boolean;
-  readonly rollsBack?: boolean | undefined;
 }
 
 /**
@@ -168,7 +167,7 @@ export function waitingState(progress: readonly Progress[]): string {
 }
 
 export function progressLine(progress: Progress): string {
-  const { applied, rejected, failed = 0, restarting, unconfirmed, missing } = progress;
+  const { applied, rejected, failed = 0, restarting, unconfirmed, unknown, missing } = progress;
   const { restartNeeded, changedSinceStartup, overridden, notExercised } = progress;
   const notes = [
     restartNeeded && `restart needed on ${restartNeeded.instances}`,
@@ -180,6 +179,7 @@ export function progressLine(progress: Progress): string {
     restarting && `${restarting} starting`,
     notExercised && `not exercised on ${notExercised.instances}`,
     unconfirmed && `unconfirmed on ${unconfirmed}`,
+    unknown && `${unknown} more unsupported`,
   ];
   return [`${refText(progress)}: applied ${applied} of ${totalOf(progress)}`, ...notes.filter(Boolean)].join(
     ', ',
@@ -201,7 +201,13 @@ function missingLines({ missing }: Progress): readonly string[] {
   ];
 }
 
-function outcomeNotes({ laggards, failed = 0, notExercised, unconfirmed }: Progress): readonly string[] {
+function outcomeNotes({
+  laggards,
+  failed = 0,
+  notExercised,
+  unconfirmed,
+  unknown,
+}: Progress): readonly string[] {
   const named = laggards.flatMap(({ outcome }) => (outcome?.state === 'failed' ? outcome : []));
   const mayBeHealth = named.length < failed || named.some(({ cause }) => cause === 'health-check');
   return [
@@ -213,7 +219,12 @@ function outcomeNotes({ laggards, failed = 0, notExercised, unconfirmed }: Progr
     ...(notExercised?.causes ?? []).map((cause) => `  not exercised: ${causeText(cause)}`),
     ...(unconfirmed === undefined
       ? []
-      : ['  unconfirmed: an older SDK does not report whether the application works']),
+      : ['  unconfirmed: the report does not show whether the application works']),
+    ...(unknown === undefined
+      ? []
+      : [
+          '  unsupported: nothing shows whether the release works there; upgrade @conclave/client on the instances that `conclave config instances` marks',
+        ]),
   ];
 }
 

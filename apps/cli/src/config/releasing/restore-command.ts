@@ -9,9 +9,8 @@ import {
 import { type NamespaceRef, refText } from '@conclave/config-model';
 import { exitCodes, UsageError } from '../../exit-codes.js';
 import { counted, pathName } from '../base/changes.js';
-import { tooOldFor } from '../base/older-center.js';
 import { warnOfDependentRequests } from '../base/open-requests.js';
-import { targetOf, withPolicy } from './policy-flags.js';
+import { policyFields, targetOf } from './policy-flags.js';
 import { affectedAppLines, preflightOptions, reportPreflight } from './preflight-flags.js';
 import { type PublishOptions } from './release-commands.js';
 import { documentLine, documentLines } from './release-lines.js';
@@ -47,7 +46,7 @@ export async function restore(session: ConfigSession, app: string, options: Rest
   const { center, terminal } = session;
   const target = targetOf(options);
   const request = requestOf(session, app, options);
-  const preview = await center.incidents.restore({ ...request, dryRun: true }).catch(tooOldFor('restores'));
+  const preview = await center.incidents.restore({ ...request, dryRun: true });
   session.showLines(previewLines(app, preview));
   warnOfLogins(session, preview);
   await warnOfDependentRequests(session, preview.documents);
@@ -57,9 +56,8 @@ export async function restore(session: ConfigSession, app: string, options: Rest
       reportEmergencyPath(session, preview);
     return finish(session, app, preview, options.dryRun === true ? undefined : target);
   }
-  const outcome = await withPolicy(options, (policy) =>
-    center.incidents.restore({ ...request, ...policy, seen: preview.state }),
-  ).catch((error: unknown) => {
+  const confirmed = { ...request, ...policyFields(options), seen: preview.state };
+  const outcome = await center.incidents.restore(confirmed).catch((error: unknown) => {
     if (error instanceof CenterError && error.approval !== undefined) {
       reportEmergencyPath(session, preview);
       // A relative time would mean another restore by then.

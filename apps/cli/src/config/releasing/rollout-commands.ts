@@ -15,7 +15,6 @@ import { type NamespaceRef, refText } from '@conclave/config-model';
 import { exitCodes, UsageError } from '../../exit-codes.js';
 import { warnOfRelease, warnOfSet } from '../reading/declared-command.js';
 import { changeLines, effectiveLines } from '../base/changes.js';
-import { tooOldFor } from '../base/older-center.js';
 import { warnOfDependentRequests } from '../base/open-requests.js';
 import { type PreflightFlags, preflightOptions, reportPreflight } from './preflight-flags.js';
 import { ProgressLog } from './progress-log.js';
@@ -106,11 +105,8 @@ export async function startRollout(
   const preview = options.rollout === true ? withoutEmptySteps(full) : full;
   const plan = { ...given, steps: preview.steps.map(({ target }) => target) };
   if (dryRun === true) {
-    const check = { ...release, dryRun, skipUnchanged: true };
-    const first = await center.release(check);
-    // A rollout takes whole drafts. Older centers withhold nothing, and reject the option.
-    const outcome =
-      first.withheld === undefined ? first : await center.release({ ...check, includeAborted: true });
+    // A rollout takes whole drafts.
+    const outcome = await center.release({ ...release, dryRun, skipUnchanged: true, includeAborted: true });
     const changes = [
       ...outcome.documents.flatMap((each) => [
         `would roll out  ${refText(each)} in '${env}'`,
@@ -126,9 +122,7 @@ export async function startRollout(
   const changes = await draftLines(session, release.documents);
   let rollout: Rollout;
   try {
-    rollout = await center.rollouts
-      .start({ ...release, plan, expectErrors: options.expectErrors })
-      .catch(tooOldFor('--expect-errors', 'expectErrors'));
+    rollout = await center.rollouts.start({ ...release, plan, expectErrors: options.expectErrors });
   } catch (error) {
     // A pipeline that runs twice succeeds twice, as with an ordinary release.
     if (!(error instanceof CenterError) || error.reason !== 'nothing-to-release') throw error;
@@ -200,7 +194,7 @@ async function draftLines(session: ConfigSession, refs: readonly NamespaceRef[])
   return lines;
 }
 
-/** Names the rollouts that a release or rollback of these namespaces aborts. An older center has no such route. */
+/** Names the rollouts that a release or rollback of these namespaces aborts. It only warns, so it ignores a failed request. */
 export async function warnOfRollouts(
   { center, env, terminal }: ConfigSession,
   refs: readonly NamespaceRef[],

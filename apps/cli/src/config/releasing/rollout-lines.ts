@@ -190,14 +190,14 @@ export function previewLines({
   readers,
   eligible,
   unchecked,
-  uncounted = 0,
+  uncounted,
   steps,
 }: RolloutPreview): readonly string[] {
   return [
     `${eligible} of ${counted(readers, 'instance')} can be selected${unchecked === 0 ? '' : `; ${unchecked} without a health check`}`,
     ...(uncounted > 0
       ? [
-          `requests cannot test ${counted(uncounted, 'instance')}; that needs a current SDK, and under conclave run also --pass-credentials`,
+          `requests cannot test ${counted(uncounted, 'instance')}; that needs the SDK, and under conclave run also --pass-credentials`,
         ]
       : []),
     ...(eligible === 0 && readers > 0

@@ -13,7 +13,7 @@ const listedMax = 10;
 const uses: Readonly<Record<RotationUse, string>> = {
   open: 'it has not switched yet, or is draining an old resource',
   missing: 'it stopped reporting; check that its process has ended',
-  'older-sdk': 'its SDK is too old to confirm this; upgrade it, or restart it and check its logins yourself',
+  'older-sdk': 'it is unsupported; upgrade its @conclave/client, or restart it and check its logins yourself',
   'restart-needed': 'it keeps the previous value until you restart it',
   overridden: 'it has a local value, which may be the previous one',
   'no-resource': 'it reads the value without a resource; restart it, unless it keeps no connection',

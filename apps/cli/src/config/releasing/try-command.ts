@@ -88,7 +88,7 @@ const words = {
   applied: 'applied',
   pending: 'pending',
   rejected: 'rejected',
-  unknown: 'sent; its SDK does not report extended namespaces',
+  unknown: 'sent, but the instance is unsupported; upgrade its @conclave/client',
 } as const;
 
 function linesOf({ documents, instance }: Trial): readonly string[] {
@@ -103,6 +103,6 @@ function linesOf({ documents, instance }: Trial): readonly string[] {
 }
 
 function exitCodeOf({ documents }: Trial): number {
-  const isTaken = documents.every(({ state }) => state === 'applied' || state === 'unknown');
+  const isTaken = documents.every(({ state }) => state === 'applied');
   return isTaken ? exitCodes.done : exitCodes.notApplied;
 }

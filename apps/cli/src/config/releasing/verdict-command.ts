@@ -1,11 +1,10 @@
 import { CenterError, type ReleaseOutcome } from '@conclave/center-api';
 import { type NamespaceRef, refText } from '@conclave/config-model';
 import { exitCodes } from '../../exit-codes.js';
-import { isUnknownRoute, tooOldFor } from '../base/older-center.js';
 import { type ConfigSession } from '../base/session.js';
 import { namespaceOf, positiveInteger } from '../base/words.js';
 import { targetFor } from './policy-flags.js';
-import { awaitProgress, type WaitResult } from './progress-wait.js';
+import { awaitCurrentReleases, type WaitResult } from './progress-wait.js';
 import { type Awaited, type WaitTarget } from './release-progress.js';
 import { attachCommand } from './verdict-lines.js';
 import { awaitVerdict, showVerdict } from './verdict-wait.js';
@@ -18,9 +17,7 @@ export async function verdict(
   { release }: { readonly release?: string },
 ): Promise<number> {
   const number = release === undefined ? undefined : positiveInteger('--release', release);
-  const found = await session.center
-    .verdict(namespaceOf(ref, session.env), number)
-    .catch(tooOldFor('verdicts'));
+  const found = await session.center.verdict(namespaceOf(ref, session.env), number);
   if (found === undefined) {
     const message = `${number === undefined ? 'the current release' : `release ${number}`} of ${ref} has no verdict, because it had no policy; release with --wait to get one, or run \`conclave config instances\``;
     throw new CenterError({ code: 'not-found', message });
@@ -30,7 +27,7 @@ export async function verdict(
   );
   const result: WaitResult = { verdict: found };
   try {
-    return await follow(session, found, targetFor({ ...found.policy, rollBack: false }), result);
+    return await follow(session, found, targetFor(found.policy), result);
   } finally {
     session.show(result, () => []);
   }
@@ -47,7 +44,6 @@ export async function conclude(
   target: WaitTarget | undefined,
   reverted: readonly NamespaceRef[] = [],
 ): Promise<number> {
-  const { env } = outcome;
   const result: WaitResult = {};
   try {
     if (isBlocked(outcome)) return exitCodes.blocked;
@@ -56,14 +52,9 @@ export async function conclude(
     const awaited = outcome.revision === undefined ? await stillPending(session, outcome) : outcome;
     const code = awaited === undefined ? exitCodes.done : await follow(session, awaited, target, result);
     if (code !== exitCodes.done || reverted.length === 0) return code;
-    return await awaitProgress(
-      session,
-      { env, documents: reverted.map((ref) => ({ ...ref, release: '0' })) },
-      target,
-      result,
-    );
+    return await awaitCurrentReleases(session, reverted, target, result);
   } finally {
-    // A script needs the release numbers even when waiting or rolling back fails.
+    // A script needs the release numbers even when waiting fails.
     session.show({ ...outcome, ...result }, () => []);
   }
 }
@@ -89,10 +80,7 @@ async function follow(
   target: WaitTarget,
   result: WaitResult,
 ): Promise<number> {
-  const concluded = await awaitVerdict(session, awaited, target);
-  return concluded === undefined
-    ? awaitProgress(session, awaited, target, result)
-    : showVerdict(session, concluded, target, result);
+  return showVerdict(session, await awaitVerdict(session, awaited, target), target, result);
 }
 
 /** The rerun of a cancelled pipeline has nothing to release, and must not pass while its first run can still fail. */
@@ -100,11 +88,6 @@ async function stillPending(
   { center }: ConfigSession,
   { env, skipped = [] }: ReleaseOutcome,
 ): Promise<Awaited | undefined> {
-  const verdicts = skipped.map((ref) =>
-    center.verdict({ ...ref, env }).catch((error: unknown) => {
-      if (!isUnknownRoute(error)) throw error;
-      return undefined;
-    }),
-  );
+  const verdicts = skipped.map((ref) => center.verdict({ ...ref, env }));
   return (await Promise.all(verdicts)).find((each) => each?.state === 'pending');
 }

@@ -59,7 +59,7 @@ const recoveries: Readonly<Record<NonNullable<Verdict['recovery']>, string>> = {
   unknown: 'too little work has run since the rollback to show whether the failures ended',
 };
 
-/** Only centers of 0.4.0 report these. */
+/** Only verdicts stored by 0.4.0 have these. */
 const vacancies = {
   replacement: 'it has stopped, and its replacement is awaited',
   gone: 'it has stopped, like all instances of its app',

@@ -33,7 +33,7 @@ async function follow(
     showLines: (shown: readonly string[]) => lines.push(...shown),
   } as unknown as ConfigSession;
   const verdict = await awaitVerdict(session, { env: 'dev', documents: [release] }, target);
-  return { lines, code: await showVerdict(session, verdict!, target, {}) };
+  return { lines, code: await showVerdict(session, verdict, target, {}) };
 }
 
 const output = async (...input: Parameters<typeof follow>) => (await follow(...input)).lines;

@@ -6,11 +6,11 @@ import {
   type Progress,
   releasedDocument,
   type ReleaseOutcome,
+  upgradeAdvice,
   type Verdict,
 } from '@conclave/center-api';
 import { formatRef } from '@conclave/config-model';
 import { exitCodes } from '../../exit-codes.js';
-import { isUnknownRoute } from '../base/older-center.js';
 import { type ConfigSession } from '../base/session.js';
 import { workTexts } from './evidence-text.js';
 import { ProgressLog } from './progress-log.js';
@@ -44,23 +44,28 @@ const quietMs = 3_000;
 const recoveryWaitMs = 40_000;
 
 /**
- * Polls until the release has its verdict. Undefined if the center does not conclude it.
+ * Polls until the release has its verdict.
  *
- * @throws CenterError `unavailable` (rejects) when no center responds, or none observes the release.
+ * @throws CenterError `unavailable` (rejects) when no center responds, or none observes the release; with the reason
+ * `unsupported` when the center has no verdict for it.
  */
 export async function awaitVerdict(
   session: ConfigSession,
   awaited: Awaited,
   { timeoutMs }: WaitTarget,
-): Promise<Verdict | undefined> {
+): Promise<Verdict> {
   const { center, terminal } = session;
   const first = { ...awaited.documents[0]!, env: awaited.env };
   let [respondedAt, advancedAt, observedMs] = [terminal.now(), terminal.now(), 0];
   const log = new ProgressLog(terminal);
   const quietUntil = terminal.now() + quietMs;
   for (; ; await terminal.wait(pollIntervalMs)) {
-    const verdict = await center.verdict(first, first.release).catch(unlessUnavailable);
-    if (verdict === undefined || (verdict !== 'unavailable' && verdict.state !== 'pending')) return verdict;
+    const verdict = await center.verdict(first, first.release).catch(withoutVerdict);
+    if (verdict === undefined) {
+      const message = `the release was published, but the config center has no verdict for it, so it is not known to work and may not be rolled back; check it with \`conclave config instances\`, and ${upgradeAdvice}`;
+      throw new CenterError({ code: 'invalid', reason: 'unsupported', message });
+    }
+    if (verdict !== 'unavailable' && verdict.state !== 'pending') return verdict;
     const now = terminal.now();
     if (verdict !== 'unavailable') respondedAt = now;
     if (verdict !== 'unavailable' && verdict.observedMs !== observedMs)
@@ -242,8 +247,9 @@ async function rollbackOutcome(
   };
 }
 
-function unlessUnavailable(error: unknown): 'unavailable' | undefined {
+/** The usual message for an unknown route would hide that the release was published. */
+function withoutVerdict(error: unknown): 'unavailable' | undefined {
   if (error instanceof CenterError && error.code === 'unavailable') return 'unavailable';
-  if (isUnknownRoute(error)) return undefined;
+  if (error instanceof CenterError && error.reason === 'unsupported') return undefined;
   throw error;
 }

@@ -9,7 +9,6 @@ import {
 } from '@conclave/center-api';
 import { exitCodes, UsageError } from '../../exit-codes.js';
 import { counted } from '../base/changes.js';
-import { tooOldFor } from '../base/older-center.js';
 import { warnOfRequests } from '../base/open-requests.js';
 import { pipedText } from './secret-commands.js';
 import { type ConfigSession } from '../base/session.js';
@@ -36,12 +35,6 @@ export async function addKey(session: ConfigSession, app: string): Promise<void>
 /** `conclave config keys show` */
 export async function showKey(session: ConfigSession, app: string): Promise<void> {
   printAppKey(session, await session.center.secrets.revealAppKey({ env: session.env, app }));
-}
-
-/** `conclave config keys export` */
-export async function exportKeys(session: ConfigSession, ref: string): Promise<void> {
-  const exported = await session.center.secrets.exportDataKeys(namespaceOf(ref, session.env));
-  session.show(exported, () => [JSON.stringify(exported.keys)]);
 }
 
 /** `conclave config keys rotate` */
@@ -93,7 +86,7 @@ export async function keyringStatus(session: ConfigSession): Promise<number> {
 /** `conclave config keyring rewrap`. Returns the exit code. */
 export async function rewrap(session: ConfigSession, { to, force }: Rewrap): Promise<number> {
   session.terminal.tell('rewrapping the stored keys; if this is interrupted, run it again');
-  const status = await session.center.secrets.rewrap({ to, force }).catch(tooOldFor('--force', 'force'));
+  const status = await session.center.secrets.rewrap({ to, force });
   for (const warning of status.warnings ?? []) session.terminal.tell(`warning: ${warning}`);
   return showKeyring(session, status);
 }

@@ -2,7 +2,6 @@ import { type Command, Option } from 'commander';
 import {
   addKey,
   addReader,
-  exportKeys,
   keyringStatus,
   listKeys,
   removeReader,
@@ -88,12 +87,6 @@ function addKeys(group: Command, make: Make): void {
     .argument(...owner)
     .option('--force', 'retire app keys although running instances use them')
     .option('--purge-releases', 'delete the earlier releases that need the data keys');
-  make(
-    'export',
-    'print data keys for the secretKeys option of older SDKs; this is audited',
-    exportKeys,
-    group,
-  ).argument(...namespace);
   const readers = [
     make(
       'add-reader',

@@ -62,11 +62,9 @@ async function add(
 ): Promise<void> {
   const credentials = await readWebhookCredentials(session.terminal, url, flags);
   const service = chatServiceOf(credentials.url);
-  // Centers of earlier releases reject the field, so it is omitted where it equals the default.
-  const format = kind === 'generic' && service?.isCertain !== true ? {} : { kind };
   const created = await session.center.webhooks.create({
     name,
-    ...format,
+    kind,
     ...credentials,
     envs,
     apps,

@@ -153,7 +153,7 @@ export class FakePod {
     const { sdk = 'module' } = this.options;
     const capabilities = [preflightCapability, requestsCapability];
     const row = encodeInstance({
-      sdk: '0.5.0',
+      sdk: '0.6.0',
       labels: {},
       address: '',
       namespaces: new Map(),
