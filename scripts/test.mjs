@@ -160,8 +160,8 @@ function packed() {
  * its own priority to this niceness, and would starve next to other processes with a higher one.
  */
 const crowded = { ...defaultLoad, workers: 4, niceness: 10 };
-/** Upgrades mostly wait for elections, leases and restarts. Above a niceness of 5, members of 0.2.0 start only as root. */
-const upgrading = { ...defaultLoad, workers: 3, niceness: isRoot ? crowded.niceness : 5 };
+/** Upgrades mostly wait for elections, leases and restarts. */
+const upgrading = { ...crowded, workers: 3 };
 /** The product simulator takes about half the CPU time on Node.js 24. */
 const simulating = existsSync(node24) ? { ...defaultLoad, node: [node24, ...heapFlags] } : defaultLoad;
 

@@ -1,29 +1,19 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type * as Sdk from '@conclave/client';
 import { withLinkedPackages } from './locked-packages.js';
 import { repositoryRoot } from './member-process.js';
 
-/** The commit of each release, oldest first. */
-export const releases = {
-  '0.1.0-first': '452b565',
-  '0.1.0-second': '6c23ad2',
-  '0.1.0-third': '63fc425',
-  '0.2.0': '26d3cb7',
-  '0.3.0': '0c23fc1',
-  '0.4.0': '69ad2667',
-  '0.5.0': 'f48bb70a',
-} as const;
+/** The only release that runs next to the current build. Of earlier ones, only the data is tested. */
+export const latestVersion = '0.6.0';
 
-export type Version = keyof typeof releases;
+/** The commit of `latestVersion`. */
+export const latestRelease = 'd1ecf1fe';
 
-/** The only release that CI builds. */
-export const latestRelease = releases['0.5.0'];
-
-/** For installs from a registry. The manifests of earlier releases do not opt out of telemetry, so the environment must. */
+/** For installs from a registry. Not every installed project opts out of telemetry, so the environment must. */
 export const releaseEnvironment = {
   SCARF_ANALYTICS: 'false',
   NODE_EXTRA_CA_CERTS: process.env['REGISTRY_CA_CERTS'] ?? process.env['NODE_EXTRA_CA_CERTS'],
@@ -36,7 +26,7 @@ export function hasRelease(commit: string): boolean {
 
 /** The executable of an earlier release. It is packed if today's is, and then starts in a third of the time. */
 export function releasedProgram(commit: string): string {
-  const isPacked = process.env['CONCLAVE_PACKAGES'] !== undefined && commit !== releases['0.1.0-first'];
+  const isPacked = process.env['CONCLAVE_PACKAGES'] !== undefined;
   return join(isPacked ? join(releasedPackages(commit), 'server') : builtRelease(commit), 'bin', 'conclave');
 }
 
@@ -50,11 +40,6 @@ export function loadReleasedSdk(commit: string): typeof Sdk {
   return createRequire(import.meta.url)(
     join(releasedPackages(commit), 'client/dist/index.cjs'),
   ) as typeof Sdk;
-}
-
-/** The folder with the packages `client` and `server` of a release. */
-export function releasedPackages(commit: string): string {
-  return commit === latestRelease ? bundledRelease(commit) : dirname(packedRelease(commit));
 }
 
 function lockedPackagesOf(project: string): string[] {
@@ -84,10 +69,10 @@ function checkOut(commit: string, folder: string): void {
 }
 
 /**
- * Runs only the bundler of a release, which saves most of the time. The packages have no tarballs, no declarations
- * and no separate bundle for `conclave config get`.
+ * The folder with the packages `client` and `server` of a release. It runs only the release's bundler, which saves
+ * most of the time. The packages have no tarballs, no declarations and no separate bundle for `conclave config get`.
  */
-function bundledRelease(commit: string): string {
+export function releasedPackages(commit: string): string {
   const cwd = join(repositoryRoot, 'dist', 'released', `${commit}-bundled`);
   const out = join(cwd, 'packages');
   const marker = join(out, 'bundled');
@@ -122,38 +107,21 @@ function builtRelease(commit: string): string {
   const marker = join(folder, 'built');
   if (existsSync(marker)) return folder;
   checkOut(commit, folder);
-  const projects = ['apps/server', 'apps/cli', 'libs/client'].filter((path) =>
-    existsSync(join(folder, path)),
-  );
+  const projects = ['apps/server', 'apps/cli', 'libs/client'];
   const compiler = join(repositoryRoot, 'node_modules/@typescript/native/bin/tsc');
   execFileSync(process.execPath, [compiler, '-b', '--noCheck', ...projects], { cwd: folder });
   mkdirSync(marker);
   return folder;
 }
 
-/** Releases up to 0.2.0 load such a package if Node.js finds one, in addition to their bundled copy. */
-const bundledPackages = ['@nestjs/common', '@nestjs/core', '@nestjs/platform-fastify', 'fastify', 'rxjs'];
-
-/** Releases up to 0.5.0 expect an array from `npm pack --json`, and npm 12 prints an object. */
-function adaptToNpm12(packScript: string): void {
-  const source = readFileSync(packScript, 'utf8');
-  writeFileSync(packScript, source.replace('= JSON.parse(printed)', '= Object.values(JSON.parse(printed))'));
-}
-
-/** Packs a release with its own script, without a console, and returns the folder of its server package. */
+/** Packs a commit with its own script, without a console, and returns the folder with its packages and tarballs. */
 export function packedRelease(commit: string): string {
   const cwd = builtRelease(commit);
   const out = join(cwd, 'dist', 'packages');
   const marker = join(out, 'packed');
-  if (existsSync(marker)) return join(out, 'server');
+  if (existsSync(marker)) return out;
   writeEmptyConsole(cwd);
-  adaptToNpm12(join(cwd, 'scripts/pack.mjs'));
   execFileSync(process.execPath, ['scripts/pack.mjs', `--out=${out}`], { cwd });
-  // A package without exports hides the repository's, as on a server that has only Conclave.
-  for (const name of bundledPackages) {
-    mkdirSync(join(out, 'server/node_modules', name), { recursive: true });
-    writeFileSync(join(out, 'server/node_modules', name, 'package.json'), '{ "exports": {} }');
-  }
   mkdirSync(marker);
-  return join(out, 'server');
+  return out;
 }

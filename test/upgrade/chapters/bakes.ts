@@ -22,7 +22,7 @@ import {
 } from '../../e2e/cluster/shop-fixture.js';
 import { centerOf } from '../../e2e/cluster/upgrade-center.js';
 import { conclaveProgram, type MemberProcess } from '../../members/member-process.js';
-import { loadReleasedSdk, releasedProgram, releases } from '../../members/released-program.js';
+import { loadReleasedSdk, releasedProgram } from '../../members/released-program.js';
 import { switchWithCenter } from '../story.js';
 import { expectOneRollback, wait, waitAndRollBack } from './one-rollback.js';
 
@@ -53,21 +53,13 @@ async function startBake(member: MemberProcess, status: () => number): Promise<v
     .toMatchObject({ state: 'pending', bake: { ms: 600_000 }, work: { apps: [{ app: 'shop' }] } });
 }
 
-/** The CLI of 0.4.0 does not know these states of a rotation, and prints their names. */
-const adviceOfUnknownStates = {
-  untested: /not confirmed: 1 instance .* of lazy .*\n +pod: untested/,
-  baking: /not confirmed: 1 instance .* of verified .*\n +pod: baking/,
-};
-const adviceOfKnownStates = {
+const expectedAdvice = {
   untested: /not confirmed: .* of lazy .*the new one is untested.*\n +pod: its resource has no 'verify'/,
   baking:
     /not confirmed: a rollback can still restore .* of verified .*\n +pod: it runs a release that is still baking/,
 };
 
-/** For releases whose center reaches verdicts. */
 export function verdicts(commit: string): void {
-  const expected = commit === releases['0.4.0'] ? adviceOfUnknownStates : adviceOfKnownStates;
-
   it('rolls back once for its SDK, with either CLI, and with its center next to a new one', async () => {
     const { member, center } = await startWithFirstRelease();
     const previous = releasedProgram(commit);
@@ -82,7 +74,7 @@ export function verdicts(commit: string): void {
     await expect.poll(() => conclusions(center), patience).toBe(4);
   });
 
-  it('does not advise revoking with its CLI while a secret is untested or baking', async () => {
+  it('does not advise revoking with its CLI while a secret of its SDK is untested or baking', async () => {
     const { member, center } = await startWithFirstRelease();
     const draft = (path: string, value: string) => center.secrets.set(billing, [{ path, value }]);
     for (const path of ['lazy', 'verified']) await draft(path, `first-${path}`);
@@ -91,10 +83,11 @@ export function verdicts(commit: string): void {
     await center.editDraft({ env, ...flags }, { set: { beta: false } });
     await center.release({ env, documents: [...documents, flags] });
     const appKey = (await center.secrets.revealAppKey(billing)).value;
-    const { config } = connect(member, currentSdk, instanceOf('pod', { appKey }));
+    const sdk = loadReleasedSdk(commit);
+    const { config } = connect(member, sdk, instanceOf('pod', { appKey }));
     config.document$('flags').subscribe();
     for (const [name, verify] of Object.entries({ lazy: undefined, verified: () => undefined })) {
-      const login = currentSdk.configClass<{ password: string }>({
+      const login = sdk.configClass<{ password: string }>({
         name,
         namespace: 'billing',
         properties: { password: { path: name } },
@@ -111,118 +104,81 @@ export function verdicts(commit: string): void {
     };
 
     await rotate('lazy');
-    expect(await advice()).toMatch(expected.untested);
+    expect(await advice()).toMatch(expectedAdvice.untested);
     await rotate('verified');
     expect(await advice()).toMatch(/of verified .*; you can revoke it/);
 
-    // The CLI of 0.4.0 waits for the secret's own bake, but not for that of another namespace.
     await center.editDraft({ env, ...flags }, { set: { beta: true } });
     await center.release({ env, documents: [flags], policy: { rollBack: true, bakeMs: 600_000 } });
-    expect(await advice()).toMatch(expected.baking);
+    expect(await advice()).toMatch(expectedAdvice.baking);
   });
 }
 
-/** For releases whose center reaches verdicts, but does not bake. */
-export function unsupportedBakes(commit: string): void {
-  it('concludes a baking release at once after a downgrade', async () => {
-    const { member, center } = await startWithFirstRelease();
-    await startBake(member, () => 200);
-
-    await switchWithCenter(releasedProgram(commit), [member]);
-    await expect.poll(() => center.verdict(billing), patience).toMatchObject({ state: 'untested' });
-    expect(await historyOf(center)).toEqual(['1', '2']);
-  });
-
-  it('does not conclude a release again that a new center watches after its rollback', async () => {
-    const { member, center } = await startWithFirstRelease();
-    let isFailing = false;
-    // The failures outlast the rollback, so the new center would watch them for 30 s.
-    const client = await startInstance(member, { config: servingRequests(() => (isFailing ? 500 : 200)) });
-    client.config.document$('billing').subscribe(({ tree }) => (isFailing ||= tree['hosts'] === 0));
-    await untilApplied(center, 1);
-    await center.editDraft(billing, { set: { hosts: 0 } });
-    await center.release({ env, documents, policy: { rollBack: true } });
-    const failed = { state: 'failed', rollback: { documents: [{ release: '3' }] } };
-    await expect
-      .poll(() => center.verdict(billing, '2'), patience)
-      .toMatchObject({ ...failed, recovery: 'pending' });
-
-    await switchWithCenter(releasedProgram(commit), [member]);
-    expect((await client.kv.range('/conclave/open-verdicts/', { prefix: true })).entries).toHaveLength(1);
-    // This verdict shows that the older center has read the open rows.
-    await expectOneRollback(conclaveProgram, member, waitAndRollBack);
-    expect(await center.verdict(billing, '2')).toMatchObject(failed);
-    expect(await historyOf(center)).toEqual(['1', '2', '3 restores 1', '4', '5 restores 3']);
-    await expect.poll(() => conclusions(center), patience).toBe(2);
-  });
+async function expectBakeAfterDowngrade(commit: string): Promise<void> {
+  const { member, center } = await startWithFirstRelease();
+  await startBake(member, () => 200);
+  await switchWithCenter(releasedProgram(commit), [member]);
+  const bakedMs = async () => (await center.verdict(billing))?.bake?.bakedMs;
+  const before = await bakedMs();
+  await expect.poll(bakedMs, patience).toBeGreaterThan(before!);
+  expect(await center.verdict(billing)).toMatchObject({ state: 'pending', bake: { ms: 600_000 } });
 }
 
-/** For releases whose center bakes. */
+/** The release's center then watches that rollback, after a downgrade. */
+async function expectRollbackAfterUpgrade(commit: string): Promise<void> {
+  const { member, center } = await startWithFirstRelease(releasedProgram(commit));
+  let isFailing = false;
+  await startBake(member, () => (isFailing ? 500 : 200));
+
+  await switchWithCenter(conclaveProgram, [member]);
+  isFailing = true;
+  // The baseline shows that this center has read what the previous center stored.
+  const failed = {
+    state: 'failed',
+    work: { findings: [{ effect: 'fails', comparison: { route: 'POST /pay', past: { affected: 0 } } }] },
+    rollback: { documents: [{ release: '3' }] },
+  };
+  await expect
+    .poll(() => center.verdict(billing, '2'), patience)
+    .toMatchObject({ ...failed, recovery: 'pending' });
+
+  await switchWithCenter(releasedProgram(commit), [member]);
+  isFailing = false;
+  await expect
+    .poll(() => center.verdict(billing, '2'), patience)
+    .toMatchObject({ ...failed, recovery: 'ended' });
+  expect(await historyOf(center)).toEqual(['1', '2', '3 restores 1']);
+  await expect.poll(() => conclusions(center), patience).toBe(1);
+}
+
 export function continuedBakes(commit: string): void {
-  it('continues a bake after a downgrade', async () => {
-    const { member, center } = await startWithFirstRelease();
-    await startBake(member, () => 200);
-    await switchWithCenter(releasedProgram(commit), [member]);
-    const bakedMs = async () => (await center.verdict(billing))?.bake?.bakedMs;
-    const before = await bakedMs();
-    await expect.poll(bakedMs, patience).toBeGreaterThan(before!);
-    expect(await center.verdict(billing)).toMatchObject({ state: 'pending', bake: { ms: 600_000 } });
+  it('continues a bake after a downgrade, and rolls back its baking release after an upgrade', async () => {
+    // Both mostly wait, so they run at the same time.
+    await Promise.all([expectBakeAfterDowngrade(commit), expectRollbackAfterUpgrade(commit)]);
   });
 
-  it('rolls back its baking release after an upgrade, and watches that rollback after a downgrade', async () => {
-    const { member, center } = await startWithFirstRelease(releasedProgram(commit));
-    let isFailing = false;
-    await startBake(member, () => (isFailing ? 500 : 200));
-
-    await switchWithCenter(conclaveProgram, [member]);
-    isFailing = true;
-    // The baseline shows that this center has read what the previous center stored.
-    const failed = {
-      state: 'failed',
-      work: { findings: [{ effect: 'fails', comparison: { route: 'POST /pay', past: { affected: 0 } } }] },
-      rollback: { documents: [{ release: '3' }] },
+  it('keeps the watch of a restart-only value after a downgrade', async () => {
+    const { member, center } = await startWithFirstRelease();
+    const start = async (instanceId: string, status: number): Promise<void> => {
+      const config = { ...servingRequests(() => status), instanceId, restartOnly: ['size'] };
+      (await startInstance(member, { config })).config.current$('billing').subscribe();
     };
-    await expect
-      .poll(() => center.verdict(billing, '2'), patience)
-      .toMatchObject({ ...failed, recovery: 'pending' });
+    await start('old', 200);
+    await untilApplied(center, 1);
+    await center.editDraft(billing, { set: { size: 2 } });
+    await center.release({ env, documents, policy: { rollBack: true } });
+    await expect.poll(() => center.verdict(billing), patience).toMatchObject({ state: 'untested' });
 
     await switchWithCenter(releasedProgram(commit), [member]);
-    isFailing = false;
+    await start('new', 500);
     await expect
-      .poll(() => center.verdict(billing, '2'), patience)
-      .toMatchObject({ ...failed, recovery: 'ended' });
-    expect(await historyOf(center)).toEqual(['1', '2', '3 restores 1']);
-    await expect.poll(() => conclusions(center), patience).toBe(1);
+      .poll(() => center.verdict(billing), patience)
+      .toMatchObject({ state: 'untested', laterFailure: { firstRun: {} } });
+    expect([await historyOf(center), await conclusions(center)]).toEqual([['1', '2'], 1]);
   });
 }
 
-/** For releases whose center bakes, but knows neither outgoing calls nor restart watches. */
-export function unknownEvidence(commit: string): void {
-  it('takes no outgoing call for a request in its center, and rolls back failing requests', async () => {
-    const { member, center } = await startWithFirstRelease(releasedProgram(commit));
-    let isChanged = false;
-    const config = servingRequests(
-      () => (isChanged ? 500 : 200),
-      40,
-      () => true,
-    );
-    const client = await startInstance(member, { config });
-    client.config.document$('billing').subscribe(({ tree }) => (isChanged = tree['hosts'] === 0));
-    await untilApplied(center, 1);
-    await center.editDraft(billing, { set: { hosts: 0 } });
-    await center.release({ env, documents, policy: { rollBack: true } });
-    await expect
-      .poll(() => center.verdict(billing, '2'), patience)
-      .toMatchObject({
-        state: 'failed',
-        work: {
-          findings: [{ signal: 'server-errors' }],
-          apps: [{ before: { requests: 40, otherFailures: 0 } }],
-        },
-        rollback: { documents: [{ release: '3' }] },
-      });
-  });
-
+export function sharedProcess(commit: string): void {
   it.each(['first', 'second'])(
     'rolls back failing requests if its SDK loads %s in a process',
     async (position) => {
@@ -249,27 +205,4 @@ export function unknownEvidence(commit: string): void {
         .toMatchObject({ state: 'failed', rollback: { documents: [{ release: '3' }] } });
     },
   );
-
-  it('keeps the watch of a restart-only value across a downgrade and an upgrade', async () => {
-    const { member, center } = await startWithFirstRelease();
-    const start = async (instanceId: string, status: number): Promise<void> => {
-      const config = { ...servingRequests(() => status), instanceId, restartOnly: ['size'] };
-      (await startInstance(member, { config })).config.current$('billing').subscribe();
-    };
-    await start('old', 200);
-    await untilApplied(center, 1);
-    await center.editDraft(billing, { set: { size: 2 } });
-    await center.release({ env, documents, policy: { rollBack: true } });
-    await expect.poll(() => center.verdict(billing), patience).toMatchObject({ state: 'untested' });
-
-    await switchWithCenter(releasedProgram(commit), [member]);
-    expect(await center.verdict(billing)).toMatchObject({ state: 'untested' });
-
-    await switchWithCenter(conclaveProgram, [member]);
-    await start('new', 500);
-    await expect
-      .poll(() => center.verdict(billing), patience)
-      .toMatchObject({ state: 'untested', laterFailure: { firstRun: {} } });
-    expect([await historyOf(center), await conclusions(center)]).toEqual([['1', '2'], 1]);
-  });
 }

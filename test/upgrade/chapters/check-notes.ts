@@ -28,13 +28,13 @@ async function startMixedFleet(commit: string) {
       .sort();
   for (const [build, sdk] of Object.entries({ old: loadReleasedSdk(commit), new: currentSdk })) {
     for (const instanceId of [`${build}-1`, `${build}-2`]) {
-      const { config } = connect(member, sdk, instanceOf(instanceId, { build }));
-      config.addValidator((views) => {
+      const client = connect(member, sdk, instanceOf(instanceId, { build }));
+      client.config.addValidator((views) => {
         const mode = views.get('billing')?.tree['mode'];
         checks.push({ mode, build });
-        return mode === 'crash' ? config.close({ crashed: true }).then(() => []) : [];
+        return mode === 'crash' ? client.close({ crashed: true }).then(() => []) : [];
       });
-      config.document$('billing').subscribe();
+      client.config.document$('billing').subscribe();
     }
   }
   await expect.poll(() => center.progress(billing), patience).toMatchObject({ applied: 4 });
@@ -51,29 +51,7 @@ async function startMixedFleet(commit: string) {
   return { older, center, check, checkersOf };
 }
 
-/** For releases whose center checks two instances of a group at once, and keeps no notes. */
 export function checkNotes(commit: string): void {
-  it('loses one instance of either SDK to a draft, and its center ignores the notes of that check', async () => {
-    const { older, center, check, checkersOf } = await startMixedFleet(commit);
-    await check(older, 'twice');
-    await check(center, 'once');
-    expect(checkersOf('twice')).toEqual(['new', 'new', 'old', 'old']);
-    expect(checkersOf('once')).toEqual(['new', 'old']);
-
-    expect(await check(center, 'crash')).toEqual(['rejected', 'rejected']);
-    expect(await check(older, 'other')).toEqual(['passed', 'passed']);
-    expect(await check(center, 'other')).toEqual(['passed', 'passed']);
-    expect(await check(center, 'crash')).toEqual(['rejected', 'rejected']);
-    expect(checkersOf('crash')).toEqual(['new', 'old']);
-    expect(await older.instances(env)).toHaveLength(2);
-
-    await check(older, 'crash');
-    expect(checkersOf('crash')).toEqual(['new', 'new', 'old', 'old']);
-  });
-}
-
-/** For releases whose center keeps notes. */
-export function sharedCheckNotes(commit: string): void {
   it.for(['its center', 'a current center'])(
     'loses one instance of either SDK to a draft that %s checks first',
     async (first) => {

@@ -28,7 +28,6 @@ async function startRestored(
   await restored.start();
 }
 
-/** For releases with `promotion.json` and `formerPeerUrls`. */
 export function pendingPromotion(commit: string): void {
   it.for(directions)(
     'rejects a restore next to its cluster, and promotes a second voter after %s',

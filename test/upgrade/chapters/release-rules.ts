@@ -72,8 +72,7 @@ export function releaseRules(commit: string): void {
     await bob.approvals.approve(pending);
     const pipeline = (line: string, code = 0) =>
       expectExit(code, previous, member, `${line} --user root:${password}`);
-    // Its CLI has no --bake, but an explicit timeout ends the bake too.
-    await pipeline('release shop/pending --wait 100% --rollback-on-failure --timeout 10s');
+    await pipeline('release shop/pending --wait 100% --rollback-on-failure --bake 100ms');
     await expect.poll(running, patience).toBe('222');
     await pipeline('set shop/pending max=seven');
     await pipeline('release shop/pending', 5);

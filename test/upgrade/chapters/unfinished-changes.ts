@@ -48,34 +48,40 @@ async function startRollout(
   return rollout;
 }
 
-export function unfinishedChanges(commit: string): void {
-  it.for(directions)('finishes a pending verdict and a running rollout after %s', async (direction) => {
-    const [from, to] = programsOf(commit, direction);
-    const member = await startStore('conclave', from);
-    const center = centerOf(member);
-    await releaseFirst(center);
-    let endHandler!: () => void;
-    const delay = new Promise<void>((resolve) => (endHandler = resolve));
-    await startInstance(member, { delay, config: servingRequests(() => 200) });
-    await untilApplied(center, 1);
-    await center.editDraft(billing, { set: { mode: 'bad' } });
-    await center.release({ env, documents, policy: { rollBack: true, timeoutMs: 600_000 } });
-    let hasSwitched = false;
-    const rollout = await startRollout(member, center, () => hasSwitched);
-    await expect
-      .poll(() => center.verdict(billing, '2'), patience)
-      .toMatchObject({ state: 'pending', documents: [{ evidence: [{ cause: 'handler' }] }] });
+async function expectFinishedAfterSwitch(from: string, to: string): Promise<void> {
+  const member = await startStore('conclave', from);
+  const center = centerOf(member);
+  await releaseFirst(center);
+  let endHandler!: () => void;
+  const delay = new Promise<void>((resolve) => (endHandler = resolve));
+  await startInstance(member, { delay, config: servingRequests(() => 200) });
+  await untilApplied(center, 1);
+  await center.editDraft(billing, { set: { mode: 'bad' } });
+  await center.release({ env, documents, policy: { rollBack: true, timeoutMs: 600_000 } });
+  let hasSwitched = false;
+  const rollout = await startRollout(member, center, () => hasSwitched);
+  await expect
+    .poll(() => center.verdict(billing, '2'), patience)
+    .toMatchObject({ state: 'pending', documents: [{ evidence: [{ cause: 'handler' }] }] });
 
-    await switchWithCenter(to, [member]);
-    hasSwitched = true;
-    endHandler();
-    await untilApplied(center, 3);
-    expect(await center.verdict(billing, '2')).toMatchObject({ state: 'failed' });
-    // The past shows that this center has read what the other one had stored.
-    const comparison = { route: 'POST /pay', past: { affected: 0 } };
-    await expect
-      .poll(() => center.rollouts.get(rollout), patience)
-      .toMatchObject({ state: 'aborted', requests: { findings: [{ comparison }] } });
-    expect(await historyOf(center)).toEqual(['1', '2', '3 restores 1']);
+  await switchWithCenter(to, [member]);
+  hasSwitched = true;
+  endHandler();
+  await untilApplied(center, 3);
+  expect(await center.verdict(billing, '2')).toMatchObject({ state: 'failed' });
+  // The past shows that this center has read what the other one had stored.
+  const comparison = { route: 'POST /pay', past: { affected: 0 } };
+  await expect
+    .poll(() => center.rollouts.get(rollout), patience)
+    .toMatchObject({ state: 'aborted', requests: { findings: [{ comparison }] } });
+  expect(await historyOf(center)).toEqual(['1', '2', '3 restores 1']);
+}
+
+export function unfinishedChanges(commit: string): void {
+  it('finishes a pending verdict and a running rollout after an upgrade, and after a downgrade', async () => {
+    // Both mostly wait, so they run at the same time.
+    await Promise.all(
+      directions.map((direction) => expectFinishedAfterSwitch(...programsOf(commit, direction))),
+    );
   });
 }

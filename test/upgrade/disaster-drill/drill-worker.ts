@@ -1,4 +1,4 @@
-// A Nest service for the disaster drill, on the packed SDK and the Nest of an earlier release.
+// A Nest service for the disaster drill, on the packed SDK and the Nest of the latest release.
 //   node drill-worker.js SDK_URL DATABASE ENDPOINTS        with the app token in CONCLAVE_TOKEN
 // It reports over IPC, and holds or releases a lock on request.
 import { createRequire } from 'node:module';

@@ -2,86 +2,75 @@ import { join } from 'node:path';
 import { type CenterClient } from '@conclave/center-api';
 import { centerOf, fillCenter, password } from '../../e2e/cluster/upgrade-center.js';
 import { type MemberProcess } from '../../members/member-process.js';
-import { loadReleasedSdk, releases, type Version } from '../../members/released-program.js';
+import { latestRelease, latestVersion, loadReleasedSdk } from '../../members/released-program.js';
 import { until } from '../../production/until.js';
+import { isAtLeast, type Version } from './archive.js';
 import { type Credentials, recordCaches } from './cache-content.js';
 import { recordDrafts } from './draft-content.js';
+import { recordApproval, recordPolicies } from './environment-content.js';
 import { type FleetRecord, recordFleet } from './fleet-content.js';
-import { ReleasedFleet } from './released-fleet.js';
+import { type ClaimRecord, recordClaim } from './handover-content.js';
 
 /** What a release reported about its own data. */
 export interface CenterRecord {
   readonly token: string;
   readonly appKey?: string;
   readonly views: object;
-  /** From 0.5.0 on, as are the following fields. */
+  /** From 0.5.0 on, as are the next two fields. */
   readonly recordedAt?: number;
   /** The credentials of the app that wrote the caches. */
   readonly cacheCredentials?: Credentials;
   readonly fleet?: FleetRecord;
+  /** From 0.6.0 on, as is the following field: the ID of an approved request. */
+  readonly approval?: string;
+  readonly claim?: ClaimRecord;
 }
 
 const env = 'prod';
 const billing = { env, app: 'shop', namespace: 'billing' } as const;
 const limits = { env, app: 'shop', namespace: 'limits' } as const;
-export const versions = Object.keys(releases) as Version[];
 
-export function isAtLeast(version: Version, first: Version): boolean {
-  return versions.indexOf(version) >= versions.indexOf(first);
-}
-
-export function versionsSince(first: Version): Version[] {
-  return versions.filter((version) => isAtLeast(version, first));
-}
-
-/** Stores only rows that name no other server, and writes the SDK's caches into the folder. */
-export async function recordCenter(
-  member: MemberProcess,
-  version: Version,
-  folder: string,
-): Promise<CenterRecord> {
+/** Stores only rows that name no other server, and writes the SDK's files into the folder. */
+export async function recordCenter(member: MemberProcess, folder: string): Promise<Required<CenterRecord>> {
   const anonymous = centerOf(member);
   await fillCenter(anonymous);
-  if (isAtLeast(version, '0.4.0')) await recordVerdicts(member, version);
+  await recordVerdicts(member);
   await anonymous.createAdministrator({ password });
   const { token } = await anonymous.createAppToken({ app: 'shop', env, rights: [] });
   await anonymous.enableAuthentication({ mayShutOut: 10 });
-  const root = centerOf(member, 'root');
-  let appKey: string | undefined;
-  if (isAtLeast(version, '0.1.0-third')) {
-    await root.secrets.set(billing, [{ path: 'db.password', value: 'golden' }]);
-    appKey = (await root.secrets.revealAppKey(billing)).value;
-    await root.users.create({ name: 'bob', password, roles: ['config:releaser:prod/shop/*'] });
-    await root.createEnv({ name: 'protected' });
-    await root.approvals.setProtected('protected', true);
-  }
-  if (isAtLeast(version, '0.4.0')) await root.changeEnvPolicy('protected', { rollbackOnFailure: true });
+  const [root, bob] = [centerOf(member, 'root'), centerOf(member, 'bob')];
+  await root.secrets.set(billing, [{ path: 'db.password', value: 'golden' }]);
+  const appKey = (await root.secrets.revealAppKey(billing)).value;
+  await root.users.create({ name: 'bob', password, roles: ['config:releaser:prod/shop/*'] });
+  await root.createEnv({ name: 'protected' });
+  await root.approvals.setProtected('protected', true);
+  await root.changeEnvPolicy('protected', { rollbackOnFailure: true });
   await root.release({ env, documents: [{ app: 'shop', namespace: 'billing' }] });
   await root.editDraft(billing, { set: { 'retry.max': 5 } });
-  if (!isAtLeast(version, '0.5.0')) return { token, appKey, views: await readCenter(root, version) };
 
-  const commit = releases[version];
-  await recordDrafts(root, centerOf(member, 'bob'));
-  const cacheCredentials = await recordCaches(member, root, commit, join(folder, 'caches'));
-  const fleet = await recordFleet(new ReleasedFleet(root, member, commit));
-  const views = await readCenter(root, version);
-  return { token, appKey, views, recordedAt: Date.now(), cacheCredentials, fleet };
+  await recordPolicies(root);
+  const approval = await recordApproval(root, bob);
+  await recordDrafts(root, bob);
+  const claim = await recordClaim(member, join(folder, 'handover.claim'));
+  const cacheCredentials = await recordCaches(member, root, join(folder, 'caches'));
+  const fleet = await recordFleet(member, root);
+  const views = await readCenter(root, latestVersion);
+  return { token, appKey, views, recordedAt: Date.now(), cacheCredentials, fleet, approval, claim };
 }
 
 /** Leaves an untested release, a working one, and one that was rolled back. */
-async function recordVerdicts(member: MemberProcess, version: Version): Promise<void> {
+async function recordVerdicts(member: MemberProcess): Promise<void> {
   const center = centerOf(member);
   const release = async (max: number): Promise<void> => {
     await center.editDraft(limits, { set: { max } });
     const documents = [{ app: limits.app, namespace: limits.namespace }];
-    const bake = isAtLeast(version, '0.5.0') && { bakeMs: 3_000 };
-    await center.release({ env, documents, policy: { rollBack: true, ...bake } });
+    await center.release({ env, documents, policy: { rollBack: true, bakeMs: 3_000 } });
     await until('the verdict', async () => (await center.verdict(limits))?.state !== 'pending');
   };
   await center.createNamespace(limits.app, { name: limits.namespace });
   await release(1);
 
-  const sdk = loadReleasedSdk(releases[version]);
+  const sdk = loadReleasedSdk(latestRelease);
   const config = { app: limits.app, env, instanceId: 'golden', cache: false, environment: {} } as const;
   const client = sdk.createClient({ endpoints: [member.address], config });
   try {

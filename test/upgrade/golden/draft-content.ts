@@ -7,10 +7,26 @@ export const drafts = {
   partlyResolved: { env: 'prod', app: 'shop', namespace: 'partly-resolved' },
 } as const;
 
+/** Its format has changed, so a rollback conflicts with the whole document. A later edit has stored that conflict. */
+export const unmergeableDraft = { env: 'prod', app: 'shop', namespace: 'unmergeable' } as const;
+
 /** Leaves drafts of two authors with conflicts, a change without one, a removed key and a new secret. */
 export async function recordDrafts(root: CenterClient, bob: CenterClient): Promise<void> {
   for (const name of Object.values(drafts)) await recordStaleDraft(root, bob, name);
   await bob.editDraft(drafts.partlyResolved, { keepDraft: ['first'] });
+  await recordUnmergeableDraft(root);
+}
+
+async function recordUnmergeableDraft(root: CenterClient): Promise<void> {
+  const { env, app, namespace } = unmergeableDraft;
+  await root.createNamespace(app, { name: namespace });
+  for (const max of [1, 2]) {
+    await root.editDraft(unmergeableDraft, { set: { max } });
+    await root.release({ env, documents: [{ app, namespace }] });
+  }
+  await root.saveDraft(unmergeableDraft, { format: 'properties', content: 'max=2\n', seen: '0' });
+  await root.rollback(unmergeableDraft);
+  await root.editDraft(unmergeableDraft, { set: { drafted: 'yes' } });
 }
 
 async function recordStaleDraft(root: CenterClient, bob: CenterClient, name: NamespaceName): Promise<void> {

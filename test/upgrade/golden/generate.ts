@@ -1,33 +1,35 @@
-// Writes the golden data of a release with its own executable: node test/dist/upgrade/golden/generate.js VERSION
+// Writes the golden data of the latest release with its own executable: node test/dist/upgrade/golden/generate.js
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { MemberProcess, repositoryRoot } from '../../members/member-process.js';
-import { releasedProgram, releases } from '../../members/released-program.js';
-import { isAtLeast, recordCenter, versions } from './center-content.js';
-import { copyRunning, recordVoter } from './voter-content.js';
+import { MemberProcess } from '../../members/member-process.js';
+import { latestRelease, latestVersion, releasedProgram } from '../../members/released-program.js';
+import { archiveOf } from './archive.js';
+import { recordCenter } from './center-content.js';
+import { recordQuarantine, recordSurvivor } from './recovery-content.js';
 import { fillStore } from './store-content.js';
+import { copyRunning, recordVoter } from './voter-content.js';
 
-const version = versions.find((each) => each === process.argv[2]);
-if (version === undefined) throw new Error(`pass one of these versions: ${versions.join(', ')}`);
+const archive = archiveOf(latestVersion);
+if (existsSync(archive))
+  throw new Error(`${archive} exists, and was not changed. For a new release, set latestVersion first.`);
 const member = await MemberProcess.create('conclave');
 try {
   const content = join(member.directory, 'content');
-  mkdirSync(content);
-  member.program = releasedProgram(releases[version]);
+  const [voter, survivor] = [join(content, 'voter'), join(content, 'survivor')];
+  for (const folder of [content, voter, survivor]) mkdirSync(folder);
+  member.program = releasedProgram(latestRelease);
   await member.start();
   await fillStore(member);
-  if (isAtLeast(version, '0.1.0-second')) {
-    await member.waitForCenter();
-    writeFileSync(join(content, 'center.json'), JSON.stringify(await recordCenter(member, version, content)));
-  }
+  await member.waitForCenter();
+  writeFileSync(join(content, 'center.json'), JSON.stringify(await recordCenter(member, content)));
   copyRunning(member, content);
-  if (isAtLeast(version, '0.5.0')) {
-    const voter = join(content, 'voter');
-    mkdirSync(voter);
-    writeFileSync(join(voter, 'voter.json'), JSON.stringify(await recordVoter(member.program, voter)));
-  }
-  const archive = join(repositoryRoot, `test/upgrade/golden/data/${version}.tar.gz`);
+  writeFileSync(join(voter, 'voter.json'), JSON.stringify(await recordVoter(member.program, voter)));
+  writeFileSync(
+    join(survivor, 'survivor.json'),
+    JSON.stringify(await recordSurvivor(member.program, survivor)),
+  );
+  await recordQuarantine(member.program, content);
   execFileSync('tar', ['czSf', archive, '--exclude=*.sock', '-C', content, '.']);
 } finally {
   await member.remove();

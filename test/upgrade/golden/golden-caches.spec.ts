@@ -1,19 +1,21 @@
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createClient, fileCache } from '@conclave/client';
-import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { parseClaim } from '../../../libs/client/src/handover/claim-files.js';
 import { conclaveProgram, repositoryRoot } from '../../members/member-process.js';
-import { extract, readCenterRecord } from './archive.js';
+import { extract, readCenterRecord, versionsSince } from './archive.js';
 import {
+  beginOutage,
   type Credentials,
   type EntryPoint,
   entryPoints,
+  type Outage,
+  replaceEndpoints,
   startApplication,
-  unusedAddress,
   web,
 } from './cache-content.js';
-import { versionsSince } from './center-content.js';
 
 const build = {
   preload: join(repositoryRoot, 'libs/client/dist/preload/register.js'),
@@ -22,37 +24,53 @@ const build = {
 /** The files with the newest release that only one entry point writes, and those with the encrypted data keys. */
 const ownFiles: Record<EntryPoint, RegExp> = { preload: /^(schema|keys)\+/, run: /^run\+(config|keys)\+/ };
 
+let outage: Outage;
+let folder: string;
+
+beforeAll(async () => {
+  outage = await beginOutage();
+});
+afterAll(() => outage[Symbol.asyncDispose]());
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'conclave-golden-'));
+});
+afterEach(() => rmSync(folder, { recursive: true, force: true }));
+
+/** Subscribes to the namespace with the SDK's cache of the extracted archive. */
+function startSdk(endpoint: string): { readonly tree: () => unknown; readonly warnings: readonly string[] } {
+  const { env, app, namespace } = web;
+  const { appKey } = readCenterRecord(folder).cacheCredentials!;
+  const warnings: string[] = [];
+  const onWarning = ({ code, message }: { readonly code: string; readonly message: string }): void =>
+    void warnings.push(`${code}: ${message}`);
+  const cache = fileCache({ directory: join(folder, 'caches/sdk'), onWarning });
+  const client = createClient({
+    endpoints: [endpoint],
+    config: { env, app, appKey, environment: {}, cache, start: { timeout: '100ms' } },
+    onWarning,
+  });
+  onTestFinished(() => client.close({ drain: '1s' }));
+  client.config.document$(namespace).subscribe({ error: () => undefined });
+  return { tree: () => client.config.current(namespace)?.tree, warnings };
+}
+
 describe.for(versionsSince('0.5.0'))('without the store, the caches of %s', (version) => {
-  let folder: string;
   let credentials: Credentials;
 
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), 'conclave-golden-'));
     extract(version, folder);
+    replaceEndpoints(join(folder, 'caches'), outage.address);
     credentials = readCenterRecord(folder).cacheCredentials!;
   });
-  afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
   const cacheHomeOf = (entryPoint: EntryPoint): string => join(folder, 'caches', entryPoint);
   const start = (entryPoint: EntryPoint): Promise<unknown> =>
-    startApplication({ entryPoint, build, credentials, cacheHome: cacheHomeOf(entryPoint) });
+    startApplication({ entryPoint, build, credentials, outage, cacheHome: cacheHomeOf(entryPoint) });
 
   it('start the SDK with a base namespace and a secret', async () => {
-    const { env, app, namespace } = web;
-    const warnings: string[] = [];
-    const onWarning = ({ code }: { readonly code: string }): void => void warnings.push(code);
-    const cache = fileCache({ directory: join(folder, 'caches/sdk'), onWarning });
-    const client = createClient({
-      endpoints: [await unusedAddress()],
-      config: { env, app, appKey: credentials.appKey, environment: {}, cache, start: { timeout: '100ms' } },
-      onWarning,
-    });
-    onTestFinished(() => client.close({ drain: '1s' }));
-    client.config.document$(namespace).subscribe();
-    await expect
-      .poll(() => client.config.current(namespace)?.tree)
-      .toEqual({ region: 'eu', pool: { size: 2 }, db: { password: 'second-secret' } });
-    expect(warnings).not.toContain('cache-unusable');
+    const { tree, warnings } = startSdk(outage.address);
+    await expect.poll(tree).toEqual({ region: 'eu', pool: { size: 2 }, db: { password: 'second-secret' } });
+    expect(warnings.join('\n')).not.toContain('cache-unusable');
   });
 
   it.for(entryPoints)('start the entry point "%s" with the last release that has run', async (entryPoint) => {
@@ -68,4 +86,24 @@ describe.for(versionsSince('0.5.0'))('without the store, the caches of %s', (ver
       expect(await start(entryPoint)).toEqual({ REGION: 'eu', POOL_SIZE: '2', DB_PASSWORD: 'second-secret' });
     },
   );
+});
+
+describe.for(versionsSince('0.6.0'))('the SDK with the files of %s', (version) => {
+  beforeEach(() => extract(version, folder));
+
+  it('ignores the cache if it has other endpoints', async () => {
+    const { tree, warnings } = startSdk(outage.address);
+    await expect.poll(() => warnings.join('\n')).toMatch(/saved for the endpoints 127\.0\.0\.1:\d+.*, not/);
+    expect(tree()).toBeUndefined();
+  });
+
+  it('reads the claim of a handover', () => {
+    const { clusterId, leaseId, key, token } = readCenterRecord(folder).claim!;
+    expect(parseClaim(readFileSync(join(folder, 'handover.claim'), 'utf8'))).toEqual({
+      clusterId: BigInt(clusterId),
+      leaseId: BigInt(leaseId),
+      keys: [key],
+      revision: BigInt(token),
+    });
+  });
 });

@@ -3,9 +3,8 @@ import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { billing, connect, documents, env, instanceOf, patience } from '../../e2e/cluster/shop-fixture.js';
 import { centerOf, password } from '../../e2e/cluster/upgrade-center.js';
 import { MemberProcess } from '../../members/member-process.js';
-import { type Version } from '../../members/released-program.js';
-import { extract, readCenterRecord } from './archive.js';
-import { isAtLeast, readCenter, versions } from './center-content.js';
+import { extract, isAtLeast, readCenterRecord, type Version, versions } from './archive.js';
+import { readCenter } from './center-content.js';
 import { fillStore, post, readStore } from './store-content.js';
 
 /** A new store that has received the same requests. */
@@ -60,7 +59,9 @@ it.for(versions.slice(1))('opens the store and the config center of %s', async (
   if (!isAtLeast(version, '0.2.0')) await expect.poll(() => member.output).toContain('rehashed an app token');
   if (db !== undefined)
     expect((await root.secrets.reveal(billing, { path: 'db.password' })).value).toBe('golden');
-  await root.release({ env, documents });
+  // The stored token has the permissions that preflight needs.
+  await expect.poll(() => root.progress(billing), patience).toMatchObject({ applied: 1 });
+  expect((await root.release({ env, documents })).preflight?.groups).toMatchObject([{ checkedBy: ['pod'] }]);
   await expect.poll(() => values, patience).toMatchObject({ retry: { max: 5 } });
   await root.rollback(billing);
   await expect.poll(() => values, patience).toMatchObject({ retry: { max: 4 } });

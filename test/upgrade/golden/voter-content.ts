@@ -9,7 +9,12 @@ export interface VoterRecord {
 }
 
 /** Nothing can listen on port 0, so a member that opens the archive connects to no other server. */
-const learnerUrl = 'http://127.0.0.1:0';
+export const learnerUrl = 'http://127.0.0.1:0';
+
+/** Runs the CLI of the member's own build against it. */
+export function runCli({ program, address }: MemberProcess, ...words: readonly string[]): void {
+  execFileSync(process.execPath, [program, ...words, `--endpoints=${address}`]);
+}
 
 /** Copies the state after a crash, in which the end of the log is not in the store. */
 export function copyRunning(member: MemberProcess, folder: string): void {
@@ -21,19 +26,17 @@ export function copyRunning(member: MemberProcess, folder: string): void {
 export async function recordVoter(program: string, folder: string): Promise<VoterRecord> {
   const former = await MemberProcess.create('conclave');
   const voter = await MemberProcess.create('conclave', { flags: ['--restore-grace=0s'] });
-  const cli = ({ address }: MemberProcess, ...words: string[]): void =>
-    void execFileSync(process.execPath, [program, ...words, `--endpoints=${address}`]);
   try {
     former.program = voter.program = program;
     await former.start();
-    cli(former, 'put', 'greeting', 'hello');
+    runCli(former, 'put', 'greeting', 'hello');
     const backup = join(former.directory, 'backup.db');
-    cli(former, 'snapshot', 'save', backup);
+    runCli(former, 'snapshot', 'save', backup);
     await former.stop();
 
     await restoreMember(voter, backup);
     await voter.start();
-    cli(voter, 'member', 'add', 'b', `--peer-urls=${learnerUrl}`);
+    runCli(voter, 'member', 'add', 'b', `--peer-urls=${learnerUrl}`);
     copyRunning(voter, folder);
     return { formerPeerUrl: former.peerUrl };
   } finally {

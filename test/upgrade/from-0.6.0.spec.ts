@@ -2,18 +2,23 @@ import { realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import * as currentSdk from '@conclave/client';
 import { expect, it } from 'vitest';
-import { loadReleasedSdk, releasedPackages, releasedProgram, releases } from '../members/released-program.js';
-import { continuedBakes, unknownEvidence, verdicts } from './chapters/bakes.js';
-import { sharedCheckNotes } from './chapters/check-notes.js';
+import {
+  latestRelease as commit,
+  loadReleasedSdk,
+  releasedPackages,
+  releasedProgram,
+} from '../members/released-program.js';
+import { continuedBakes, sharedProcess, verdicts } from './chapters/bakes.js';
+import { checkNotes } from './chapters/check-notes.js';
+import { dailyCommands } from './chapters/daily-commands.js';
 import { handOffs } from './chapters/hand-offs.js';
 import { pendingPromotion } from './chapters/pending-promotion.js';
 import { productionCluster } from './chapters/production-cluster.js';
 import { releaseRules } from './chapters/release-rules.js';
 import { rollingUpgrade } from './chapters/rolling-upgrade.js';
+import { sharedMachine } from './chapters/shared-machine.js';
 import { unfinishedChanges } from './chapters/unfinished-changes.js';
 import { story } from './story.js';
-
-const commit = releases['0.5.0'];
 
 story(commit, () => {
   // Both builds report the same version until the next release, so only paths tell them apart.
@@ -29,11 +34,13 @@ story(commit, () => {
   rollingUpgrade(commit);
   productionCluster(commit);
   releaseRules(commit);
+  dailyCommands(commit);
   verdicts(commit);
   continuedBakes(commit);
-  unknownEvidence(commit);
+  sharedProcess(commit);
+  sharedMachine(commit);
   unfinishedChanges(commit);
   handOffs(commit);
-  sharedCheckNotes(commit);
+  checkNotes(commit);
   pendingPromotion(commit);
 });
