@@ -21,7 +21,12 @@ it.each<readonly [string, RegExp]>([
   ...installGuides.map((path) => [path, /(?<=conclave-(?:client|server)-)[\d.]+(?=\.tgz)/g] as const),
   ['package-lock.json', /(?<="name": "@?conclave[^"]*",\s+"version": ")[^"]+/g],
   ['docker/helm/conclave/Chart.yaml', /(?<=^(?:version|appVersion): ).+/gm],
-  ['CHANGELOG.md', /(?<=^## )(?!Unreleased$).+/m],
 ])('%s has the current version', (path, versions) => {
   expect([...new Set(read(path).match(versions))]).toEqual([version]);
+});
+
+it('CHANGELOG.md has a section for the current version, unless it starts after that version', () => {
+  const lastVersionBeforeChangelog = '0.6.0';
+  const newest = /(?<=^## )(?!Unreleased$).+/m.exec(read('CHANGELOG.md'))?.[0];
+  expect(newest ?? lastVersionBeforeChangelog).toBe(version);
 });
