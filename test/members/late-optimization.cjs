@@ -4,17 +4,11 @@
 const { setFlagsFromString } = process.getBuiltinModule('node:v8');
 const { isMainThread } = process.getBuiltinModule('node:worker_threads');
 
-/** After any change of a flag, V8 rejects the code cache of Node's own modules. By now, they are loaded in all threads. */
-const startCpuMicroseconds = 600_000;
-
+// The flags must be set before the program starts: V8 can crash if incremental marking is disabled during a collection.
 // V8 prints an error for an unknown flag, and only that of Node 20 has all.
 if (isMainThread && process.versions.v8.startsWith('11.3.')) {
-  const timer = setInterval(() => {
-    if (process.cpuUsage().user < startCpuMicroseconds) return;
-    clearInterval(timer);
-    setFlagsFromString('--ticks-before-optimization=100');
-    setFlagsFromString('--max-bytecode-size-for-early-opt=0');
-    setFlagsFromString('--no-incremental-marking');
-    setFlagsFromString('--no-parallel-scavenge');
-  }, 100).unref();
+  setFlagsFromString('--ticks-before-optimization=100');
+  setFlagsFromString('--max-bytecode-size-for-early-opt=0');
+  setFlagsFromString('--no-incremental-marking');
+  setFlagsFromString('--no-parallel-scavenge');
 }
