@@ -82,11 +82,16 @@ export const preloading = preload
   ? { NODE_OPTIONS: `${nodeOptions} --require ${JSON.stringify(preload)}` }
   : {};
 
+/** Enough characters for the last lines of a log and a stack trace. */
+const reportedLogLength = 4_000;
+
 /** A member in its own process, on free ports of 127.0.0.1. */
 export class MemberProcess {
   private child: ChildProcess | undefined;
   private proxy: NginxProcess | undefined;
   private text = '';
+  /** The processes that a caller has stopped, or whose end it awaits. */
+  private readonly expectedToEnd = new WeakSet<ChildProcess>();
   /** The program of our own members. Another release can take over between two starts. */
   program = conclaveProgram;
   /** The Node.js executable that runs `program`. */
@@ -172,12 +177,13 @@ export class MemberProcess {
    */
   async start(): Promise<void> {
     const ended = this.spawn();
+    const child = this.child!;
     const ready = new Promise<void>((resolve) => {
       const look = (): void => {
         if (this.text.includes('ready to serve client requests')) resolve();
       };
-      this.child!.stdout!.on('data', look);
-      this.child!.stderr!.on('data', look);
+      child.stdout!.on('data', look);
+      child.stderr!.on('data', look);
     });
     await Promise.race([
       ready,
@@ -185,6 +191,9 @@ export class MemberProcess {
         throw new Error(`the ${this.kind} member ended with ${code} before it was ready:\n${this.text}`);
       }),
     ]);
+    void ended.then((status) => {
+      if (status !== 0 && !this.expectedToEnd.has(child)) this.reportEnd(status);
+    });
     if (this.ownPort === this.clientPort) return;
     const members = [`${this.host}:${this.ownPort}`];
     this.proxy ??= await NginxProcess.start({ members, port: this.clientPort });
@@ -214,6 +223,7 @@ export class MemberProcess {
   async stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
     const child = this.child;
     if (child === undefined || child.exitCode !== null || child.signalCode !== null) return;
+    this.expectedToEnd.add(child);
     const ended = new Promise((resolve) => child.once('exit', resolve));
     child.kill(signal);
     await ended;
@@ -223,6 +233,7 @@ export class MemberProcess {
   async ended(): Promise<number | string> {
     const child = this.child;
     if (child === undefined) throw new Error('the member was never started');
+    this.expectedToEnd.add(child);
     if (child.exitCode !== null) return child.exitCode;
     if (child.signalCode !== null) return child.signalCode;
     return new Promise((resolve) =>
@@ -242,6 +253,12 @@ export class MemberProcess {
         if ((error as NodeJS.ErrnoException).code !== 'ENOTEMPTY' || attempt === 10) throw error;
       }
     }
+  }
+
+  /** A test sees only that its requests fail, so the cause has to be printed. */
+  private reportEnd(status: number | string): void {
+    const log = this.text.slice(-reportedLogLength);
+    process.stderr.write(`The ${this.kind} member ${this.name} ended unexpectedly with ${status}:\n${log}\n`);
   }
 
   private spawn(): Promise<number | string> {
