@@ -1,23 +1,21 @@
 import { type ModulesContainer } from '@nestjs/core';
 import { type NestConfig } from './config-host.js';
 import { type Fallback, fallbackOf } from './removed-variables.js';
-import { type RootCall, rootCallsOf } from './root-calls.js';
+import { rootCallsOf } from './root-calls.js';
 import { type ConfigServiceLike, ownReader } from './service-hooks.js';
 
 /** How the application's ConfigModule gets its variables, apart from any release. */
 export class OwnVariables {
   private readonly shared: object;
-  private readonly calls: readonly RootCall[] | undefined;
   private validates: boolean | undefined;
 
   /** @param service the one that ConfigModule provides. */
   constructor(
     service: ConfigServiceLike,
-    modules: ModulesContainer,
+    private readonly modules: ModulesContainer,
     private readonly peer: NestConfig,
   ) {
     this.shared = service.internalConfig ?? {};
-    this.calls = rootCallsOf(modules, peer);
   }
 
   /** True when the application's own value is the result of ConfigModule's validation. */
@@ -28,7 +26,8 @@ export class OwnVariables {
 
   /** Finds the value of a preloaded variable once its key is removed. Undefined if only a restart can find it. */
   fallbackOf(name: string): Fallback | undefined {
-    return this.calls === undefined || this.isFromFactory(name) ? undefined : fallbackOf(name, this.calls);
+    const calls = rootCallsOf(this.modules, this.peer);
+    return calls === undefined || this.isFromFactory(name) ? undefined : fallbackOf(name, calls);
   }
 
   private isFromFactory(name: string): boolean {
