@@ -68,9 +68,7 @@ function addWords(rule: PipelineRule): readonly string[] {
 
 async function add(session: ConfigSession, name: string, flags: AddFlags): Promise<void> {
   const { provider, project, ref, environment, workflow, issuer, minutes, as: user } = flags;
-  // It is sent even when false, so that a center which cannot enforce it rejects the rule.
-  const allowsUnprotected = flags.allowUnprotected === true;
-  const conditions = { ref, environment, workflow, allowsUnprotected };
+  const conditions = { ref, environment, workflow, allowsUnprotected: flags.allowUnprotected };
   const url = session.urls[0]!.replace(/\/$/, '');
   const audience = flags.audience ?? url;
   const rule = await session.center.signIn.createRule({
