@@ -70,7 +70,7 @@ function comparedRows(
   { namespaces, isUnsupported }: InstanceRow,
   inForce: InForceByName,
 ): readonly unknown[] {
-  // Its possible bases depend on the releases, so any release may matter.
+  // The bases of an unsupported instance are read from the current releases, so any release may change its state.
   if (isUnsupported) return [inForce];
   const rows: unknown[] = [];
   for (const [name, { extends: bases }] of namespaces) {

@@ -120,7 +120,7 @@ export function isTaker(report: Report, name: string, inForce: InForceByName): b
 /** True when a release of the namespace has reached the instance. Any app can request any namespace, and be denied. */
 export function hasReceived({ namespaces, isUnsupported }: InstanceRow, name: string): boolean {
   if (namespaces.has(name) && namespaces.get(name)?.state !== 'missing') return true;
-  // Nothing shows that it lacks one of its possible bases.
+  // An unsupported instance may not report its bases, so it counts as having received them.
   if (isUnsupported && !namespaces.has(name)) return true;
   for (const running of namespaces.values())
     if ((running.extends?.get(name)?.release ?? 0n) > 0n) return true;

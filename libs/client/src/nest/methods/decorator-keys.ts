@@ -1,4 +1,4 @@
-/** The metadata keys that a decorator of another package sets on a method. Packages do not export them, so this is a trial. */
+/** The metadata keys that a decorator of another package sets on a method. They are not exported, so it decorates an empty method. */
 export function metadataKeysOf(decorator: MethodDecorator): readonly unknown[] {
   const method = (): void => undefined;
   decorator({ method }, 'method', { value: method });

@@ -303,7 +303,7 @@ describe('the first user', () => {
     expect([...formats()]).toEqual([2]);
   });
 
-  it('is refused with the names of the members that have not reported the newest format', async () => {
+  it('is rejected with the names of the members that have not reported the newest format', async () => {
     const secured = await SecuredCluster.found(2);
     secured.leader.transport!.readFormat = 1;
     const codec = pb.AuthUserAddRequest;
