@@ -56,9 +56,10 @@ export async function showApplied(
   session.showLines(
     shown.flatMap((each, at) => [...progressLines(each), ...rotationLines(rotations[at] ?? [])]),
   );
-  return fraction === 1 && rotations.flat().some(({ open }) => open > 0)
-    ? exitCodes.notApplied
-    : exitCodes.done;
+  const hasOpenRotation = fraction === 1 && rotations.flat().some(({ open }) => open > 0);
+  // If all instances are unsupported, they may all have rejected the release.
+  const isUnconfirmed = progress.some(({ applied, unknown = 0 }) => applied === 0 && unknown > 0);
+  return hasOpenRotation || isUnconfirmed ? exitCodes.notApplied : exitCodes.done;
 }
 
 /** @param haveAllFailed set for failures that the progress does not show, such as failed work. */

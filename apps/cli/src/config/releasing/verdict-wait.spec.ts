@@ -101,6 +101,15 @@ describe('a working verdict', () => {
     ]);
   });
 
+  it.each([
+    ['only unsupported instances', { applied: 0, unknown: 1 }, 4],
+    ['supported and unsupported instances', { applied: 1, unknown: 1 }, 0],
+    ['no instance', { applied: 0 }, 0],
+  ])('needs a confirmation if any instance reads the release: %s', async (_, live, expected) => {
+    const untested = { ...working, state: 'untested', documents: [{ ...release, evidence: [] }] } as const;
+    expect((await follow([untested], live)).code).toBe(expected);
+  });
+
   it('warns of a tolerated death', async () => {
     const evidence = [...working.documents[0]!.evidence, { ...death, state: 'untested' } as const];
     const { lines, code } = await follow([{ ...working, documents: [{ ...release, evidence }] }]);
