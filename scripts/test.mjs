@@ -2,7 +2,6 @@
 //   node scripts/test.mjs [--tier=NAME …] [--full] [--strict] [--delay-io] [--shift-date] [Vitest filters and options …]
 import { spawnSync } from 'node:child_process';
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, rmSync, statfsSync } from 'node:fs';
-import { availableParallelism } from 'node:os';
 import { join, resolve } from 'node:path';
 import { expectedSkips } from './expected-skips.mjs';
 import { slowestFiles } from './file-times.mjs';
@@ -156,8 +155,8 @@ function packed() {
 }
 
 /**
- * These specs mostly wait for other processes, so four workers fit on two cores. A member's config center lowers
- * its own priority to this niceness, and would starve next to other processes with a higher one.
+ * These specs mostly wait for other processes, so four workers fit on two cores. The config center of 0.6.0, which
+ * the upgrade tier runs at the same time, lowers its own priority to this niceness, and would starve next to a higher one.
  */
 const crowded = { ...defaultLoad, workers: 4, niceness: 10 };
 /** Upgrades mostly wait for elections, leases and restarts. */
@@ -165,11 +164,8 @@ const upgrading = { ...crowded, workers: 3 };
 /** The product simulator takes about half the CPU time on Node.js 24. */
 const simulating = existsSync(node24) ? { ...defaultLoad, node: [node24, ...heapFlags] } : defaultLoad;
 
-/** With more workers than cores, the config center of the smoke test would starve as it would in a `crowded` run. */
 function runQuickTier() {
-  const workers = Number(args.find((arg) => arg.startsWith('--maxWorkers='))?.split('=')[1]);
-  const load = workers > availableParallelism() ? crowded : defaultLoad;
-  runVitest(['--project=quick'], { ...offline, PATH: linkBaseTools(join(folder, 'bin')) }, load);
+  runVitest(['--project=quick'], { ...offline, PATH: linkBaseTools(join(folder, 'bin')) });
 }
 
 function runSystemTier() {

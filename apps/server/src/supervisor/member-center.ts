@@ -1,5 +1,4 @@
 // The process of a member's config center. It ends when the member does.
-import { constants, setPriority } from 'node:os';
 import { MemberCalls, serveCenter } from '@conclave/center';
 import { createClient } from '@conclave/client';
 import { grpcTransportOver } from '@conclave/client/internal';
@@ -9,13 +8,6 @@ import { placeVariable, resignMessage, type RunningCenter, type CenterReport } f
 
 const { folder, publicHosts, version, history, index, keyring, proxy, certificates, administratorLink } =
   JSON.parse(process.env[placeVariable] ?? '') as RunningCenter;
-
-// The member takes precedence over this process, because making a new index keeps a core busy for a while.
-try {
-  setPriority(constants.priority.PRIORITY_BELOW_NORMAL);
-} catch {
-  // The inherited priority is already lower, or a sandbox forbids the change. The center works without it.
-}
 
 function report(message: CenterReport): void {
   if (process.connected) process.send?.(message);
