@@ -8,8 +8,16 @@ import { Stop, type StopSignal } from '../../base/stop.js';
 import { canHang, isAheadOf } from '../auth/hanging-token.js';
 import { TokenReplacement } from '../auth/token-replacement.js';
 import { type Authorization } from '../auth/tokens.js';
-import { dialRound } from './dial-round.js';
-import { type Dialled, Dialer, type DialerOptions, type DialLimits, type LinkEvents } from './dialer.js';
+import { dialAgreedCluster } from './cluster-vote.js';
+import { dialRound, type DialRoundOptions } from './dial-round.js';
+import {
+  clusterIdOf,
+  type Dialled,
+  Dialer,
+  type DialerOptions,
+  type DialLimits,
+  type LinkEvents,
+} from './dialer.js';
 import { type DiscoveredMembers, Endpoints } from './endpoints.js';
 import { checkFailover } from './failover-check.js';
 import { searchLeader } from './leader-search.js';
@@ -380,15 +388,11 @@ export class ClusterConnection {
     });
   }
 
-  /**
-   * Tries every endpoint once. A member without a leader, or without a vote, is taken only when there is no
-   * better one. A member of another cluster is taken only when no member of the known cluster answered in the
-   * whole round: then the store was replaced.
-   */
+  /** Tries every endpoint once. A member without a leader, or without a vote, is taken only when there is no better one. */
   private async tryRound(): Promise<Dialled | undefined> {
     this.tokenHungAt = [];
     const used = this.options.tokens.now();
-    const best = await this.bestOf(this.endpoints.round());
+    const best = await this.chooseMember();
     // The login of an earlier round may have ended during this one.
     if (best === undefined && used !== undefined && used === this.options.tokens.now())
       this.logInWhereTokenHung(used);
@@ -397,6 +401,26 @@ export class ClusterConnection {
     best?.link.close();
     if (this.stop.signal.aborted) throw new ClosedError();
     return undefined;
+  }
+
+  /**
+   * Several endpoints vote on the first cluster. The store counts as replaced only if no member of the known cluster has
+   * responded in a whole round, and most of the given endpoints belong to one other cluster.
+   */
+  private async chooseMember(): Promise<Dialled | undefined> {
+    const { endpoints } = this;
+    if (!endpoints.hasSeveralGiven) return this.bestOf(endpoints.round());
+    const knowsCluster = this.identity.clusterId !== 0n;
+    if (knowsCluster) {
+      const best = await this.bestOf(endpoints.round());
+      if (best?.kind !== 'foreign') return best;
+      best.link.close();
+    }
+    return dialAgreedCluster(endpoints.voters(), {
+      ...this.roundOptions(this.stop.signal),
+      needsMajority: knowsCluster,
+      onUndecided: (error) => (this.lastError = error),
+    });
   }
 
   /**
@@ -417,8 +441,12 @@ export class ClusterConnection {
     endpoints: readonly string[],
     signal: StopSignal = this.stop.signal,
   ): Promise<Dialled | undefined> {
+    return dialRound(endpoints, this.roundOptions(signal));
+  }
+
+  private roundOptions(signal: StopSignal): DialRoundOptions {
     const { runtime, dialTimeoutMs } = this.options;
-    return dialRound(endpoints, {
+    return {
       clock: runtime.clock,
       dialTimeoutMs,
       signal,
@@ -427,7 +455,7 @@ export class ClusterConnection {
         if (this.endpoints.isFallback(endpoint)) return;
         this.lastError = new UnavailableError(`${endpoint} did not respond within ${dialTimeoutMs} ms`);
       },
-    });
+    };
   }
 
   /** A fallback address may lead elsewhere from here, so it neither replaces the store nor explains an outage. */
@@ -445,7 +473,7 @@ export class ClusterConnection {
 
   private use(dialled: Dialled): Link {
     const { link, status, kind } = dialled;
-    const clusterId = (status?.header ?? link.header)?.cluster_id ?? 0n;
+    const clusterId = clusterIdOf(dialled);
     this.setLink(link);
     this.replacement?.stop();
     this.replacement = undefined;

@@ -19,6 +19,11 @@ const stallsMaxMs = 10_000;
 /** No caller sees this error, so one stack trace serves all rounds. */
 const ended = new CancelledError();
 
+/** An attempt may last as long as its whole round. */
+export function attemptTimeoutMs(endpointCount: number, dialTimeoutMs: number): number {
+  return endpointCount * dialTimeoutMs + stallsMaxMs;
+}
+
 /**
  * Tries every endpoint once, and returns the first usable member, or else the best that responded. All other links
  * are closed.
@@ -40,7 +45,7 @@ export async function dialRound(
     best = dialled;
     if (best.kind === 'usable') round.abort(ended);
   };
-  const limits = { timeoutMs: endpoints.length * dialTimeoutMs + stallsMaxMs, signal: round };
+  const limits = { timeoutMs: attemptTimeoutMs(endpoints.length, dialTimeoutMs), signal: round };
   for (const endpoint of endpoints) {
     if (round.aborted || signal.aborted) break;
     const settled = new Stop();

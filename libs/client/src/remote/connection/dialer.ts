@@ -68,6 +68,11 @@ export function isBetter(a: Dialled, b: Dialled | undefined): boolean {
   return b === undefined || kinds.indexOf(a.kind) < kinds.indexOf(b.kind);
 }
 
+/** 0n if the member shows no cluster ID without a login. */
+export function clusterIdOf({ link, status }: Pick<Dialled, 'link' | 'status'>): bigint {
+  return (status?.header ?? link.header)?.cluster_id ?? 0n;
+}
+
 const txnPath = '/etcdserverpb.KV/Txn';
 
 /** Loopback addresses, where no other machine can listen. */
@@ -284,7 +289,7 @@ function kindOf(
   status: etcdserverpb.StatusResponse | undefined,
   identity: StoreIdentity,
 ): Dialled['kind'] {
-  if (!identity.matches((status?.header ?? link.header)?.cluster_id ?? 0n)) return 'foreign';
+  if (!identity.matches(clusterIdOf({ link, status }))) return 'foreign';
   if (status === undefined) return 'usable';
   if (status.isLearner) return 'learner';
   return status.leader === 0n ? 'leaderless' : 'usable';

@@ -82,6 +82,15 @@ export class Endpoints {
     return [...this.current, ...this.given, ...this.fallback.all];
   }
 
+  /** The given addresses, in random order. Only they decide which cluster the client belongs to. */
+  voters(): string[] {
+    return shuffled(this.given, this.random);
+  }
+
+  get hasSeveralGiven(): boolean {
+    return this.given.length > 1;
+  }
+
   /** The number of known addresses. */
   get size(): number {
     return new Set([...this.current, ...this.given]).size + this.fallback.size;

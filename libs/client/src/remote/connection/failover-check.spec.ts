@@ -28,6 +28,8 @@ async function world(options: Partial<ClientOptions> = {}, all: Partial<FakeMemb
   });
   await client.ready();
   await clock.settle();
+  // The vote on the cluster has also dialed b and c, and closed those connections.
+  dialled.splice(1);
   const states: string[] = [];
   client.connection$.subscribe((state) =>
     states.push(state.kind === 'connected' ? state.endpoint : state.kind),

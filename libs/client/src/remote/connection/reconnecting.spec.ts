@@ -34,7 +34,7 @@ it('closes slow attempts at the end of a round and with the client, and names th
   expect(read.error?.message).toContain('b did not respond within 2000 ms');
   expect(network.connections).toEqual([]);
   await clock.advance(3_000);
-  expect(network.connections).toHaveLength(2);
+  expect(network.connections).toHaveLength(3);
   await client.close();
   await clock.settle();
   expect(network.connections).toEqual([]);
