@@ -5,14 +5,14 @@ import { world } from '../../testing/connection-world.js';
 import { outcomeOf } from '../../testing/outcome.js';
 
 /** A client of the endpoints a, b, c and so on. Each is a cluster ID, `silent`, `down`, or `locked`, which shows no ID. */
-function clientOf(members, options = {}) {
-  const names = members.map((_, index) => 'abcde'[index]);
+function clientOf(members: readonly (bigint | 'silent' | 'down' | 'locked')[], options = {}) {
+  const names = members.map((_, index) => 'abcde'.charAt(index));
   const created = world(options, names);
   const { code, message } = protocolErrors.UserEmpty;
   const beforeResponse = () => Promise.reject(new TransportError(code, message, true));
   for (const [index, member] of members.entries()) {
-    if (typeof member === 'bigint') created.network.add(names[index], { clusterId: member });
-    else created.network.add(names[index], member === 'locked' ? { beforeResponse } : { mode: member });
+    if (typeof member === 'bigint') created.network.add(names[index]!, { clusterId: member });
+    else created.network.add(names[index]!, member === 'locked' ? { beforeResponse } : { mode: member });
   }
   return created;
 }
@@ -26,7 +26,7 @@ describe('the first connection', () => {
     ['a cluster that shows no ID', ['down', 'locked'], 'b'],
     ['a majority that shows no ID, next to an open server', [2n, 'locked', 'locked'], 'b'],
     ['a majority, next to a silent endpoint', [1n, 1n, 'silent'], 'a'],
-  ])('goes to %s without a delay', async (_, members, endpoint) => {
+  ] as const)('goes to %s without a delay', async (_, members, endpoint) => {
     const { clock, network, client, states } = clientOf(members);
     outcomeOf(client.ready());
     await clock.advance(0);
@@ -88,7 +88,7 @@ describe('the first connection', () => {
 describe('a client that knows its cluster', () => {
   it('waits for that cluster instead of moving to a stray endpoint', async () => {
     const { clock, network, client, states } = clientOf([1n, 1n, 2n]);
-    const replacements = [];
+    const replacements: unknown[] = [];
     client.store.replaced$.subscribe((replacement) => replacements.push(replacement));
     await client.ready();
     network.crash('b');
@@ -103,7 +103,7 @@ describe('a client that knows its cluster', () => {
 
   it('adopts the cluster of the majority, not that of the first endpoint to respond', async () => {
     const { clock, network, client } = clientOf([1n, 1n, 1n]);
-    const replacements = [];
+    const replacements: unknown[] = [];
     client.store.replaced$.subscribe((replacement) => replacements.push(replacement));
     await client.ready();
     network.add('b', { clusterId: 2n });
