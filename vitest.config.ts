@@ -36,7 +36,7 @@ export default defineConfig({
   resolve: { conditions },
   // These are given to Node, which adds `import` or `require` itself: with both, CommonJS packages would get ES modules.
   ssr: { resolve: { conditions: serverConditions, externalConditions: serverConditions } },
-  oxc: { target: 'node20', decorator: { legacy: true, emitDecoratorMetadata: true } },
+  oxc: { target: 'node26', decorator: { legacy: true, emitDecoratorMetadata: true } },
   test: {
     pool: 'forks',
     server: { deps: { external: isCompiled ? [compiledModule] : [] } },
@@ -44,8 +44,6 @@ export default defineConfig({
     // The specs of a worker share their modules, which take longer to load than most specs to run.
     isolate: false,
     sequence: { sequencer: LongSpecsFirst },
-    // Each tier would otherwise transform the same sources again.
-    experimental: { fsModuleCache: true },
     // Packages are imported as in Node.js. Otherwise each use of an import, even of `Buffer`, passes a proxy.
     deps: { interopDefault: false },
     // Timeouts only detect hangs. They leave room for a machine that is many times slower under load.
@@ -57,7 +55,6 @@ export default defineConfig({
     setupFiles: [
       'test/wait-timeout.ts',
       'test/property-seed.ts',
-      'test/async-storages.ts',
       'test/byte-equality.ts',
       'test/real-io/setup.ts',
     ],

@@ -2,6 +2,6 @@ import { defineConfig } from 'vitest/config';
 
 // Decorators are compiled together with their metadata, because Nest needs it for injection.
 export default defineConfig({
-  oxc: { target: 'node20', decorator: { legacy: true, emitDecoratorMetadata: true } },
+  oxc: { target: 'node26', decorator: { legacy: true, emitDecoratorMetadata: true } },
   test: { include: ['src/**/*.spec.ts'] },
 });

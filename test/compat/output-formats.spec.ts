@@ -11,7 +11,7 @@ import {
   UnrepresentableError,
 } from '@conclave/config-model';
 import dotenv from 'dotenv';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { parse as parseYaml } from 'yaml';
 import { runCommand } from '../e2e/server/command.js';
@@ -35,11 +35,12 @@ const text = fc.oneof(
 );
 const number = fc.oneof(fc.integer(), fc.constantFrom(1e21, 1e-7, -2e-9, 1.5e300, 0.1));
 const leaf = fc.oneof({ arbitrary: text, weight: 6 }, number, fc.boolean(), fc.array(text, { maxLength: 3 }));
-const sample = <T>(arbitrary: fc.Arbitrary<T>): T[] => fc.sample(arbitrary, { seed, numRuns });
-const treesWith = (name: fc.Arbitrary<string>): ConfigTree[] =>
-  sample(fc.array(fc.tuple(name, leaf), { maxLength: 8 })).map((entries) => Object.fromEntries(entries));
-const anyNames = treesWith(text);
-const plainNames = treesWith(fc.constantFrom(...'ABCDEFGH'));
+async function treesWith(name: fc.Arbitrary<string>): Promise<ConfigTree[]> {
+  const samples = await fc.sample(fc.array(fc.tuple(name, leaf), { maxLength: 8 }), { seed, numRuns });
+  return samples.map((entries) => Object.fromEntries(entries));
+}
+const anyNames = await treesWith(text);
+const plainNames = await treesWith(fc.constantFrom(...'ABCDEFGH'));
 
 /** Parses many files. */
 type Reader = (files: readonly string[]) => Promise<unknown[]> | unknown[];

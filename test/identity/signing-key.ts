@@ -1,4 +1,4 @@
-import { generateKeyPairSync, type JsonWebKey, randomUUID, sign } from 'node:crypto';
+import { generateKeyPairSync, randomUUID, sign, type webcrypto } from 'node:crypto';
 
 export type Claims = Readonly<Record<string, unknown>>;
 
@@ -8,7 +8,7 @@ export class SigningKey {
 
   constructor(readonly id: string = randomUUID()) {}
 
-  jwk(part: 'publicKey' | 'privateKey'): JsonWebKey {
+  jwk(part: 'publicKey' | 'privateKey'): webcrypto.JsonWebKey & { readonly kid: string } {
     return { ...this.pair[part].export({ format: 'jwk' }), kid: this.id, alg: 'RS256', use: 'sig' };
   }
 

@@ -148,7 +148,7 @@ describe('two teams', () => {
   it.each(seeds)(
     "nothing that beta does in private changes alpha's responses or events (seed %i)",
     async (seed) => {
-      const leaks = await leaksIn(stepsOf(seed, isFull ? 400 : 100), stage);
+      const leaks = await leaksIn(await stepsOf(seed, isFull ? 400 : 100), stage);
       expect(leaks.map(({ shared }) => shared).slice(0, 3)).toEqual(
         leaks.map(({ alone }) => alone).slice(0, 3),
       );

@@ -1,6 +1,6 @@
 import { type LiveEvent } from '@conclave/center-api';
 import { centerPrefixes, decodeAudit } from '@conclave/config-model';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type Member } from '../../apps/center/src/platform/runtime/runtime.js';
 import { type Contract } from './contract.js';
 import { type Activity, type Example, requestOf } from './example.js';
@@ -36,9 +36,9 @@ export const stepMs = 100;
  * Beta goes through the story ahead of alpha, by a distance that the seed chooses. Alpha also aims each request at
  * beta's objects. Then both send random requests, and alpha reads everything again.
  */
-export function stepsOf(seed: number, randomSteps: number): Step[] {
-  const sample = <T>(arbitrary: fc.Arbitrary<T>, numRuns: number): T[] =>
-    fc.sample(arbitrary, { seed, numRuns, unbiased: true });
+export async function stepsOf(seed: number, randomSteps: number): Promise<Step[]> {
+  const sample = <T>(arbitrary: fc.Arbitrary<T>, numRuns: number): Promise<T[]> =>
+    fc.sample<T>(arbitrary, { seed, numRuns, plugins: [fc.unbiased()] });
   const both = (action: Example | Activity): Step[] =>
     ('route' in action && !action.isAboutLogin ? [true, false] : [false]).map((isAimedAtOther) => ({
       team: 'alpha',
@@ -46,7 +46,7 @@ export function stepsOf(seed: number, randomSteps: number): Step[] {
       isAimedAtOther,
     }));
   const isRead = (action: Example | Activity): boolean => 'route' in action && action.route.startsWith('GET');
-  const leads = sample(fc.integer({ min: 0, max: 6 }), story.length);
+  const leads = await sample(fc.integer({ min: 0, max: 6 }), story.length);
   let done = 0;
   const stories = story.flatMap((action, at) => {
     const ahead = story.slice(done, Math.max(done, at + leads[at]));
@@ -67,7 +67,7 @@ export function stepsOf(seed: number, randomSteps: number): Step[] {
       isAimedAtOther: fc.constantFrom(false, false, true),
     }),
   );
-  return [...stories, ...sample(random, randomSteps), ...repeatable.filter(isRead).flatMap(both)];
+  return [...stories, ...(await sample(random, randomSteps)), ...repeatable.filter(isRead).flatMap(both)];
 }
 
 /** Returns the steps in which alpha receives something else than in a world where beta does nothing. */

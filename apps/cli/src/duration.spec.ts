@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { resolveTime } from './config/base/times.js';
 import { timeOf } from './config/base/words.js';
@@ -27,10 +27,10 @@ it.each([
   ['1000000ns', 1],
 ])('reads %s as %d ms in every kind of option', expectEverywhere);
 
-it('reads any duration from its parts, in any order and with optional spaces', () => {
+it('reads any duration from its parts, in any order and with optional spaces', async () => {
   const order = fc.shuffledSubarray([0, 1, 2, 3], { minLength: 4 });
   const space = fc.constantFrom('', ' ');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 86_399_999 }), order, space, space, (ms, parts, inner, outer) => {
       const amounts = new Date(ms).toISOString().slice(11, 23).split(/[:.]/);
       const units = ['h', 'm', 's', 'ms'];
@@ -41,9 +41,9 @@ it('reads any duration from its parts, in any order and with optional spaces', (
   );
 });
 
-it('rejects a duration with a stray character anywhere', () => {
+it('rejects a duration with a stray character anywhere', async () => {
   const valid = fc.constantFrom('90', '1.5h', '1d 2h30m', '250ms');
-  fc.assert(
+  await fc.assert(
     fc.property(valid, fc.nat(8), fc.constantFrom(...'-,:_exMw\n'), (text, at, stray) => {
       expect(parseDuration(text.slice(0, at) + stray + text.slice(at), 's')).toBeUndefined();
     }),

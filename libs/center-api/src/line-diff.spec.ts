@@ -1,5 +1,5 @@
 import { type ConfigValue } from '@conclave/config-model';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { lineDiff } from './line-diff.js';
 
@@ -30,7 +30,7 @@ it.each<[string, ConfigValue | undefined, ConfigValue | undefined, unknown]>([
   ],
 ])('compares %s', (_, before, after, expected) => expect(shown(before, after)).toEqual(expected));
 
-it('turns the old list into the new one', () => {
+it('turns the old list into the new one', async () => {
   const list = fc.array(fc.nat(3), { maxLength: 40, size: 'max' });
   const property = fc.property(list, list, (before, after) => {
     const rest = before.map(String);
@@ -41,7 +41,7 @@ it('turns the old list into the new one', () => {
     });
     expect([result, rest]).toEqual([after.map(String), []]);
   });
-  fc.assert(property, { seed: 1, numRuns: 300 });
+  await fc.assert(property, { seed: 1, numRuns: 300 });
 });
 
 it('finds a few changes in a large list, and stops searching when there are too many', () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { fileOf, FolderPaths, placeOf } from './folder-layout.js';
 import { FolderManifest } from './folder-manifest.js';
@@ -15,7 +15,7 @@ describe('the path of a document', () => {
     [id('nul'), 'shop/dev/%6E%75%6C.yaml'],
   ])('of %j is %s', (name, file) => expect(fileOf(name, 'yaml')).toBe(file));
 
-  it('is portable, distinct regardless of case, and reversible', () => {
+  it('is portable, distinct regardless of case, and reversible', async () => {
     const parts = [...'aA./\\%~# :\n\u202eéß订', 'e\u0301', '%41', '..', '.bak', '4913', 'x'.repeat(125)];
     const name = fc.string({ unit: fc.constantFrom(...parts), maxLength: 3 }).filter(isImportableName);
     const ids = fc.uniqueArray(
@@ -36,7 +36,7 @@ describe('the path of a document', () => {
       });
       expect(new Set(files).size).toBe(files.length);
     });
-    fc.assert(property, { seed: 1, numRuns: 300 });
+    await fc.assert(property, { seed: 1, numRuns: 300 });
   });
 
   it('does not collide with a file of an earlier export', () => {

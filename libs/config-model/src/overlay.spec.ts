@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type DocumentFormat, parseDocument } from './formats/document.js';
 import { unflatten } from './formats/flatten.js';
@@ -80,8 +80,8 @@ describe('overlay', () => {
   });
   const parsed = object.map((value) => layer('x', 'json', JSON.stringify(value)));
 
-  it('is associative in what it says: laying over a merged base is laying over its parts', () => {
-    fc.assert(
+  it('is associative in what it says: laying over a merged base is laying over its parts', async () => {
+    await fc.assert(
       fc.property(parsed, parsed, parsed, (a, b, c) => {
         const merged = overlay([a, b]);
         const base = {
@@ -93,8 +93,8 @@ describe('overlay', () => {
     );
   });
 
-  it('values and tree say the same, and every value has an origin', () => {
-    fc.assert(
+  it('values and tree say the same, and every value has an origin', async () => {
+    await fc.assert(
       fc.property(parsed, parsed, (a, b) => {
         const { values, origins, tree } = overlay([a, b]);
         expect(sameValue(unflatten(values), tree)).toBe(true);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import * as pb from './generated/rpc.js';
 import {
@@ -137,9 +137,9 @@ describe('KvOperationReader reads and refuses what the generated decoder does', 
     );
   };
 
-  it('of transactions, whole and damaged', () => {
+  it('of transactions, whole and damaged', async () => {
     const messages = txn(1).map((given) => pb.TxnRequest.encode(given).finish());
-    fc.assert(fc.property(damaged(messages), expectSameTxn), { numRuns, seed: 1 });
+    await fc.assert(fc.property(damaged(messages), expectSameTxn), { numRuns, seed: 1 });
   });
 
   it('of transactions that are nested at any depth', () => {
@@ -154,7 +154,7 @@ describe('KvOperationReader reads and refuses what the generated decoder does', 
     }
   });
 
-  it('of deletes, whole and damaged', () => {
+  it('of deletes, whole and damaged', async () => {
     const messages = deletion.map((given) => pb.DeleteRangeRequest.encode(given).finish());
     const run = fc.property(damaged(messages), (message) => {
       const expected = outcomeOf(
@@ -165,6 +165,6 @@ describe('KvOperationReader reads and refuses what the generated decoder does', 
       );
       expect(outcomeOf(() => reader.deleteRange(behindHeader(message), 2))).toEqual(expected);
     });
-    fc.assert(run, { numRuns, seed: 2 });
+    await fc.assert(run, { numRuns, seed: 2 });
   });
 });

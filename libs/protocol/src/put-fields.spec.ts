@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { PutRequest } from './generated/rpc.js';
 import { PutFields } from './put-fields.js';
@@ -27,8 +27,8 @@ function asRequest(fields: PutFields): PutRequest {
 describe('PutFields', () => {
   const fields = new PutFields();
 
-  it('reads what the generated decoder reads', () => {
-    fc.assert(
+  it('reads what the generated decoder reads', async () => {
+    await fc.assert(
       fc.property(request, (message) => {
         const bytes = PutRequest.encode(message).finish();
         expect(asRequest(fields.read(bytes))).toEqual(PutRequest.decode(bytes));
@@ -47,8 +47,8 @@ describe('PutFields', () => {
     expect(fields.read(bytes).key).toBe('b');
   });
 
-  it('agrees with the generated decoder on any bytes, or refuses them as malformed', () => {
-    fc.assert(
+  it('agrees with the generated decoder on any bytes, or refuses them as malformed', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         let read: PutRequest;
         try {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { RangeRequest } from './generated/rpc.js';
 import { bytes, int64 } from './messages.fixture.js';
@@ -48,8 +48,8 @@ function expected(message: RangeRequest): object {
 describe('RangeFields', () => {
   const fields = new RangeFields();
 
-  it('reads what the generated decoder reads', () => {
-    fc.assert(
+  it('reads what the generated decoder reads', async () => {
+    await fc.assert(
       fc.property(request, (message) => {
         const encoded = RangeRequest.encode(message as RangeRequest).finish();
         const { key, rangeEnd } = fields.read(encoded);
@@ -58,7 +58,7 @@ describe('RangeFields', () => {
     );
   });
 
-  it('agrees with the generated decoder on any bytes, or refuses them as malformed', () => {
+  it('agrees with the generated decoder on any bytes, or refuses them as malformed', async () => {
     const field = fc.tuple(
       fc.integer({ min: 1, max: 15 }),
       fc.constantFrom(0, 0, 0, 2),
@@ -70,7 +70,7 @@ describe('RangeFields', () => {
       fc.array(fieldBytes, { maxLength: 4 }).map((parts) => Uint8Array.from(parts.flat())),
     );
     let read = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(anyBytes, (given) => {
         try {
           fields.read(given);

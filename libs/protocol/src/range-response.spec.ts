@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { RangeResponse, RangeStreamResponse } from './generated/rpc.js';
 import { bytes, header, int64, keyValue } from './messages.fixture.js';
@@ -13,8 +13,8 @@ const response = fc.record({
 });
 
 describe('decodeRangeResponse', () => {
-  it('reads what the generated decoder reads', () => {
-    fc.assert(
+  it('reads what the generated decoder reads', async () => {
+    await fc.assert(
       fc.property(response, (message) => {
         const encoded = RangeResponse.encode(message).finish();
         expect(decodeRangeResponse(encoded)).toEqual(RangeResponse.decode(encoded));
@@ -25,7 +25,7 @@ describe('decodeRangeResponse', () => {
     expect(decodeRangeStreamResponse(Buffer.alloc(0))).toEqual({ range_response: undefined });
   });
 
-  it('agrees with the generated decoder on any bytes, or refuses them as malformed', () => {
+  it('agrees with the generated decoder on any bytes, or refuses them as malformed', async () => {
     // Without a header: where one ends early, the generated decoder takes what is left of it for fields of
     // the answer.
     const damaged = fc.tuple(response, fc.nat(), fc.nat(255)).map(([message, at, value]) => {
@@ -33,7 +33,7 @@ describe('decodeRangeResponse', () => {
       if (encoded.length > 0) encoded[at % encoded.length] = value;
       return encoded;
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(damaged, bytes(60)), (encoded) => {
         let read: RangeResponse;
         try {

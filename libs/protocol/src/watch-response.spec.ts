@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Event_EventType } from './generated/kv.js';
 import { WatchResponse } from './generated/rpc.js';
@@ -23,8 +23,8 @@ const response = fc.record({
 });
 
 describe('decodeWatchResponse', () => {
-  it('reads what the generated decoder reads', () => {
-    fc.assert(
+  it('reads what the generated decoder reads', async () => {
+    await fc.assert(
       fc.property(response, (message) => {
         const encoded = WatchResponse.encode(message).finish();
         expect(decodeWatchResponse(encoded)).toEqual(WatchResponse.decode(encoded));
@@ -32,7 +32,7 @@ describe('decodeWatchResponse', () => {
     );
   });
 
-  it('agrees with the generated decoder on any bytes, or refuses them as malformed', () => {
+  it('agrees with the generated decoder on any bytes, or refuses them as malformed', async () => {
     // Without embedded messages: where one ends early, the generated decoder takes what is left of it for
     // fields of the answer.
     const flat = response.map((message) => ({ ...message, header: undefined, events: [] }));
@@ -41,7 +41,7 @@ describe('decodeWatchResponse', () => {
       if (encoded.length > 0) encoded[at % encoded.length] = value;
       return encoded;
     });
-    fc.assert(
+    await fc.assert(
       fc.property(damaged, (encoded) => {
         let read: WatchResponse;
         try {
@@ -56,13 +56,13 @@ describe('decodeWatchResponse', () => {
     );
   });
 
-  it('refuses nothing but with its own error, whatever was damaged', () => {
+  it('refuses nothing but with its own error, whatever was damaged', async () => {
     const damaged = fc.tuple(response, fc.nat(), fc.nat(255), fc.nat(3)).map(([message, at, value, cut]) => {
       const encoded = Buffer.from(WatchResponse.encode(message).finish());
       if (encoded.length > 0) encoded[at % encoded.length] = value;
       return encoded.subarray(0, encoded.length - cut);
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(damaged, bytes(80)), (encoded) => {
         try {
           decodeWatchResponse(encoded);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { RangeResponse, ResponseHeader } from './generated/rpc.js';
 import { KeyValue } from './generated/kv.js';
 import { WireWriter } from './wire.js';
@@ -7,8 +7,8 @@ import { WireWriter } from './wire.js';
 const int64 = fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n });
 
 describe('WireWriter', () => {
-  it('writes what the generated codec writes', () => {
-    fc.assert(
+  it('writes what the generated codec writes', async () => {
+    await fc.assert(
       fc.property(
         fc.uint8Array({ maxLength: 400 }),
         int64,

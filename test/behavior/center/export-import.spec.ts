@@ -18,7 +18,7 @@ import {
   type NamespaceId,
   renderDocument,
 } from '@conclave/config-model';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ImportFixture } from '../import-fixture.js';
 
@@ -170,7 +170,7 @@ describe('export, then import into another store', () => {
   });
 
   it('gives every app the same values, and keeps names and settings', { timeout: 600_000 }, async () => {
-    const property = fc.asyncProperty(stores, async (generate) => {
+    const property = fc.property(stores, async (generate) => {
       const documents = generate();
       await publish(documents);
       await copy(documents[0].env);

@@ -73,12 +73,12 @@ export const bundlers: Readonly<Record<string, Bundler>> = {
     const isModule = format === 'esm';
     const compiler = webpack({
       mode: 'production',
-      target: 'node20',
+      target: 'node26',
       entry,
       externals: absent.map(anyPartOf),
       externalsType: 'import',
-      experiments: { outputModule: isModule },
       output: {
+        module: isModule,
         path: dirname(file),
         filename: basename(file),
         library: { type: isModule ? 'module' : 'commonjs2' },

@@ -1,7 +1,7 @@
 import { ConclaveError, type KvStore } from '@conclave/client';
 import { startEmbedded } from '@conclave/client/testing';
 import { etcdserverpb as pb } from '@conclave/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { FakeWorld } from '../../../libs/client/src/testing/fake-client.js';
 import { covers } from '../../../libs/client/src/memory/fake-requests.js';
@@ -323,7 +323,7 @@ describe('the fake store answers like a real member', () => {
     { timeout: 600_000 },
     () =>
       fc.assert(
-        fc.asyncProperty(
+        fc.property(
           fc.array(step, { minLength: 5, maxLength: 40 }),
           fc.array(watching, { maxLength: 3 }),
           compareOver,

@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { type InteractiveTerminal } from '../terminal.js';
 import { BytePrinter, textOf } from './byte-output.js';
@@ -10,7 +10,7 @@ const pieces = fc.oneof(
 );
 const anyBytes = fc.array(pieces).map((parts) => Buffer.concat(parts));
 
-it('writes only valid text without control characters to a terminal', () => {
+it('writes only valid text without control characters to a terminal', async () => {
   const property = fc.property(anyBytes, (bytes) => {
     const written: Uint8Array[] = [];
     const terminal = { isOutputTerminal: true, write: (part: Uint8Array) => void written.push(part) };
@@ -21,7 +21,7 @@ it('writes only valid text without control characters to a terminal', () => {
     expect(written.every((part) => isUtf8(part))).toBe(true);
     expect(key.slice(0, -1) + value.replace(/\r?\n|\t/g, '')).not.toMatch(/\p{Cc}/u);
   });
-  fc.assert(property, { seed: 1, numRuns: 300 });
+  await fc.assert(property, { seed: 1, numRuns: 300 });
 });
 
 it('keeps valid characters next to invalid bytes', () => {

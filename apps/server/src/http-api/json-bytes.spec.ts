@@ -1,7 +1,7 @@
 import { createFileRegistry, type DescMessage, fromBinary, ScalarType } from '@bufbuild/protobuf';
 import { FileDescriptorSetSchema } from '@bufbuild/protobuf/wkt';
 import { etcdserverpb, fileDescriptorSet } from '@conclave/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { InvalidJson } from './json-splitter.js';
 import { createMethodCodecs } from './message-codec.js';
@@ -13,8 +13,8 @@ const put = (value: string): Buffer => {
 };
 
 describe('bytes in JSON', () => {
-  it('are the same in both alphabets, with and without padding, and over several lines', () => {
-    fc.assert(
+  it('are the same in both alphabets, with and without padding, and over several lines', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 80 }), (content) => {
         const bytes = Buffer.from(content);
         const standard = bytes.toString('base64');

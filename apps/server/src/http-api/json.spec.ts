@@ -1,7 +1,7 @@
 import { createFileRegistry, fromBinary, toJson } from '@bufbuild/protobuf';
 import { FileDescriptorSetSchema } from '@bufbuild/protobuf/wkt';
 import { etcdserverpb, fileDescriptorSet, mvccpb } from '@conclave/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseExactJson } from './exact-json.js';
 import { InvalidJson, JsonSplitter, JsonTooLarge } from './json-splitter.js';
@@ -73,9 +73,9 @@ describe('parseExactJson', () => {
     }
   });
 
-  it('agrees with JSON.parse on everything that a double holds', () => {
+  it('agrees with JSON.parse on everything that a double holds', async () => {
     const safe = fc.jsonValue().filter((value) => !/\d{16}|e\+/.test(JSON.stringify(value)));
-    fc.assert(
+    await fc.assert(
       fc.property(safe, (value) => {
         expect(parseExactJson(JSON.stringify(value))).toEqual(JSON.parse(JSON.stringify(value)));
       }),
@@ -159,7 +159,7 @@ describe('JsonWriter', () => {
     );
   });
 
-  it('agrees with the reference conversion on generated watch responses', () => {
+  it('agrees with the reference conversion on generated watch responses', async () => {
     const int64 = fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n });
     const bytes = fc.uint8Array({ maxLength: 8 }).map((array) => Buffer.from(array));
     const kv = fc.record({
@@ -183,7 +183,7 @@ describe('JsonWriter', () => {
       cancel_reason: fc.string({ unit: 'grapheme' }),
       events: fc.array(event, { maxLength: 3 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(response, (message) => {
         const encoded = etcdserverpb.WatchResponse.encode(
           etcdserverpb.WatchResponse.fromPartial(message),

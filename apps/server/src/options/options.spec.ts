@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { etcdOnlyNames } from './etcd-only.js';
 import { type Environment } from './environment.js';
@@ -49,8 +49,8 @@ describe('parseDuration', () => {
       expect([text, parseDuration(text)]).toEqual([text, undefined]);
   });
 
-  it('reads back what formatDuration writes', () => {
-    fc.assert(
+  it('reads back what formatDuration writes', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: -1e9, max: 1e9 }), (ms) => {
         expect(parseDuration(formatDuration(ms))).toBeCloseTo(ms);
       }),
@@ -297,12 +297,12 @@ describe('readOptions', () => {
     expect(texts(['--trusted-ca-file=ca.pem'])).toMatch(/--trusted-ca-file has no effect/);
   });
 
-  it('never fails otherwise than with an OptionsError', () => {
+  it('never fails otherwise than with an OptionsError', async () => {
     const word = fc.oneof(
       fc.string(),
       fc.tuple(fc.constantFrom(...knownFlags), fc.string()).map(([flag, value]) => `--${flag}=${value}`),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(word, { maxLength: 5 }), (argv) => void mistakesOf(argv)),
       { numRuns: 500 },
     );

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { nobody, ownMember, userCaller } from '../engine/auth/caller.js';
 import { MalformedMessageError } from './byte-fields.js';
@@ -108,8 +108,8 @@ const plain = (messages: readonly WireMessage[]): unknown =>
   );
 
 describe('the codec of messages', () => {
-  it('gives back every message of every kind', () => {
-    fc.assert(
+  it('gives back every message of every kind', async () => {
+    await fc.assert(
       fc.property(fc.array(message, { maxLength: 6 }), (messages) => {
         const batch = encodeBatch(messages);
         expect(plain(decoded(batch))).toEqual(plain(messages));
@@ -141,8 +141,8 @@ describe('the codec of messages', () => {
     expect(encodeBatch([append]).length).toBeLessThanOrEqual(data.length + 20);
   });
 
-  it('decodes random bytes or refuses them, and never fails otherwise', () => {
-    fc.assert(
+  it('decodes random bytes or refuses them, and never fails otherwise', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), fc.boolean(), (random, isFramed) => {
         if (isFramed && random.length > 0) random[0] = 1;
         tryDecoding(random);
@@ -151,8 +151,8 @@ describe('the codec of messages', () => {
     );
   });
 
-  it('decodes or refuses messages with flipped bits and missing ends, and never fails otherwise', () => {
-    fc.assert(
+  it('decodes or refuses messages with flipped bits and missing ends, and never fails otherwise', async () => {
+    await fc.assert(
       fc.property(
         fc.array(message, { minLength: 1, maxLength: 3 }),
         fc.nat(),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { wireBytesMax } from './message-codec.js';
 import { type Lane, type WireMessage } from './message-kinds.js';
@@ -34,13 +34,13 @@ describe('a queue of messages', () => {
     }
   });
 
-  it('loses only messages that it reports as dropped, and keeps the order and its limit', () => {
+  it('loses only messages that it reports as dropped, and keeps the order and its limit', async () => {
     const step = fc.oneof(
       fc.record({ push: fc.nat(400) }),
       fc.record({ take: fc.nat(1_500) }),
       fc.constant({ clear: true as const }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.constantFrom<Lane>('urgent', 'bulk'),
         fc.array(step, { maxLength: 600 }),

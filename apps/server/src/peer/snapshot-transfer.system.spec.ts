@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { DiskError, type Disk } from '../engine/platform/disk.js';
 import { NodeDisk } from '../engine/platform/node-disk.js';
@@ -270,9 +270,9 @@ describe('spools', () => {
 describe('the parts of a snapshot on the wire', () => {
   const header = { transfer: 2n ** 64n - 1n, size: 10, senderTerm: 7, index: 100, term: 5, confState };
 
-  it('are decoded as they were sent', () => {
+  it('are decoded as they were sent', async () => {
     expect(decodePart(encodeHeader(header))).toEqual({ kind: 'header', ...header });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(), fc.uint8Array({ minLength: 1, maxLength: 100 }), (offset, data) => {
         const part = decodePart(encodeChunk(offset, data));
         expect(part.kind === 'chunk' && part.offset === offset && Buffer.from(data).equals(part.data)).toBe(
@@ -282,8 +282,8 @@ describe('the parts of a snapshot on the wire', () => {
     );
   });
 
-  it('notice every flipped bit of a chunk, its place included', () => {
-    fc.assert(
+  it('notice every flipped bit of a chunk, its place included', async () => {
+    await fc.assert(
       fc.property(
         fc.nat(10_000),
         fc.uint8Array({ minLength: 1, maxLength: 60 }),
@@ -299,7 +299,7 @@ describe('the parts of a snapshot on the wire', () => {
     );
   });
 
-  it('are refused when they are malformed', () => {
+  it('are refused when they are malformed', async () => {
     const attempt = (decode: (bytes: Uint8Array) => unknown, bytes: Uint8Array): void => {
       try {
         decode(bytes);
@@ -308,7 +308,7 @@ describe('the parts of a snapshot on the wire', () => {
       }
     };
     const real = encodeHeader(header);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 80 }), fc.nat(), (bytes, bit) => {
         attempt(decodePart, bytes);
         attempt(decodeAnswer, bytes);

@@ -1,5 +1,5 @@
 import { type DocumentFormat, parseDocument } from '@conclave/config-model';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { DocumentRejection } from './archived-document.js';
 import { convertDocument } from './convert-document.js';
@@ -55,7 +55,7 @@ describe('convertDocument', () => {
     expect(parseDocument(format, content).tree).toEqual({ zip: '01067' });
   });
 
-  it('returns a releasable document or a rejection for generated text', () => {
+  it('returns a releasable document or a rejection for generated text', async () => {
     const pieces = [
       ...'{}[]:,="\\#!&*-01a \n\r',
       '---\n',
@@ -77,6 +77,6 @@ describe('convertDocument', () => {
         expect(error).toBeInstanceOf(DocumentRejection);
       }
     });
-    fc.assert(property, { seed: 24, numRuns: 3_000 });
+    await fc.assert(property, { seed: 24, numRuns: 3_000 });
   });
 });

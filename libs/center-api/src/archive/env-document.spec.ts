@@ -1,5 +1,5 @@
 import { parseDocument, plainPath } from '@conclave/config-model';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { CenterClient } from '../center-client.js';
 import { readSource, singleFile, type SourceOptions } from './archive.js';
@@ -107,7 +107,7 @@ describe('a .env file', () => {
     const pieces = [...' \t\n\r\\\'"#:=-~é{[*&!|>', '007', 'true', 'null', '1e3', '${A}', '---', '\u001b'];
     const values = fc.string({ unit: fc.constantFrom(...pieces), maxLength: 4 });
     const formats = fc.constantFrom('yaml' as const, 'json' as const, 'properties' as const);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(names, values), { maxLength: 5 }), formats, (entries, format) => {
         const variables = new Map(entries);
         const { content } = inFormat({ ...document!, format: 'text', variables }, format);

@@ -1,5 +1,5 @@
 import { currentKey, grayKey } from '@conclave/config-model';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { config } from 'rxjs';
 import { describe, expect, it } from 'vitest';
 import { type DocumentView } from './model/document-view.js';
@@ -125,7 +125,7 @@ describe('configuration under faults', () => {
 
   it('P25 P26 P27 no snapshot shows a part of a release, and the newest is shown in the end', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { maxLength: 25 }), async (steps) => {
+      fc.property(fc.array(step, { maxLength: 25 }), async (steps) => {
         const scenario = new Scenario();
         await scenario.run(steps);
         const versions = scenario.snapshots.map((views) => names.map((name) => views.get(name)?.tree['v']));

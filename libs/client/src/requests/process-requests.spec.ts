@@ -1,7 +1,12 @@
 import Fastify from 'fastify';
 import { once } from 'node:events';
 import { Agent, createServer, get } from 'node:http';
-import { connect as connectHttp2, constants, createServer as createHttp2Server } from 'node:http2';
+import {
+  connect as connectHttp2,
+  constants,
+  createServer as createHttp2Server,
+  type ServerHttp2Stream,
+} from 'node:http2';
 import { type AddressInfo, connect } from 'node:net';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type RequestSource } from '../base/request-source.js';
@@ -67,7 +72,7 @@ describe('HTTP/1 requests', () => {
     await send(port, '/health?ready');
     await send(port, '/200/0', { headers: { 'user-agent': 'kube-probe/1.33' } });
     const expected = { ok: 3, 404: 1, 503: 1, '5xx': 2, '>30': 1, '>100': 1, '>3000': 2 };
-    await expect.poll(counted).toEqual({ '': expected });
+    await expect.poll(() => counted()).toEqual({ '': expected });
   });
 
   it('count as resets when the server destroys them, and as overdue when the client leaves', async () => {
@@ -80,7 +85,7 @@ describe('HTTP/1 requests', () => {
     const port = await listen(server);
     await send(port, '/socket');
     await send(port, '/midway');
-    await expect.poll(counted).toEqual({ '': { reset: 2 } });
+    await expect.poll(() => counted()).toEqual({ '': { reset: 2 } });
     for (const [path, end] of [
       ['/hang', 'destroy'],
       ['/hang', 'resetAndDestroy'],
@@ -102,7 +107,7 @@ describe('HTTP/1 requests', () => {
       }),
     );
     for (const path of ['/sent', '/lost', '/lost']) await send(port, path);
-    await expect.poll(counted).toEqual({ '': { ok: 1, reset: 2 } });
+    await expect.poll(() => counted()).toEqual({ '': { ok: 1, reset: 2 } });
   });
 
   it('are overdue once after 10 s, unless they are event streams or upgrades', async () => {
@@ -136,7 +141,7 @@ describe('HTTP/1 requests', () => {
     );
     for (const path of [...Object.keys(paths), '/users/bob/notes']) await send(port, path);
     await expect
-      .poll(counted)
+      .poll(() => counted())
       .toEqual({ 'GET /': { ok: 1 }, 'GET /*/*': { ok: 1 }, 'GET /*/*/notes': { ok: 1, '4xx': 1 } });
   });
 
@@ -151,7 +156,7 @@ describe('HTTP/1 requests', () => {
     const agent = new Agent({ keepAlive: true, maxSockets: 1 });
     onTestFinished(() => agent.destroy());
     await Promise.all(Array.from({ length: 30 }, () => send(port, '/', { agent })));
-    await expect.poll(counted).toEqual({ '': { ok: 30 } });
+    await expect.poll(() => counted()).toEqual({ '': { ok: 30 } });
     source.close();
     await send(port, '/');
     expect(listeners.size).toBe(1);
@@ -163,9 +168,9 @@ describe('HTTP/1 requests', () => {
     socket.write(
       ['/a', '/b', '/hang', '/c'].map((path) => `GET ${path} HTTP/1.1\r\nHost: a\r\n\r\n`).join(''),
     );
-    await expect.poll(counted).toEqual({ '': { ok: 2 } });
+    await expect.poll(() => counted()).toEqual({ '': { ok: 2 } });
     socket.destroy();
-    await expect.poll(counted).toEqual({ '': { ok: 3, overdue: 1 } });
+    await expect.poll(() => counted()).toEqual({ '': { ok: 3, overdue: 1 } });
   });
 });
 
@@ -238,7 +243,7 @@ it('counts probes over HTTP/2, and a reset only if the server has destroyed the 
   request('/hang');
   await once(server, 'request');
   session.destroy();
-  await expect.poll(counted).toEqual({ '': { reset: 1, overdue: 2 } });
+  await expect.poll(() => counted()).toEqual({ '': { reset: 1, overdue: 2 } });
   expect(probed()).toEqual({ 'probe /health': { ok: 1, '5xx': 1 } });
 });
 
@@ -265,12 +270,14 @@ describe.each([false, true])('Fastify with http2: %s', (http2) => {
           'close',
         );
     }
-    await expect.poll(counted).toEqual({ 'POST /users/:id/login': { ok: 1, '4xx': 1 }, '': { 404: 1 } });
+    await expect
+      .poll(() => counted())
+      .toEqual({ 'POST /users/:id/login': { ok: 1, '4xx': 1 }, '': { 404: 1 } });
   });
 });
 
 it('counts resets, abandoned and overdue streams of HTTP/2, and no gRPC calls', async () => {
-  const server = createHttp2Server().on('stream', (stream, { ':path': path }) => {
+  const server = createHttp2Server().on('stream', (stream: ServerHttp2Stream, { ':path': path }) => {
     stream.on('error', () => undefined);
     if (path === '/reset') stream.destroy(new Error('failed'));
     if (path === '/fail') stream.respond({ ':status': 500 }, { endStream: true });
@@ -287,7 +294,7 @@ it('counts resets, abandoned and overdue streams of HTTP/2, and no gRPC calls', 
   await request('/reset');
   (await request('/left')).close(constants.NGHTTP2_CANCEL);
   await request('/hang');
-  await expect.poll(counted).toEqual({ '': { '5xx': 1, reset: 1, overdue: 1 } });
+  await expect.poll(() => counted()).toEqual({ '': { '5xx': 1, reset: 1, overdue: 1 } });
   now = 10_000;
   expect(counted()).toEqual({ '': { '5xx': 1, reset: 1, overdue: 2 } });
 });
@@ -303,7 +310,7 @@ it('counts the streams of an HTTP/2 connection that its client resets as overdue
   session.request({ ':path': '/hang' }).on('error', () => undefined);
   await once(server, 'stream');
   socket.resetAndDestroy();
-  await expect.poll(counted).toEqual({ '': { overdue: 1 } });
+  await expect.poll(() => counted()).toEqual({ '': { overdue: 1 } });
 });
 
 it('shares one counter between the clients of a process, until the last has closed', async () => {

@@ -1,5 +1,5 @@
 import { requestLimits, requestOutcomes, type RouteCounts } from '@conclave/config-model';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { requestSourceOf } from './counter-source.js';
 import { RequestCounter } from './request-counter.js';
@@ -48,8 +48,8 @@ it('includes idle time in the duration of the past', () => {
   expect(counter.sample('recent', 901_000).ms).toBe(300_000);
 });
 
-it('has all work of the last 15 s as its latest, and none that is older than 20 s', () => {
-  fc.assert(
+it('has all work of the last 15 s as its latest, and none that is older than 20 s', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(8_000), { maxLength: 30, size: 'max' }), fc.nat(21_000), (gaps, idleMs) => {
       const counter = new RequestCounter();
       let now = idleMs;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { SortedMap } from './sorted-map.js';
 
@@ -43,7 +43,7 @@ function depth(tree: unknown): number {
 }
 
 describe('sorted map', () => {
-  it('says the same as a Map after any sequence of steps, and leaves every earlier map as it was', () => {
+  it('says the same as a Map after any sequence of steps, and leaves every earlier map as it was', async () => {
     const run = (list: readonly Step[]): void => {
       let map = SortedMap.of<number>();
       const model = new Map<string, number>();
@@ -63,11 +63,11 @@ describe('sorted map', () => {
       expectSame(map, model);
       for (const kept of earlier) expect(JSON.stringify([...kept.map])).toBe(kept.content);
     };
-    fc.assert(fc.property(steps, run), { numRuns: 300 });
+    await fc.assert(fc.property(steps, run), { numRuns: 300 });
   });
 
-  it('is made from entries in any order; of equal keys the last one counts', () => {
-    fc.assert(
+  it('is made from entries in any order; of equal keys the last one counts', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.tuple(key, fc.integer())), (entries) => {
         expectSame(SortedMap.of(entries), new Map(entries));
       }),

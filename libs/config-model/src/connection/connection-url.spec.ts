@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ConfigModelError } from '../error.js';
 import { isImportableName } from '../keyspace/names.js';
@@ -120,16 +120,16 @@ describe('random connection URLs', () => {
     { requiredKeys: ['endpoints'] },
   );
 
-  it('survive a round trip, and need no escaping', () => {
+  it('survive a round trip, and need no escaping', async () => {
     const property = fc.property(urls, (url) => {
       const text = formatConnectionUrl(url);
       expect(text).toMatch(/^[\w.~:@/%,?&=[\]-]+$/);
       expect(parseConnectionUrl(text)).toEqual(url);
     });
-    fc.assert(property, runs);
+    await fc.assert(property, runs);
   });
 
-  it('fail only with the error of the parser, which quotes nothing', () => {
+  it('fail only with the error of the parser, which quotes nothing', async () => {
     const insertion = fc.oneof(
       fc.constantFrom(...'&=?,/%@:#[] '),
       fc.string({ unit: 'binary', maxLength: 4 }),
@@ -138,6 +138,6 @@ describe('random connection URLs', () => {
       const damaged = printed.slice(0, at) + inserted + printed.slice(at + removed);
       expect(failureOf(damaged) ?? '').not.toMatch(/SECRET|k3f9xq|example/);
     });
-    fc.assert(property, { ...runs, numRuns: 1_000 });
+    await fc.assert(property, { ...runs, numRuns: 1_000 });
   });
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type DocumentFormat, parseDocument, renderDocument } from '../formats/document.js';
 import { flatten } from '../formats/flatten.js';
@@ -130,8 +130,8 @@ describe('any edit', () => {
     value: fc.oneof({ depthSize: 'small' }, leaf, tie('tree')),
   }));
 
-  it.each(['yaml', 'json'] as const)('gives generated %s the expected values', (format) => {
-    fc.assert(
+  it.each(['yaml', 'json'] as const)('gives generated %s the expected values', async (format) => {
+    await fc.assert(
       fc.property(tree, tree, (from, to) => {
         const text = renderDocument(format, flatten(from), from);
         const before = parseDocument(format, text).values;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import * as yaml from 'yaml';
 import { parseDocument } from '../formats/document.js';
@@ -132,12 +132,12 @@ function without(node: ConfigValue, paths: string[], prefix = ''): ConfigValue {
 }
 
 describe.each(['yaml', 'json', 'properties'] as const)('generated %s', (format) => {
-  it('reads back what was set, and keeps other values, comments and line endings', () => {
-    fc.assert(setProperty(format, editDocument), runs);
+  it('reads back what was set, and keeps other values, comments and line endings', async () => {
+    await fc.assert(setProperty(format, editDocument), runs);
   });
 
-  it('is byte-identical after a path is set to its value', () => {
-    fc.assert(
+  it('is byte-identical after a path is set to its value', async () => {
+    await fc.assert(
       fc.property(tree, choices, (original, picks) => {
         const speller = new Speller(picks);
         const { text } = spell(format, original, speller);
@@ -152,8 +152,8 @@ describe.each(['yaml', 'json', 'properties'] as const)('generated %s', (format) 
     );
   });
 
-  it('loses only the paths that are removed', () => {
-    fc.assert(
+  it('loses only the paths that are removed', async () => {
+    await fc.assert(
       fc.property(tree, choices, fc.integer({ min: 1, max: 4 }), (original, picks, length) => {
         const speller = new Speller(picks);
         const { text } = spell(format, original, speller);
@@ -183,6 +183,7 @@ it.each<[string, typeof editDocument]>([
   ],
   ['drops comments', (...edit) => editDocument(...edit).replace(/# note \d+;/g, '')],
   ['converts line endings', (...edit) => editDocument(...edit).replaceAll('\r\n', '\n')],
-])('the property fails for an editor that %s', (_, faulty) => {
-  expect(fc.check(setProperty('yaml', faulty), { ...runs, endOnFailure: true }).failed).toBe(true);
+])('the property fails for an editor that %s', async (_, faulty) => {
+  const run = fc.assert(setProperty('yaml', faulty), { ...runs, endOnFailure: true });
+  await expect(run).rejects.toThrow('Property failed');
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ConfigModelError } from '../error.js';
 import { type ConfigTree, type ConfigValue, isTree, sameValue } from '../value.js';
@@ -44,8 +44,8 @@ const { tree } = fc.letrec<{ value: ConfigValue; tree: ConfigTree }>((tie) => ({
 }));
 
 describe('paths', () => {
-  it('a path keeps its names apart, whatever is in them', () => {
-    fc.assert(
+  it('a path keeps its names apart, whatever is in them', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.string({ unit: fc.constantFrom('a', '.', '\\') }), { minLength: 1 }),
         (names) => {
@@ -55,12 +55,12 @@ describe('paths', () => {
     );
   });
 
-  it('a tree comes back from its leaves', () => {
-    fc.assert(fc.property(tree, (t) => sameValue(unflatten(flatten(t)), t)));
+  it('a tree comes back from its leaves', async () => {
+    await fc.assert(fc.property(tree, (t) => sameValue(unflatten(flatten(t)), t)));
   });
 
-  it('every leaf is found at its path', () => {
-    fc.assert(
+  it('every leaf is found at its path', async () => {
+    await fc.assert(
       fc.property(tree, (t) =>
         [...flatten(t)].every(([path, value]) => sameValue(valueAt(t, path) ?? null, value)),
       ),
@@ -93,8 +93,8 @@ describe('JSON and YAML', () => {
     }
   });
 
-  it.each(['json', 'yaml'] as const)('%s: every tree comes back from its text', (format) => {
-    fc.assert(
+  it.each(['json', 'yaml'] as const)('%s: every tree comes back from its text', async (format) => {
+    await fc.assert(
       fc.property(tree, (t) => {
         const again = parseDocument(format, renderDocument(format, flatten(t), t)).tree;
         expect(sameValue(again, t)).toBe(true);
@@ -102,9 +102,9 @@ describe('JSON and YAML', () => {
     );
   });
 
-  it('JSON accepts exactly what JSON.parse accepts, except repeated members and inexact integers', () => {
+  it('JSON accepts exactly what JSON.parse accepts, except repeated members and inexact integers', async () => {
     const source = fc.string({ unit: fc.constantFrom(...'{}[]",:0-1.eE\\un \ttrufalsn') });
-    fc.assert(
+    await fc.assert(
       fc.property(source, (text) => {
         let expected: unknown;
         try {
@@ -182,11 +182,11 @@ describe('JSON and YAML', () => {
 });
 
 describe('properties', () => {
-  it('every set of keys and values comes back from its text', () => {
+  it('every set of keys and values comes back from its text', async () => {
     const key = fc
       .string({ unit: fc.constantFrom(...'ab .=:#!\t\nä') })
       .map((text) => joinPath(text.split('.')));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.dictionary(key, fc.string({ unit: 'grapheme' })), (object) => {
         const values = new Map(Object.entries(object));
         const again = parseDocument('properties', renderDocument('properties', values, {}));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import * as yaml from 'yaml';
 import { ConfigModelError } from '../error.js';
@@ -45,8 +45,8 @@ const document = fc
   });
 
 describe('documents do what a naive model does', () => {
-  it('each path has the value of the last layer that says it, however it is written, and names that layer', () => {
-    fc.assert(
+  it('each path has the value of the last layer that says it, however it is written, and names that layer', async () => {
+    await fc.assert(
       fc.property(
         fc.array(document, { minLength: 1, maxLength: 4 }),
         fc.constantFrom('json', 'yaml'),
@@ -74,7 +74,7 @@ describe('documents do what a naive model does', () => {
     );
   });
 
-  it('YAML has the values that the parser itself gives, or is refused with its place', () => {
+  it('YAML has the values that the parser itself gives, or is refused with its place', async () => {
     const parts = [
       'a',
       'b',
@@ -104,7 +104,7 @@ describe('documents do what a naive model does', () => {
       .array(fc.constantFrom(...parts), { maxLength: 14 })
       .map((some) => `a: &n {x: 1}\n${some.join('')}`);
     let read = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(source, (text) => {
         let tree: ConfigTree;
         try {
@@ -124,9 +124,9 @@ describe('documents do what a naive model does', () => {
     expect(read).toBeGreaterThan(runs.numRuns / 10);
   });
 
-  it('properties refuse any text by place, or read it', () => {
+  it('properties refuse any text by place, or read it', async () => {
     const source = fc.string({ unit: fc.constantFrom(...'ab.=: \\\n\r\t#!u0041'), maxLength: 40 });
-    fc.assert(
+    await fc.assert(
       fc.property(source, (text) => {
         try {
           for (const value of parseDocument('properties', text).values.values())

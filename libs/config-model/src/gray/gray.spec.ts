@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { contains, parseBlock } from './address.js';
@@ -30,9 +30,9 @@ describe('the bucket of an instance', () => {
     expect(of('The quick brown fox jumps over the lazy dog')).toBe(0x2e4ff723);
   });
 
-  it('keeps everyone who was in when the share grows', () => {
+  it('keeps everyone who was in when the share grows', async () => {
     const share = fc.integer({ min: 0, max: 10_000 }).map((n) => n / 100);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string(), share, share, (name, a, b) => {
         const [less, more] = a < b ? [a, b] : [b, a];
         const bucket = bucketOf('salt', name);
@@ -107,7 +107,7 @@ describe('gray rules', () => {
     expect(matches('r', { addresses: ['0.0.0.0/0'] }, { ...traits, address: undefined })).toBe(false);
   });
 
-  it('the highest priority wins, then the first name, in any order', () => {
+  it('the highest priority wins, then the first name, in any order', async () => {
     const everyone: GrayMatch = { percentage: { share: 100 } };
     const rules: [string, { priority: number; match: GrayMatch }][] = [
       ['b', { priority: 5, match: everyone }],
@@ -115,7 +115,7 @@ describe('gray rules', () => {
       ['a', { priority: 5, match: everyone }],
       ['z', { priority: 1, match: everyone }],
     ];
-    fc.assert(
+    await fc.assert(
       fc.property(fc.shuffledSubarray([...rules], { minLength: 4, maxLength: 4 }), (order) => {
         expect(chooseGray(new Map(order), traits)?.rule).toBe('a');
       }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ConfigModelError } from '../error.js';
 import { currentKey, grayKey, instanceKey, namespacePrefix, parseKey, releaseKey } from './keys.js';
@@ -20,8 +20,8 @@ describe('keys of the config center', () => {
     expect(namespacePrefix(id)).toBe('/conclave/config/prod/shop/billing/');
   });
 
-  it('come back from their text, whatever the names', () => {
-    fc.assert(
+  it('come back from their text, whatever the names', async () => {
+    await fc.assert(
       fc.property(
         name,
         name,
@@ -42,9 +42,9 @@ describe('keys of the config center', () => {
     );
   });
 
-  it('sort by number', () => {
+  it('sort by number', async () => {
     const number = fc.bigInt({ min: 0n, max: 2n ** 64n - 1n });
-    fc.assert(fc.property(number, number, (a, b) => a < b === encodeNumber(a) < encodeNumber(b)));
+    await fc.assert(fc.property(number, number, (a, b) => a < b === encodeNumber(a) < encodeNumber(b)));
   });
 
   it.each([
@@ -79,15 +79,15 @@ describe('keys of the config center', () => {
 });
 
 describe('names', () => {
-  it('exactly one segment stands for each name', () => {
-    fc.assert(
+  it('exactly one segment stands for each name', async () => {
+    await fc.assert(
       fc.property(name, (value) => {
         const segment = encodeSegment(value);
         expect(segment).toMatch(/^(?:[a-z0-9]|%[0-9A-F]{2})(?:[a-z0-9._-]|%[0-9A-F]{2})*$/);
         expect(decodeSegment(segment)).toBe(value);
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string({ unit: fc.constantFrom(...'aA%25_4.1/') }), (segment) => {
         let decoded: string;
         try {

@@ -1,5 +1,5 @@
 import dotenv from 'dotenv';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseEnvFile } from '../pasted/env-file.js';
 import { renderEnvExport } from './env-export.js';
@@ -25,10 +25,10 @@ describe('a .env export', () => {
     expect(() => exported(tree)).toThrow(message);
   });
 
-  it('is read back by dotenv and by the import, or names values that need quotes of every kind', () => {
+  it('is read back by dotenv and by the import, or names values that need quotes of every kind', async () => {
     const unit = fc.constantFrom(...' \t\n\r\\\'"`#=$né\uFEFF\u2028', '${A}', '\nB=1');
     const names = fc.constantFrom('A', 'B', 'no_proxy', 'I18N_X', 'a.b', '1-x', 'export', 'PATH');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.dictionary(names, fc.string({ unit, maxLength: 5 })), (tree) => {
         const isSimple = (text: string): boolean => !/['\r]/.test(text) || !/"|\\n/.test(text);
         const entries = Object.entries(tree).filter(([name, text]) => {

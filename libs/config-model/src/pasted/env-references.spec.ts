@@ -1,6 +1,6 @@
 import dotenv from 'dotenv';
 import dotenvExpand from 'dotenv-expand';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { ConfigModelError } from '../error.js';
 import { parseEnvFile } from './env-file.js';
@@ -56,9 +56,9 @@ describe('references in a .env file', () => {
     expect(unbraced).toEqual(['B']);
   });
 
-  it('restores any escaped text, and fails on other text only with its own errors', () => {
+  it('restores any escaped text, and fails on other text only with its own errors', async () => {
     const unit = fc.constantFrom(...'${}\\:-+?x', '${A}', '${B}', '${B:-', '${C');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string({ unit }), fc.string({ unit }), (a, b) => {
         const escaped = new Map(Object.entries({ A: '<${B}>', B: b.replaceAll('$', '\\$') }));
         expect(expandReferences(escaped).values.get('A')).toBe(`<${b}>`);
@@ -94,7 +94,7 @@ describe('references without braces', () => {
     expect(() => expandAll('B=enc:v1:k:abc\nA=$B')).toThrow('B, which is encrypted');
   });
 
-  it('gives the values of dotenv-expand for references to earlier lines', () => {
+  it('gives the values of dotenv-expand for references to earlier lines', async () => {
     const names = ['EMPTY', 'DB', 'DB_1', '_db', 'db', 'URL'];
     const line = (at: number): fc.Arbitrary<string> => {
       const name = fc.constantFrom(...names.slice(0, at));
@@ -118,7 +118,7 @@ describe('references without braces', () => {
         )
         .map(([quote, pieces, end]) => `${names[at]}=${quote}${pieces.join('')}${end}${quote}`);
     };
-    fc.assert(
+    await fc.assert(
       fc.property(fc.tuple(...[1, 2, 3, 4, 5].map(line)), (lines) => {
         const text = ['EMPTY=', ...lines].join('\n');
         const { parsed } = dotenvExpand.expand({ parsed: dotenv.parse(text), processEnv: {} });

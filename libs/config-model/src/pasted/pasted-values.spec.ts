@@ -1,5 +1,5 @@
 import dotenv from 'dotenv';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseEnvFile } from './env-file.js';
 import { likelySecrets } from './likely-secrets.js';
@@ -77,7 +77,7 @@ describe('a .env file', () => {
   const pieces = [...'an01.-=:#$ü \t\\\'"`', '\\n', '\\r', '\\"', 'true', '${A}'];
   const textOf = (units: string[]) => fc.string({ unit: fc.constantFrom(...units), maxLength: 8 });
 
-  it('has the values that dotenv reads from generated files', () => {
+  it('has the values that dotenv reads from generated files', async () => {
     const quotedValue = fc
       .constantFrom(...'\'"`')
       .chain((quote) =>
@@ -101,7 +101,7 @@ describe('a .env file', () => {
       fc.constantFrom('\n', '\r\n', '\r'),
     );
     const file = fc.array(line, { maxLength: 5 }).map((lines) => lines.flat().join(''));
-    fc.assert(
+    await fc.assert(
       fc.property(file, (text) => {
         expect(read(text)).toEqual(dotenv.parse(text));
       }),
@@ -109,9 +109,9 @@ describe('a .env file', () => {
     );
   });
 
-  it('agrees with dotenv on malformed files, or names the line that it rejects', () => {
+  it('agrees with dotenv on malformed files, or names the line that it rejects', async () => {
     let accepted = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(textOf([...pieces, '\n', '"', "'"]), { maxLength: 4 }), (values) => {
         const text = values.map((value, at) => `K${at}=${value}`).join('\n');
         let actual;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { decodeVerdict } from './check-rows.js';
 import { requestCountsLength, requestLimits } from './request-counts.js';
@@ -20,7 +20,7 @@ it('bounds the lists of a sample, and drops kinds of work from a later SDK', () 
   expect([sample?.work?.length, sample?.latest?.length, sample?.rebuilt?.length]).toEqual([305, 407, 50]);
 });
 
-it('keeps only well-formed, bounded counts of any report', () => {
+it('keeps only well-formed, bounded counts of any report', async () => {
   const count = fc.oneof({ weight: 20, arbitrary: fc.nat() }, { weight: 1, arbitrary: fc.jsonValue() });
   const counts = fc.array(count, { minLength: requestCountsLength - 1, maxLength: requestCountsLength + 1 });
   const text = fc.string({ unit: 'binary', maxLength: 200, size: 'max' });
@@ -39,7 +39,7 @@ it('keeps only well-formed, bounded counts of any report', () => {
   const sample = orAny(
     fc.record({ counter: fc.string(), routes: rows, work: rows, latest: rows, ms: count, rebuilt }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(sample, { maxLength: 3 }), (samples) => {
       const all = decoded(samples)!;
       for (const { name, ageMs, errorCodes } of all.flatMap((each) => each.rebuilt ?? [])) {

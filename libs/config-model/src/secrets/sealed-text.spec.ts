@@ -1,18 +1,18 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { formatSealed, isSealed, parseSealed, sealedPlace } from './sealed-text.js';
 
 const bytes = (length: number) => fc.uint8Array({ minLength: length, maxLength: length });
 
 describe('sealed text', () => {
-  it('is read back as what was written', () => {
+  it('is read back as what was written', async () => {
     const parts = fc.record({
       keyId: fc.stringMatching(/^[A-Za-z0-9._-]{1,63}$/),
       iv: bytes(12),
       data: fc.uint8Array({ maxLength: 200 }),
       tag: bytes(16),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(parts, (sealed) => {
         const text = formatSealed(sealed);
         expect(isSealed(text)).toBe(true);

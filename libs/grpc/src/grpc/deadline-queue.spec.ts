@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { VirtualRuntime } from '../testing/virtual-runtime.js';
 import { DeadlineQueue, type Expiring } from './deadline-queue.js';
@@ -28,7 +28,7 @@ describe('DeadlineQueue', () => {
   it('expires exactly the entries that are not settled, each at its deadline', async () => {
     const delays = fc.array(fc.record({ delay: fc.integer({ min: 0, max: 50 }), settles: fc.boolean() }));
     await fc.assert(
-      fc.asyncProperty(delays, async (plan) => {
+      fc.property(delays, async (plan) => {
         const runtime = new VirtualRuntime();
         const start = runtime.now();
         const queue = new DeadlineQueue(runtime);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MessageReader, MessageReadError, prefixBytes, writePrefix } from './message-reader.js';
 
@@ -26,8 +26,8 @@ function readAll(reader: MessageReader, chunks: readonly Uint8Array[]): Buffer[]
 }
 
 describe('MessageReader', () => {
-  it('finds the same messages, however the octets are split into chunks', () => {
-    fc.assert(
+  it('finds the same messages, however the octets are split into chunks', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.uint8Array({ maxLength: 60 }), { maxLength: 8 }),
         fc.array(fc.integer({ min: 1, max: 40 }), { minLength: 1, maxLength: 30 }),

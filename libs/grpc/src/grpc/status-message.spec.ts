@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decodeStatusMessage, encodeStatusMessage } from './status-message.js';
 
@@ -22,8 +22,8 @@ describe('grpc-message', () => {
     expect(decodeStatusMessage('%e4%bd%a0')).toBe('你');
   });
 
-  it('gives back every text', () => {
-    fc.assert(
+  it('gives back every text', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary' }), (text) => {
         const encoded = encodeStatusMessage(text);
         expect(encoded).toMatch(/^[ -~]*$/);

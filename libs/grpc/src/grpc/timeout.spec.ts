@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { formatTimeout, parseTimeout } from './timeout.js';
 
@@ -31,8 +31,8 @@ describe('grpc-timeout', () => {
     expect([5_000, 4_999.98, 4_999.01].map(formatTimeout)).toEqual(['5000m', '5000m', '5000m']);
   });
 
-  it('never shortens what was asked, and lengthens by less than a thousandth and a microsecond', () => {
-    fc.assert(
+  it('never shortens what was asked, and lengthens by less than a thousandth and a microsecond', async () => {
+    await fc.assert(
       fc.property(fc.double({ min: 0, max: 3.5e14, noNaN: true }), (asked) => {
         const read = parseTimeout(formatTimeout(asked)) as number;
         expect(read).toBeGreaterThanOrEqual(asked * (1 - 1e-12));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { HpackDecoder } from './decoder.js';
 import { HpackEncoder } from './encoder.js';
@@ -18,7 +18,7 @@ const value = fc.oneof(fc.constantFrom('GET', 'POST', '/', 'trailers', '', 'a'),
 const list = fc.array(fc.tuple(name, value), { maxLength: 12 }).map((pairs) => pairs.flat());
 
 describe('HPACK', () => {
-  it('round trip: any sequence of lists and table sizes arrives unchanged', () => {
+  it('round trip: any sequence of lists and table sizes arrives unchanged', async () => {
     const step = fc.oneof(
       { weight: 5, arbitrary: list.map((fields) => ({ fields, size: -1 })) },
       {
@@ -26,7 +26,7 @@ describe('HPACK', () => {
         arbitrary: fc.constantFrom(0, 40, 100, 500, 4096).map((size) => ({ fields: [] as string[], size })),
       },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
         const encoder = new HpackEncoder();
         const decoder = new HpackDecoder(limits);
@@ -41,7 +41,7 @@ describe('HPACK', () => {
     );
   });
 
-  it('arbitrary octets give fields within the limits, or HpackError', () => {
+  it('arbitrary octets give fields within the limits, or HpackError', async () => {
     const decodeAll = (blocks: Uint8Array[]): void => {
       const decoder = new HpackDecoder(limits);
       for (const block of blocks) {
@@ -50,7 +50,7 @@ describe('HPACK', () => {
         expect(size).toBeLessThanOrEqual(limits.headerListBytesMax);
       }
     };
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 400 }), { maxLength: 5 }), (blocks) => {
         try {
           decodeAll(blocks);
@@ -62,9 +62,9 @@ describe('HPACK', () => {
     );
   });
 
-  it('valid blocks with changed octets give fields or HpackError', () => {
+  it('valid blocks with changed octets give fields or HpackError', async () => {
     const change = fc.tuple(fc.nat(2000), fc.nat(255));
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(list, { minLength: 1, maxLength: 6 }),
         fc.array(change, { maxLength: 4 }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { HpackError } from './error.js';
 import { codeLengths, huffmanCodes, eos } from './huffman-code.js';
@@ -59,8 +59,8 @@ describe('Huffman strings', () => {
     }
   });
 
-  it('any string of octets survives', () => {
-    fc.assert(
+  it('any string of octets survives', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (octets) => {
         const text = Buffer.from(octets).toString('latin1');
         expect(decode(encode(text))).toBe(text);
@@ -69,7 +69,7 @@ describe('Huffman strings', () => {
     );
   });
 
-  it('decides about arbitrary octets as a decoder that reads bit by bit', () => {
+  it('decides about arbitrary octets as a decoder that reads bit by bit', async () => {
     const attempt = (decoder: (octets: Uint8Array) => string, octets: Uint8Array): string | undefined => {
       try {
         return decoder(octets);
@@ -85,7 +85,7 @@ describe('Huffman strings', () => {
         fc.array(fc.constantFrom(0xff, 0xfe, 0x7f, 0x0f, 0x1f), { maxLength: 4 }),
       )
       .map(([head, tail]) => Uint8Array.from([...head, ...tail]));
-    fc.assert(
+    await fc.assert(
       fc.property(octets, (input) => {
         expect(attempt(decode, input)).toBe(attempt(decodeSlowly, input));
       }),

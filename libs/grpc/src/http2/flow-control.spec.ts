@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ErrorCode } from './error-code.js';
 import { type ConnectionOptions } from './options.js';
@@ -70,9 +70,9 @@ describe('flow control between two connections', () => {
     expect(back.equals(body)).toBe(true);
   });
 
-  it('any body passes through any windows in any chunks', () => {
+  it('any body passes through any windows in any chunks', async () => {
     const window = fc.integer({ min: 1, max: 70_000 });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.nat(120_000),
         window,

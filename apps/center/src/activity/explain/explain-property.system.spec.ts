@@ -16,7 +16,7 @@ import {
   renderDocument,
   unflatten,
 } from '@conclave/config-model';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
 import { ann, RolloutWorld } from '../../testing/rollout-world.js';
 import { ExplainService } from './explain.service.js';
@@ -291,7 +291,7 @@ it.each(seeds)(
     const seen = new Set<string | undefined>();
     let apps = 0;
     await fc.assert(
-      fc.asyncProperty(scenarios, (scenario) => new Run(world, `app-${++apps}`, scenario, seen).run()),
+      fc.property(scenarios, (scenario) => new Run(world, `app-${++apps}`, scenario, seen).run()),
       { seed, numRuns: 12, endOnFailure: true },
     );
     const sources = ['release', 'base', 'rollout', 'trial', 'cache', 'variable', 'file', 'default'];

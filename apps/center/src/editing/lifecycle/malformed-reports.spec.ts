@@ -1,6 +1,6 @@
 import { CenterError } from '@conclave/center-api';
 import { ConfigModelError, decodeInstance, instanceKey } from '@conclave/config-model';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
 import { DeclaredService } from '../../fleet/declared/declared.service.js';
 import { KeyPrefixService } from '../../fleet/coordination/key-prefix.service.js';
@@ -84,9 +84,10 @@ it('serves every reader of reports while malformed ones exist', async () => {
   const { app, instances, releases } = world.center;
   await world.set(shared, 'p', 'one');
   await world.release(shared);
-  const sample = fc
-    .sample(fc.shuffledSubarray(reports, { minLength: 400, maxLength: 400 }), { seed: 38, numRuns: 1 })
-    .flat();
+  const [sample] = await fc.sample(fc.shuffledSubarray(reports, { minLength: 400, maxLength: 400 }), {
+    seed: 38,
+    numRuns: 1,
+  });
   for (const [at, text] of sample.entries()) await world.client.kv.put(keyOf(at), text);
   await world.conclave.settle();
   await world.set(shared, 'p', 'two');

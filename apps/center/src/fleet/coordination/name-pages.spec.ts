@@ -5,7 +5,7 @@ import {
   parseScopedName,
   unescapeScopedName,
 } from '@conclave/config-model';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { scanFolders } from './folder-scan.js';
 import { pageOf } from './name-finder.js';
@@ -15,12 +15,12 @@ const segment = fc
   .map((parts) => parts.join(''));
 
 describe('a list of names', () => {
-  it('has only the spelling of each name that the SDK writes', () => {
+  it('has only the spelling of each name that the SDK writes', async () => {
     const check = (text: string): void => {
       const name = unescapeScopedName(text);
       expect(parseScopedName(text)).toBe(text !== '' && escapeScopedName(name) === text ? name : undefined);
     };
-    fc.assert(fc.property(segment, check), { seed: 1, numRuns: 500 });
+    await fc.assert(fc.property(segment, check), { seed: 1, numRuns: 500 });
   });
 
   it('has each key under the scope, folder and name that it has when parsed alone', async () => {
@@ -33,7 +33,7 @@ describe('a list of names', () => {
       segment,
       fc.constantFrom('', '/', '/1', '/read/2', '.ceded'),
     );
-    for (const key of fc.sample(parts, { seed: 1, numRuns: 300 }))
+    for (const key of await fc.sample(parts, { seed: 1, numRuns: 300 }))
       await client.kv.put(prefix + key.join(''), '');
     const expected = (await client.kv.range(prefix, { prefix: true })).entries.flatMap(({ key }) => {
       const parsed = parseScopedKey(key);
@@ -60,6 +60,6 @@ describe('a list of names', () => {
       }
       expect(listed).toEqual(found.toSorted());
     };
-    await fc.assert(fc.asyncProperty(keys, fc.integer({ min: 1, max: 6 }), check), { seed: 1 });
+    await fc.assert(fc.property(keys, fc.integer({ min: 1, max: 6 }), check), { seed: 1 });
   });
 });

@@ -1,5 +1,5 @@
 import { type DocumentFormat, plainPath, renderDocument, unflatten } from '@conclave/config-model';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { IncidentWorld } from '../../testing/incident-world.js';
 
@@ -56,9 +56,12 @@ async function heldValues(world: IncidentWorld): Promise<Map<string, unknown>> {
   return held;
 }
 
-describe('a restore gives instances the values of its time, except for the listed paths, and changes no secret', () => {
+describe('a restore gives instances the values of its time, except for the listed paths, and changes no secret', async () => {
   const reasons = new Set<string>();
-  const stories = fc.sample(story, { seed: 40, numRuns: process.env['CONCLAVE_FULL'] === '1' ? 300 : 12 });
+  const stories = await fc.sample(story, {
+    seed: 40,
+    numRuns: process.env['CONCLAVE_FULL'] === '1' ? 300 : 12,
+  });
 
   it.each(stories)('in story %#', async ({ isFlat, first, steps }) => {
     const world = await IncidentWorld.open();

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { jobOf, siteOf } from '../pipelines/ci-claims.js';
 import { ruleOf } from '../pipelines/rule-input.js';
@@ -60,7 +60,7 @@ it.each([
   '',
 ])('rejects the provider URL %j', (url) => expect(() => checkProviderUrl(url)).toThrow('https://'));
 
-it('turns any claims into a safe name, groups and run', () => {
+it('turns any claims into a safe name, groups and run', async () => {
   const names = [
     'preferred_username',
     'email',
@@ -81,5 +81,5 @@ it('turns any claims into a safe name, groups and run', () => {
     for (const group of profileOf(claims, claims, 'groups').groups) expect(group).toMatch(/^group:\P{Cc}+$/u);
     expect(jobOf(ruleOf(rule), { ...claims, actor_id: 1 }).run?.login).toBe('ci:github.com:1');
   });
-  fc.assert(property, { seed: 1, numRuns: 300 });
+  await fc.assert(property, { seed: 1, numRuns: 300 });
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { UsageError } from '../../exit-codes.js';
 import { type WallClock } from '../../terminal.js';
@@ -62,16 +62,16 @@ it('prints the resolved time with its age', () => {
   expect(printed).toEqual(['--to 15:00 is 2026-12-26T15:00:00.000+01:00, 23h 30m ago']);
 });
 
-it('reads a time that was printed in any zone', () => {
+it('reads a time that was printed in any zone', async () => {
   const times = fc.integer({ min: 1, max: berlin().now() });
   const property = fc.property(times, fc.integer({ min: -48, max: 56 }), (at, quarters) => {
     const text = exactTime(at, { now: () => 0, offsetMsAt: () => (quarters * hourMs) / 4 });
     expect([resolve(text), Date.parse(text)]).toEqual([at, at]);
   });
-  fc.assert(property, { seed: 1, numRuns: 500 });
+  await fc.assert(property, { seed: 1, numRuns: 500 });
 });
 
-it('turns a mistyped time into a valid one or a usage error', () => {
+it('turns a mistyped time into a valid one or a usage error', async () => {
   const valid = fc.constantFrom('14:00', '2026-10-25 02:30', '2026-02-28T23:59:59.999-03:30', '99999h ago');
   const typed = fc.string({ unit: fc.constantFrom(...'0123456789:-+. TZdm\n٣'), maxLength: 3 });
   const property = fc.property(valid, fc.nat(30), fc.nat(3), typed, (text, at, deleted, inserted) => {
@@ -82,5 +82,5 @@ it('turns a mistyped time into a valid one or a usage error', () => {
       return error instanceof UsageError;
     }
   });
-  fc.assert(property, { seed: 1, numRuns: 3_000 });
+  await fc.assert(property, { seed: 1, numRuns: 3_000 });
 });

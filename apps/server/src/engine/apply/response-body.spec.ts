@@ -1,5 +1,5 @@
 import { etcdserverpb, joined } from '@conclave/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type OperationResponse, ResponseOperation, txnBody } from './response-body.js';
 
@@ -66,8 +66,8 @@ function message(succeeded: boolean, responses: readonly Response[], at: number)
 }
 
 describe('txnBody', () => {
-  it('writes what the generated encoder writes, and nested transactions likewise', () => {
-    fc.assert(
+  it('writes what the generated encoder writes, and nested transactions likewise', async () => {
+    await fc.assert(
       fc.property(
         fc.boolean(),
         fc.array(response, { maxLength: 4 }),

@@ -218,7 +218,7 @@ const generationRows = fc.integer({ min: 1, max: 25 });
 function describeProperties(make: HarnessMaker, runs: number): void {
   const tryHistories = (check: (harness: BackendHarness, runner: Runner) => Promise<void>): Promise<void> =>
     fc.assert(
-      fc.asyncProperty(history, generationRows, async (steps, rowsMax) => {
+      fc.property(history, generationRows, async (steps, rowsMax) => {
         const harness = await make(rowsMax);
         try {
           const runner = new Runner(harness);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { chunkBytes, ChunkPool } from './arena.js';
 import { Generation } from './generation.js';
@@ -14,7 +14,7 @@ const change = fc.record({
 });
 
 describe('the last changes of a generation', () => {
-  it('come once for each key, by table and in the order of the keys', () => {
+  it('come once for each key, by table and in the order of the keys', async () => {
     const pool = new ChunkPool(16);
     const law = fc.property(fc.array(change, { maxLength: 30, size: 'max' }), (changes) => {
       const generation = new Generation(pool, { index: 0, term: 0 });
@@ -34,6 +34,6 @@ describe('the last changes of a generation', () => {
       const model = new Map(changes.map(({ table, key, bytes }) => [`${table}${key}`, bytes]));
       expect(visited).toEqual([...model].sort(([left], [right]) => (left < right ? -1 : 1)));
     });
-    fc.assert(law);
+    await fc.assert(law);
   });
 });

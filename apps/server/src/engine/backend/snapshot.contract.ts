@@ -363,7 +363,7 @@ function describeRefusals(start: HarnessMaker): void {
 function describeHistories(make: HarnessMaker, runs: number): void {
   it('transfers any state, whatever the receiver had before', async () => {
     const rowsMax = fc.integer({ min: 1, max: 25 });
-    const property = fc.asyncProperty(history, history, rowsMax, async (sent, had, rows) => {
+    const property = fc.property(history, history, rowsMax, async (sent, had, rows) => {
       const source = await make(rows);
       try {
         const sender = new Runner(source);

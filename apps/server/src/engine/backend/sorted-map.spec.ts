@@ -4,9 +4,9 @@ import { SortedMap } from './sorted-map.js';
 
 const key = fc.integer({ min: 0, max: 3000 }).map((number) => String(number).padStart(4, '0'));
 
-it('holds what a plain map holds, in order, also when leaves split and vanish', () => {
+it('holds what a plain map holds, in order, also when leaves split and vanish', async () => {
   const change = fc.record({ key, run: fc.integer({ min: -400, max: 400 }) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { minLength: 1, maxLength: 30 }), key, key, (changes, from, to) => {
       const map = new SortedMap<number>();
       const plain = new Map<string, number>();

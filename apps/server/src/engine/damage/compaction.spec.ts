@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { memoryBackend } from '../backend/memory-backend.fixture.js';
 import { type MemoryBackend } from '../backend/memory-backend.js';
@@ -65,7 +65,7 @@ const end: readonly Step[] = [
 it('leaves the same history as without damage, once a write has replaced the damaged row', async () => {
   const write = fc.constantFrom('put', 'delete');
   const slice = fc.integer({ min: 1, max: 4 });
-  const property = fc.asyncProperty(
+  const property = fc.property(
     steps,
     steps,
     write,

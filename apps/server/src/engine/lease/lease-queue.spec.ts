@@ -2,13 +2,13 @@ import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { LeaseQueue, type Queued } from './lease-queue.js';
 
-it('always returns the member that is due first, whatever is added, moved and removed', () => {
+it('always returns the member that is due first, whatever is added, moved and removed', async () => {
   const operation = fc.record({
     kind: fc.constantFrom('add', 'move', 'remove'),
     who: fc.nat(19),
     due: fc.nat(50),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(operation, { maxLength: 200 }), (operations) => {
       const queue = new LeaseQueue<Queued>();
       const members = Array.from({ length: 20 }, (): Queued => ({ dueAtMs: 0, place: -1 }));

@@ -249,8 +249,8 @@ const action = fc.record({
   elapsedMs: fc.nat(6_000),
 });
 
-it('does what plain maps do, over any history', () => {
-  fc.assert(
+it('does what plain maps do, over any history', async () => {
+  await fc.assert(
     fc.property(fc.array(action, { maxLength: 120 }), (actions) => {
       const lessor = Lessor.recover(new MemoryBackend(), { revokeRetryMs: 3_000 });
       const plain = new Map<bigint, PlainLease>();

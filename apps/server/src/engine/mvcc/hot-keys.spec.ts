@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MemoryBackend } from '../backend/memory-backend.js';
 import { HotKeys } from './hot-keys.js';
@@ -64,7 +64,7 @@ describe('hot keys', () => {
     expect(store.range({ bounds: rangeBounds('a', '') }).count).toBe(0);
   });
 
-  it('show no change too early or too late, even when the open transaction reads it', () => {
+  it('show no change too early or too late, even when the open transaction reads it', async () => {
     const change = fc.record({ key: fc.constantFrom('a', 'b'), isPut: fc.boolean(), reads: fc.nat(3) });
     const run = fc.property(fc.array(change, { minLength: 5 }), (changes) => {
       const store = storeWith(['a']);
@@ -82,6 +82,6 @@ describe('hot keys', () => {
         expectFreshAnswers(store, key);
       }
     });
-    fc.assert(run, { numRuns: 10, seed: 3 });
+    await fc.assert(run, { numRuns: 10, seed: 3 });
   });
 });

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { IntervalSet } from './interval-set.js';
 
 const key = fc.string({ unit: fc.constantFrom('a', 'b', 'c', 'd'), maxLength: 3 });
 const interval = fc.tuple(key, fc.option(key, { nil: undefined }));
 
 describe('IntervalSet', () => {
-  it('knows whether it has all of some keys, and looks at only one for each interval', () => {
+  it('knows whether it has all of some keys, and looks at only one for each interval', async () => {
     const law = fc.property(fc.array(interval, { maxLength: 6 }), fc.array(key), (intervals, keys) => {
       const set = new IntervalSet();
       for (const [start, end] of intervals) set.add(start, end);
@@ -18,11 +18,11 @@ describe('IntervalSet', () => {
       expect(hasAll).toBe(keys.every((each) => set.has(each)));
       expect(seeks).toBeLessThanOrEqual(intervals.length + 1);
     });
-    fc.assert(law, { numRuns: 1_000 });
+    await fc.assert(law, { numRuns: 1_000 });
   });
 
-  it('answers like a list of intervals', () => {
-    fc.assert(
+  it('answers like a list of intervals', async () => {
+    await fc.assert(
       fc.property(
         fc.array(interval, { maxLength: 12 }),
         fc.array(key, { maxLength: 20 }),

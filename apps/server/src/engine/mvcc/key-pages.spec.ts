@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { MemoryBackend } from '../backend/memory-backend.js';
 import { KeyPages } from './key-pages.js';
@@ -125,7 +125,7 @@ describe('a store that keeps pages', () => {
       expect(text(store.range(query))).toBe(text(fresh.range(query)));
   });
 
-  it('answers like one that has just been opened', () => {
+  it('answers like one that has just been opened', async () => {
     let values = 0;
     const run = fc.property(fc.array(step, { minLength: 20, maxLength: 60, size: 'max' }), (steps) => {
       const { store } = partsWith(50);
@@ -145,6 +145,6 @@ describe('a store that keeps pages', () => {
         txn.end();
       }
     });
-    fc.assert(run, { numRuns: 25, seed: 5 });
+    await fc.assert(run, { numRuns: 25, seed: 5 });
   });
 });

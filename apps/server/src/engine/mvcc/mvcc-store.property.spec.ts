@@ -1,5 +1,5 @@
 import { ProtocolError } from '@conclave/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MemoryBackend } from '../backend/memory-backend.js';
 import { MvccStore } from './mvcc-store.js';
@@ -248,7 +248,7 @@ function plain(range: NaiveRange | string): unknown {
 }
 
 describe('MvccStore beside a model that keeps everything', () => {
-  it('answers as the model does, through compactions, crashes and replays', () => {
+  it('answers as the model does, through compactions, crashes and replays', async () => {
     const runs = fc.property(fc.array(step, { minLength: 1, maxLength: 60, size: 'max' }), (steps) => {
       const member = new Member();
       for (const next of steps) member.run(next);
@@ -256,6 +256,6 @@ describe('MvccStore beside a model that keeps everything', () => {
       member.compareRows();
       member.compareEverything();
     });
-    fc.assert(runs, { numRuns: 150, seed: 20_251 });
+    await fc.assert(runs, { numRuns: 150, seed: 20_251 });
   });
 });

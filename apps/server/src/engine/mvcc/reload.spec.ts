@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { installSnapshot, memoryBackend } from '../backend/memory-backend.fixture.js';
 import { type MemoryBackend } from '../backend/memory-backend.js';
@@ -134,7 +134,7 @@ describe('reads in slices during which a newer snapshot is installed', () => {
   it('return exactly the state at their revision, or say that it was compacted', async () => {
     let [answered, compacted] = [0, 0];
     await fc.assert(
-      fc.asyncProperty(script, fc.constantFrom(...queries), async (run, query) => {
+      fc.property(script, fc.constantFrom(...queries), async (run, query) => {
         const [member, other] = [new Member(), new Member()];
         for (const each of [member, other]) write(each, run.before);
         const revision = Math.max(1, Math.floor((member.store.currentRevision * run.revisionShare) / 100));

@@ -1,5 +1,5 @@
 import { mvccpb } from '@conclave/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decodeHead, Head, headRowBytesMax, writeHead } from './head-row.js';
 import { keyOfKeyValue, keyValueSize, StoredKeyValue, writeKeyValue } from './key-value.js';
@@ -35,7 +35,7 @@ function logRow(value: string, main: number, sub: number, of: LogRowLinks = link
 }
 
 describe('varints', () => {
-  it('keep every safe integer and every 64-bit value', () => {
+  it('keep every safe integer and every 64-bit value', async () => {
     const runs = fc.property(
       fc.maxSafeNat(),
       fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }),
@@ -52,7 +52,7 @@ describe('varints', () => {
         expect(reader.done).toBe(true);
       },
     );
-    fc.assert(runs, { seed: 1 });
+    await fc.assert(runs, { seed: 1 });
   });
 
   it('refuse what is cut short or too long', () => {
@@ -73,7 +73,7 @@ describe('KeyValue bytes', () => {
     expect(bytes.toString('hex')).toBe('0a01611002180220012a0178');
   });
 
-  it('equal what the generated codec writes, and are read back', () => {
+  it('equal what the generated codec writes, and are read back', async () => {
     const revision = fc.oneof(fc.nat(300), fc.maxSafeNat());
     const runs = fc.property(
       fc.uint8Array({ maxLength: 200 }),
@@ -107,7 +107,7 @@ describe('KeyValue bytes', () => {
         expect(keyOfKeyValue(bytes, 0, bytes.length)).toBe(name);
       },
     );
-    fc.assert(runs, { seed: 2 });
+    await fc.assert(runs, { seed: 2 });
   });
 });
 

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { VersionRoots } from './version-chain.js';
 
@@ -79,7 +79,7 @@ describe('VersionRoots', () => {
     }
   });
 
-  it('finds what a compaction leaves, without following a pointer to what it removed', () => {
+  it('finds what a compaction leaves, without following a pointer to what it removed', async () => {
     const runs = fc.property(
       fc.array(fc.integer({ min: 0, max: 3 }), { maxLength: 80, size: 'max' }),
       (gaps) => {
@@ -109,6 +109,6 @@ describe('VersionRoots', () => {
         }
       },
     );
-    fc.assert(runs, { numRuns: 300, seed: 17 });
+    await fc.assert(runs, { numRuns: 300, seed: 17 });
   });
 });

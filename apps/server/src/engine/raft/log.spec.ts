@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { RaftLog } from './log.js';
 import { type Entry, entryBytes } from './message.js';
@@ -19,7 +19,7 @@ function logOf(terms: readonly number[], commit = 0): RaftLog {
 }
 
 describe('RaftLog', () => {
-  it('behaves like a plain list, through appends, conflicts, commits, applies and compactions', () => {
+  it('behaves like a plain list, through appends, conflicts, commits, applies and compactions', async () => {
     const step = fc.record({
       action: fc.constantFrom('append', 'leader', 'commit', 'apply', 'compact'),
       a: fc.nat(30),
@@ -59,10 +59,10 @@ describe('RaftLog', () => {
         expectSame(log, list, commit, applied);
       }
     });
-    fc.assert(property, { numRuns: 300 });
+    await fc.assert(property, { numRuns: 300 });
   });
 
-  it('finds the last index whose term is low enough, like a walk through all entries', () => {
+  it('finds the last index whose term is low enough, like a walk through all entries', async () => {
     const terms = fc.array(fc.nat(2), { minLength: 1, maxLength: 30 });
     const property = fc.property(terms, fc.nat(35), fc.nat(40), (rises, index, term) => {
       let current = 1;
@@ -71,7 +71,7 @@ describe('RaftLog', () => {
       while (walked > 0 && log.termAt(walked) > term) walked -= 1;
       expect(log.lastIndexAtMost(index, term)).toBe(walked);
     });
-    fc.assert(property, { numRuns: 500 });
+    await fc.assert(property, { numRuns: 500 });
   });
 
   it('keeps entries that agree, so that a late append never shortens the log', () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { RaftLog } from './log.js';
 import { type Entry, type HardState } from './message.js';
@@ -20,7 +20,7 @@ function diskAfter(batches: readonly PersistBatch[], count: number): SimulatedDi
 }
 
 describe('Unstable', () => {
-  it('calls only those entries durable that every crash would keep, whatever is replaced meanwhile', () => {
+  it('calls only those entries durable that every crash would keep, whatever is replaced meanwhile', async () => {
     const step = fc.record({
       action: fc.constantFrom('append', 'replace', 'take', 'take', 'acknowledge'),
       at: fc.nat(10),
@@ -51,7 +51,7 @@ describe('Unstable', () => {
       while (acknowledged < taken.length) unstable.acknowledge(taken[acknowledged++]!.id);
       expect(unstable.persisted).toBe(log.lastIndex);
     });
-    fc.assert(property, { numRuns: 500 });
+    await fc.assert(property, { numRuns: 500 });
   });
 
   it('is safe from the append ABA race', () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Entry, type Message } from './message.js';
 import { type RawNode } from './raw-node.js';
@@ -88,7 +88,7 @@ describe('a snapshot that has arrived', () => {
 });
 
 describe('a member that gets invalid messages', () => {
-  it('neither throws nor changes what it committed', () => {
+  it('neither throws nor changes what it committed', async () => {
     const number = fc.oneof(
       fc.nat(5),
       fc.constantFrom(-1, 1.5, Number.NaN, 2 ** 53, Number.MAX_SAFE_INTEGER),
@@ -132,7 +132,7 @@ describe('a member that gets invalid messages', () => {
         }
       }
     });
-    fc.assert(property, { numRuns: 300 });
+    await fc.assert(property, { numRuns: 300 });
   });
 });
 

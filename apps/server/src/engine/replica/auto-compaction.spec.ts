@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import { etcdserverpb } from '@conclave/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, vi } from 'vitest';
 import { DiskError } from '../platform/disk.js';
 import { ManualClock } from '../platform/manual-clock.js';
@@ -108,7 +108,7 @@ it('reads only integer samples from arbitrary files', async () => {
   await machine.run(1);
   const sample = fc.oneof(fc.jsonValue(), fc.record({ at: fc.jsonValue(), revision: fc.integer() }));
   const nearlyValid = fc.array(sample).map((samples) => JSON.stringify({ version: 1, samples }));
-  const property = fc.asyncProperty(fc.oneof(fc.string(), fc.json(), nearlyValid), async (text) => {
+  const property = fc.property(fc.oneof(fc.string(), fc.json(), nearlyValid), async (text) => {
     await machine.overwrite(Buffer.from(text));
     const samples = await new RevisionSampleFile(machine.disk, sampleFile, machine.logger).read();
     return samples.every(({ at, revision }) => Number.isInteger(at) && Number.isInteger(revision));

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type SimulatedDisk } from '../platform/simulated-disk.js';
 import { silentLogger, walFixture } from '../wal/wal-fixture.js';
@@ -79,7 +79,7 @@ describe('a snapshot file', () => {
         }),
     );
     await fc.assert(
-      fc.asyncProperty(damage, async (bytes) => {
+      fc.property(damage, async (bytes) => {
         fc.pre(Buffer.compare(bytes, good) !== 0);
         inode.truncate(0);
         inode.write(0, bytes);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { IntervalIndex } from './interval-index.js';
 
@@ -36,7 +36,7 @@ class BruteForce {
 }
 
 describe('IntervalIndex', () => {
-  it('finds what a list finds, after any insertions and deletions', () => {
+  it('finds what a list finds, after any insertions and deletions', async () => {
     const runs = fc.property(
       fc.array(step, { maxLength: 120, size: 'max' }),
       fc.array(key),
@@ -57,7 +57,7 @@ describe('IntervalIndex', () => {
         }
       },
     );
-    fc.assert(runs, { numRuns: 200, seed: 5 });
+    await fc.assert(runs, { numRuns: 200, seed: 5 });
   });
 
   it('stays shallow when intervals come in order', () => {

@@ -1,5 +1,5 @@
 import { etcdserverpb, mvccpb } from '@conclave/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { installSnapshot, memoryBackend } from '../backend/memory-backend.fixture.js';
 import { type ChangeSet, MvccStore } from '../mvcc/mvcc-store.js';
@@ -364,14 +364,11 @@ class Run {
 
 describe('WatchHub beside the plain history', () => {
   it('sends every watch exactly its part of the history, through slow readers, compactions and large transactions', () => {
-    const runs = fc.asyncProperty(
-      fc.array(step, { minLength: 1, maxLength: 80, size: 'max' }),
-      async (steps) => {
-        const run = new Run();
-        for (const next of steps) await run.run(next);
-        await run.heal();
-      },
-    );
+    const runs = fc.property(fc.array(step, { minLength: 1, maxLength: 80, size: 'max' }), async (steps) => {
+      const run = new Run();
+      for (const next of steps) await run.run(next);
+      await run.heal();
+    });
     return fc.assert(runs, { numRuns: 200, seed: 4_711 });
   });
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { VirtualClock } from '../../testing/virtual-clock.js';
 import { type NamespaceState, ReleaseGate } from './release-gate.js';
@@ -118,11 +118,11 @@ describe('the release gate', () => {
     expect(clock.timers).toBe(0);
   });
 
-  it('never shows a part of a release, in any order of arrival, and shows everything in the end', () => {
+  it('never shows a part of a release, in any order of arrival, and shows everything in the end', async () => {
     const names = ['a', 'b', 'c', 'd'];
     const releases = fc.array(fc.subarray(names, { minLength: 1 }), { minLength: 1, maxLength: 8 });
-    fc.assert(
-      fc.property(releases, fc.infiniteStream(fc.nat(3)), (groups, picks) => {
+    await fc.assert(
+      fc.property(releases, fc.iterator(fc.nat(3), { minLength: Infinity }), (groups, picks) => {
         const latest = new Map<string, bigint>();
         const { clock, ...gate } = gateThatTells(names, (states) => {
           for (const s of states) latest.set(s.name, s.revision);

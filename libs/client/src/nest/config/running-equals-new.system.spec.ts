@@ -2,7 +2,7 @@ import { Inject, Injectable, Module } from '@nestjs/common';
 import { ConfigModule, ConfigService } from '@nestjs/config';
 import { Test } from '@nestjs/testing';
 import { Transform } from 'class-transformer';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Buffer } from 'node:buffer';
 import { expect, it } from 'vitest';
 import { z } from 'zod';
@@ -220,7 +220,7 @@ const scenario = fc.record({
 it.for(Object.keys(styles) as (keyof typeof styles)[])(
   'a running instance reads what a new one does, and reacts exactly to its own changes: %s',
   async (style) => {
-    const property = fc.asyncProperty(scenario, async ({ kinds, duringStartup, steps }) => {
+    const property = fc.property(scenario, async ({ kinds, duringStartup, steps }) => {
       const center = new FakeCenter();
       const history: Record<string, Input>[] = [{ a: { x: 1, y: 2 }, b: { y: 1, x: 2 } }];
       const publish = async (...all: readonly Step[]) => {

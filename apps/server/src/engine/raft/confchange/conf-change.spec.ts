@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   type ConfChange,
@@ -20,8 +20,8 @@ const anyChange: fc.Arbitrary<ConfChange> = fc.record({
 });
 
 describe('the codec of membership changes', () => {
-  it('decodes what it has encoded, wherever the bytes are in a buffer', () => {
-    fc.assert(
+  it('decodes what it has encoded, wherever the bytes are in a buffer', async () => {
+    await fc.assert(
       fc.property(anyChange, fc.nat(9), (change, offset) => {
         const bytes = encodeConfChange(change);
         const shifted = new Uint8Array(offset + bytes.length + 3);
@@ -41,7 +41,7 @@ describe('the codec of membership changes', () => {
     expect([...encodeConfChange(change)]).toEqual(expected);
   });
 
-  it('refuses bytes that are cut, too long, or of a newer version, and never throws anything else', () => {
+  it('refuses bytes that are cut, too long, or of a newer version, and never throws anything else', async () => {
     const member = { type: 'add-voter', member: 9n } as const;
     const bytes = encodeConfChange({ changes: [member], transition: 'auto', context: new Uint8Array(3) });
     for (let length = 0; length < bytes.length; length += 1) {
@@ -57,7 +57,7 @@ describe('the codec of membership changes', () => {
       damaged[at] = 9;
       expect(() => decodeConfChange(damaged)).toThrow(name);
     }
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (noise) => {
         try {
           decodeConfChange(noise);

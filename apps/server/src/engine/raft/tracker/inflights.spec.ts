@@ -1,9 +1,9 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Inflights } from './inflights.js';
 
 describe('Inflights', () => {
-  it('behaves like a list of messages', () => {
+  it('behaves like a list of messages', async () => {
     const step = fc.oneof(
       fc.record({ add: fc.integer({ min: 0, max: 60 }) }),
       fc.record({ freeUpTo: fc.integer({ min: 0, max: 80 }) }),
@@ -40,7 +40,7 @@ describe('Inflights', () => {
         }
       },
     );
-    fc.assert(property, { numRuns: 300 });
+    await fc.assert(property, { numRuns: 300 });
   });
 
   it('refuses a message into a full window, and one that goes back', () => {

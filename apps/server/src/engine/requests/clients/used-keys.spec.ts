@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { IntervalSet } from '../../mvcc/interval-set.js';
 import { rangeBounds } from '../../mvcc/range-bounds.js';
@@ -73,13 +73,13 @@ describe('the keys that a client uses', () => {
     ]);
   });
 
-  it('are all permitted, by a list that stays short', () => {
+  it('are all permitted, by a list that stays short', async () => {
     const key = fc.array(fc.constantFrom('a', 'b', '/', 'locks/', 'x\xff', '\0'), {
       minLength: 1,
       maxLength: 6,
     });
     const use = fc.tuple(fc.constantFrom('read' as const, 'write' as const), key, key, fc.boolean());
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(use, { maxLength: 60 }), (uses) => {
         const used = new UsedKeys(10);
         const all = uses.map(([type, from, to, isRange]) => {
