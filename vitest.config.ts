@@ -4,7 +4,7 @@ import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { compiledModule, compiledModules } from './scripts/compiled-modules.mjs';
 import { specsOf, tiers } from './scripts/test-tiers.mjs';
-import { economicalFlags } from './scripts/v8-flags.mjs';
+import { heapFlags } from './scripts/v8-flags.mjs';
 
 // `npm test` runs the modules that it has compiled. Vitest alone imports the sources, so it sees an edit without a build;
 // only worker threads then load from `dist`.
@@ -40,7 +40,7 @@ export default defineConfig({
   test: {
     pool: 'forks',
     server: { deps: { external: isCompiled ? [compiledModule] : [] } },
-    execArgv: [...economicalFlags, '--expose-gc'],
+    execArgv: [...heapFlags, '--expose-gc'],
     // The specs of a worker share their modules, which take longer to load than most specs to run.
     isolate: false,
     sequence: { sequencer: LongSpecsFirst },

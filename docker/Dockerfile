@@ -1,5 +1,5 @@
 # One member with its console and CLI: docker build -f docker/Dockerfile -t conclave .
-FROM node:24-bookworm-slim AS build
+FROM node:26-bookworm-slim AS build
 WORKDIR /usr/src/conclave
 # A dependency of Swagger UI would otherwise report the installation.
 ENV SCARF_ANALYTICS=false
@@ -10,7 +10,7 @@ RUN npm install --global --prefix /opt/conclave --ignore-scripts --no-audit --no
 # npm ignores a failed download of an optional dependency, but the image needs both native libraries.
 RUN cd /opt/conclave/lib/node_modules/@conclave/server && node -e "require('libsql'); require('@lmdb/lmdb-linux-' + process.arch)"
 
-FROM node:24-bookworm-slim
+FROM node:26-bookworm-slim
 WORKDIR /opt/conclave
 COPY --from=build /opt/conclave /opt/conclave
 ENV PATH=/opt/conclave/bin:$PATH

@@ -10,9 +10,8 @@ export const skipPrepare = 'CONCLAVE_SKIP_PREPARE';
 const settings = ['package-lock.json', 'tsconfig.base.json'];
 
 export function checkNodeVersion() {
-  const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
-  if (major > 20 || (major === 20 && minor >= 19)) return;
-  console.error(`Conclave needs Node 20.19 or later; this is ${process.versions.node}.`);
+  if (Number.parseInt(process.versions.node, 10) >= 26) return;
+  console.error(`Conclave needs Node.js 26 or later; this is ${process.versions.node}.`);
   process.exit(1);
 }
 

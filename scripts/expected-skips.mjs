@@ -34,25 +34,9 @@ const unprivilegedOnly = [
 ];
 
 /**
- * These test optimizations for Node.js 20 to 24.
- *
- * @type {readonly ExpectedSkip[]}
- */
-const upToNode24 = [
-  ['apps/server/src/start/early-optimization.spec.ts', 'optimizes a function that V8 would still interpret'],
-  ['libs/client/src/base/fast-ticks.spec.ts'],
-];
-
-/**
  * @param {{ isFull: boolean, isRoot: boolean }} run
  * @returns {ExpectedSkip[]}
  */
 export function expectedSkips({ isFull, isRoot }) {
-  const isAfterNode24 = Number.parseInt(process.versions.node, 10) > 24;
-  return [
-    ...notApplicable,
-    ...(isFull ? [] : fullRunOnly),
-    ...(isRoot ? unprivilegedOnly : []),
-    ...(isAfterNode24 ? upToNode24 : []),
-  ];
+  return [...notApplicable, ...(isFull ? [] : fullRunOnly), ...(isRoot ? unprivilegedOnly : [])];
 }

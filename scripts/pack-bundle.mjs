@@ -39,6 +39,8 @@ export async function bundle({
   layout,
 }) {
   const extension = format === 'esm' ? 'js' : 'cjs';
+  const required = new Set();
+  const observed = [requiredByPackages(required), ...plugins];
   const build = await rolldown({
     input,
     platform: 'node',
@@ -46,8 +48,8 @@ export async function bundle({
     resolve: { conditionNames: ['conclave-source', 'node'], alias },
     tsconfig: false,
     // As the tests transform the sources.
-    transform: { target: 'node20.19', decorator: { legacy: true, emitDecoratorMetadata: true } },
-    plugins: format === 'cjs' ? [...plugins, plainRequire] : plugins,
+    transform: { target: 'node26', decorator: { legacy: true, emitDecoratorMetadata: true } },
+    plugins: format === 'cjs' ? [...observed, plainRequire] : observed,
     onLog(level, log, handle) {
       if (level === 'warn' && !isOfPackage(log)) throw new Error(`bundling ${format}: ${log.message}`);
       if (level !== 'warn') handle(level, log);
@@ -75,10 +77,28 @@ export async function bundle({
   const chunks = output.filter((file) => file.type === 'chunk');
   const files = new Set(output.map(({ fileName }) => fileName));
   const imports = chunks.flatMap((file) => [...file.imports, ...file.dynamicImports]);
-  const packages = imports.filter((name) => !files.has(name) && !isBuiltin(name)).map(packageOf);
+  const packages = imports
+    .filter((name) => !files.has(name) && !isBuiltin(name) && !required.has(name))
+    .map(packageOf);
   const modules = chunks.flatMap((file) => Object.keys(file.modules));
   return { imported: [...new Set(packages)].sort(), inside: packageFoldersOf(modules) };
 }
+
+/**
+ * Collects what bundled packages load with `require`. It stays outside only if it is optional, such as a driver of TypeORM,
+ * because the bundler warns of any other module that it cannot find.
+ *
+ * @param {Set<string>} names
+ */
+const requiredByPackages = (names) => ({
+  name: 'required-by-packages',
+  resolveId: {
+    filter: { id: /^[\w@]/ },
+    handler(id, importer, { kind }) {
+      if (kind === 'require-call' && importer?.includes('node_modules/')) names.add(id);
+    },
+  },
+});
 
 /** Sources of other packages are most of a map, and are found where those packages are published. */
 function withoutPackageSources(file) {

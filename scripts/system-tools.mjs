@@ -3,10 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, symlinkSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
 
-/** The Node.js version of the image. `.ci/run tools` installs it. */
-export const node24 = '/opt/conclave-node-24/bin/node';
-
-/** The Debian package of each executable or absolute path pattern. Those of actionlint, Helm and Node.js are on conda-forge. */
+/** The Debian package of each executable or absolute path pattern. Those of actionlint and Helm are on conda-forge. */
 export const systemTools = {
   actionlint: 'actionlint',
   caddy: 'caddy',
@@ -38,7 +35,6 @@ export const systemTools = {
   'systemd-analyze': 'systemd',
   'systemd-notify': 'systemd',
   unshare: 'util-linux',
-  [node24]: 'nodejs=24',
   '/usr/include/dlfcn.h': 'libc6-dev',
   '/usr/lib/postgresql/*/bin/postgres': 'postgresql',
   '/usr/lib/python3/dist-packages/etcd3': 'python3-etcd3',

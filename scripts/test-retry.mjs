@@ -11,7 +11,7 @@ const excludedPaths = [
   // Starting and stopping
   /^test\/(production|upgrade|e2e\/(cluster|docker))\//,
   /\b((re)?start|stop|shutdown|ending|drain|kill|supervisor|embed)/,
-  /\/(demo|dev|run|waits|lock-session|data-directory|installations|node-24)[./]/,
+  /\/(demo|dev|run|waits|lock-session|data-directory|installations)[./]/,
   // Simulators and fault histories
   /simulat|\b(robustness|linearizability|faults|failures|crash|outages|loss|lost|frozen|engine|money-transfer)\b/,
   /\/(stories\/cluster|center\/console)\./,

@@ -5,10 +5,10 @@ import { chmodSync, existsSync, mkdirSync, mkdtempSync, rmSync, statfsSync } fro
 import { join, resolve } from 'node:path';
 import { expectedSkips } from './expected-skips.mjs';
 import { slowestFiles } from './file-times.mjs';
-import { linkBaseTools, missingPackages, node24, systemTools } from './system-tools.mjs';
+import { linkBaseTools, missingPackages, systemTools } from './system-tools.mjs';
 import { TestSummary } from './test-summary.mjs';
 import { tiers } from './test-tiers.mjs';
-import { economicalFlags, heapFlags } from './v8-flags.mjs';
+import { heapFlags } from './v8-flags.mjs';
 
 /** @import { Run } from './test-summary.mjs' */
 /** @import { Tier } from './test-tiers.mjs' */
@@ -70,7 +70,7 @@ const folder = mkdtempSync(resolve('dist', 'test-run-'));
 const fileTimes = join(folder, 'file-times');
 
 /** `node` is the executable that runs Vitest, followed by its flags. */
-const defaultLoad = { workers: 2, niceness: 0, node: [process.execPath, ...economicalFlags] };
+const defaultLoad = { workers: 2, niceness: 0, node: [process.execPath, ...heapFlags] };
 
 /** Returns an absolute path, because the `PATH` of the quick tier does not contain `nice`. */
 function findNice() {
@@ -161,8 +161,6 @@ function packed() {
 const crowded = { ...defaultLoad, workers: 4, niceness: 10 };
 /** Upgrades mostly wait for elections, leases and restarts. */
 const upgrading = { ...crowded, workers: 3 };
-/** The product simulator takes about half the CPU time on Node.js 24. */
-const simulating = existsSync(node24) ? { ...defaultLoad, node: [node24, ...heapFlags] } : defaultLoad;
 
 function runQuickTier() {
   runVitest(['--project=quick'], { ...offline, PATH: linkBaseTools(join(folder, 'bin')) });
@@ -183,8 +181,8 @@ const runners = {
   system: runSystemTier,
   faults: () => runVitest(['--project=faults'], { ...packed(), ...offline }),
   upgrade: () => runVitest(['--project=upgrade'], { ...packed(), ...offline, ...cheapMembers }, upgrading),
-  simulation: () => runVitest(['--project=simulation'], offline, simulating),
-  mutants: () => runVitest(['--project=mutants'], offline, simulating),
+  simulation: () => runVitest(['--project=simulation'], offline),
+  mutants: () => runVitest(['--project=mutants'], offline),
 };
 
 try {

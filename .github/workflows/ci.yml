@@ -17,22 +17,21 @@ permissions:
 
 jobs:
   stages:
-    name: ${{ matrix.stages }} (Node ${{ matrix.node }})
+    name: ${{ matrix.stages }}
     runs-on: ubuntu-latest
     timeout-minutes: ${{ inputs.seed && 360 || 45 }}
     strategy:
       fail-fast: false
       matrix:
         include:
-          - { node: 20, stages: types lint format patches site }
-          - { node: 20, stages: quick }
-          - { node: 24, stages: quick }
-          - { node: 20, stages: simulation mutants }
-          - { node: 20, stages: system, tools: true }
-          - { node: 20, stages: faults, tools: true }
-          - { node: 20, stages: upgrade, tools: true }
+          - { stages: types lint format patches site }
+          - { stages: quick }
+          - { stages: simulation mutants }
+          - { stages: system, tools: true }
+          - { stages: faults, tools: true }
+          - { stages: upgrade, tools: true }
     container:
-      image: node:${{ matrix.node }}-bookworm
+      image: node:26-bookworm
       # Tests create network namespaces and mounts, and wait until orphaned processes are reaped.
       options: --privileged --init
     steps:

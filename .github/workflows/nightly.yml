@@ -19,7 +19,7 @@ jobs:
   other-machines:
     runs-on: ubuntu-latest
     timeout-minutes: 45
-    container: node:20-bookworm
+    container: node:26-bookworm
     steps:
       - uses: actions/checkout@v5
         with:
@@ -29,7 +29,7 @@ jobs:
   product-simulator:
     runs-on: ubuntu-latest
     timeout-minutes: 360
-    container: node:20-bookworm
+    container: node:26-bookworm
     steps:
       - uses: actions/checkout@v5
         with:

@@ -13,7 +13,7 @@ const methods = ['Get', 'Post', 'Put', 'Patch', 'Delete'];
 const options: ts.CompilerOptions = {
   module: ts.ModuleKind.NodeNext,
   customConditions: ['conclave-source'],
-  lib: ['lib.es2023.d.ts'],
+  lib: ['lib.es2025.d.ts'],
   types: [],
   strict: true,
   experimentalDecorators: true,

@@ -94,8 +94,6 @@ export class MemberProcess {
   private readonly expectedToEnd = new WeakSet<ChildProcess>();
   /** The program of our own members. Another release can take over between two starts. */
   program = conclaveProgram;
-  /** The Node.js executable that runs `program`. */
-  node = process.execPath;
   /** Variables for this member only, from its next start. */
   environment: NodeJS.ProcessEnv = {};
   /** Receives all output, also after a restart. */
@@ -265,7 +263,7 @@ export class MemberProcess {
     const own =
       this.kind === 'etcd'
         ? [etcdProgram.path]
-        : [this.node, ...(this.options.nodeArguments ?? []), this.program, 'server'];
+        : [process.execPath, ...(this.options.nodeArguments ?? []), this.program, 'server'];
     const [command, ...args] = [
       ...(this.options.wrapper ?? []),
       ...own,

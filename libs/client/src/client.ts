@@ -432,7 +432,7 @@ export class StoreClient implements ConclaveClient {
     const timer = this.runtime.clock.setTimer(timeoutMs, () => {
       late.abort(this.outage.error() ?? new UnavailableError(`no member responded within ${timeoutMs} ms`));
     });
-    // In Node.js 20, `AbortSignal.any` would leave a reference in the caller's signal for each call.
+    // `AbortSignal.any` would leave a reference in the caller's signal for each call.
     const cancel = (): void => late.abort(signal?.reason);
     if (signal?.aborted === true) cancel();
     const forget = whenAborted(signal, cancel);

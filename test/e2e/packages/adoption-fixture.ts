@@ -32,13 +32,11 @@ export class AdoptionFixture {
 
   static async start(
     install: (packed: PackedPackages) => Promise<void> | void = installExample,
-    node: string = process.execPath,
   ): Promise<AdoptionFixture> {
     const packed = PackedPackages.create();
     await install(packed);
     const member = await MemberProcess.create('conclave', { flags: ['--bcrypt-cost=4'] });
     member.program = join(packed.folder('server'), 'bin/conclave');
-    member.node = node;
     await member.startWithCenter();
     const options = { url: member.url, author: { kind: 'program', name: 'test' } } as const;
     await new CenterClient(options).createAdministrator({ password: rootPassword });
@@ -162,7 +160,7 @@ export class AdoptedApp {
   /** It inherits only the PATH: the variables of Vitest would disable the preload. */
   start(words: readonly string[], variables: NodeJS.ProcessEnv = {}): Command {
     return new Command(words, this.folder, {
-      PATH: `${dirname(this.fixture.member.node)}:${process.env['PATH']}`,
+      PATH: `${dirname(process.execPath)}:${process.env['PATH']}`,
       HOME: this.folder,
       XDG_CACHE_HOME: this.path('cache'),
       NO_COLOR: '1',

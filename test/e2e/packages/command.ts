@@ -1,9 +1,6 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { expect, onTestFinished, vi } from 'vitest';
 
-/** The Node.js version of the image. `.ci/run tools` installs it. */
-export const node24 = '/opt/conclave-node-24/bin/node';
-
 /** The V8 settings of test members, for the processes that `MemberProcess` does not start. */
 export const lateOptimization: NodeJS.ProcessEnv = {
   NODE_OPTIONS: process.env['MEMBER_PRELOAD'] && `--require ${JSON.stringify(process.env['MEMBER_PRELOAD'])}`,

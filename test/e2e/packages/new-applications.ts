@@ -1,10 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { withLinkedPackages } from '../../members/locked-packages.js';
 import { repositoryRoot } from '../../members/member-process.js';
 import { releaseEnvironment } from '../../members/released-program.js';
-import { node24 } from './command.js';
 import { type PackedPackages } from './packed-packages.js';
 import { type NestVersion } from './page-samples.js';
 import { type Packages, printPeers, withNewestPeers } from './peer-versions.js';
@@ -144,7 +143,7 @@ export function install(application: Application, packed: PackedPackages): strin
   const dependencies = {
     '@conclave/client': `file:${packed.tarball('client')}`,
     '@conclave/server': `file:${packed.tarball('server')}`,
-    '@types/node': '^20.19.0',
+    '@types/node': '^26.0.0',
     ...packages,
   };
   writeFileSync(join(folder, 'package.json'), JSON.stringify({ name, type, dependencies, jest }));
@@ -155,9 +154,8 @@ export function install(application: Application, packed: PackedPackages): strin
   return folder;
 }
 
-/** It runs on Node.js 24 where that is installed. The reference application is installed with the default version. */
 export function npmInstall(cwd: string, ...flags: readonly string[]): void {
-  const env = { ...process.env, ...releaseEnvironment, PATH: `${dirname(node24)}:${process.env['PATH']}` };
+  const env = { ...process.env, ...releaseEnvironment };
   const quiet = ['--no-audit', '--no-fund', '--ignore-scripts', '--loglevel=error'];
   execFileSync('npm', ['install', ...quiet, ...flags], { cwd, env });
 }

@@ -14,14 +14,14 @@ describe.runIf(hasServers)(
     let app: ReferenceApp;
 
     beforeAll(async () => {
-      app = await ReferenceApp.install(process.execPath, installWithNewestPeers);
+      app = await ReferenceApp.install(installWithNewestPeers);
     }, 1_200_000);
     afterAll(() => app?.remove());
 
     // tutorial.spec.ts follows the pages with the locked packages in every run.
     if (process.env['CONCLAVE_FULL'] === '1')
       it('follows the tutorial, and gets the output that it shows', async ({ onTestFinished }) => {
-        const own = await ReferenceApp.install(process.execPath, installWithNewestPeers);
+        const own = await ReferenceApp.install(installWithNewestPeers);
         onTestFinished(() => own.remove());
         own.writeEnvFile(own.variables);
         await own.shell('npm run build && npm run migrate && npm run seed').exits(0);

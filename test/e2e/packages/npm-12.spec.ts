@@ -1,15 +1,14 @@
 // @slow
 import { execFile } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { codeWith } from '../../docs/markdown.js';
 import { sdkInstallation } from '../../docs/sdk-installation.js';
 import { MemberProcess, repositoryRoot } from '../../members/member-process.js';
 import { releaseEnvironment } from '../../members/released-program.js';
-import { node24 } from './command.js';
 import { npmInstall } from './new-applications.js';
 import { packsFolder } from './packed-packages.js';
 
@@ -34,7 +33,7 @@ async function shell(script: string, cwd: string): Promise<string> {
   const env = {
     ...Object.fromEntries(inherited),
     ...releaseEnvironment,
-    PATH: [join(root, 'npm/node_modules/.bin'), dirname(node24), process.env['PATH']].join(':'),
+    PATH: [join(root, 'npm/node_modules/.bin'), process.env['PATH']].join(':'),
     PACKAGES: join(root, 'packages'),
     npm_config_audit: 'false',
     npm_config_prefer_offline: 'true',
@@ -51,7 +50,7 @@ function newProject(name: string): string {
   return folder;
 }
 
-describe.runIf(existsSync(node24))('npm 12', () => {
+describe('npm 12', () => {
   beforeAll(() => {
     root = mkdtempSync(join(tmpdir(), 'conclave-npm-12-'));
     npmInstall(newProject('npm'), 'npm@12');
@@ -68,7 +67,6 @@ describe.runIf(existsSync(node24))('npm 12', () => {
     await shell(await codeWith('docs/getting-started/installation.md', 'conclave-server-'), server);
     const member = await MemberProcess.create('conclave');
     onTestFinished(() => member.remove());
-    member.node = node24;
     member.program = join(server, 'node_modules/.bin/conclave');
     await member.startWithCenter();
     await shell(`npx conclave config set shop/billing currency=EUR --create --center=${member.url}`, server);

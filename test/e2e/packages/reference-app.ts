@@ -38,12 +38,10 @@ export class ReferenceApp extends AdoptedApp {
     super(conclaveServer, 'shop', folderIn(conclaveServer.packed));
   }
 
-  /** @param node the executable for the member, the CLI and the application. */
   static async install(
-    node: string = process.execPath,
     installPackages: (packed: PackedPackages, folder: string) => Promise<void> = installReferenceApp,
   ): Promise<ReferenceApp> {
-    const fixture = await AdoptionFixture.start((packed) => installPackages(packed, folderIn(packed)), node);
+    const fixture = await AdoptionFixture.start((packed) => installPackages(packed, folderIn(packed)));
     const [port] = await freePorts(1);
     const postgres = await PostgresServer.start(port);
     const databases = ['shop', 'shop_test'].map((name) => `CREATE DATABASE ${name} OWNER shop`);

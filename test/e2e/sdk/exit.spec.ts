@@ -1,6 +1,6 @@
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -14,7 +14,6 @@ import { repositoryRoot } from '../../members/member-process.js';
 import { Relay } from '../../members/relay.js';
 import { hasEtcdctl, targets } from '../../members/targets.js';
 import { TestAuthority } from '../grpc-interop/certificates.js';
-import { node24 } from '../packages/command.js';
 import { sdkFolder } from './sdk-folder.js';
 import { ownMember, shareMembers } from './test-members.js';
 
@@ -170,12 +169,6 @@ describe('a leader that exits', () => {
     const { errors, isReleased } = await crashLeader(fixture, { ...withThread, leading });
     expect(errors).toMatch(/exit-release-skipped.*elections\/e\/.*worker thread.*releaseOnExit: 'always'/);
     expect([isReleased, (await lock.queue()).length]).toEqual([false, 1]);
-  });
-
-  it.skipIf(!existsSync(node24))("recognizes the application's threads on Node.js 24", async () => {
-    const fixture = await sharedMember('conclave');
-    expect(await crashLeader(fixture, { ...withInfrastructure, node: [node24] })).toEqual(released);
-    expect(await crashLeader(fixture, { ...withThread, node: [node24] })).toEqual(kept);
   });
 
   it('leads during exit listeners, runs no pending callback, and keeps the exit code', async () => {

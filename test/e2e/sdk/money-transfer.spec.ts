@@ -17,7 +17,7 @@ function compileInto(folder: string): void {
     bundle: true,
     platform: 'node',
     format: 'esm',
-    target: 'node20',
+    target: 'node26',
     external: ['pg', 'rxjs', 'yaml'],
   });
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');

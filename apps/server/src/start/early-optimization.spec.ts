@@ -17,11 +17,8 @@ async function isOptimized(flag: string | undefined) {
 
 describe('early optimization', () => {
   it.each([
-    ['11.3.244.8-node.33', '--interrupt-budget=8000'],
-    ['12.4.254.21-node.33', '--invocation-count-for-turbofan=375'],
-    ['13.6.233.10-node.28', '--invocation-count-for-turbofan=375'],
-    ['11.8.172.17-node.20', undefined],
-    ['14.1.146.11-node.14', undefined],
+    ['14.6.202.34-node.59', '--invocation-count-for-turbofan=375'],
+    ['15.1.146.11-node.14', undefined],
   ])('selects only a flag that V8 %s is known to have', (release, expected) => {
     expect(optimizationFlag(release)).toBe(expected);
   });

@@ -2,11 +2,10 @@ import { setFlagsFromString } from 'node:v8';
 
 /**
  * The flag that makes V8's TurboFan compile a function after about an eighth of the usual number of calls. V8 prints an error
- * for an unknown flag, so releases other than those of Node 20 (11.3) and 22 to 24 (12 and 13) keep their default.
+ * for an unknown flag, so releases other than that of Node.js 26 keep their default.
  */
 export function optimizationFlag(release: string = process.versions.v8): string | undefined {
-  if (release.startsWith('11.3.')) return '--interrupt-budget=8000';
-  return /^1[23]\./.test(release) ? '--invocation-count-for-turbofan=375' : undefined;
+  return release.startsWith('14.') ? '--invocation-count-for-turbofan=375' : undefined;
 }
 
 /** With fewer clients, reconnecting is over before much is compiled. */

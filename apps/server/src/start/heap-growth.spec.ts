@@ -8,19 +8,16 @@ const usual = ['--heap-growing-percent=60', '--no-allocation-site-pretenuring'];
 
 describe('the bound of what is dead in the heap', () => {
   it.each([
-    ['11.3.244.8-node.33', usual],
-    ['12.4.254.21-node.33', usual],
-    ['13.6.233.10-node.28', usual],
-    ['10.2.154.26-node.36', []],
-    ['14.1.146.11-node.14', []],
+    ['14.6.202.34-node.59', usual],
+    ['15.1.146.11-node.14', []],
     ['what', []],
   ])('is set only where V8 is known to have the flag: %s', (release, expected) => {
     expect(heapFlags(500 * megabytes, 100_000, release)).toEqual(expected);
   });
 
   it('leaves a small heap room for young buffers, while values are large', () => {
-    expect(heapFlags(16 * megabytes, 300, '11.3')[0]).toBe('--heap-growing-percent=75');
-    expect(heapFlags(16 * megabytes, 10_000, '11.3')[0]).toBe('--heap-growing-percent=300');
+    expect(heapFlags(16 * megabytes, 300, '14.6')[0]).toBe('--heap-growing-percent=75');
+    expect(heapFlags(16 * megabytes, 10_000, '14.6')[0]).toBe('--heap-growing-percent=300');
   });
 
   it('is a flag of the V8 that runs here, when it is set', async () => {

@@ -18,13 +18,8 @@ export interface PutTotals {
   readonly bytes: number;
 }
 
-/**
- * The releases of V8 that are known to have the flag: those of Node 20 (11), 22 (12) and 24 (13). V8 cannot
- * be asked whether it knows a flag, and prints an error for an unknown one. So other releases keep V8's
- * default.
- */
-const oldestRelease = 11;
-const newestRelease = 13;
+/** The V8 release of Node.js 26. V8 prints an error for an unknown flag, so later releases keep their default. */
+const knownRelease = '14.';
 
 /**
  * The flags for an old generation of this size. They limit the garbage in proportion to the live data. By default V8
@@ -39,8 +34,7 @@ export function heapFlags(
   bytesPerPut: number,
   release: string = process.versions.v8,
 ): string[] {
-  const major = Number.parseInt(release, 10);
-  if (!(major >= oldestRelease && major <= newestRelease)) return [];
+  if (!release.startsWith(knownRelease)) return [];
   const room = bytesPerPut >= largeValueBytes ? roomForBuffers : usualRoom;
   const percent = Math.max(growthPercent, Math.round((100 * room) / oldBytes));
   return [`--heap-growing-percent=${percent}`, '--no-allocation-site-pretenuring'];

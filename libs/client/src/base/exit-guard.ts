@@ -101,8 +101,6 @@ function finish(call: Call): void {
 function close(call: Call): void {
   calls.delete(call);
   if (calls.size > 0) return;
-  // On Node.js 20, an enabled storage slows down every promise of the application.
-  storage.disable();
   emitter.emit = replaced.get(emitter.emit) ?? emitter.emit;
 }
 

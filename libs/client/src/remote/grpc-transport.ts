@@ -9,7 +9,6 @@ import {
 import { GrpcStatus } from '@conclave/protocol';
 import { inNextTurn } from '../base/runtime.js';
 import { withoutContext } from '../base/async-context.js';
-import { keepTicksFast } from '../base/fast-ticks.js';
 import {
   type PausableStream,
   type StreamOptions,
@@ -38,7 +37,6 @@ export function grpcTransportOver(runtime: GrpcRuntime): TransportFactory {
 export const clientRuntime: GrpcRuntime = {
   ...nodeRuntime,
   connect: (target) => {
-    keepTicksFast();
     return withoutContext(() => nodeRuntime.connect(target));
   },
   after: (delayMs, callback) => withoutContext(() => nodeRuntime.after(delayMs, callback)),

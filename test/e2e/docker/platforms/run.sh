@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds and runs the image with buildah, and boots the systemd unit in qemu. Neither needs a daemon or a cgroup.
 # Usage: run.sh NODE_FOLDER [image] [unit]
-# NODE_FOLDER is a relocatable Node.js 24 with bin/node and bin/npm. Set BASE_FOLDER to reuse the Debian base between runs.
+# NODE_FOLDER is a relocatable Node.js 26 with bin/node and bin/npm. Set BASE_FOLDER to reuse the Debian base between runs.
 # Needs root, an npm registry, a Debian mirror, ip, buildah, debootstrap, mke2fs and qemu-system-x86_64.
 set -euo pipefail
 here=$(realpath "$(dirname "$0")")
@@ -9,12 +9,12 @@ root=$(realpath "$here/../../../..")
 fail() { echo "FAILED: $*" >&2; exit 1; }
 step() { echo "[$SECONDS s] $*"; }
 
-[ -x "${1:-}/bin/npm" ] || fail 'pass a Node.js 24 folder; usage: run.sh NODE_FOLDER [image] [unit]'
+[ -x "${1:-}/bin/npm" ] || fail 'pass a Node.js 26 folder; usage: run.sh NODE_FOLDER [image] [unit]'
 node=$(realpath "$1")
 shift
 [ $# -gt 0 ] || set -- image unit
 for part in "$@"; do [[ $part =~ ^(image|unit)$ ]] || fail "unknown part $part; choose image or unit"; done
-[[ $("$node/bin/node" --version) == v24.* ]] || fail "$node is not Node.js 24, which the image uses"
+[[ $("$node/bin/node" --version) == v26.* ]] || fail "$node is not Node.js 26, which the image uses"
 [ "$(id -u)" = 0 ] || fail 'run this script as root'
 for tool in ip buildah debootstrap mke2fs qemu-system-x86_64; do
   command -v $tool >/dev/null || fail "$tool is missing; install iproute2, buildah, debootstrap, e2fsprogs and qemu-system-x86"
